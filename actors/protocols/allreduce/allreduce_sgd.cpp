@@ -16,17 +16,19 @@ struct allreduce_sgd_protocol : ring_protocol {
   }
 
   void options(option_visitor& visitor) override {
-    visitor.choice(
-      "weighting", weighting, {"uniform", "count"},
-      "weight of a node's gradient: equal for all nodes, or "
-      "proportional to the samples or the Task.count of its batch");
+    visitor.choice("weighting", weighting, {"uniform", "count"},
+                   "weight of each node's gradient in the mean: equal "
+                   "(uniform), or proportional to the size of its batch "
+                   "(count), which is the number of samples or Task.count");
     ring_.weights_by_count = weighting == "count";
     visitor.real("max_grad_norm", ring_.max_norm, non_negative(),
                  "clip the averaged gradient to this L2 norm, as "
                  "clip_grad_norm_ does with DDP; 0 disables clipping");
-    visitor.integer("buckets", ring_.allreduce.buckets, {.min = 1, .max = 4096},
-                    "equal parts of the gradient, each all-reduced as soon as "
-                    "the backward pass has produced it; 1: no overlap");
+    visitor.integer(
+      "buckets", ring_.allreduce.buckets, {.min = 1, .max = 4096},
+      "number of equal parts in which the gradient is all-reduced; each part "
+      "starts as soon as the backward pass has produced it, so that "
+      "communication overlaps computation; 1 waits for the whole gradient");
   }
 
   bool needs_gradients() const override { return true; }
@@ -42,6 +44,9 @@ struct allreduce_sgd_protocol : ring_protocol {
   std::string weighting = "uniform";
 };
 
+/// Each step computes a gradient (`start`), averages it over all nodes
+/// (`reduce`) and applies the mean (`update`). All nodes apply the same bits to
+/// the same parameters, so a step never needs to send the parameters.
 class allreduce_sgd_peer final : public role {
 public:
   allreduce_sgd_peer(node_context& node, const ring_protocol& method)

@@ -6,6 +6,8 @@ namespace caps {
 
 namespace {
 
+/// The defaults of `federated_algorithm` are FedAvg: broadcast the model,
+/// upload its change, and step along the mean change.
 class fedavg_algorithm final : public federated_algorithm {
 public:
   fedavg_algorithm() : federated_algorithm("fedavg") {}

@@ -17,20 +17,22 @@ public:
   }
 
   void options(option_visitor& visitor) override {
-    visitor.real(
-      "staleness_exponent", exponent_, non_negative(),
-      "an upload that is tau rounds stale is divided by (1 + tau) to "
-      "this power; 0 disables the scaling");
+    visitor.real("staleness_exponent", exponent_, non_negative(),
+                 "reduces the influence of outdated uploads: an upload that "
+                 "was trained from a model tau rounds old is divided by (1 + "
+                 "tau) to this power; 0 disables the scaling");
   }
 
   federated_traits traits() const override { return {.asynchronous = true}; }
 
   void aggregate(federated_server& server) const override {
+    // An upload that was trained from an old model fits the current one less
+    // well, so scale it down before averaging.
     std::vector<at::Tensor> scaled;
-    for (const auto& x : server.uploads())
+    for (const auto& uploaded : server.uploads())
       scaled.push_back(
-        x.message["delta"]
-        / std::pow(1 + static_cast<double>(x.staleness), exponent_));
+        uploaded.message["delta"]
+        / std::pow(1 + static_cast<double>(uploaded.staleness), exponent_));
     server.optimizer_step(server.mean(scaled));
   }
 

@@ -6,13 +6,14 @@
 
 namespace caps {
 
-/// FedBuff (Nguyen et al., AISTATS 2022, algorithm 1): buffered asynchronous
-/// aggregation. A fixed number of clients train at any time. After every K
-/// uploads with staleness tau_i (section 5), the server steps along
+/// FedBuff (Nguyen et al., AISTATS 2022, algorithm 1): federated learning in
+/// which the server does not wait for slow clients. A fixed number of clients
+/// train at any time. After every K uploads, the server steps along
 ///
 ///     1 / K sum_i (x_i - y_i) / (1 + tau_i)^staleness_exponent
 ///
-/// where x_i is the global model that client i started from.
+/// Client i has trained from the global model x_i to y_i. Its staleness tau_i
+/// is the number of server steps since x_i (section 5).
 std::unique_ptr<protocol_factory> fedbuff();
 
 } // namespace caps

@@ -12,7 +12,9 @@ public:
 
   void options(option_visitor& visitor) override {
     visitor.real("mu", mu_, between(0, 1e30),
-                 "weight of the proximal term; 0 is fedavg");
+                 "strength of the pull toward the round's global model x: each "
+                 "local step adds mu (w - x) to the gradient at the client's "
+                 "parameters w; 0 gives fedavg");
   }
 
   bool needs_gradients() const override { return mu_ > 0; }

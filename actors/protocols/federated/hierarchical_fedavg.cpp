@@ -47,6 +47,7 @@ struct hierarchical_protocol : federated_protocol {
   bool data_independent() const override { return true; }
 };
 
+/// The bottom tier: trains from its site's model and uploads the change.
 class hierarchical_client final : public role {
 public:
   hierarchical_client(node_context& node, const federated_protocol& method)
@@ -73,6 +74,8 @@ private:
   client_model model_;
 };
 
+/// The middle tier, which is a server to its clients and a client to the
+/// server.
 class hierarchical_site final : public role {
 public:
   hierarchical_site(node_context& node, const federated_protocol& method)
@@ -88,6 +91,7 @@ public:
 
 private:
   void receive(const incoming<tier_broadcast>& broadcast) {
+    // A new round of the server supersedes an unfinished one.
     clients_.cancel();
     model_.begin_round(broadcast, &hierarchical_site::begin);
   }
@@ -113,10 +117,13 @@ private:
   void average(const gathered<tier_upload>& uploads, const tier_round& kept) {
     if (uploads.received.empty())
       return upload(kept);
+    // One FedAvg round within the site.
     set_weights(weights()
                 - clients_.mean(uploads.received, &tier_upload::delta));
     clients_.average_buffers(uploads.received);
     batches_ += uploads.batches;
+    // Only every `site_rounds` rounds does the total change go to the server,
+    // which saves traffic between sites.
     if (++rounds_ < options_.site_rounds)
       call_clients(kept);
     else
@@ -138,6 +145,7 @@ private:
   batch_totals batches_;
 };
 
+/// The top tier: applies the outer optimizer to the mean change of the sites.
 class hierarchical_server final : public role {
 public:
   hierarchical_server(node_context& node, const federated_protocol& method)

@@ -17,7 +17,8 @@ public:
     return {.broadcast_vectors = 2, .upload_vectors = 2, .compressible = false};
   }
 
-  /// For the same reason, all restart when a client may have lost its c_i.
+  /// A client may lose its c_i in a membership change. Resetting all control
+  /// variates then keeps c equal to their weighted sum.
   std::vector<state_field> server_state() const override {
     return {{.name = "control", .reset_on_view_change = true}};
   }
@@ -33,11 +34,14 @@ public:
 
   std::optional<step_correction>
   correction(const federated_client& client) const override {
+    // Replace this client's own direction by the mean direction in each step.
     return step_correction{.drift = client.received()["control"]
                                     - client.state()["control"]};
   }
 
   named_values upload(federated_client& client) const override {
+    // Option II: derive the new c_i from the distance traveled, which needs no
+    // extra pass over the data.
     auto delta = client.received()["weights"] - client.weights();
     auto steps = static_cast<double>(client.steps());
     auto change
@@ -48,9 +52,11 @@ public:
 
   void aggregate(federated_server& server) const override {
     server.optimizer_step(server.mean("delta"));
+    // c averages over all clients, but only the sampled ones have changed. So
+    // scale their mean change by their share of the total weight.
     double share = 0;
-    for (const auto& x : server.uploads())
-      share += x.weight;
+    for (const auto& uploaded : server.uploads())
+      share += uploaded.weight;
     server.state().set("control", server.state()["control"]
                                     + share * server.mean("control_change"));
   }

@@ -37,6 +37,8 @@ CAPS_MESSAGE(pair_request, weights, buffers)
 struct pair_refusal {};
 CAPS_MESSAGE(pair_refusal)
 
+/// A node plays two parts at once: it requests an average in each of its steps,
+/// and responds to its neighbors' requests at any time.
 class ad_psgd_peer final : public role {
 public:
   ad_psgd_peer(node_context& node, int64_t attempts,
@@ -71,6 +73,7 @@ public:
   }
 
   void start() override {
+    // The gradient and the average run concurrently, which hides the latency.
     tries_ = 0;
     gradient(&ad_psgd_peer::receive_gradient);
     ask();
@@ -113,10 +116,11 @@ private:
     ++averaged_;
   }
 
-  /// With a compressor, both nodes know only replicas r of each other. They
-  /// move by gamma (r_theirs - r_own) / 2, which preserves their mean, as in
-  /// CHOCO-SGD (Koloskova et al. 2019).
-  /// @param sent has sent this node's half of the exchange
+  /// Averages with a neighbor under compression. Each node knows only an
+  /// approximate replica r of the other's model. Both move by gamma (r_theirs -
+  /// r_own) / 2, which preserves their mean, as in CHOCO-SGD (Koloskova et al.
+  /// 2019).
+  /// @param sent the codec that encoded this node's half of the exchange
   void merge_replicas(node_id peer, const at::Tensor& their_weights,
                       const model_buffers& their_buffers,
                       const replica_codec& sent) {
@@ -155,6 +159,8 @@ private:
     auto is_refused = !answers.missing.empty() || !answers.declined.empty();
     if (is_refused)
       ++refused_;
+    // Without compression, the answer is already the mean. This node can adopt
+    // it, because its parameters have not changed since the request.
     for (const auto& theirs : answers.received) { // at most one
       if (requests_)
         merge_replicas(theirs.from, theirs->weights, theirs->buffers,
@@ -163,6 +169,7 @@ private:
         merge_model(theirs->weights, theirs->buffers,
                     std::mem_fn(&flat_buffer::adopt));
     }
+    // The parameters may change again, so serve the requests that had to wait.
     is_asking_ = false;
     for (const auto& [from, queued] : std::exchange(queue_, {}))
       if (peers().is_reachable(from))
@@ -178,6 +185,7 @@ private:
   }
 
   void step_if_ready() {
+    // Wait for the answer too, because adopting it would overwrite this step.
     if (is_asking_ || !std::exchange(has_gradient_, false))
       return;
     optimizer_step(last_gradient());
@@ -188,6 +196,8 @@ private:
   // -- the responder ----------------------------------------------------------
 
   void receive_request(const incoming<pair_request>& asked) {
+    // While its own request is pending, a node must not change its parameters.
+    // It lets only lower ids wait, so waiting nodes can never form a cycle.
     if (!asked->weights || (is_asking_ && asked.from > node().id()))
       reply(asked, pair_refusal{});
     else if (is_asking_)
@@ -197,6 +207,8 @@ private:
   }
 
   void answer(const request_id& id, const pair_request& theirs) {
+    // Without compression, average first and reply with the mean. With it,
+    // reply first, so that both nodes average the same two replicas.
     if (!answers_)
       merge_model(theirs.weights.value(), theirs.buffers, move_halfway);
     reply(id, pair_answer{weights(), own_buffers()});
@@ -223,9 +235,11 @@ private:
 class ad_psgd_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("attempts", attempts_, {.min = 1, .max = 100},
-                    "maximum averaging requests per step; a node retries when "
-                    "the chosen neighbor is busy");
+    visitor.integer(
+      "attempts", attempts_, {.min = 1, .max = 100},
+      "maximum number of averaging requests that a node makes per step; if the "
+      "chosen neighbor is busy and refuses, the node draws a neighbor again, "
+      "and after the last attempt it steps without that average");
     compression_.describe(visitor);
   }
 
@@ -237,8 +251,8 @@ public:
     return {communication_mode::async};
   }
 
-  /// After a partition, a view ends the wait for a dropped request or answer
-  /// long before a retransmission would.
+  /// After a network partition, a new membership view ends the wait for a
+  /// dropped request or answer long before a retransmission would.
   bool tolerates_drops() const override { return false; }
 
   std::unique_ptr<protocol> make(node_context& node) const override {

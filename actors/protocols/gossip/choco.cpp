@@ -14,7 +14,7 @@ namespace caps {
 namespace {
 
 struct choco_options {
-  /// 0 derives it from the compressor.
+  /// The consensus step size gamma; 0 derives it from the compressor.
   double step_size = 0;
   std::string compressor = "top_k";
   /// Factory and options of the selected compressor.
@@ -29,7 +29,8 @@ struct choco_message {
 };
 CAPS_MESSAGE(choco_message, weights)
 
-/// The public copies are the replicas of the group's `replica_codec`.
+/// Each step trains locally, updates the public copies, and mixes them. The
+/// public copies are the replicas of the group's `replica_codec`.
 class choco_peer final : public role {
 public:
   choco_peer(node_context& context, const choco_options& options)
@@ -47,6 +48,8 @@ public:
   }
 
   void start() override {
+    // Both ends of an edge must start from the same public copy. That is zero,
+    // unless all nodes are known to have the same initial parameters.
     choco_message initial{node().shared_init() ? weights()
                                                : at::zeros_like(weights())};
     neighbors_.codec()->start_from(to_fields(initial));
@@ -55,10 +58,15 @@ public:
 
 private:
   void exchange() {
+    // The codec sends only the compressed difference to the public copy. The
+    // part that compression drops stays in that difference for later steps.
     neighbors_.exchange(choco_message{weights()}, &choco_peer::consensus_step);
   }
 
   void consensus_step() {
+    // Move by gamma W_ij (copy_j - copy_i) for each neighbor j. Using the
+    // node's own public copy, not its parameters, makes both ends of an edge
+    // move by opposite amounts, which preserves the mean of all models.
     const auto& copies = *neighbors_.codec();
     auto field = field_name(&choco_message::weights);
     for (size_t i = 0; i < node().in_neighbors().size(); ++i) {
@@ -82,15 +90,18 @@ private:
 class choco_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real("step_size", options_.step_size, {.min = 0, .max = 1},
-                 "consensus step size gamma; 0: ratio for random_k, 5 times "
-                 "ratio for top_k, and at most 0.5");
+    visitor.real(
+      "step_size", options_.step_size, {.min = 0, .max = 1},
+      "consensus step size gamma: how far a node moves toward its neighbors in "
+      "each step; stronger compression needs a smaller value; 0 chooses ratio "
+      "for random_k, 5 times ratio for top_k, and at most 0.5");
     auto known = all_compressors();
     auto names = known.names();
     auto before = options_.compressor;
     visitor.choice("compressor", options_.compressor,
                    {names.begin(), names.end()},
-                   "compressor for the parameter deltas");
+                   "compressor for a node's message, which is the difference "
+                   "between its parameters and its neighbors' copy of them");
     if (options_.compressor != before)
       options_.factory = known.at(options_.compressor).factory();
     options_.factory->describe(visitor);

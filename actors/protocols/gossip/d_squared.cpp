@@ -34,8 +34,12 @@ public:
   /// Computes the half step that is then averaged.
   void local_step(peer_node& node) const override {
     auto previous = node.state().buffer("previous_update").writable();
+    // Adapt: take an ordinary optimizer step into a temporary.
     auto local = at::empty_like(node.weights());
     node.optimizer().step(node.weights(), node.gradient(), local);
+    // Correct: add the parameters minus the previous adapted ones. The part of
+    // the gradient that is specific to this node's data then cancels between
+    // consecutive steps.
     node.weights_buffer().renew([&](const at::Tensor& half) {
       caps::d_squared(node.weights(), local, previous, half);
     });
@@ -47,10 +51,12 @@ public:
   }
 
   void update(peer_node& node) const override {
+    // Combine: average the corrected parameters. Record what crosses each edge,
+    // so that `flow_repair` can restore the zero sum after a lost message.
     std::vector<double> weights;
-    for (const auto& j : node.neighbors()) {
-      weights.push_back(j.weight * (1 - laziness_));
-      node.record_flow(j, "weights", node.weights(), weights.back());
+    for (const auto& peer : node.neighbors()) {
+      weights.push_back(peer.weight * (1 - laziness_));
+      node.record_flow(peer, "weights", node.weights(), weights.back());
     }
     node.weights_buffer().renew([&](const at::Tensor& next) {
       average(node.weights(), laziness_ + (1 - laziness_) * node.self_weight(),

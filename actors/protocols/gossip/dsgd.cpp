@@ -11,12 +11,13 @@ public:
   dsgd_algorithm() : peer_algorithm("dsgd") {}
 
   void options(option_visitor& visitor) override {
-    visitor.choice("mix", mix_, {"before_step", "fresh", "last"},
-                   "before_step: average, then take the local step (Lian et "
-                   "al.); fresh: take the step, then wait for and average the "
-                   "results; last: take the step, then average with the last "
-                   "parameters received, which divides the step size by the "
-                   "degree plus one (Niwa et al.)");
+    visitor.choice(
+      "mix", mix_, {"before_step", "fresh", "last"},
+      "order of averaging and the local step; before_step: average with the "
+      "neighbors, then step (Lian et al.); fresh: step, then wait for the "
+      "neighbors' new parameters and average them; last: step, then average "
+      "with the last parameters received, which divides the step size by the "
+      "degree plus one (Niwa et al.)");
   }
 
   peer_traits traits() const override {
@@ -29,6 +30,7 @@ public:
   }
 
   void local_step(peer_node& node) const override {
+    // "fresh" and "last" step first, so the step is part of what is averaged.
     if (mix_ != "before_step")
       node.optimizer_step(node.gradient());
   }
@@ -40,6 +42,7 @@ public:
 
   void update(peer_node& node) const override {
     node.average_weights();
+    // Stepping after the average keeps the mixing weight from scaling the step.
     if (mix_ == "before_step")
       node.optimizer_step(node.gradient());
   }

@@ -17,7 +17,7 @@ namespace {
 struct gossip_message {
   /// The parameters, [P].
   at::Tensor weights;
-  /// The receiver's group takes them out, for `mix_buffers`.
+  /// The receiver's `neighbor_group` removes this field for `mix_buffers`.
   model_buffers buffers{};
 };
 CAPS_MESSAGE(gossip_message, weights, buffers)
@@ -47,6 +47,8 @@ public:
   }
 
   void start() override {
+    // Assume that the neighbors have this node's parameters. If that may be
+    // wrong, exchange them before the first step.
     edges_.assign(edges_.size(), new_edge());
     if (!node().shared_init() || is_late_joiner())
       neighbors_.send(-1, messages());
@@ -81,15 +83,20 @@ private:
   }
 
   void collect() {
+    // The previous step's messages have traveled while the gradient was
+    // computed.
     neighbors_.collect<gossip_message>(step() - 1, &gossip_peer::update);
   }
 
   void update(const gathered<gossip_message>& exchanged) {
+    // Keep each neighbor's latest parameters. They are used again in steps in
+    // which that neighbor sends nothing.
     for (const auto& arrival : exchanged.received)
       edges_[neighbors_.index_of(arrival.from)].received = arrival->weights;
     neighbors_.mix_buffers([&](const auto& own, auto& theirs, auto& next) {
       mix(own, theirs.last, &edge::sent_buffers, next);
     });
+    // Take the local step, and then average with one neighbor after the other.
     std::vector<at::Tensor> received;
     for (const auto& from : edges_)
       received.push_back(from.received);
@@ -113,6 +120,8 @@ private:
     }
     gossip(own, select_fresh<at::Tensor>(received, active),
            select_fresh<at::Tensor>(targets, active), next);
+    // An inactive neighbor has no intermediate result, so it gets the final
+    // one.
     for (size_t i = 0; i < edges_.size(); ++i) {
       if (!active[i])
         targets[i].copy_(next);

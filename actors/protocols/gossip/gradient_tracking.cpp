@@ -26,11 +26,14 @@ public:
   }
 
   void local_step(peer_node& node) const override {
+    // Add the change of the local gradient to the tracker. The trackers of all
+    // nodes then always sum to their current gradients.
     auto& tracker = node.state().buffer("tracker");
     auto previous = node.state().buffer("previous_gradient").writable();
     tracker.renew([&](const at::Tensor& next) {
       track_gradient(tracker.read(), node.gradient(), previous, next);
     });
+    // Step along the tracker, which is less biased toward this node's data.
     node.optimizer_step(tracker.read());
   }
 
@@ -40,8 +43,11 @@ public:
   }
 
   void update(peer_node& node) const override {
-    for (const auto& j : node.neighbors())
-      node.record_flow(j, "tracker", node.state()["tracker"], j.weight);
+    // Mixing keeps the sum of the trackers and moves each toward their mean.
+    // The recorded flows let `flow_repair` restore that sum after a lost
+    // message.
+    for (const auto& peer : node.neighbors())
+      node.record_flow(peer, "tracker", node.state()["tracker"], peer.weight);
     node.average_weights();
     node.average_state("tracker");
   }

@@ -20,8 +20,8 @@ namespace caps {
 
 namespace {
 
-/// Lower bound on y when stepping on z. Otherwise y would decay to zero once
-/// all in-neighbors have finished.
+/// Lower bound on y with `step_on = "ratio"`. Otherwise y would decay to zero
+/// once all in-neighbors have finished.
 constexpr double smallest_weight = 1e-6;
 
 /// A step on x moves the parameters 1/y times as far; warn below this y.
@@ -59,6 +59,8 @@ struct running_sum {
 };
 CAPS_MESSAGE(running_sum, y, view, since_view, x)
 
+/// `push` and `update` are the published algorithm. The rest keeps the total
+/// mass intact when messages are late or lost, or nodes leave.
 class push_sum_peer final : public role {
 public:
   push_sum_peer(node_context& context, const push_sum_options& options)
@@ -80,7 +82,8 @@ public:
     });
   }
 
-  /// A node without retained mass adds its parameters with y = 1.
+  /// A restarted node continues with the mass that it has retained. Any other
+  /// node starts with its parameters as x, and y = 1.
   void start() override {
     if (kept_.x.defined()) { // the other shares of its last step were sent
       sum_.writable().copy_(kept_.x);
@@ -99,6 +102,8 @@ public:
   }
 
   void enter_view(const edge_changes& changes) override {
+    // Messages that are missing on a removed or reset edge will not arrive any
+    // more, so substitute for them.
     for (auto& [id, from] : senders_)
       if (auto i = neighbors_.index_of(id);
           i == changes.in.size() || !changes.in[i])
@@ -110,8 +115,8 @@ private:
   /// A current or former in-neighbor.
   struct sender {
     push_sum_account account;
-    /// The view since which its running sums count, for those that the account
-    /// continues; -1 if unknown.
+    /// The `running_sum::since_view` of the sums that `account` follows; -1 if
+    /// unknown. Another value means that the sender has started over.
     int64_t since_view = 0;
     /// The views of its newest message and its newest running sum. A sum
     /// includes the messages of all earlier views.
@@ -133,11 +138,14 @@ private:
   /// Takes the local step, and splits the mass among the node and its
   /// receivers.
   void push() {
+    // Count only the edges that are due in this step. A share for any other
+    // edge would never be sent, and its mass would vanish.
     const auto& schedule = *node().communication().schedule;
     auto receivers = static_cast<size_t>(
       std::ranges::count_if(node().out_neighbors(), [&](node_id to) {
         return schedule.due(step(), node().id(), to);
       }));
+    // Apply the gradient, which was computed at x/y, and split the result.
     auto next = sum_.target();
     node().optimizer().step(steps_on_ratio_ ? weights() : sum_.read(),
                             last_gradient(), next);
@@ -148,6 +156,8 @@ private:
               : push_sum_share({next, weight_}, receivers, part);
     sum_.commit(std::move(next));
     part_.commit(std::move(part));
+    // Push one share to each receiver. With elastic membership, also add it to
+    // the edge's running sum, from which a lost share can be recovered.
     mass_share share{kept_.x, kept_.y};
     if (view() > 0)
       share.view = view();
@@ -160,19 +170,24 @@ private:
       &push_sum_peer::update);
   }
 
+  /// Sums the kept share and the received ones into the next parameters.
   void update(const gathered<mass_share>& exchanged) {
     std::vector<push_sum_mass> received;
     for (const auto& arrival : exchanged.received)
       take_share(arrival, received);
-    // Weighting buffers by their mass would favor the data of nodes with a
-    // large y.
+    // Average the model's buffers without push-sum. Weighting them by mass
+    // would favor the data of nodes with a large y.
     neighbors_.mix_buffers([&](const auto& own, auto& theirs, auto& next) {
       average_received(node(), step(), own.clone(), theirs.last, theirs.fresh,
                        next);
     });
+    // Make up for silent senders, and settle a part of the balance of those
+    // that are back.
     substitute_missing();
     for (auto& [id, from] : senders_)
       add_to_own_mass(from.account.take_installment(kept_.y / 2, weight_));
+    // Sum x and y, and divide them. Both have been mixed with the same weights,
+    // so the quotient is a proper average.
     auto sum = sum_.target();
     auto was_stable = weight_ >= unstable_weight;
     node().parameters().weights().renew([&](const at::Tensor& quotient) {
@@ -241,7 +256,8 @@ private:
     from.missed_weight = 0;
   }
 
-  /// Includes former neighbors, since their edge may never return.
+  /// Sends each receiver its running sum. Former neighbors get one too, because
+  /// their edge may never return.
   void send_running_sums() {
     for (auto id : node().out_neighbors())
       sent_.try_emplace(id);
@@ -262,6 +278,8 @@ private:
     mass_sum sent;
     if (sum->x)
       sent.add(*sum->x, weight_of(sum, 0));
+    // The two ends can compare their sums only if both count from the same
+    // view.
     if (std::exchange(from.since_view, sum->since_view) == sum->since_view)
       from.account.reconcile(std::move(sent));
     else
@@ -295,16 +313,16 @@ private:
     return kept_.x.defined() ? kept_ : push_sum_mass{sum_.read(), weight_};
   }
 
-  void add_to_own_mass(mass_sum x) {
-    if (!x.x.defined())
+  void add_to_own_mass(mass_sum mass) {
+    if (!mass.x.defined())
       return;
     auto own = own_mass();
-    x.add(own.x, own.y);
+    mass.add(own.x, own.y);
     if (kept_.x.defined()) {
-      kept_ = {x.x.to(own.x.scalar_type()), x.y};
+      kept_ = {mass.x.to(own.x.scalar_type()), mass.y};
     } else {
-      sum_.writable().copy_(x.x);
-      weight_ = x.y;
+      sum_.writable().copy_(mass.x);
+      weight_ = mass.y;
     }
   }
 
@@ -319,9 +337,10 @@ private:
     add_to_own_mass(std::move(added));
   }
 
-  /// The mass sent to a dropped neighbor does not return, and on a directed
-  /// graph its senders cannot know. So its receivers substitute for its
-  /// messages, which keeps the sum of weights from decaying.
+  /// Replaces the messages of in-neighbors that this node no longer waits for.
+  /// Mass that is sent to such a silent node does not return, and on a directed
+  /// graph its senders cannot notice. Its receivers therefore create substitute
+  /// mass, which keeps the sum of the weights from decaying.
   void substitute_missing() {
     for (size_t i = 0; i < node().in_neighbors().size(); ++i) {
       auto id = node().in_neighbors()[i].id;
@@ -344,15 +363,15 @@ private:
     visit_value(visitor, "kept y", kept_.y);
     visit_value(visitor, "since_view", since_view_);
     visit_map(visitor, "sent", sent_,
-              [&](mass_sum& x) { visit_value(visitor, "sum", x); });
-    visit_map(visitor, "senders", senders_, [&](sender& x) {
-      x.account.visit_state(visitor);
-      visit_value(visitor, "since_view", x.since_view);
-      visit_value(visitor, "newest", x.newest);
-      visit_value(visitor, "newest_sum", x.newest_sum);
-      visit_value(visitor, "last_step", x.last_step);
-      visit_value(visitor, "last_weight", x.last_weight);
-      visit_value(visitor, "missed_weight", x.missed_weight);
+              [&](mass_sum& total) { visit_value(visitor, "sum", total); });
+    visit_map(visitor, "senders", senders_, [&](sender& from) {
+      from.account.visit_state(visitor);
+      visit_value(visitor, "since_view", from.since_view);
+      visit_value(visitor, "newest", from.newest);
+      visit_value(visitor, "newest_sum", from.newest_sum);
+      visit_value(visitor, "last_step", from.last_step);
+      visit_value(visitor, "last_weight", from.last_weight);
+      visit_value(visitor, "missed_weight", from.missed_weight);
     });
   }
 
@@ -375,10 +394,11 @@ private:
 class push_sum_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.choice("step_on", options_.step_on, {"sum", "ratio"},
-                   "variable that the local step updates: the numerator x "
-                   "(sum, as published), or x/y (ratio), which tolerates "
-                   "dropped messages and stragglers");
+    visitor.choice(
+      "step_on", options_.step_on, {"sum", "ratio"},
+      "where the local step is applied, given that a node's parameters are the "
+      "push-sum numerator x divided by the weight y: to x (sum, as published), "
+      "or to x/y (ratio), which tolerates dropped messages and stragglers");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {

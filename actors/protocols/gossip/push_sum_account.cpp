@@ -27,17 +27,18 @@ void mass_sum::add(const at::Tensor& more, double weight, double factor) {
   y += factor * weight;
 }
 
-void visit_value(state_visitor& visitor, std::string_view name, mass_sum& x) {
+void visit_value(state_visitor& visitor, std::string_view name,
+                 mass_sum& mass) {
   visitor.enter(name);
-  visit_value(visitor, "x", x.x);
-  visit_value(visitor, "y", x.y);
+  visit_value(visitor, "x", mass.x);
+  visit_value(visitor, "y", mass.y);
   visitor.leave();
 }
 
-void push_sum_account::substitute(const mass_sum& x, double own_weight) {
+void push_sum_account::substitute(const mass_sum& mass, double own_weight) {
   usual_weight_ = std::min(own_weight, 1.);
-  balance_.add(x.x, x.y, -1);
-  substituted_ += x.y;
+  balance_.add(mass.x, mass.y, -1);
+  substituted_ += mass.y;
   is_sender_alive_ = false;
 }
 

@@ -28,7 +28,9 @@ struct sparta_protocol : neighbor_protocol {
 
   void options(option_visitor& visitor) override {
     visitor.real("ratio", ratio, {.min = 0, .max = 1, .min_open = true},
-                 "fraction of the parameters averaged in each step");
+                 "fraction of the parameters that neighbors exchange and "
+                 "average in each step; all nodes draw the same random subset, "
+                 "and a new one in every step");
   }
 
   round_cost cost(const node_setting& node) const override {
@@ -74,6 +76,7 @@ private:
   }
 
   void exchange() {
+    // All nodes derive the same indices from the step, so only values are sent.
     auto subset = gather_elements(weights(), elements_of(step()));
     neighbors_.exchange(sparta_message{subset}, &sparta_peer::average);
   }
@@ -92,6 +95,7 @@ private:
         received[neighbors_.index_of(arrival.from)] = arrival->weights;
         fresh[neighbors_.index_of(arrival.from)] = true;
       }
+      // Average only that step's subset, and leave the other parameters alone.
       auto elements = elements_of(number);
       auto own = gather_elements(weights(), elements);
       auto mean = at::empty_like(own);

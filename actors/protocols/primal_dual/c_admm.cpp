@@ -13,10 +13,12 @@ public:
 
   void options(option_visitor& visitor) override {
     visitor.real("rho", options_.rho, positive(),
-                 "weight of the consensus constraint");
-    visitor.real("mu", options_.mu, positive(),
-                 "inverse step size; must be large relative to the curvature "
-                 "of the losses");
+                 "penalty on the difference between the parameters of "
+                 "neighbors; a larger value pulls them together more strongly");
+    visitor.real(
+      "mu", options_.mu, positive(),
+      "inverse step size of the update, which replaces the optimizer; must be "
+      "large relative to the curvature of the losses");
   }
 
   peer_traits traits() const override {
@@ -38,8 +40,11 @@ public:
   }
 
   void update(peer_node& node) const override {
-    for (const auto& j : node.neighbors())
-      node.record_flow(j, "weights", node.weights(), -options_.rho);
+    // Both ends of an edge change their multipliers by opposite amounts. Record
+    // this end's, so that `flow_repair` can make up for a lost message.
+    for (const auto& peer : node.neighbors())
+      node.record_flow(peer, "weights", node.weights(), -options_.rho);
+    // Update the multiplier and then the parameters, in one pass.
     auto multiplier = node.state().buffer("multiplier").writable();
     node.weights_buffer().renew([&](const at::Tensor& next) {
       caps::c_admm(options_, node.weights(), node.gradient(),

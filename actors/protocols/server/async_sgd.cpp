@@ -58,15 +58,18 @@ struct async_sgd_protocol : parameter_server_protocol {
     serving.describe(visitor);
     visitor.real("max_staleness", settings.max_staleness,
                  {.min = 0, .max = std::numeric_limits<double>::infinity()},
-                 "maximum steps a worker may be ahead of the slowest one "
-                 "(stale synchronous parallel); inf: unbounded");
+                 "maximum number of steps that a worker may be ahead of the "
+                 "slowest worker before the server makes it wait (stale "
+                 "synchronous parallel); inf never waits");
     visitor.choice("staleness_rate", settings.staleness_rate,
                    {"constant", "inverse"},
-                   "learning rate for stale gradients: constant, or divided by "
-                   "the staleness (inverse)");
+                   "learning rate for a gradient that was computed on outdated "
+                   "parameters: unchanged (constant), or divided by the number "
+                   "of server updates since those parameters (inverse)");
     visitor.real("compensation", settings.compensation, non_negative(),
-                 "lambda of DC-ASGD delay compensation, g + lambda g g (w - "
-                 "w_old); 0 disables it");
+                 "strength lambda of DC-ASGD, which corrects a gradient g from "
+                 "the outdated parameters w_old for the current ones w, as g + "
+                 "lambda g^2 (w - w_old); 0 disables it");
     if (settings.max_staleness == 0)
       visitor.mark_ineffective("shared_steps", "max_staleness is 0");
   }
@@ -102,6 +105,7 @@ struct async_sgd_protocol : parameter_server_protocol {
   async_options settings;
 };
 
+/// Applies each gradient on arrival. The workers are `gradient_worker`s.
 class async_server final : public role {
 public:
   async_server(node_context& node, const async_sgd_protocol& method)
@@ -122,9 +126,13 @@ public:
 
 private:
   void apply(const incoming<worker_push>& push) {
+    // The server's step counts its updates, and the push names the version of
+    // the parameters that the worker used.
     auto staleness = step() - static_cast<int64_t>(push.version);
     ++staleness_.counts[push.from][staleness];
     ++steps_ahead_.counts[push.from][bin_of_lead(push.step - slowest())];
+    // Apply the gradient without waiting for others. If it came from the
+    // slowest worker, the staleness bound may now let faster ones continue.
     auto slows_down = options_.staleness_rate == "inverse" && staleness > 1;
     if (workers_.update(node().optimizer(),
                         workers_.weighted(push.from, compensated(push)), 1,
@@ -132,6 +140,8 @@ private:
       release();
   }
 
+  /// Returns the pushed gradient, extrapolated from the parameters that the
+  /// worker pulled to the current ones (DC-ASGD).
   at::Tensor compensated(const incoming<worker_push>& push) {
     const auto& pulled = workers_[push.from].parameters;
     if (options_.compensation == 0 || !pulled.defined())

@@ -18,8 +18,9 @@ struct ringmaster_protocol : parameter_server_protocol {
 
   void options(option_visitor& visitor) override {
     visitor.integer("delay_threshold", threshold, at_least(1),
-                    "threshold R: the server discards a gradient if it has "
-                    "made at least R updates since the worker's last pull");
+                    "threshold R, in server updates: the server discards a "
+                    "gradient as too stale if it has made at least R updates "
+                    "since the worker received its parameters");
   }
 
   std::optional<objective_traits>
@@ -58,12 +59,15 @@ public:
 
 private:
   void apply(const incoming<worker_push>& push) {
+    // Discarding old gradients bounds the staleness without blocking any
+    // worker.
     auto delay = step() - static_cast<int64_t>(push.version);
     if (delay < threshold_)
       workers_.update(node().optimizer(),
                       workers_.weighted(push.from, push->gradient));
     else
       ++discarded_[push.from];
+    // In both cases, the worker continues from the latest parameters.
     workers_.reply(push.from);
   }
 

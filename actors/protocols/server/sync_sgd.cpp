@@ -10,6 +10,7 @@ namespace caps {
 
 namespace {
 
+/// The algorithm is in `make_synchronous_server` and `gradient_worker`.
 class sync_sgd_factory final : public parameter_server_protocol {
 public:
   sync_sgd_factory() : parameter_server_protocol("sync_sgd") {}
@@ -20,8 +21,9 @@ public:
                  "clip the averaged gradient to this L2 norm, as "
                  "clip_grad_norm_ does with DDP; 0 disables clipping");
     visitor.integer("backup_workers", backup_workers_, at_least(0),
-                    "number of slowest workers that a step does not wait for; "
-                    "their gradients are dropped");
+                    "number of workers that a step does not wait for, to "
+                    "tolerate stragglers; the server averages the gradients "
+                    "that arrive first and drops the others");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
