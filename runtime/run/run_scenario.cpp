@@ -4,6 +4,7 @@
 #include "runtime/cluster/control/host_budget.hpp"
 #include "runtime/cluster/control/host_policy.hpp"
 #include "runtime/cluster/control/launch.hpp"
+#include "runtime/cluster/hosts/cluster_head.hpp"
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
 #include "runtime/engine/planning/node_data.hpp"
@@ -21,19 +22,137 @@
 #include "runtime/scenario/access_policy.hpp"
 #include "runtime/scenario/source_files.hpp"
 
+#include <atomic>
 #include <optional>
 #include <utility>
 
-#include "runtime/cluster/hosts/cluster_head.hpp"
 #include <unistd.h>
 
 namespace caps {
 
 namespace {
 
-/// A worker that the head has started itself reads the scenario in the run's
-/// directory, and loads the same code as the head. An agent receives only the
-/// scenario.
+/// Installs the signal handlers, and returns the settings that follow from the
+/// command line.
+run_settings initial_settings(const run_options& options, bool is_head) {
+  run_settings settings;
+  settings.threads = options.thread_count();
+  settings.processes = options.processes;
+  settings.interrupted = &watch_interrupts(is_head);
+  ignore_sigpipe();
+  return settings;
+}
+
+// -- the head: the process that the user started ------------------------------
+
+/// Reads the scenario, loads its data and code, and checks the options.
+run_plan plan_for_head(const run_options& options, const components& registry,
+                       setup_phase& setup) {
+  auto loaded = load_run(options, registry);
+  if (options.processes > 1)
+    ensure_files_for_launch(options.processes);
+  auto plan = make_plan(std::move(loaded), &setup);
+  check_selected_metrics(plan);
+  if (options.view
+      && parse_recording_level(plan.scenario.recording) == recording_level::off)
+    throw input_error(
+      "--view requires a recording, but recording.level is \"off\"");
+  if (options.on_hosts())
+    plan = with_data_schema(std::move(plan));
+  return plan;
+}
+
+/// Copies the options that concern the outputs, except for their directory.
+report_options report_options_from(const run_options& options) {
+  report_options reports;
+  reports.force = options.force;
+  reports.origin = options.scenario.string();
+  reports.log_level = options.log_level;
+  reports.quiet = options.quiet;
+  reports.json = options.json;
+  reports.extra_observer = options.extra_observer;
+  return reports;
+}
+
+/// Lets the caller end a run early: a C++ caller through its observer, and a
+/// Python caller through callbacks that receive each row of metrics.csv.
+class caller_control {
+public:
+  /// Makes `settings` and `reports` refer to this object, which must therefore
+  /// outlive the run.
+  caller_control(const run_options& options, run_settings& settings,
+                 report_options& reports)
+    : callbacks_(options.callback_fd) {
+    if (options.extra_observer != nullptr)
+      settings.cancel_requested = &options.extra_observer->cancel_requested;
+    if (options.callback_fd < 0)
+      return;
+    settings.finish_requested = &finish_requested_;
+    // Waiting for the answer makes the stop deterministic.
+    reports.on_row = [this](const auto& row) {
+      callbacks_.send(row);
+      if (callbacks_.receive() == "true")
+        finish_requested_ = true;
+    };
+  }
+
+private:
+  json_channel callbacks_;
+  std::atomic<bool> finish_requested_ = false;
+};
+
+/// Plans the run, executes it and writes its results. In a run of one process,
+/// the head also executes all nodes.
+exit_code run_head_process(const run_options& options,
+                           const components& registry,
+                           const std::optional<job>& scheduler_job) {
+  auto settings = initial_settings(options, /*is_head=*/true);
+  setup_phase setup{{settings.interrupted, !options.quiet}};
+  settings.setup = &setup;
+
+  // Plan. A scheduler starts all hosts at once, so they are told to wait while
+  // the head loads the data.
+  setup.begin("reading the scenario");
+  auto hosts = hosts_of(options, scheduler_job);
+  auto early_listener = scheduler_job ? postpone_hosts(*hosts) : nullptr;
+  auto plan = plan_for_head(options, registry, setup);
+
+  // Place the nodes in this process, in local processes or on hosts.
+  execution training{plan, settings, options.processes, std::move(hosts)};
+  auto reports = report_options_from(options);
+  reports.warnings = training.warnings();
+  if (!options.quiet)
+    for (const auto& warning : all_warnings(plan, reports))
+      print_diagnostic("warning: {}\n", warning);
+
+  // Choose where the results go.
+  setup.begin("opening the output directory");
+  auto out = options.out.empty() ? default_output_directory(plan.scenario.name)
+                                 : options.out;
+  reports.out = out;
+  settings.parts = plan_recording_shards(plan, settings.processes, out);
+  caller_control control{options, settings, reports};
+
+  // Train. `run_and_report` first moves earlier results aside, so the viewer
+  // cannot open the recording of an earlier run.
+  std::optional<viewer_process> page;
+  auto train = [&](const run_services& services, memory_meter& memory) {
+    early_listener.reset(); // frees the head's port
+    if (options.view)
+      page.emplace(out, options.json);
+    return training.run(out, services, memory, options.metrics_port);
+  };
+  auto code = run_and_report(plan, settings, reports, train);
+  if (page)
+    page->wait_for_interrupt();
+  return code;
+}
+
+// -- a process that the head or a host's `join` command started ---------------
+
+/// Selects the code that the scenario may load. A host that does not trust the
+/// head applies its own policy. Any other process loads the same code as the
+/// head.
 components worker_components(components registry, const launch_spec& spec,
                              const std::filesystem::path& scenario_file) {
   if (spec.policy.is_enforced)
@@ -42,122 +161,56 @@ components worker_components(components registry, const launch_spec& spec,
   return with_kept_sources(std::move(registry), scenario_file, false);
 }
 
+/// Narrows the run's policy if this host does not trust the head.
 release_policy on_host_of(const launch_spec& spec, release_policy run) {
   return spec.policy.is_enforced ? run.on_guarded_host() : run;
 }
 
-/// @param spec the launch specification from the parent; empty if the user
-///   started this process
-/// @param disclosures is set as soon as the scenario is read
-exit_code run_with_launch_spec(const run_options& options,
-                               const components& registry,
-                               const std::optional<job>& job,
-                               const launch_spec& spec,
-                               release_policy& disclosures) {
-  run_settings settings;
-  settings.threads = options.thread_count();
-  settings.processes = options.processes;
-  // A worker process exits together with its launcher.
-  auto joins = options.launch_spec_fd >= 0;
-  settings.interrupted = &watch_interrupts(!joins);
-  ignore_sigpipe();
-  auto parent_heartbeat = joins ? start_parent_heartbeat(spec) : nullptr;
-  setup_phase setup{
-    {joins ? nullptr : settings.interrupted, !joins && !options.quiet}};
-  settings.setup = &setup;
-  setup.begin("reading the scenario");
-  auto hosts = hosts_of(options, job);
-  auto early_listener = job ? postpone_hosts(*hosts) : nullptr;
-  check_pinned_files(spec.policy); // reading a scenario executes its code
-  auto loaded = load_run(
-    options,
-    joins ? worker_components(registry, spec, options.scenario) : registry);
-  disclosures = release_policy_of(loaded.scenario);
-  check_host_scenario(loaded.scenario, spec);
-  // Loading may re-execute the program, which then reads the file again.
-  if (joins)
+/// Builds the plan from the head's scenario, and executes the nodes that the
+/// `launch_spec` assigns to this process.
+exit_code run_child_process(const run_options& options,
+                            const components& registry) {
+  auto spec = read_launch_spec(options.launch_spec_fd);
+  // Decides whether the head may see the text of an error.
+  release_policy disclosures;
+  try {
+    auto settings = initial_settings(options, /*is_head=*/false);
+    auto parent_heartbeat = start_parent_heartbeat(spec);
+    setup_phase setup{{.interrupted = nullptr, .shown = false}};
+    settings.setup = &setup;
+
+    // Reading a scenario executes its code, so check the files first.
+    check_pinned_files(spec.policy);
+    auto loaded
+      = load_run(options, worker_components(registry, spec, options.scenario));
+    disclosures = release_policy_of(loaded.scenario);
+    check_host_scenario(loaded.scenario, spec);
+    // Not earlier: `load_run` may re-execute the program, which then reads the
+    // launch specification again.
     ::close(options.launch_spec_fd);
-  if (!joins && options.processes > 1)
-    ensure_files_for_launch(options.processes);
-  if (joins)
-    omit_test_set(loaded.scenario);
-  auto plan = make_plan(std::move(loaded), &setup);
-  if (joins) {
+
+    omit_test_set(loaded.scenario); // the evaluator runs in the head
+    auto plan = make_plan(std::move(loaded), &setup);
     plan.training.disclosures = on_host_of(spec, plan.training.disclosures);
     apply_host_budget(plan, spec);
     setup.end();
     return run_launched_worker(plan, settings, spec, options.scenario);
+  } catch (const error& e) {
+    write_exit_reason(spec, options.scenario, on_host_of(spec, disclosures), e);
+    throw;
   }
-  check_selected_metrics(plan);
-  if (options.view
-      && parse_recording_level(plan.scenario.recording) == recording_level::off)
-    throw input_error(
-      "--view requires a recording, but recording.level is \"off\"");
-  if (hosts)
-    plan = with_data_schema(std::move(plan));
-  execution training{plan, settings, options.processes, std::move(hosts)};
-  report_options reports;
-  reports.warnings = training.warnings();
-  if (!options.quiet)
-    for (const auto& x : all_warnings(plan, reports))
-      print_diagnostic("warning: {}\n", x);
-  setup.begin("opening the output directory");
-  auto out = options.out.empty() ? default_output_directory(plan.scenario.name)
-                                 : options.out;
-  settings.parts = plan_recording_shards(plan, settings.processes, out);
-  reports.out = out;
-  reports.force = options.force;
-  reports.origin = options.scenario.string();
-  reports.log_level = options.log_level;
-  reports.quiet = options.quiet;
-  reports.json = options.json;
-  reports.extra_observer = options.extra_observer;
-  settings.cancel_requested = options.extra_observer != nullptr
-                                ? &options.extra_observer->cancel_requested
-                                : nullptr;
-  std::atomic<bool> finish_requested = false;
-  json_channel callbacks{options.callback_fd};
-  if (options.callback_fd >= 0) {
-    settings.finish_requested = &finish_requested;
-    // Waiting for the answer makes the stop deterministic.
-    reports.on_row = [&](const auto& row) {
-      callbacks.send(row);
-      if (callbacks.receive() == "true")
-        finish_requested = true;
-    };
-  }
-  std::optional<viewer_process> page;
-  auto code = run_and_report(
-    plan, settings, reports,
-    [&](const run_services& services, memory_meter& memory) {
-      early_listener.reset();
-      // Earlier results have been moved aside by now.
-      if (options.view)
-        page.emplace(out, options.json);
-      return training.run(out, services, memory, options.metrics_port);
-    });
-  if (page)
-    page->wait_for_interrupt();
-  return code;
 }
 
 } // namespace
 
 exit_code run_scenario(const run_options& options, const components& registry) {
+  if (options.launch_spec_fd >= 0)
+    return run_child_process(options, registry);
+  // A scheduler runs the same command on every host, and one becomes the head.
   auto scheduler_job = job_of(options, !options.hosts.empty());
   if (scheduler_job && !scheduler_job->is_head())
     return join_head(*scheduler_job, options);
-  auto spec = options.launch_spec_fd >= 0
-                ? read_launch_spec(options.launch_spec_fd)
-                : launch_spec{};
-  release_policy disclosures;
-  try {
-    return run_with_launch_spec(options, registry, scheduler_job, spec,
-                                disclosures);
-  } catch (const error& e) {
-    write_exit_reason(spec, options.scenario, on_host_of(spec, disclosures), e);
-    throw;
-  }
+  return run_head_process(options, registry, scheduler_job);
 }
 
 } // namespace caps
