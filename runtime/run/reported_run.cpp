@@ -150,8 +150,10 @@ void check_space_for_weights(const run_plan& plan,
                             human_bytes(needed), human_bytes(free)));
 }
 
-/// Returns the warnings that the results may contain. Those that start with
-/// "privacy: " are fixed texts that qualify the guarantee.
+/// Returns the warnings that may appear in the result files. A private run
+/// withholds warnings that depend on its samples. The exception is warnings
+/// that start with "privacy: ", which a Python task also raises (overlap.py).
+/// They are fixed texts that say where the guarantee does not hold.
 std::vector<std::string> released_warnings(const run_plan& plan,
                                            const report_options& options) {
   auto result = all_warnings(plan, options);
@@ -350,9 +352,10 @@ void watch_time_budget(const run_plan& plan, status_tracker& status) {
 
 /// Adds the recorder that the scenario requests; returns null if recording is
 /// off.
-recorder* record(const run_plan& plan, const run_settings& settings,
-                 const report_options& options,
-                 const std::shared_ptr<spdlog::logger>& log, observers& all) {
+recorder* add_recorder(const run_plan& plan, const run_settings& settings,
+                       const report_options& options,
+                       const std::shared_ptr<spdlog::logger>& log,
+                       observers& all) {
   auto recorder_settings = recording_options(plan);
   recorder_settings.file = options.out / "run.caps";
   recorder_settings.on_failure = [log](const std::string& reason) {
@@ -387,6 +390,125 @@ recorder* record(const run_plan& plan, const run_settings& settings,
   if (options.prefix_length > 0)
     metadata.meta["told"] = std::to_string(options.prefix_length);
   return &all.add<recorder>(std::move(recorder_settings), std::move(metadata));
+}
+
+/// Claims the names of all result files, and writes the files that describe the
+/// run.
+void write_run_inputs(const run_plan& plan, const run_settings& settings,
+                      output_directory& results) {
+  results.claim(result_file_names(plan.nodes.size()));
+  if (settings.parts)
+    results.claim(shard_file_names(settings.parts, settings.processes));
+  write_file(results.path() / "scenario.toml", to_toml(plan.scenario));
+  write_file(results.path() / outline_file, plan.facts.outline.json() + "\n");
+}
+
+/// Opens log.txt. A resumed run continues its earlier log.
+std::shared_ptr<spdlog::logger> begin_run_log(const run_settings& settings,
+                                              const report_options& options,
+                                              const output_directory& results) {
+  const auto& out = options.out;
+  if (options.caught_up
+      && std::filesystem::exists(results.earlier() / "log.txt"))
+    std::filesystem::copy_file(path_beneath(results.earlier(), "log.txt"),
+                               out / "log.txt");
+  auto log = open_log(out / "log.txt", options.log_level);
+  log->info("{} runs scenario {} with {} threads", version_text(),
+            options.origin, settings.threads);
+  if (settings.from != nullptr)
+    log->info("resuming from the run snapshot after event {}",
+              settings.from->position);
+  return log;
+}
+
+/// Adds the warnings from planning to the log and to the run's status.
+void log_plan_warnings(const run_plan& plan, const report_options& options,
+                       spdlog::logger& log, status_tracker& status) {
+  auto warnings = released_warnings(plan, options);
+  // No file contains a withheld warning, so even a quiet run prints it.
+  for (const auto& text : all_warnings(plan, options))
+    if (options.quiet && std::ranges::count(warnings, text) == 0)
+      print_diagnostic("warning: {}\n", text);
+  for (const auto& text : warnings) {
+    log.warn("{}", text);
+    status.warn(text);
+  }
+}
+
+/// Enables the warnings that depend on how the run goes.
+void watch_run(const run_plan& plan, const report_options& options,
+               status_tracker& status) {
+  watch_faults(plan, status);
+  watch_stragglers(plan, status);
+  watch_time_budget(plan, status);
+  if (options.changes.empty()) // a fork may have changed the bandwidths
+    status.watch_link_backlog(
+      std::bind_front(measured_link_backlog, std::cref(plan)));
+}
+
+/// Adds the writers of the CSV files. Returns the observer that measures the
+/// nodes' availability, or null if the run has none.
+const availability* add_csv_writers(const run_plan& plan,
+                                    const run_description& description,
+                                    const report_options& options,
+                                    observers& all) {
+  const auto& out = options.out;
+  all.add<metrics_csv>(out / "metrics.csv", description.declared,
+                       plan.scenario.report_unit(), options.on_row);
+  add_edges_csv(all, out / "edges.csv", plan.scenario.report_unit());
+  if (plan.scenario.rounds_every > 0)
+    add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
+  const availability* availability_stats = nullptr;
+  if (plan.membership != nullptr) {
+    add_views_csv(all, out / "views.csv");
+    if (!plan.training.has_idle_nodes) // an idle client loses no goodput
+      availability_stats = &all.add<availability>(
+        plan.scenario.nodes, plan.membership->absent,
+        !plan.training.servers.empty(), plan.facts.outline.local_steps,
+        plan.training.times.has_interval());
+  }
+  add_protocol_csv(all, out / "protocol.csv", plan.scenario.report_unit());
+  return availability_stats;
+}
+
+/// Adds the writers of the final weights and of the checkpoints.
+void add_weight_writers(const run_plan& plan, const report_options& options,
+                        const output_directory& results, observers& all) {
+  const auto& out = options.out;
+  auto run_metadata = data_metadata(plan);
+  run_metadata["scenario"] = plan.scenario.name;
+  if (plan.facts.has_weights)
+    add_weights_files(all, out, plan.model, run_metadata);
+  if (checkpoint_options checkpointing{
+        intervals_of(plan).checkpoint, intervals_of(plan).evaluation,
+        plan.scenario.checkpoint_keep, plan.scenario.checkpoint_best,
+        plan.nodes.size(), plan.metrics, plan.scenario.report_unit()};
+      checkpointing.wanted())
+    all.add<checkpoint_files>(out, previous_results_directory(results, options),
+                              checkpointing, plan.model, run_metadata);
+}
+
+/// Prints the error of a failed run, and the diagnosis of a run that diverged
+/// or looks unhealthy.
+void explain_run_end(const run_plan& plan, const run_settings& settings,
+                     const report_options& options, const run_end& end,
+                     spdlog::logger& log) {
+  auto was_canceled = end.code == exit_code::interrupted
+                      && options.extra_observer != nullptr
+                      && options.extra_observer->cancel_requested;
+  if (!end.text.empty() && !was_canceled)
+    print_diagnostic("error: {}\n", end.text);
+  // A quiet run explains only its divergence.
+  if (end.code == exit_code::diverged
+      || (end.code == exit_code::success && !options.quiet && !options.json))
+    if (auto text = final_diagnosis(plan, settings, options.out, end);
+        !text.empty()) {
+      log.warn("diagnosis: {}", text.substr(0, text.size() - 1));
+      if (end.code == exit_code::success)
+        print("\n{}", text);
+      else
+        print_diagnostic("{}", text);
+    }
 }
 
 } // namespace
@@ -433,83 +555,40 @@ std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
 exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                          const report_options& options,
                          const run_driver& execute) {
-  const auto& x = plan.scenario;
   const auto& out = options.out;
+  // Prepare the directory. Earlier results stay in a backup until
+  // `output_committer` sees the nodes run, so a failed start loses nothing.
   load_client_test_sets(plan);
   output_directory results{out, options.force};
   check_space_for_weights(plan, out);
   auto longer_runs = time_longer_runs(plan, settings, options);
-  results.claim(result_file_names(plan.nodes.size()));
-  if (settings.parts)
-    results.claim(shard_file_names(settings.parts, settings.processes));
-  write_file(out / "scenario.toml", to_toml(x));
-  write_file(out / outline_file, plan.facts.outline.json() + "\n");
-  if (options.caught_up
-      && std::filesystem::exists(results.earlier() / "log.txt"))
-    std::filesystem::copy_file(path_beneath(results.earlier(), "log.txt"),
-                               out / "log.txt");
-  auto log = open_log(out / "log.txt", options.log_level);
-  log->info("{} runs scenario {} with {} threads", version_text(),
-            options.origin, settings.threads);
-  if (settings.from != nullptr)
-    log->info("resuming from the run snapshot after event {}",
-              settings.from->position);
+  write_run_inputs(plan, settings, results);
+  auto log = begin_run_log(settings, options, results);
 
+  // `all` forwards each event to the observers, and derives the run's status.
   memory_meter memory;
   status_tracker all{[&] { return initial_weight_norm(plan.training); }};
-  auto warnings = released_warnings(plan, options);
-  for (const auto& text : all_warnings(plan, options))
-    if (options.quiet && std::ranges::count(warnings, text) == 0)
-      print_diagnostic("warning: {}\n", text); // no file has it
-  for (const auto& text : warnings) {
-    log->warn("{}", text);
-    all.warn(text);
-  }
+  log_plan_warnings(plan, options, *log, all);
   std::optional<privacy_report> privacy;
   if (plan.training.privacy != nullptr
       && !privacy.emplace(plan, settings.has_remote_hosts, all)
             .warning()
             .empty())
     all.warn(privacy->warning());
-  all.add<source_writer>(results, *x.sources);
-  watch_faults(plan, all);
-  watch_stragglers(plan, all);
-  watch_time_budget(plan, all);
-  if (options.changes.empty()) // a fork may have changed the bandwidths
-    all.watch_link_backlog(
-      std::bind_front(measured_link_backlog, std::cref(plan)));
-  auto& earlier
+  all.add<source_writer>(results, *plan.scenario.sources);
+  watch_run(plan, options, all);
+
+  // Add one observer per output. They receive each event in this order.
+  auto& committer
     = all.add<output_committer>(results, options, plan.nodes.size());
-  auto recording = record(plan, settings, options, log, all);
-  earlier.watch(recording);
+  auto recording = add_recorder(plan, settings, options, log, all);
+  committer.watch(recording);
   auto description = describe_run(plan, settings);
-  all.add<metrics_csv>(out / "metrics.csv", description.declared,
-                       x.report_unit(), options.on_row);
-  add_edges_csv(all, out / "edges.csv", x.report_unit());
-  if (x.rounds_every > 0)
-    add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
-  const availability* availability_stats = nullptr;
-  if (plan.membership != nullptr) {
-    add_views_csv(all, out / "views.csv");
-    if (!plan.training.has_idle_nodes) // an idle client loses no goodput
-      availability_stats = &all.add<availability>(
-        x.nodes, plan.membership->absent, !plan.training.servers.empty(),
-        plan.facts.outline.local_steps, plan.training.times.has_interval());
-  }
-  add_protocol_csv(all, out / "protocol.csv", x.report_unit());
-  auto events = x.report_tensorboard ? &add_tensorboard_observer(plan, out, all)
-                                     : nullptr;
-  auto run_metadata = data_metadata(plan);
-  run_metadata["scenario"] = x.name;
-  if (plan.facts.has_weights)
-    add_weights_files(all, out, plan.model, run_metadata);
-  if (checkpoint_options checkpointing{
-        intervals_of(plan).checkpoint, intervals_of(plan).evaluation,
-        x.checkpoint_keep, x.checkpoint_best, plan.nodes.size(), plan.metrics,
-        x.report_unit()};
-      checkpointing.wanted())
-    all.add<checkpoint_files>(out, previous_results_directory(results, options),
-                              checkpointing, plan.model, run_metadata);
+  auto availability_stats = add_csv_writers(plan, description, options, all);
+  auto event_files = plan.scenario.report_tensorboard
+                       ? &add_tensorboard_observer(plan, out, all)
+                       : nullptr;
+  add_weight_writers(plan, options, results, all);
   const auto& rates = all.add<throughput>(plan, std::move(longer_runs));
   auto& outcome = all.add<summary>(out / "summary.json", description, memory);
   outcome.attach(rates);
@@ -519,10 +598,10 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     outcome.attach(*recording);
   if (availability_stats != nullptr)
     outcome.attach(*availability_stats);
-  auto clients = x.evaluation_per_client
+  auto clients = plan.scenario.evaluation_per_client
                    ? &all.add<client_report>(describe_clients(plan))
                    : nullptr;
-  add_run_log(all, log, x.report_unit());
+  add_run_log(all, log, plan.scenario.report_unit());
   if (options.extra_observer != nullptr)
     all.add(options.extra_observer->make_observer(plan));
   if (!options.quiet && !options.json) {
@@ -537,17 +616,21 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     terminal.print_header(out);
     terminal.print(describe_directions(plan));
   }
+
+  // Train. In a private run, events first pass `privacy`, which adds epsilon.
   run_services services{privacy ? static_cast<run_observer&>(*privacy) : all};
   // The head of a multi-process run has no nodes, but its coordinator and
   // evaluator are part of run snapshots.
   if (recording != nullptr && (recording->wants_events() || settings.parts))
     services.events = recording;
   auto end = all.assess(execute(services, memory));
+
+  // Write the outputs that need the whole run.
   if (settings.parts && recording != nullptr)
     outcome.set_merged_recording(merge_run_shards(
       settings.parts, settings.processes, out / "run.caps",
-      parse_recording_level(x.recording), *log, options.quiet));
-  earlier.end(end);
+      parse_recording_level(plan.scenario.recording), *log, options.quiet));
+  committer.end(end);
   if (clients != nullptr && end.code == exit_code::success) {
     clients->evaluate(settings.threads);
     write_file(out / "clients.csv", clients->csv());
@@ -555,25 +638,11 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     if (!options.quiet && !options.json)
       print("{}", clients->text());
   }
-  if (events != nullptr)
-    add_staleness(*events, out, *log);
-  if (x.report_html)
+  if (event_files != nullptr)
+    add_staleness(*event_files, out, *log);
+  if (plan.scenario.report_html)
     write_report(plan, settings, options, *log);
-  auto was_canceled = end.code == exit_code::interrupted
-                      && options.extra_observer != nullptr
-                      && options.extra_observer->cancel_requested;
-  if (!end.text.empty() && !was_canceled)
-    print_diagnostic("error: {}\n", end.text);
-  // A quiet run explains only its divergence.
-  if (end.code == exit_code::diverged
-      || (end.code == exit_code::success && !options.quiet && !options.json))
-    if (auto text = final_diagnosis(plan, settings, out, end); !text.empty()) {
-      log->warn("diagnosis: {}", text.substr(0, text.size() - 1));
-      if (end.code == exit_code::success)
-        print("\n{}", text);
-      else
-        print_diagnostic("{}", text);
-    }
+  explain_run_end(plan, settings, options, end, *log);
   if (options.json) {
     print("{}", outcome.json());
     flush_standard_output();
