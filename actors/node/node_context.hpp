@@ -79,6 +79,9 @@ public:
   bool has_batch_statistics() const noexcept {
     return training_.has_batch_statistics();
   }
+  bool releases_diagnostics() const noexcept {
+    return training_.releases_diagnostics();
+  }
   int64_t step() const noexcept { return training_.step(); }
   int64_t steps_total() const noexcept { return training_.steps_total(); }
   bool is_last_step() const noexcept { return training_.is_last_step(); }

@@ -114,6 +114,9 @@ public:
   bool has_batch_statistics() const noexcept override {
     return parts_.disclosures.allows(disclosure::batch_statistics);
   }
+  bool releases_diagnostics() const noexcept override {
+    return parts_.disclosures.allows(disclosure::diagnostics);
+  }
   int64_t step() const noexcept override {
     return parts_.step() - parts_.training.steps_to_repeat();
   }

@@ -105,6 +105,9 @@ public:
   /// False if the loss and the accuracy of batches are withheld: they are 0.
   virtual bool has_batch_statistics() const noexcept { return true; }
 
+  /// False if [privacy] withholds the metrics that the protocol logs.
+  virtual bool releases_diagnostics() const noexcept { return true; }
+
   // -- progress ---------------------------------------------------------------
 
   /// Local updates made so far; at a parameter server, the version of its

@@ -1,7 +1,6 @@
 #include "actors/protocols/core/role_base.hpp"
 
 #include "actors/node/privacy_budget.hpp"
-#include "actors/node/release_policy.hpp"
 #include "actors/protocols/core/attributed.hpp"
 #include "actors/protocols/core/handler_scope.hpp"
 #include "actors/protocols/core/in_place_guard.hpp"
@@ -19,15 +18,6 @@
 namespace caps {
 
 namespace {
-
-bool releases_own_metrics(node_context& node) {
-  if (node.privacy() == nullptr)
-    return true;
-  const auto& privacy = node.privacy()->config();
-  return release_policy{privacy.mode, privacy.is_simulated()}
-    .of_node(node.role() != node_role::parameter_server)
-    .allows(disclosure::diagnostics);
-}
 
 void visit_queued(state_visitor& visitor, auto& computations) {
   visit_list(visitor, "queued", computations, {},
@@ -357,7 +347,7 @@ void role_base::set_optimizer_state(const std::string& name,
 }
 
 void role_base::log_metric(const std::string& name, double value) {
-  if (!releases_own_metrics(node_)) // snapshots have the logged values too
+  if (!node_.releases_diagnostics()) // snapshots have the logged values too
     return node_.note(
       fmt::format("[privacy] withholds the protocol metric '{}'", name));
   auto i = std::ranges::find(logged_, name, &metric_value::name);
