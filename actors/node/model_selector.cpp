@@ -147,7 +147,7 @@ bool model_selector::lacks_reported_buffers() {
 
 void model_selector::visit_state(state_visitor& visitor) {
   // A snapshot omits a model that `reset` restores.
-  auto is_restoring = dynamic_cast<state_reader*>(&visitor) != nullptr;
+  auto is_restoring = is_state_reader(visitor);
   if (is_restoring)
     reset();
   else if (!kept_ || !keeps_model()

@@ -414,7 +414,7 @@ void node_stepper::visit_state(state_visitor& visitor) {
   gradients_.visit_state(visitor, parts_.messenger.system(), parts_.training);
   // A restarted node may not have moved its stream to its step yet.
   if (auto& is_restarted = parts_.config.is_restarted;
-      is_restarted || dynamic_cast<state_reader*>(&visitor) != nullptr)
+      is_restarted || is_state_reader(visitor))
     visit_added(visitor, "process",
                 [&] { visit_value(visitor, "restarted", is_restarted); });
   batch_metrics_.visit_state(visitor);

@@ -62,7 +62,7 @@ std::string saved_state_of(optimizer& rule) {
 void visit_unless_placeholder(state_visitor& visitor, std::string_view name,
                               flat_buffer& vector) {
   // A reader needs the tensor to check the saved one's shape.
-  auto is_restoring = dynamic_cast<state_reader*>(&visitor) != nullptr;
+  auto is_restoring = is_state_reader(visitor);
   auto value
     = is_restoring || vector.version() > 0 ? vector.read() : at::Tensor{};
   visitor.tensor(name, value);

@@ -188,7 +188,7 @@ at::Tensor state_reader::take(const std::string& name) {
 
 void visit_unless_zero(state_visitor& visitor, std::string_view name,
                        int64_t& value) {
-  if (dynamic_cast<state_reader*>(&visitor) != nullptr)
+  if (is_state_reader(visitor))
     value = 0;
   else if (value == 0)
     return;

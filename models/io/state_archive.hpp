@@ -96,6 +96,11 @@ private:
   bool checks_shapes_ = true;
 };
 
+/// Whether `visitor` restores state from an archive.
+inline bool is_state_reader(const state_visitor& visitor) {
+  return dynamic_cast<const state_reader*>(&visitor) != nullptr;
+}
+
 /// Calls `visit` under the prefix `name`, for state that an archive may lack.
 /// Restoring from such an archive leaves that state unchanged.
 template <class F>

@@ -157,7 +157,7 @@ void ring_replica::share_phase(state_visitor& visitor) {
   auto percent = owner_.node().schedule_percent();
   visit_unless_zero(visitor, "ring_percent", percent);
   owner_.node().set_schedule_percent(percent);
-  if (dynamic_cast<state_reader*>(&visitor) != nullptr)
+  if (is_state_reader(visitor))
     return visit_entry_point(visitor, entry_.emplace(entry_point{}));
   entry_point own{owner_.node().step()};
   if (is_in_phase_)
