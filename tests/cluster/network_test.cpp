@@ -4,6 +4,7 @@
 
 #include "tests/cluster/support/hosts.hpp"
 #include "tests/cluster/support/network.hpp"
+#include "tests/support/process.hpp"
 #include "tests/support/skip.hpp"
 
 #include <nlohmann/json.hpp>
@@ -21,11 +22,7 @@ using namespace std::chrono_literals;
 namespace {
 
 /// A link that is slower than the processes, also with a sanitizer.
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr int slow_link_mbit = 16;
-#else
-constexpr int slow_link_mbit = 100;
-#endif
+constexpr int slow_link_mbit = has_sanitizer ? 16 : 100;
 
 /// In bytes per second.
 constexpr double slow_link_rate = slow_link_mbit * 1e6 / 8;

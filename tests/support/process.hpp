@@ -31,12 +31,15 @@ struct process_options {
   std::filesystem::path errors;
 };
 
-/// Default time limit for waits, longer under sanitizers.
+/// Whether a sanitizer slows down the program under test.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-inline constexpr std::chrono::seconds default_timeout{480};
+inline constexpr bool has_sanitizer = true;
 #else
-inline constexpr std::chrono::seconds default_timeout{60};
+inline constexpr bool has_sanitizer = false;
 #endif
+
+/// Default time limit for waits.
+inline constexpr std::chrono::seconds default_timeout{has_sanitizer ? 480 : 60};
 
 /// A subprocess under test. It runs in its own process group, which is killed
 /// on destruction, so its descendants do not outlive the test unless they leave
