@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <sstream>
 #include <string>
 #include <string_view>
 
@@ -32,15 +31,18 @@ private:
 
 /// Whether a signature such as "@<>+a+b" has only types that are safe to load.
 /// CAF's own start with "@", and some of them nest or allocate without a bound.
-bool has_safe_types(const std::string& signature) {
+bool has_safe_types(std::string_view signature) {
   static constexpr std::string_view safe[]
     = {"@<>",     "@atom",   "@i8",       "@i16",      "@i32", "@i64",
        "@u8",     "@u16",    "@u32",      "@u64",      "@str", "@strmap",
        "@strset", "@strvec", "@timespan", "@timestamp"};
-  std::istringstream names{signature};
-  for (std::string name; std::getline(names, name, '+');)
+  for (size_t begin = 0; begin < signature.size();) {
+    auto end = std::min(signature.find('+', begin), signature.size());
+    auto name = signature.substr(begin, end - begin);
     if (name.starts_with('@') && std::ranges::count(safe, name) == 0)
       return false;
+    begin = end + 1;
+  }
   return true;
 }
 
