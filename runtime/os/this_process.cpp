@@ -14,6 +14,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+/// The control function of jemalloc; null with another allocator.
+extern "C" [[gnu::weak]] int mallctl(const char*, void*, size_t*, void*,
+                                     size_t);
+
 namespace caps {
 
 namespace {
@@ -80,6 +84,11 @@ uint64_t cgroup_memory_limit() {
                                                 "memory.limit_in_bytes"));
   }
   return result;
+}
+
+void release_freed_pages() {
+  if (mallctl != nullptr) // 4096 stands for all arenas
+    mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
 }
 
 size_t available_cores() {

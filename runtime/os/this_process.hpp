@@ -24,6 +24,11 @@ bool become_subreaper() noexcept;
 /// the largest value.
 uint64_t cgroup_memory_limit();
 
+/// Returns freed memory to the kernel. jemalloc is configured to keep it (see
+/// allocator_config.cpp), so the buffers of a large snapshot would otherwise
+/// add to every later peak. Does nothing with another allocator.
+void release_freed_pages();
+
 /// The number of cores that this process may use, which `taskset` and batch
 /// schedulers restrict. At least 1.
 size_t available_cores();

@@ -9,6 +9,7 @@
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/this_process.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/prefix_copy.hpp"
@@ -26,20 +27,9 @@
 #include <cmath>
 #include <utility>
 
-/// Of jemalloc; null with another allocator.
-extern "C" [[gnu::weak]] int mallctl(const char*, void*, size_t*, void*,
-                                     size_t);
-
 namespace caps {
 
 namespace {
-
-/// The allocator keeps freed pages (os/allocator_config.cpp), so the buffers of
-/// a large snapshot would add to every later peak.
-void release_freed_pages() {
-  if (mallctl != nullptr) // 4096 stands for all arenas
-    mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
-}
 
 size_t size_of(const model_snapshot& x) {
   return x.weights.size_bytes() + x.buffers.size_bytes();
