@@ -73,6 +73,8 @@ bool privacy_budget::enter_step(account& own) const {
 std::optional<private_random> privacy_budget::spend() {
   if (!config_->adds_noise(id_))
     throw error("[privacy] has no noise for this node, so it releases nothing");
+  // Check all accounts first, so that none is charged for a step that another
+  // account cannot afford.
   if (is_spent())
     return std::nullopt;
   if (config_->is_simulated())

@@ -111,6 +111,7 @@ private:
       good = count > 0;
       done += good ? static_cast<size_t>(count) : 0;
     }
+    // Not every implementation of minizip reports a wrong checksum on closing.
     if (unzCloseCurrentFile(archive_) != UNZ_OK || !good
         || crc32_of(*content) != info.crc)
       throw data_error(fmt::format("{}: is corrupt or truncated", origin));
