@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import fcntl
 import functools
-import os
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Callable
+from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -14,6 +12,7 @@ from .. import _files, _program
 from .._errors import InputError, printable
 from . import page, study_file, summary
 from .definition import Study
+from .directory_lock import directory_lock
 from .execution import Executor
 from .metric_check import check_metric
 from .planning import Options, check_options, plan_trials
@@ -85,7 +84,7 @@ def run_study(
         check_options(study, options)
         study = replace(study, seeds=study.seeds[: options.seeds])
         folder = options.out or default_folder(name)
-        with _locked(folder):
+        with directory_lock(folder):
             return _run_in(folder, study, options, queries, log)
 
 
@@ -140,22 +139,3 @@ def default_folder(name: str) -> Path:
         return _files.beneath(Path(), f"runs/{name}")
     except InputError as error:
         raise InputError(f"{error}; to write to runs/{name} anyway, name it with --out") from None
-
-
-@contextmanager
-def _locked(folder: Path) -> Iterator[None]:
-    """Create a directory, and keep other studies out of it."""
-    folder.mkdir(parents=True, exist_ok=True)
-    descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            raise InputError(
-                f"{folder}: in use by another study; choose another directory with --out"
-            ) from None
-        except OSError:
-            pass  # not every file system supports locks
-        yield
-    finally:
-        os.close(descriptor)

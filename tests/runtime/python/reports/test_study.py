@@ -1,6 +1,5 @@
 """`caps_runtime study` and `caps_runtime.study`, end to end."""
 
-import fcntl
 import json
 import os
 import shutil
@@ -17,6 +16,7 @@ from matplotlib.figure import Figure
 
 import caps_runtime as caps
 from caps_runtime.studies.definition import metric_of_field
+from caps_runtime.studies.directory_lock import directory_lock
 from caps_runtime.studies.metric_check import RUN_FIELDS
 
 BASE = """
@@ -203,13 +203,11 @@ def test_a_study_fails_if_all_selected_runs_diverged(finished):
 
 
 def test_a_study_locks_its_directory(finished):
-    other = os.open("runs/steps", os.O_RDONLY)
-    try:
-        fcntl.flock(other, fcntl.LOCK_EX)
-        with pytest.raises(caps.RunError, match="in use by another study"):
+    with directory_lock(Path("runs/steps")):
+        with pytest.raises(caps.RunError, match="in use by another command"):
             caps.study("steps.study.toml")
-    finally:
-        os.close(other)
+        assert "in use by another command" in finished.command(*COMMAND, code=2)
+    assert not Path("runs/steps/.caps-lock").exists()
 
 
 def test_a_run_that_cannot_start_is_reported(finished):
