@@ -40,7 +40,7 @@ Examples:
   caps_runtime test-protocol my_protocol.so --protocol my_protocol
   caps_runtime chaos scenarios/dsgd.toml --runs 10000 --jobs 2
   caps_runtime replay runs/ring3/run.caps
-  caps_runtime view runs/ring3
+  caps_runtime viewer runs/ring3
   caps_runtime report runs/ring3
   caps_runtime evaluate runs/ring3 --top-k 3
   caps_runtime landscape runs/ring3 --grid 51 --samples 2000

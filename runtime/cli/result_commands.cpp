@@ -15,7 +15,7 @@ exit_code view_runs(const viewer_options& options, const components& registry) {
   return serve_viewer(options, registry, check_simulation_memory);
 }
 
-void declare_view(CLI::App& app, viewer_options& options) {
+void declare_viewer(CLI::App& app, viewer_options& options) {
   app
     .add_option("runs", options.input_runs,
                 "Recordings (run.caps) or run directories, finished or in "
@@ -134,10 +134,10 @@ void declare_landscape(CLI::App& app, landscape_options& options) {
 
 void add_result_commands(command_line& cli) {
   cli.begin_group("Results");
-  cli.add("view",
+  cli.add("viewer",
           "Explore runs in a browser: node activity, stalls, messages in "
           "flight and learning curves.",
-          declare_view, view_runs);
+          declare_viewer, view_runs);
   cli.add_python("report",
                  "Write an HTML report on one or more runs: learning curves, "
                  "topology, classification metrics, tables.");

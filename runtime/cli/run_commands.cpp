@@ -69,9 +69,9 @@ void add_output_options(CLI::App& app, run_options& options) {
   add_force_option(app, options.force);
 }
 
-void add_view_option(CLI::App& app, run_options& options) {
+void add_viewer_option(CLI::App& app, run_options& options) {
   app.add_flag(
-    "--view", options.view,
+    "--viewer", options.viewer,
     "Serve the browser viewer during and after the run, until Ctrl-C");
 }
 
@@ -96,7 +96,7 @@ void declare_run(CLI::App& app, candidate_options& options) {
   app.add_option(
     "--metrics", options.metrics_port,
     "Serve Prometheus metrics at /metrics on this local port during the run");
-  add_view_option(app, options);
+  add_viewer_option(app, options);
   app.add_flag("--quiet", options.quiet, "Print only errors");
   app.add_flag("--json", options.json, "Print only the final summary, as JSON");
   app
@@ -138,7 +138,7 @@ void declare_launch(CLI::App& app, launch_options& options) {
   add_settings_option(app, options.settings,
                       "Override a scenario key (key=value); repeatable");
   add_threads_option(app, options);
-  add_view_option(app, options);
+  add_viewer_option(app, options);
   app.add_flag("--quiet", options.quiet,
                "Print only errors and the program's own output");
   app.add_flag("--json", options.json, "Print only the final summary, as JSON");

@@ -70,9 +70,9 @@ caps_sources(reporting GROUP viewer
   viewer/node_spread.cpp
   viewer/predictions.cpp
   viewer/run_overview.cpp
-  viewer/run_views.cpp
+  viewer/run_panels.cpp
   viewer/tour.cpp
-  viewer/view_api.cpp
+  viewer/viewer_api.cpp
   viewer/viewed_run.cpp
   viewer/viewer.cpp
   viewer/web_server.cpp)

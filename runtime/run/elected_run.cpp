@@ -41,8 +41,8 @@ void check_candidate(const run_options& options, const components& registry) {
   if (options.hosts.empty() || options.out.empty())
     throw input_error("--rendezvous requires --hosts, and --out on storage "
                       "that all head candidates share");
-  if (options.force || options.view)
-    throw input_error("--rendezvous cannot be used with --force or --view");
+  if (options.force || options.viewer)
+    throw input_error("--rendezvous cannot be used with --force or --viewer");
   hosts_of(options, job_of(options, true));
   auto scenario = load_run(options, registry).scenario;
   if (!release_policy_of(scenario).allows(disclosure::trace))

@@ -49,7 +49,7 @@ struct run_options : placement_options {
   /// Local port of the Prometheus endpoint.
   std::optional<uint16_t> metrics_port;
   /// Show the run in the browser viewer.
-  bool view = false;
+  bool viewer = false;
   /// Receives the run's events and may cancel it; may be null.
   external_observer* extra_observer = nullptr;
   /// Descriptor of a `json_channel` that receives each row of metrics.csv and

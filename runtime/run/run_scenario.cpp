@@ -53,10 +53,10 @@ run_plan plan_for_head(const run_options& options, const components& registry,
     ensure_files_for_launch(options.processes);
   auto plan = make_plan(std::move(loaded), &setup);
   check_selected_metrics(plan);
-  if (options.view
+  if (options.viewer
       && parse_recording_level(plan.scenario.recording) == recording_level::off)
     throw input_error(
-      "--view requires a recording, but recording.level is \"off\"");
+      "--viewer requires a recording, but recording.level is \"off\"");
   if (options.on_hosts())
     plan = with_data_schema(std::move(plan));
   return plan;
@@ -138,7 +138,7 @@ exit_code run_head_process(const run_options& options,
   std::optional<viewer_process> page;
   auto train = [&](const run_services& services, memory_meter& memory) {
     early_listener.reset(); // frees the head's port
-    if (options.view)
+    if (options.viewer)
       page.emplace(out, options.json);
     return training.run(out, services, memory, options.metrics_port);
   };

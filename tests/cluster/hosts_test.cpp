@@ -388,7 +388,7 @@ TEST_CASE("the head serves the run status to hosts", "[hosts]") {
   process_options launch_options;
   launch_options.output = elsewhere / "address";
   write_text(launch_options.output, "");
-  process page{{program_path(), "view", "--live",
+  process page{{program_path(), "viewer", "--live",
                 "127.0.0.1:" + std::to_string(hosts.port()), "--identity",
                 (hosts / "b").string()},
                launch_options};

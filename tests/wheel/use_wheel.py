@@ -146,7 +146,7 @@ def debug_on_terminal():
 
 
 def view():
-    with subprocess.Popen(["caps_runtime", "view", "ring3"], stdout=subprocess.PIPE) as viewer:
+    with subprocess.Popen(["caps_runtime", "viewer", "ring3"], stdout=subprocess.PIPE) as viewer:
         address = viewer.stdout.readline().decode().strip()
         assert b"<html" in urlopen(address).read()
         server, token = address.split("/?token=")

@@ -18,15 +18,15 @@ leader_watch::leader_watch(const etcd_url& url)
   : election_(url),
     thread_([this](const std::stop_token& stop) { follow(stop); }) {}
 
-election_view leader_watch::view() const {
+election_status leader_watch::status() const {
   std::lock_guard lock{mutex_};
-  return view_;
+  return status_;
 }
 
-election_view leader_watch::await_head(const std::atomic<bool>* interrupted,
-                                       bool until_finished) const {
+election_status leader_watch::await_head(const std::atomic<bool>* interrupted,
+                                         bool until_finished) const {
   for (;; std::this_thread::sleep_for(leader_poll_interval / 10)) {
-    auto result = view();
+    auto result = status();
     if (result.head || (until_finished && result.outcome)
         || (interrupted != nullptr && *interrupted))
       return result;
@@ -47,7 +47,7 @@ void leader_watch::follow(const std::stop_token& stop) {
 }
 
 void leader_watch::refresh() {
-  election_view next{view().term, std::nullopt};
+  election_status next{status().term, std::nullopt};
   auto leader = election_.leader().value_or(elected_leader{});
   if (leader.term >= next.term) {
     next.term = leader.term;
@@ -57,7 +57,7 @@ void leader_watch::refresh() {
   if (!next.head)
     next.outcome = parse_run_commit(election_.committed()).outcome;
   std::lock_guard lock{mutex_};
-  view_ = std::move(next);
+  status_ = std::move(next);
 }
 
 } // namespace caps

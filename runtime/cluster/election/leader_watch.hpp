@@ -12,7 +12,7 @@
 namespace caps {
 
 /// What an agent knows about the election of its head.
-struct election_view {
+struct election_status {
   /// The highest term seen so far.
   int64_t term = 0;
   /// The address of that term's leader, while it leads and listens.
@@ -22,20 +22,20 @@ struct election_view {
 };
 
 /// Follows an election from a thread, so that readers never wait for etcd.
-/// While etcd is unavailable, it keeps its last view and warns on standard
+/// While etcd is unavailable, it keeps its last status and warns on standard
 /// error.
 class leader_watch {
 public:
   /// @throws input_error if a certificate or key cannot be loaded
   explicit leader_watch(const etcd_url& url);
 
-  election_view view() const;
+  election_status status() const;
 
-  /// Blocks until the view has a head, `interrupted` is set or, with
+  /// Blocks until the status has a head, `interrupted` is set or, with
   /// `until_finished`, the run has finished.
   /// @param interrupted may be null
-  election_view await_head(const std::atomic<bool>* interrupted,
-                           bool until_finished) const;
+  election_status await_head(const std::atomic<bool>* interrupted,
+                             bool until_finished) const;
 
 private:
   void follow(const std::stop_token& stop);
@@ -43,7 +43,7 @@ private:
 
   leader_election election_;
   mutable std::mutex mutex_;
-  election_view view_;
+  election_status status_;
   std::jthread thread_;
 };
 

@@ -82,10 +82,10 @@ exit_code serve_head(const join_options& options,
   if (!options.token_file.empty()) {
     auto token = read_host_token(options.token_file);
     if (election) {
-      auto view = election->await_head(settings.interrupted, settings.once);
-      if (!view.head)
-        return view.outcome.value_or(exit_code::success);
-      settings.head = *view.head;
+      auto elected = election->await_head(settings.interrupted, settings.once);
+      if (!elected.head)
+        return elected.outcome.value_or(exit_code::success);
+      settings.head = *elected.head;
     }
     enroll_this_host(settings, token, options.keep_identity);
   }

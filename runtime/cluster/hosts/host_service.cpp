@@ -255,17 +255,17 @@ private:
   bool find_head() {
     if (settings_.election == nullptr)
       return true;
-    auto view
+    auto elected
       = settings_.election->await_head(settings_.interrupted, settings_.once);
-    term_ = view.term;
-    committed_outcome_ = view.outcome.value_or(exit_code::success);
-    settings_.head = view.head.value_or(endpoint{});
-    return view.head.has_value();
+    term_ = elected.term;
+    committed_outcome_ = elected.outcome.value_or(exit_code::success);
+    settings_.head = elected.head.value_or(endpoint{});
+    return elected.head.has_value();
   }
 
   bool is_head_deposed() const {
     return settings_.election != nullptr
-           && settings_.election->view().term > term_;
+           && settings_.election->status().term > term_;
   }
 
   dialed_connection dial_head() {

@@ -103,7 +103,7 @@ class _RecordedRun(Protocol):
         quiet: bool,
     ) -> _Run: ...
 
-    def view(self, *, at: int, port: int | None, open_browser: bool | None) -> Viewer: ...
+    def viewer(self, *, at: int, port: int | None, open_browser: bool | None) -> Viewer: ...
 
 
 class Cursor(Generic[_Run]):
@@ -321,9 +321,9 @@ class Cursor(Generic[_Run]):
             self.position, overrides, out=out, force=force, threads=threads, quiet=quiet
         )
 
-    def view(self, *, port: int | None = None, open_browser: bool | None = None) -> Viewer:
-        """Open the viewer at the current event; see `Run.view`. It outlives the cursor."""
-        return self.run.view(at=self.position, port=port, open_browser=open_browser)
+    def viewer(self, *, port: int | None = None, open_browser: bool | None = None) -> Viewer:
+        """Open the viewer at the current event; see `Run.viewer`. It outlives the cursor."""
+        return self.run.viewer(at=self.position, port=port, open_browser=open_browser)
 
     def close(self) -> None:
         """End the debugger's process."""

@@ -34,7 +34,7 @@ class Run:
 
     Attributes:
         folder: The absolute path of the directory.
-        trust: Whether `fork`, `resume`, `replay` and `view` may execute the run's Python code and
+        trust: Whether `fork`, `resume`, `replay` and `viewer` may execute the run's Python code and
             plugins.
     """
 
@@ -230,7 +230,7 @@ class Run:
         flags = _program.flags(trust=self.trust, threads=threads)
         return Cursor(self, [str(self._recording()), *flags, f"--time-limit={time_limit:f}s"])
 
-    def view(
+    def viewer(
         self,
         *,
         at: int | str | None = None,
@@ -264,7 +264,7 @@ def load(folder: str | os.PathLike[str], *, trust: bool = False) -> Run:
 
     Args:
         folder: The run directory, or the run.caps in it.
-        trust: Allow `fork`, `resume`, `replay` and `view` to execute the run's Python code and
+        trust: Allow `fork`, `resume`, `replay` and `viewer` to execute the run's Python code and
             plugins.
 
     Raises:

@@ -14,7 +14,7 @@ from . import _program
 
 
 class Viewer:
-    """A running viewer, as returned by `Run.view`. It serves until `close` or until Python exits.
+    """A running viewer, as returned by `Run.viewer`. It serves until `close` or until Python exits.
 
     As the result of a notebook cell, it appears in a frame. The browser must reach both the
     notebook and `url` on its own loopback interface, so forward both ports of a remote machine.
@@ -27,7 +27,7 @@ class Viewer:
     def __init__(self, arguments: Sequence[str]) -> None:
         self.height = 800
         pipe = subprocess.PIPE
-        self._process = _program.start(["view", *arguments], stdout=pipe, stderr=pipe)
+        self._process = _program.start(["viewer", *arguments], stdout=pipe, stderr=pipe)
         atexit.register(self.close)
         self._log: deque[bytes] = deque(maxlen=1000)
         reader = threading.Thread(target=self._read_log, daemon=True)

@@ -13,7 +13,7 @@
 #include <vector>
 
 // Reads, caches and downsamples the data for the browser viewer's line charts.
-// `run_views` converts the results to JSON.
+// `run_panels` converts the results to JSON.
 
 namespace caps {
 

@@ -46,28 +46,28 @@ viewed_run::viewed_run(const std::filesystem::path& path,
   reset_debugger();
 }
 
-run_views& viewed_run::views(int64_t until) {
+run_panels& viewed_run::panels(int64_t until) {
   auto& file = seen_.file(); // reopens the file if needed
-  if (!views_) {
-    views_.emplace(file);
-    views_->read(first_reading_time);
+  if (!panels_) {
+    panels_.emplace(file);
+    panels_->read(first_reading_time);
   }
   auto known
-    = [&] { return views_->events().number_of(views_->events().size()); };
-  while (known() <= until && views_->read(reading_time))
+    = [&] { return panels_->events().number_of(panels_->events().size()); };
+  while (known() <= until && panels_->read(reading_time))
     continue;
   std::lock_guard lock{history_mutex_};
-  views_->numbers().use_history(history_);
-  return *views_;
+  panels_->numbers().use_history(history_);
+  return *panels_;
 }
 
 viewed_run::progress viewed_run::load_more() {
   using poll_result = live_recording::poll_result;
-  if (views().read(reading_time))
+  if (panels().read(reading_time))
     return progress::reading;
   auto polled = seen_.poll();
   if (polled == poll_result::replaced) {
-    views_.reset();
+    panels_.reset();
     ++generation_;
   }
   if (polled != poll_result::unchanged)

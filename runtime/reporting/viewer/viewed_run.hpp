@@ -3,7 +3,7 @@
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"
 #include "runtime/reporting/viewer/live_recording.hpp"
-#include "runtime/reporting/viewer/run_views.hpp"
+#include "runtime/reporting/viewer/run_panels.hpp"
 #include "runtime/reporting/viewer/viewer_hooks.hpp"
 
 #include <atomic>
@@ -40,7 +40,7 @@ public:
   recording_file& file() { return seen_.file(); }
 
   /// Returns the loaded data, after loading up to event `until` if it exists.
-  run_views& views(int64_t until = 0);
+  run_panels& panels(int64_t until = 0);
 
   enum class progress : uint8_t {
     /// The file has unread events.
@@ -102,7 +102,7 @@ private:
   live_recording seen_;
   live_recording debugger_recording_;
   std::optional<debugger_state> debugger_;
-  std::optional<run_views> views_;
+  std::optional<run_panels> panels_;
   /// Passes from the debugger thread to the indexer thread.
   std::shared_ptr<const state_history> history_;
   std::mutex history_mutex_;

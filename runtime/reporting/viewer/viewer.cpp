@@ -139,7 +139,7 @@ exit_code serve_viewer(const viewer_options& options,
     select_kernels_for_run(options.input_runs.front());
   background_runs runs;
   recording_locator places{options};
-  view_api::options x;
+  viewer_api::options x;
   for (const auto& run : options.input_runs)
     x.recordings.push_back(places.find(run));
   x.written_here = places.own();
@@ -187,7 +187,7 @@ exit_code serve_viewer(const viewer_options& options,
 }
 
 viewer_process::viewer_process(const fs::path& out, bool aside)
-  : page_({"caps_runtime", "view", "--live", out.string()}, {},
+  : page_({"caps_runtime", "viewer", "--live", out.string()}, {},
           failure_detector{heartbeat::limit}, aside ? STDERR_FILENO : -1) {}
 
 void viewer_process::wait_for_interrupt() {

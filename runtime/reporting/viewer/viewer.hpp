@@ -38,7 +38,7 @@ exit_code serve_viewer(const viewer_options& options,
                        const components& registry,
                        const std::function<void(const run_plan&)>& check_plan);
 
-/// A child process that serves the viewer for this process's run (`--view`).
+/// A child process that serves the viewer for this process's run (`--viewer`).
 class viewer_process {
 public:
   /// Starts the viewer, which prints its URL once a recording appears in `out`.

@@ -37,10 +37,11 @@ http_response api_error_response(unsigned status, const std::string& callback) {
   return json_response(status, {{"error", callback}});
 }
 
-http_response api_response(view_api& api, const std::string& view,
+http_response api_response(viewer_api& api, const std::string& endpoint_name,
                            const std::string& body) {
   try {
-    return json_response(200, api.answer(view, nlohmann::json::parse(body)));
+    return json_response(
+      200, api.answer(endpoint_name, nlohmann::json::parse(body)));
   } catch (const nlohmann::json::exception&) {
     return api_error_response(400, "the request body is not valid JSON");
   } catch (const input_error& e) {
@@ -68,7 +69,7 @@ http_response asset_response(const http_request& request,
 
 class web_server::state {
 public:
-  state(view_api::options x, uint16_t port)
+  state(viewer_api::options x, uint16_t port)
     : api_(std::move(x), canceled_),
       server_(io_, port, "--port", std::bind_front(&state::route, this)),
       auth_(server_.port()) {}
@@ -115,25 +116,25 @@ private:
     if (!request.authorization.starts_with(bearer)
         || !auth_.is_token(request.authorization.substr(bearer.size())))
       return respond(http_error(401, "missing or invalid bearer token"));
-    std::string view{request.target.substr(api_path.size())};
-    auto thread = view_api::thread_of(view);
+    std::string endpoint_name{request.target.substr(api_path.size())};
+    auto thread = viewer_api::thread_of(endpoint_name);
     if (!thread)
       return respond(http_error(404, "unknown API endpoint"));
     asio::post(thread_of(*thread),
-               [this, view, body = std::string{request.body},
+               [this, endpoint_name, body = std::string{request.body},
                 respond = std::move(respond)] {
-                 respond(api_response(api_, view, body));
+                 respond(api_response(api_, endpoint_name, body));
                  asio::post(io_, [this] { follow_new(); });
                });
   }
 
-  asio::thread_pool& thread_of(view_api::thread thread) {
+  asio::thread_pool& thread_of(viewer_api::thread thread) {
     switch (thread) {
-      case view_api::thread::debugger:
+      case viewer_api::thread::debugger:
         return debugger_thread_;
-      case view_api::thread::launcher:
+      case viewer_api::thread::launcher:
         return launcher_thread_;
-      case view_api::thread::indexer:
+      case viewer_api::thread::indexer:
         break;
     }
     return indexer_thread_;
@@ -191,7 +192,7 @@ private:
   }
 
   std::atomic<bool> canceled_{false};
-  view_api api_;
+  viewer_api api_;
   asio::io_context io_{1};
   asio::signal_set signals_{io_, SIGINT, SIGTERM};
   http_server server_;
@@ -203,7 +204,7 @@ private:
   asio::thread_pool launcher_thread_{1};
 };
 
-web_server::web_server(view_api::options x, uint16_t port)
+web_server::web_server(viewer_api::options x, uint16_t port)
   : state_(std::make_unique<state>(std::move(x), port)) {}
 
 web_server::~web_server() = default;

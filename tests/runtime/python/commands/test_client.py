@@ -127,12 +127,12 @@ def test_view(finished):
     browser = urllib.request.build_opener(
         urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor()
     )
-    with finished.view(open_browser=False) as viewer:
+    with finished.viewer(open_browser=False) as viewer:
         assert b"<html" in browser.open(viewer.url).read()
     with pytest.raises(OSError, match="refused"):
         browser.open(viewer.url)
     with pytest.raises(RuntimeError, match="--port"):
-        finished.view(port=-1)
+        finished.viewer(port=-1)
 
 
 def test_a_rejected_run_keeps_earlier_results(finished):

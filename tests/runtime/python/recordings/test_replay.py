@@ -410,7 +410,10 @@ def test_ctrl_c_during_a_call(built_in, monkeypatch):
 def test_the_viewer_opens_at_the_cursor_in_a_frame(built_in):
     with built_in.replay() as cursor:
         cursor.goto(17)
-        with cursor.view(open_browser=False) as viewer, urllib.request.urlopen(viewer.url) as page:
+        with (
+            cursor.viewer(open_browser=False) as viewer,
+            urllib.request.urlopen(viewer.url) as page,
+        ):
             assert viewer.url.endswith("#event=17")
             assert f'<iframe src="{viewer.url}"' in viewer._repr_html_()
             ancestors = page.headers["Content-Security-Policy"].partition("frame-ancestors")[2]

@@ -173,7 +173,7 @@ def test_the_viewer_predicts_each_nodes_own_samples(box):
     settings = "training.steps=2", "model.tensors={'*bias'='personal'}"
     partition = "partition={kind='class_windows', classes_per_node=3, shift=3}"
     box.train("built_in", *settings, partition, "evaluation={per_client=true, client_holdout=0.2}")
-    with caps.load(box.path / "out", trust=True).view() as viewer:
+    with caps.load(box.path / "out", trust=True).viewer() as viewer:
         address, token = viewer.url.split("/?token=")
 
         def targets(node):

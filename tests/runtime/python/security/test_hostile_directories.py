@@ -74,7 +74,7 @@ CASES = {
     "report": Case("report . --force --threads 1 --charts c --tables c --tensorboard events"),
     "landscape": Case("landscape . --grid 3 --threads 1 --force"),
     "evaluate": Case("evaluate . --threads 1"),
-    "view": Case("view . --threads 1"),
+    "viewer": Case("viewer . --threads 1"),
     "replay": Case("replay . " + " ".join(f"--command={x}" for x in EXPORTS)),
     "diagnose": Case("diagnose . --threads 1"),
     "diff": Case("diff . ."),
@@ -157,7 +157,7 @@ class Victim(Sandbox):
         """Returns the exit code and the output. A crash or hang is a failure."""
         with self.start(*(x.replace(",", " ") for x in command.split())) as process:
             try:
-                if command.startswith("view"):
+                if command.startswith("viewer"):
                     fork_in_viewer(process)
                 output = process.communicate(timeout=300)[0]
             finally:

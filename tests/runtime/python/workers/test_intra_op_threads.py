@@ -106,7 +106,7 @@ def test_the_scenarios_of_one_process_must_agree(recorded):
 
 def test_the_viewer_reexecutes_only_with_the_count_of_its_first_run(recorded):
     recorded.train("s", "intra_op_threads=1", out="second")
-    with recorded.start("view", "out", "second") as viewer, contextlib.ExitStack() as cleanup:
+    with recorded.start("viewer", "out", "second") as viewer, contextlib.ExitStack() as cleanup:
         cleanup.callback(viewer.kill)
         origin, token = viewer.stdout.readline().strip().split("/?token=")
 

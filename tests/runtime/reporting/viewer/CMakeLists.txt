@@ -2,7 +2,7 @@ caps_test_program(tests_web PRECOMPILE LINK caps::reporting Boost::headers)
 target_sources(tests_web PRIVATE
   ../../recording/debugger/synthetic_recording.cpp speed_test.cpp)
 
-caps_test(PROGRAM tests_web FILE view_api_test.cpp)
+caps_test(PROGRAM tests_web FILE viewer_api_test.cpp)
 caps_test(PROGRAM tests_web FILE web_server_test.cpp)
 
 # Browser tests of the viewer on real recordings. Skipped if Chromium, Node.js

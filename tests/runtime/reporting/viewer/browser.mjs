@@ -58,11 +58,11 @@ export async function killedRecording(name, scenario, settings) {
 }
 
 /** Starts the viewer; returns its URL and a function that stops it. */
-export const view = (recordings) => serve(["view", ...recordings], 1);
+export const view = (recordings) => serve(["viewer", ...recordings], 1);
 
 /** Starts a run with a live viewer. */
 export const live = (name, scenario, settings) =>
-  serve([...runArguments(name, scenario, settings), "--view"], 2);
+  serve([...runArguments(name, scenario, settings), "--viewer"], 2);
 
 /** Starts a server that exits cleanly after the given number of signals. */
 async function serve(args, signals) {

@@ -1,6 +1,6 @@
 #include "tests/support/catch.hpp"
 
-#include "runtime/reporting/viewer/view_api.hpp"
+#include "runtime/reporting/viewer/viewer_api.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
 #include <fmt/format.h>
@@ -35,7 +35,7 @@ TEST_CASE("the viewer stays responsive with two million events", "[.speed]") {
   make_ring(made, (events - 3) / 9);
   made.commit();
   std::atomic<bool> canceled{false};
-  view_api api{{{made.file()}}, canceled};
+  viewer_api api{{{made.file()}}, canceled};
   nlohmann::ordered_json run;
   fmt::print("read in {:.2f} s\n", seconds([&] {
                while (api.run(0).load_more() == viewed_run::progress::reading)
@@ -44,11 +44,12 @@ TEST_CASE("the viewer stays responsive with two million events", "[.speed]") {
              }));
   auto end = run["end"].get<int64_t>();
   std::mt19937_64 random{1};
-  for (std::string view : {"lanes", "traffic", "moment", "curves"}) {
+  for (std::string endpoint_name : {"lanes", "traffic", "moment", "curves"}) {
     // Warm up: the curve is loaded on first use.
-    if (view == "curves")
+    if (endpoint_name == "curves")
       api.answer(
-        view, {{"from", 0}, {"to", end}, {"columns", 700}, {"metric", "loss"}});
+        endpoint_name,
+        {{"from", 0}, {"to", end}, {"columns", 700}, {"metric", "loss"}});
     std::vector<double> times;
     for (int i = 0; i < 60; ++i) {
       // From the whole run down to a millisecond.
@@ -58,10 +59,11 @@ TEST_CASE("the viewer stays responsive with two million events", "[.speed]") {
       nlohmann::json request_body{{"from", from},     {"to", from + width + 1},
                                   {"columns", 700},   {"limit", 4000},
                                   {"metric", "loss"}, {"time", from}};
-      times.push_back(seconds([&] { api.answer(view, request_body).dump(); }));
+      times.push_back(
+        seconds([&] { api.answer(endpoint_name, request_body).dump(); }));
     }
     std::ranges::sort(times);
-    fmt::print("{:<8} p95 {:7.2f} ms, longest {:7.2f} ms\n", view,
+    fmt::print("{:<8} p95 {:7.2f} ms, longest {:7.2f} ms\n", endpoint_name,
                1e3 * times[56], 1e3 * times.back());
     CHECK(times.back() < 0.2);
   }

@@ -30,7 +30,7 @@ struct fixture {
   fixture() {
     make_ring(made, 4);
     made.commit();
-    server.emplace(view_api::options{{made.file()}});
+    server.emplace(viewer_api::options{{made.file()}});
     auto address = server->address();
     auto end = address.find("/?token=");
     port = static_cast<uint16_t>(
@@ -66,12 +66,12 @@ struct fixture {
                                    target, port, fields));
   }
 
-  std::string ask(const std::string& view, const std::string& request_body,
-                  const std::string& fields) {
+  std::string ask(const std::string& endpoint_name,
+                  const std::string& request_body, const std::string& fields) {
     return response_to(fmt::format(
       "POST /api/1/{} HTTP/1.1\r\nHost: 127.0.0.1:{}\r\nContent-Length: {}\r\n"
       "Connection: close\r\n{}\r\n{}",
-      view, port, request_body.size(), fields, request_body));
+      endpoint_name, port, request_body.size(), fields, request_body));
   }
 
   std::string auth_header() const {
@@ -184,7 +184,7 @@ TEST_CASE("a port that is in use is reported", "[web_server]") {
   tcp::acceptor taken{io, {asio::ip::address_v4::loopback(), 0}};
   auto port = taken.local_endpoint().port();
   CHECK_THROWS_WITH(
-    web_server(view_api::options{{made.file()}}, port),
+    web_server(viewer_api::options{{made.file()}}, port),
     contains(fmt::format("--port: cannot listen on 127.0.0.1:{}", port)));
 }
 

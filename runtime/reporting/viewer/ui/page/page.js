@@ -62,8 +62,8 @@ props)),t&&Z(n,t),t!=null&&this.__v&&(e&&this._sb.push(e),hn(this))},Ue.prototyp
 Ue.prototype.render=I,ne=[],yn=typeof Promise=="function"?Promise.prototype.then.bind(Promise.resolve()):setTimeout,_n=function(t,e){return t.__v.__b-e.__v.__b},
 Ge.__r=0,Et=Math.random().toString(8),Be="__d"+Et,Re="__a"+Et,wn=/(PointerCapture)$|Capture$/i,$t=0,Rt=bn(!1),Nt=bn(!0),So=0;var ue=(o=>(o[o.idle=0]="idle",o[o.computing=1]="computing",o[o.waiting=2]="waiting",o[o.down=3]="down",o))(ue||{}),B="state ",Ft=class extends Error{};async function P(t,e){
 let n=new URLSearchParams(location.search).get("token")??"",r;try{r=await fetch(`/api/1/${t}`,{method:"POST",headers:{authorization:`Bearer ${n}`},body:JSON.stringify(
-e)})}catch{throw new Ft("Cannot reach the server. Restart caps_runtime view.")}if(r.ok)return await r.json();let o=await r.text(),i=o.trim();try{i=JSON.parse(o).
-error}catch{}throw new Error(i)}var W=class{constructor(e,n,r){this.view=e;this.onResponse=n;this.onError=r}#e=!1;#n;request(e){this.#n=e,this.#e||this.#t()}async#t(){
+e)})}catch{throw new Ft("Cannot reach the server. Restart caps_runtime viewer.")}if(r.ok)return await r.json();let o=await r.text(),i=o.trim();try{i=JSON.parse(
+o).error}catch{}throw new Error(i)}var W=class{constructor(e,n,r){this.view=e;this.onResponse=n;this.onError=r}#e=!1;#n;request(e){this.#n=e,this.#e||this.#t()}async#t(){
 for(this.#e=!0;this.#n;){let e=this.#n;this.#n=void 0;try{let n=await P(this.view,e);this.onResponse(n,e)}catch(n){this.onError(n)}}this.#e=!1}};var En=12,$o=1.5;function Ne(t){let e=Math.max(t.pace*En,t.opening),r=t.state===2&&t.end<2*e?t.end*1.02:e;return{window:[Math.floor(-t.pace/4),Math.max(Math.ceil(
 r),1e3)],speed:e/En/$o}}function $e({metrics:t,ended:e,nodes:n}){let r=e?.status==="diverged",o=n[0]?.role==="client"&&!r,i=(...a)=>a.find(c=>t.includes(c))??[],
 s=[i(...o?["train_loss"]:[],"loss","train_loss","train_backward_loss","steps"),r?i("norm","test_loss"):i("test_acc","val_acc","test_loss","val_loss","norm","wai\

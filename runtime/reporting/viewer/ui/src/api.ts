@@ -236,7 +236,7 @@ export async function request<T>(view: string, params: object): Promise<T> {
     });
   } catch {
     throw new ConnectionError(
-      "Cannot reach the server. Restart caps_runtime view.",
+      "Cannot reach the server. Restart caps_runtime viewer.",
     );
   }
   if (response.ok) return (await response.json()) as T;

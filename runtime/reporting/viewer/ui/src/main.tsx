@@ -233,7 +233,7 @@ async function start(): Promise<void> {
   syncUrlState(store);
   if (run.events === 0) return;
   cursor.refresh();
-  // `caps_runtime view` without arguments serves the tour's recording.
+  // `caps_runtime viewer` without arguments serves the tour's recording.
   if (run.name === "tour" && loadPreference("toured") === undefined)
     return store.set({ tour: 0 });
   if (urlState.event !== undefined)

@@ -4,7 +4,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/replay/fork_parent.hpp"
-#include "runtime/reporting/viewer/view_api.hpp"
+#include "runtime/reporting/viewer/viewer_api.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
 #include <SQLiteCpp/Database.h>
@@ -13,7 +13,7 @@
 #include <cmath>
 #include <thread>
 
-namespace view_api_test {
+namespace viewer_api_test {
 
 using namespace caps;
 using namespace caps::test;
@@ -30,12 +30,12 @@ struct fixture {
     made.commit();
   }
 
-  json ask(const std::string& view, const std::string& request_body) {
+  json ask(const std::string& endpoint_name, const std::string& request_body) {
     if (!api) {
       shown.recordings.insert(shown.recordings.begin(), made.file());
       api.emplace(shown, canceled);
     }
-    return api->answer(view, nlohmann::json::parse(request_body));
+    return api->answer(endpoint_name, nlohmann::json::parse(request_body));
   }
 
   json spans_of(size_t node) {
@@ -43,10 +43,10 @@ struct fixture {
                             "columns": 400})")["lanes"][node]["spans"];
   }
 
-  std::string refusal(const std::string& view,
+  std::string refusal(const std::string& endpoint_name,
                       const std::string& request_body) {
     try {
-      ask(view, request_body);
+      ask(endpoint_name, request_body);
     } catch (const input_error& e) {
       return e.what();
     }
@@ -55,15 +55,15 @@ struct fixture {
 
   synthetic_recording made;
   /// Options with additional recordings.
-  view_api::options shown{{}};
+  viewer_api::options shown{{}};
   std::atomic<bool> canceled{false};
-  std::optional<view_api> api;
+  std::optional<viewer_api> api;
 };
 
 } // namespace
 
 TEST_CASE_METHOD(fixture, "the run endpoint returns an overview",
-                 "[view_api]") {
+                 "[viewer_api]") {
   made.meta("scenario_name", "ring");
   made.commit();
   CHECK(ask("recordings", "{}")["recordings"][0]["name"] == "ring");
@@ -79,7 +79,7 @@ TEST_CASE_METHOD(fixture, "the run endpoint returns an overview",
   CHECK(run["metrics"][0] == "test_loss");
 }
 
-TEST_CASE_METHOD(fixture, "lanes show node activity", "[view_api]") {
+TEST_CASE_METHOD(fixture, "lanes show node activity", "[viewer_api]") {
   auto lanes = ask("lanes", R"({"from": 0, "to": 42000000, "nodes": [1, 0, 7],
                                 "columns": 400})")["lanes"];
   REQUIRE(lanes.size() == 2);
@@ -96,7 +96,7 @@ TEST_CASE_METHOD(fixture, "lanes show node activity", "[view_api]") {
 }
 
 TEST_CASE_METHOD(fixture, "a waiting span names the awaited node",
-                 "[view_api]") {
+                 "[viewer_api]") {
   // Node 0 starts its third gradient only after the message from node 2.
   made.execute("UPDATE event SET cause = 20, sent = 22000000 WHERE sequence = "
                "22");
@@ -116,7 +116,7 @@ TEST_CASE_METHOD(fixture, "a waiting span names the awaited node",
 }
 
 TEST_CASE_METHOD(fixture, "failed nodes are shown as down until they rejoin",
-                 "[view_api]") {
+                 "[viewer_api]") {
   made.execute("UPDATE event SET kind = 'down', state = NULL WHERE sequence = "
                "14");
   made.commit();
@@ -124,7 +124,7 @@ TEST_CASE_METHOD(fixture, "failed nodes are shown as down until they rejoin",
   CHECK(spans[2] == json({20 * ms, 22 * ms, node_activity::down, -1}));
 }
 
-TEST_CASE_METHOD(fixture, "a wait is traced through timers", "[view_api]") {
+TEST_CASE_METHOD(fixture, "a wait is traced through timers", "[viewer_api]") {
   // As in a launched program: the message from node 1 sets a timer.
   made.execute(
     "UPDATE event SET kind = 'timer', source = 0, cause = 18 WHERE "
@@ -134,7 +134,7 @@ TEST_CASE_METHOD(fixture, "a wait is traced through timers", "[view_api]") {
 }
 
 TEST_CASE_METHOD(fixture, "the spread has the latest value of each live node",
-                 "[view_api]") {
+                 "[viewer_api]") {
   // The nodes report in turn, and node 2 is down from 20 to 22 ms.
   made.execute("UPDATE event SET kind = 'down' WHERE sequence = 15");
   made.metric(3, 1 * ms, 0, 1, "score", 1);
@@ -151,7 +151,7 @@ TEST_CASE_METHOD(fixture, "the spread has the latest value of each live node",
 }
 
 TEST_CASE_METHOD(fixture, "the spread of a score waits for all live nodes",
-                 "[view_api]") {
+                 "[viewer_api]") {
   // Node 2 is down from 20 to 22 ms.
   made.execute("UPDATE event SET kind = 'down' WHERE sequence = 15");
   made.metric(3, 1 * ms, 0, 1, "val_f1", 1);
@@ -165,7 +165,7 @@ TEST_CASE_METHOD(fixture, "the spread of a score waits for all live nodes",
 }
 
 TEST_CASE_METHOD(fixture, "fields that no event has are not offered",
-                 "[view_api]") {
+                 "[viewer_api]") {
   made.execute("UPDATE event SET loss = NULL, norm = NULL");
   made.commit();
   CHECK(
@@ -174,7 +174,7 @@ TEST_CASE_METHOD(fixture, "fields that no event has are not offered",
 }
 
 TEST_CASE_METHOD(fixture, "traffic is limited to the requested range and count",
-                 "[view_api]") {
+                 "[viewer_api]") {
   auto all = ask("traffic", R"({"from": 11000000, "to": 11000001,
                                 "limit": 100})");
   // Only the six messages of the first step are in flight.
@@ -189,7 +189,7 @@ TEST_CASE_METHOD(fixture, "traffic is limited to the requested range and count",
 }
 
 TEST_CASE_METHOD(fixture, "curves are downsampled to the requested width",
-                 "[view_api]") {
+                 "[viewer_api]") {
   auto loss = ask("curves", R"({"metric": "loss", "from": 0, "to": 42000000,
                                 "columns": 1000})");
   CHECK(loss["times"] == json({10 * ms, 20 * ms, 30 * ms, 40 * ms}));
@@ -207,7 +207,7 @@ TEST_CASE_METHOD(fixture, "curves are downsampled to the requested width",
 }
 
 TEST_CASE_METHOD(fixture, "curves list non-finite values separately",
-                 "[view_api]") {
+                 "[viewer_api]") {
   // Node 1 abandons a step, and node 0 diverges.
   made.execute("UPDATE event SET loss = NULL WHERE sequence IN (14, 22)");
   made.execute("INSERT INTO note VALUES(99, 22, 0, 0, 'failure', 'node 0 "
@@ -225,7 +225,7 @@ TEST_CASE_METHOD(fixture, "curves list non-finite values separately",
   CHECK(curves("test_loss")["non_finite"][0][0] == 42 * ms);
 }
 
-TEST_CASE_METHOD(fixture, "derived metrics are available", "[view_api]") {
+TEST_CASE_METHOD(fixture, "derived metrics are available", "[viewer_api]") {
   for (int node : {0, 1, 2}) {
     std::vector<float> all(5, static_cast<float>(node));
     made.snapshot(39, node, 4, "parameters", all, 2);
@@ -241,7 +241,7 @@ TEST_CASE_METHOD(fixture, "derived metrics are available", "[view_api]") {
 }
 
 TEST_CASE_METHOD(fixture, "debugger commands run from any position",
-                 "[view_api]") {
+                 "[viewer_api]") {
   CHECK(ask("command", R"({"event": 5, "line": "step 2"})")["position"] == 7);
   auto until = ask("command", R"({"event": 7, "line": "until staleness = 2"})");
   CHECK(until["position"] == 25);
@@ -252,7 +252,7 @@ TEST_CASE_METHOD(fixture, "debugger commands run from any position",
   CHECK(ask("words", R"({"line": "exp"})")["words"].empty());
 }
 
-TEST_CASE_METHOD(fixture, "a live run is followed to its end", "[view_api]") {
+TEST_CASE_METHOD(fixture, "a live run is followed to its end", "[viewer_api]") {
   // Emulate an active run: WAL mode, with the last events missing.
   SQLite::Database run{made.file().string(), SQLite::OPEN_READWRITE};
   run.exec("PRAGMA journal_mode = WAL; CREATE TEMP TABLE later AS SELECT * "
@@ -286,7 +286,7 @@ TEST_CASE_METHOD(fixture, "a live run is followed to its end", "[view_api]") {
 }
 
 TEST_CASE_METHOD(fixture, "a live run stays live while new events load",
-                 "[view_api]") {
+                 "[viewer_api]") {
   using enum viewed_run::progress;
   SQLite::Database run{made.file().string(), SQLite::OPEN_READWRITE};
   run.exec("PRAGMA journal_mode = WAL; CREATE TEMP TABLE later AS SELECT * "
@@ -302,7 +302,7 @@ TEST_CASE_METHOD(fixture, "a live run stays live while new events load",
 }
 
 TEST_CASE_METHOD(fixture, "a recording opened as its run ends is finalized",
-                 "[view_api]") {
+                 "[viewer_api]") {
   SQLite::Database run{made.file().string(), SQLite::OPEN_READWRITE};
   run.exec("PRAGMA journal_mode = WAL; INSERT INTO meta VALUES('ended', '{}')");
   live_recording seen{made.file(), canceled, true};
@@ -318,7 +318,7 @@ TEST_CASE_METHOD(fixture, "a recording opened as its run ends is finalized",
 }
 
 TEST_CASE_METHOD(fixture, "the layers endpoint returns per-layer statistics",
-                 "[view_api]") {
+                 "[viewer_api]") {
   auto end = ask("layers", R"({"event": 39, "node": 1, "layer": "a"})");
   CHECK(end["exact"] == true);
   REQUIRE(end["layers"].size() == 2);
@@ -342,7 +342,7 @@ TEST_CASE_METHOD(fixture, "the layers endpoint returns per-layer statistics",
 }
 
 TEST_CASE_METHOD(fixture, "the first divergence of two runs is found",
-                 "[view_api]") {
+                 "[viewer_api]") {
   synthetic_recording other, same;
   for (auto x : {&other, &same})
     make_ring(*x, 4);
@@ -358,9 +358,9 @@ TEST_CASE_METHOD(fixture, "the first divergence of two runs is found",
 }
 
 TEST_CASE_METHOD(fixture, "a fork is added to the list of recordings",
-                 "[view_api]") {
+                 "[viewer_api]") {
   CHECK_THAT(refusal("fork", R"({"event": 9, "settings": []})"),
-             contains("only in `caps_runtime view`"));
+             contains("only in `caps_runtime viewer`"));
   synthetic_recording fork;
   make_ring(fork, 2);
   fork.commit();
@@ -384,7 +384,7 @@ TEST_CASE_METHOD(fixture, "a fork is added to the list of recordings",
 }
 
 TEST_CASE_METHOD(fixture, "a fork opens its parent and no other file",
-                 "[view_api]") {
+                 "[viewer_api]") {
   synthetic_recording parent, unrelated;
   for (auto x : {&parent, &unrelated}) {
     make_ring(*x, 4);
@@ -419,7 +419,7 @@ TEST_CASE_METHOD(fixture, "a fork opens its parent and no other file",
   CHECK(recordings({{"path", 1}})[0]["fork"] == nullptr);
 }
 
-TEST_CASE_METHOD(fixture, "viewer commands are sandboxed", "[view_api]") {
+TEST_CASE_METHOD(fixture, "viewer commands are sandboxed", "[viewer_api]") {
   auto target = made / "stolen";
   for (const auto& line :
        {"export metrics " + target.string(),
@@ -437,7 +437,7 @@ TEST_CASE_METHOD(fixture, "viewer commands are sandboxed", "[view_api]") {
       starts_with("until: "));
 }
 
-TEST_CASE_METHOD(fixture, "request parameters are validated", "[view_api]") {
+TEST_CASE_METHOD(fixture, "request parameters are validated", "[viewer_api]") {
   CHECK(refusal("lanes", R"({"from": 0, "to": 0, "columns": 9})")
         == "'to': expected an integer from 1 to 9007199254740991");
   CHECK_THAT(refusal("lanes", R"({"from": 0, "to": 9,
@@ -457,7 +457,7 @@ TEST_CASE_METHOD(fixture, "request parameters are validated", "[view_api]") {
 }
 
 TEST_CASE_METHOD(fixture, "the valid prefix of a corrupt recording is shown",
-                 "[view_api]") {
+                 "[viewer_api]") {
   made.execute("DELETE FROM event WHERE sequence = 20");
   made.commit();
   auto run = ask("run", "{}");
@@ -467,7 +467,7 @@ TEST_CASE_METHOD(fixture, "the valid prefix of a corrupt recording is shown",
 }
 
 TEST_CASE_METHOD(fixture, "a recording without events has its curves",
-                 "[view_api]") {
+                 "[viewer_api]") {
   made.execute("DELETE FROM event");
   made.commit();
   CHECK(ask("run", "{}")["end"] == 42 * ms);
@@ -482,4 +482,4 @@ TEST_CASE_METHOD(fixture, "a recording without events has its curves",
         == 2);
 }
 
-} // namespace view_api_test
+} // namespace viewer_api_test

@@ -21,7 +21,7 @@ namespace caps {
 /// The viewer's JSON API, independent of the transport. Each named endpoint
 /// maps a JSON request to a JSON response; see
 /// runtime/reporting/viewer/README.md.
-class view_api {
+class viewer_api {
 public:
   struct options {
     std::vector<std::filesystem::path> recordings;
@@ -35,18 +35,18 @@ public:
   /// Opens the recordings, then the parents of those that are forks. Throws
   /// like `recording_file`.
   /// @param canceled aborts long operations when set
-  view_api(options x, const std::atomic<bool>& canceled);
+  viewer_api(options x, const std::atomic<bool>& canceled);
 
   /// The thread that serves an endpoint. Requests for one thread are
   /// serialized; different threads run concurrently.
   enum class thread : uint8_t { indexer, debugger, launcher };
 
   /// Returns `nullopt` if the endpoint is unknown.
-  static std::optional<thread> thread_of(std::string_view view);
+  static std::optional<thread> thread_of(std::string_view endpoint_name);
 
   /// Handles a request.
   /// @throws input_error if the request is invalid
-  nlohmann::ordered_json answer(std::string_view view,
+  nlohmann::ordered_json answer(std::string_view endpoint_name,
                                 const nlohmann::json& request_body);
 
   // -- thread-safe ------------------------------------------------------------

@@ -1,4 +1,4 @@
-#include "runtime/reporting/viewer/run_views.hpp"
+#include "runtime/reporting/viewer/run_panels.hpp"
 
 #include "actors/observation/start_sequence.hpp"
 #include "runtime/recording/format/query.hpp"
@@ -18,7 +18,7 @@ using json = nlohmann::ordered_json;
 /// Number of spans per node used to estimate the step time.
 constexpr size_t sampled_spans_max = 100;
 
-/// Number of steps or rounds in `run_views::opening`.
+/// Number of steps or rounds in `run_panels::opening`.
 constexpr int32_t opening_steps = 3;
 
 /// A straggler computes at least this many times as long as the median node.
@@ -48,17 +48,17 @@ bool joins_late(recording_file& file, const event_index& events, size_t node) {
 
 } // namespace
 
-run_views::run_views(recording_file& file)
+run_panels::run_panels(recording_file& file)
   : file_(file), roles_(recorded_roles(file)), timeline_(file),
     curves_(file, events_, spans_), nodes_(file.nodes().size()) {}
 
-bool run_views::read(std::chrono::nanoseconds time) {
+bool run_panels::read(std::chrono::nanoseconds time) {
   auto more = timeline_.read(time);
   curves_.follow();
   return more;
 }
 
-int64_t run_views::pace() const {
+int64_t run_panels::pace() const {
   std::vector<int64_t> lengths;
   for (const auto& node : spans_)
     for (const auto& x : std::span{node.all()}.first(
@@ -72,7 +72,7 @@ int64_t run_views::pace() const {
   return *half;
 }
 
-int64_t run_views::opening() const {
+int64_t run_panels::opening() const {
   if (nodes_ == 0)
     return 0;
   indexed_event reached;
@@ -85,7 +85,7 @@ int64_t run_views::opening() const {
   return reached.time;
 }
 
-json run_views::stragglers() const {
+json run_panels::stragglers() const {
   auto time_of = [&](size_t node) {
     return static_cast<double>(spans_[node].mean_compute_time());
   };
@@ -102,8 +102,8 @@ json run_views::stragglers() const {
   return result;
 }
 
-json run_views::lanes(time_window window, const std::vector<size_t>& nodes,
-                      size_t columns) const {
+json run_panels::lanes(time_window window, const std::vector<size_t>& nodes,
+                       size_t columns) const {
   auto all = json::array();
   for (auto i : nodes) {
     if (i >= nodes_)
@@ -130,7 +130,7 @@ json run_views::lanes(time_window window, const std::vector<size_t>& nodes,
   return {{"from", window.from}, {"to", window.to}, {"lanes", std::move(all)}};
 }
 
-json run_views::traffic(time_window window, size_t limit) const {
+json run_panels::traffic(time_window window, size_t limit) const {
   auto begin = events_.count_until(window.from - 1);
   auto end = events_.count_until(window.to + events_.max_latency());
   auto belongs = [&](const indexed_event& x) {
@@ -162,7 +162,7 @@ json run_views::traffic(time_window window, size_t limit) const {
   return result;
 }
 
-json run_views::moment(uint32_t event, const std::string& metric) {
+json run_panels::moment(uint32_t event, const std::string& metric) {
   auto nodes = json::array();
   std::vector<size_t> inbox(nodes_);
   auto begun = event != indexed_event::no_event;
@@ -193,7 +193,7 @@ json run_views::moment(uint32_t event, const std::string& metric) {
   return result;
 }
 
-json run_views::spread(const curve_bundle& all, bool is_score) const {
+json run_panels::spread(const curve_bundle& all, bool is_score) const {
   std::vector<size_t> training, others;
   for (size_t i = 0; i < all.nodes.size(); ++i) {
     auto trains = i < nodes_ && file_.nodes()[i].id < roles_.training_nodes;
@@ -220,8 +220,8 @@ json run_views::spread(const curve_bundle& all, bool is_score) const {
           {"high", list_of(high)}};
 }
 
-json run_views::curve(const std::string& name, time_window window,
-                      size_t points, const std::vector<size_t>& nodes) {
+json run_panels::curve(const std::string& name, time_window window,
+                       size_t points, const std::vector<size_t>& nodes) {
   auto all = curves_.between(name, window.from, window.to, points);
   auto chosen = json::array();
   for (size_t i = 0; i < all.nodes.size(); ++i)

@@ -23,10 +23,10 @@ struct time_window {
 /// Computes the JSON data for the viewer's timeline, graph and charts,
 /// downsampled to screen resolution. See ui/src/api.ts for
 /// the fields.
-class run_views {
+class run_panels {
 public:
   /// Reads nothing yet. `file` must outlive this object.
-  explicit run_views(recording_file& file);
+  explicit run_panels(recording_file& file);
 
   /// Loads events for approximately `time` and returns whether more remain.
   /// Queries cover only the loaded events.

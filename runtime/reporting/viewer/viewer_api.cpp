@@ -1,4 +1,4 @@
-#include "runtime/reporting/viewer/view_api.hpp"
+#include "runtime/reporting/viewer/viewer_api.hpp"
 
 #include "messages/base/errors.hpp"
 #include "runtime/recording/replay/fork_parent.hpp"
@@ -109,7 +109,7 @@ private:
   const nlohmann::json& all_;
 };
 
-viewed_run& run_of(view_api& api, const fields& in,
+viewed_run& run_of(viewer_api& api, const fields& in,
                    const char* name = "recording") {
   auto last = static_cast<int64_t>(api.size()) - 1;
   return api.run(static_cast<size_t>(in.number_or(name, 0, 0, last)));
@@ -117,7 +117,7 @@ viewed_run& run_of(view_api& api, const fields& in,
 
 // -- timeline and charts ------------------------------------------------------
 
-json recordings_view(view_api& api, const fields&) {
+json recordings_endpoint(viewer_api& api, const fields&) {
   auto list = json::array();
   for (size_t i = 0; i < api.size(); ++i) {
     auto& file = api.run(i).file();
@@ -145,52 +145,52 @@ json recordings_view(view_api& api, const fields&) {
 
 /// Returns the properties that change while a recording loads or grows.
 json growth_of(viewed_run& run) {
-  auto& views = run.views();
-  const auto& events = views.events();
+  auto& panels = run.panels();
+  const auto& events = panels.events();
   return {{"edition", run.generation()},
           {"state", run.state()},
           {"events", events.size()},
           {"end", end_of(run.file(), events)},
-          {"pace", views.pace()},
-          {"opening", views.opening()},
-          {"stragglers", views.stragglers()},
+          {"pace", panels.pace()},
+          {"opening", panels.opening()},
+          {"stragglers", panels.stragglers()},
           {"kinds", events.kinds()},
-          {"metrics", views.numbers().names()}};
+          {"metrics", panels.numbers().names()}};
 }
 
-json growth_view(view_api& api, const fields& in) {
+json growth_endpoint(viewer_api& api, const fields& in) {
   return growth_of(run_of(api, in));
 }
 
-json run_view(view_api& api, const fields& in) {
+json run_endpoint(viewer_api& api, const fields& in) {
   auto& run = run_of(api, in);
   auto growth = growth_of(run);
-  auto result = facts_of(run.file(), run.views().events());
+  auto result = facts_of(run.file(), run.panels().events());
   result.update(growth);
   return result;
 }
 
-json lanes_view(view_api& api, const fields& in) {
+json lanes_endpoint(viewer_api& api, const fields& in) {
   auto nodes = in.places("nodes");
   if (nodes.empty()) {
     nodes.resize(lanes_max);
     std::iota(nodes.begin(), nodes.end(), 0);
   }
-  return run_of(api, in).views().lanes(
+  return run_of(api, in).panels().lanes(
     in.window(), nodes,
     static_cast<size_t>(in.number("columns", 1, columns_max)));
 }
 
-json traffic_view(view_api& api, const fields& in) {
-  return run_of(api, in).views().traffic(
+json traffic_endpoint(viewer_api& api, const fields& in) {
+  return run_of(api, in).panels().traffic(
     in.window(),
     static_cast<size_t>(in.number("limit", 1, traffic_events_max)));
 }
 
-json moment_view(view_api& api, const fields& in) {
+json moment_endpoint(viewer_api& api, const fields& in) {
   auto event = in.number_or("event", -1, -1, number_max);
-  auto& views = run_of(api, in).views(event);
-  const auto& events = views.events();
+  auto& panels = run_of(api, in).panels(event);
+  const auto& events = panels.events();
   auto place = indexed_event::no_event;
   if (event >= 0)
     place = events.place_of(event);
@@ -198,40 +198,40 @@ json moment_view(view_api& api, const fields& in) {
            = events.count_until(in.number_or("time", -1, -1, number_max));
            count > 0)
     place = static_cast<uint32_t>(count - 1);
-  return views.moment(place, in.text("metric"));
+  return panels.moment(place, in.text("metric"));
 }
 
-json curves_view(view_api& api, const fields& in) {
-  return run_of(api, in).views().curve(
+json curves_endpoint(viewer_api& api, const fields& in) {
+  return run_of(api, in).panels().curve(
     in.text("metric"), in.window(),
     static_cast<size_t>(in.number("columns", 1, columns_max)),
     in.places("nodes"));
 }
 
 /// Returns the first event at which two runs diverge.
-json divergence_view(view_api& api, const fields& in) {
-  const auto& one = run_of(api, in).views(number_max).events();
-  const auto& other = run_of(api, in, "other").views(number_max).events();
+json divergence_endpoint(viewer_api& api, const fields& in) {
+  const auto& one = run_of(api, in).panels(number_max).events();
+  const auto& other = run_of(api, in, "other").panels(number_max).events();
   auto same = one.common_prefix_length(other);
   auto ends = same == one.size() && same == other.size();
   return {{"event", ends ? json(nullptr) : json(one.number_of(same))},
           {"time", same < one.size() ? json(one[same].time) : json(nullptr)}};
 }
 
-json breakdown_view(view_api& api, const fields& in) {
+json breakdown_endpoint(viewer_api& api, const fields& in) {
   auto& run = run_of(api, in);
-  const auto& events = run.views(number_max).events();
+  const auto& events = run.panels(number_max).events();
   return breakdown_json(time_breakdown_of(run.file(), events));
 }
 
 // -- debugger and node states -------------------------------------------------
 
-json command_view(view_api& api, const fields& in) {
+json command_endpoint(viewer_api& api, const fields& in) {
   return run_of(api, in).command(in.number_or("event", 0, 0, number_max),
                                  in.text("line"));
 }
 
-json completions_view(view_api& api, const fields& in) {
+json completions_endpoint(viewer_api& api, const fields& in) {
   return {{"words", run_of(api, in).completions(in.text("line"))}};
 }
 
@@ -241,7 +241,7 @@ int64_t id_of(const recording_file& file, const fields& in) {
 }
 
 /// Returns a node's state at an event.
-node_state state_of(view_api& api, const fields& in, state_kind kind) {
+node_state state_of(viewer_api& api, const fields& in, state_kind kind) {
   auto& run = run_of(api, in);
   auto id = id_of(run.debugger_file(), in);
   auto event = in.number("event", 0, number_max);
@@ -254,7 +254,7 @@ node_state state_of(view_api& api, const fields& in, state_kind kind) {
   return *std::move(result);
 }
 
-node_state mean_state(view_api& api, const fields& in) {
+node_state mean_state(viewer_api& api, const fields& in) {
   auto& run = run_of(api, in);
   std::vector<int64_t> nodes;
   for (const auto& x : run.debugger_file().nodes())
@@ -265,7 +265,7 @@ node_state mean_state(view_api& api, const fields& in) {
   return mean_of(run.states(), nodes, in.number("event", 0, number_max));
 }
 
-json layers_view(view_api& api, const fields& in) {
+json layers_endpoint(viewer_api& api, const fields& in) {
   auto kind = state_kind::weights;
   if (auto name = in.text("kind"); !name.empty()) {
     auto i
@@ -283,7 +283,7 @@ json layers_view(view_api& api, const fields& in) {
   return layers_of(own, other ? &*other : nullptr, in.text("layer"));
 }
 
-json states_view(view_api& api, const fields& in) {
+json states_endpoint(viewer_api& api, const fields& in) {
   auto history = run_of(api, in).load_history();
   auto norms = json::array();
   for (const auto& [name, field] : history->fields)
@@ -292,9 +292,10 @@ json states_view(view_api& api, const fields& in) {
   return {{"names", history->names()}, {"norms", std::move(norms)}};
 }
 
-json predictions_view(view_api& api, const fields& in) {
+json predictions_endpoint(viewer_api& api, const fields& in) {
   if (!api.helpers().predict)
-    throw input_error("predictions are available only in `caps_runtime view`");
+    throw input_error(
+      "predictions are available only in `caps_runtime viewer`");
   auto weights = state_of(api, in, state_kind::weights);
   auto& run = run_of(api, in);
   auto buffers = run.states().find(state_kind::buffers, weights.node,
@@ -305,9 +306,9 @@ json predictions_view(view_api& api, const fields& in) {
 
 // -- starting runs ------------------------------------------------------------
 
-json fork_view(view_api& api, const fields& in) {
+json fork_endpoint(viewer_api& api, const fields& in) {
   if (!api.helpers().fork)
-    throw input_error("forking is available only in `caps_runtime view`");
+    throw input_error("forking is available only in `caps_runtime viewer`");
   auto number
     = in.number_or("recording", 0, 0, static_cast<int64_t>(api.size()) - 1);
   auto path = api.run(static_cast<size_t>(number)).path();
@@ -316,40 +317,41 @@ json fork_view(view_api& api, const fields& in) {
                                       in.texts("settings")))}};
 }
 
-json tour_view(view_api& api, const fields&) {
+json tour_endpoint(viewer_api& api, const fields&) {
   if (!api.helpers().tour)
-    throw input_error("the tour is available only in `caps_runtime view`");
+    throw input_error("the tour is available only in `caps_runtime viewer`");
   return {{"recording", api.add(api.helpers().tour())}};
 }
 
-struct view {
+struct api_endpoint {
   std::string_view name;
-  json (*answer)(view_api&, const fields&);
-  view_api::thread runs_on = view_api::thread::indexer;
+  json (*answer)(viewer_api&, const fields&);
+  viewer_api::thread runs_on = viewer_api::thread::indexer;
 };
 
-constexpr std::array views{
-  view{"recordings", recordings_view},
-  view{"run", run_view},
-  view{"growth", growth_view},
-  view{"lanes", lanes_view},
-  view{"traffic", traffic_view},
-  view{"moment", moment_view},
-  view{"curves", curves_view},
-  view{"apart", divergence_view},
-  view{"breakdown", breakdown_view},
-  view{"command", command_view, view_api::thread::debugger},
-  view{"words", completions_view, view_api::thread::debugger},
-  view{"layers", layers_view, view_api::thread::debugger},
-  view{"states", states_view, view_api::thread::debugger},
-  view{"predictions", predictions_view, view_api::thread::debugger},
-  view{"fork", fork_view, view_api::thread::launcher},
-  view{"tour", tour_view, view_api::thread::launcher},
+constexpr std::array api_endpoints{
+  api_endpoint{"recordings", recordings_endpoint},
+  api_endpoint{"run", run_endpoint},
+  api_endpoint{"growth", growth_endpoint},
+  api_endpoint{"lanes", lanes_endpoint},
+  api_endpoint{"traffic", traffic_endpoint},
+  api_endpoint{"moment", moment_endpoint},
+  api_endpoint{"curves", curves_endpoint},
+  api_endpoint{"apart", divergence_endpoint},
+  api_endpoint{"breakdown", breakdown_endpoint},
+  api_endpoint{"command", command_endpoint, viewer_api::thread::debugger},
+  api_endpoint{"words", completions_endpoint, viewer_api::thread::debugger},
+  api_endpoint{"layers", layers_endpoint, viewer_api::thread::debugger},
+  api_endpoint{"states", states_endpoint, viewer_api::thread::debugger},
+  api_endpoint{"predictions", predictions_endpoint,
+               viewer_api::thread::debugger},
+  api_endpoint{"fork", fork_endpoint, viewer_api::thread::launcher},
+  api_endpoint{"tour", tour_endpoint, viewer_api::thread::launcher},
 };
 
 } // namespace
 
-view_api::view_api(options x, const std::atomic<bool>& canceled)
+viewer_api::viewer_api(options x, const std::atomic<bool>& canceled)
   : options_(std::move(x)), canceled_(canceled) {
   for (const auto& path : options_.recordings)
     add(path);
@@ -360,7 +362,7 @@ view_api::view_api(options x, const std::atomic<bool>& canceled)
 }
 
 std::optional<size_t>
-view_api::index_of(const std::filesystem::path& recording) const {
+viewer_api::index_of(const std::filesystem::path& recording) const {
   std::lock_guard lock{mutex_};
   std::error_code missing;
   for (size_t i = 0; i < runs_.size(); ++i)
@@ -370,7 +372,7 @@ view_api::index_of(const std::filesystem::path& recording) const {
   return std::nullopt;
 }
 
-size_t view_api::add(const std::filesystem::path& recording) {
+size_t viewer_api::add(const std::filesystem::path& recording) {
   if (auto index = index_of(recording))
     return *index;
   std::lock_guard lock{mutex_};
@@ -380,27 +382,27 @@ size_t view_api::add(const std::filesystem::path& recording) {
   return runs_.size() - 1;
 }
 
-size_t view_api::size() const {
+size_t viewer_api::size() const {
   std::lock_guard lock{mutex_};
   return runs_.size();
 }
 
-viewed_run& view_api::run(size_t number) {
+viewed_run& viewer_api::run(size_t number) {
   std::lock_guard lock{mutex_};
   return runs_.at(number);
 }
 
-std::optional<view_api::thread> view_api::thread_of(std::string_view name) {
-  auto i = std::ranges::find(views, name, &view::name);
-  if (i == views.end())
+std::optional<viewer_api::thread> viewer_api::thread_of(std::string_view name) {
+  auto i = std::ranges::find(api_endpoints, name, &api_endpoint::name);
+  if (i == api_endpoints.end())
     return std::nullopt;
   return i->runs_on;
 }
 
-json view_api::answer(std::string_view name,
-                      const nlohmann::json& request_body) {
-  auto i = std::ranges::find(views, name, &view::name);
-  if (i == views.end())
+json viewer_api::answer(std::string_view name,
+                        const nlohmann::json& request_body) {
+  auto i = std::ranges::find(api_endpoints, name, &api_endpoint::name);
+  if (i == api_endpoints.end())
     throw input_error("unknown API endpoint");
   return i->answer(*this, fields{request_body});
 }
