@@ -44,7 +44,7 @@ Examples:
   caps_runtime report runs/ring3
   caps_runtime evaluate runs/ring3 --top-k 3
   caps_runtime landscape runs/ring3 --grid 51 --samples 2000
-  caps_runtime verify runs/ring3/run.caps
+  caps_runtime check-recording runs/ring3/run.caps
   caps_runtime resume runs/ring3
   caps_runtime fork runs/ring3/run.caps --at 5000 --set link.message_loss=0.2)";
 

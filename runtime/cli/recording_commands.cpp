@@ -80,7 +80,7 @@ void declare_race(CLI::App& app, race_options& options) {
   add_json_option(app, options);
 }
 
-void declare_verify(CLI::App& app, verify_options& options) {
+void declare_check_recording(CLI::App& app, check_recording_options& options) {
   add_recording_argument(app, "recording", options.recording);
   add_json_option(app, options);
 }
@@ -115,9 +115,9 @@ void add_recording_commands(command_line& cli) {
     "Find message races at a node and show the effect of reordering them.",
     declare_race, analyze_races);
   cli.add(
-    "verify",
+    "check-recording",
     "Check the integrity of a recording and report the first corrupt record.",
-    declare_verify, verify_recording);
+    declare_check_recording, check_recording_file);
   cli.add("merge",
           "Merge the per-process recording shards of a "
           "killed run into one recording.",

@@ -34,7 +34,7 @@ caps_sources(recording GROUP store
   store/rows.cpp
   store/run_snapshot_io.cpp
   store/snapshot_encoder.cpp
-  store/verify.cpp
+  store/integrity.cpp
   store/write_ahead_log.cpp
   replay/calibrated_plan.cpp
   replay/run_timings.cpp)

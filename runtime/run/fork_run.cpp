@@ -14,7 +14,7 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/run_extension.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/run/fork_outcome.hpp"
 #include "runtime/run/reported_run.hpp"
@@ -92,7 +92,7 @@ public:
   fork_builder(const fork_options& options, const components& registry,
                recording_file& file, setup_phase& setup)
     : options_(options), registry_(registry), file_(file), setup_(setup),
-      plan_(verified_plan_of(file, registry, setup)), parent_(plan_.scenario) {
+      plan_(checked_plan_of(file, registry, setup)), parent_(plan_.scenario) {
     setup.begin("preparing the fork");
     reports_.out = options.out.empty()
                      ? default_output_directory(parent_.name + "-fork")

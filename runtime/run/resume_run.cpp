@@ -11,9 +11,9 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/run_extension.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
-#include "runtime/recording/store/verify.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
@@ -189,7 +189,7 @@ exit_code resume_run(const resume_options& options,
   directory_lock lock{reports.out};
   recover_results(reports.out, options.quiet || options.json);
   recording_file file{reports.out / recording_name};
-  setup.begin("verifying the recording");
+  setup.begin("checking the recording");
   auto intact = find_intact_prefix(file);
   // The run is complete only if its last output was written too.
   auto end = intact.ended ? read_run_end(file) : std::nullopt;

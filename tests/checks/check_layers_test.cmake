@@ -58,7 +58,7 @@ expect_violation(actors/protocols/bypass.cpp
 expect_violation(runtime/recording/store/up.cpp
   "#include \"runtime/cli/options.hpp\"")
 expect_violation(runtime/recording/format/up.cpp
-  "#include \"runtime/recording/store/verify.hpp\"")
+  "#include \"runtime/recording/store/integrity.hpp\"")
 expect_violation(runtime/engine/planning/up.cpp
   "#include \"runtime/engine/snapshots/run_archive.hpp\"")
 expect_violation(runtime/engine/snapshots/up.cpp

@@ -87,7 +87,7 @@ TEST_CASE("clock offsets between hosts are corrected",
   REQUIRE(got.code == 0);
   auto log = read_text(hosts / "out" / "log.txt");
   CHECK_THAT(log, contains(" read 3600.0") || contains(" read 3599.9"));
-  auto verified = command(hosts, {"verify", "out/run.caps"});
+  auto verified = command(hosts, {"check-recording", "out/run.caps"});
   INFO(verified.err);
   CHECK(verified.code == 0);
   auto again = command(hosts, {"replay", "out/run.caps", "--verify"});
@@ -128,7 +128,7 @@ TEST_CASE("shards can be merged after the head is killed",
   auto merged = command(hosts, parts);
   INFO(merged.out << merged.err);
   CHECK(merged.code == 0);
-  auto verified = command(hosts, {"verify", "whole.caps"});
+  auto verified = command(hosts, {"check-recording", "whole.caps"});
   INFO(verified.err);
   CHECK(verified.code == 0);
 }

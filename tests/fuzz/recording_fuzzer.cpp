@@ -5,7 +5,7 @@
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"
 #include "runtime/recording/format/recording_file.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "tests/fuzz/fuzzer.hpp"
 #include "tests/runtime/recording/debugger/synthetic_recording.hpp"
 
@@ -64,6 +64,6 @@ void caps::test::fuzz(std::string_view input) {
         walk.execute(line);
       } catch (const error&) {}
     }
-    verify(recording);
+    check_integrity(recording);
   } catch (const error&) {}
 }

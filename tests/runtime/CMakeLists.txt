@@ -28,7 +28,7 @@ caps_test(PROGRAM tests_runtime FILE reporting/viewer/cluster_status_recorder_te
 caps_test(PROGRAM tests_runtime FILE recording/store/recording_writer_test.cpp)
 caps_test(PROGRAM tests_runtime FILE recording/format/delta_codec_test.cpp)
 caps_test(PROGRAM tests_runtime FILE recording/replay/rerun_test.cpp)
-caps_test(PROGRAM tests_runtime FILE recording/store/verify_test.cpp)
+caps_test(PROGRAM tests_runtime FILE recording/store/integrity_test.cpp)
 caps_test(PROGRAM tests_runtime FILE scenario/documentation_test.cpp)
 caps_test(PROGRAM tests_runtime FILE os/shutdown_watchdog_test.cpp)
 caps_test(PROGRAM tests_runtime FILE os/scratch_directory_test.cpp)

@@ -106,7 +106,7 @@ exit_code analyze_races(const race_options& options,
   recording_file file{options.recording};
   if (auto differs = select_kernels_for(file))
     print_diagnostic("warning: {}\n", *differs);
-  auto plan = verified_plan_of(file, registry, setup);
+  auto plan = checked_plan_of(file, registry, setup);
   check_simulation_memory(plan);
   if (options.node >= static_cast<int64_t>(plan.nodes.size()))
     throw input_error(fmt::format("--node {}: {} has nodes 0 to {}",

@@ -16,8 +16,8 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/recording_diff.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
-#include "runtime/recording/store/verify.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
@@ -34,9 +34,9 @@
 
 namespace caps {
 
-exit_code verify_recording(const verify_options& options) {
+exit_code check_recording_file(const check_recording_options& options) {
   recording_file file{options.recording};
-  auto x = verify(file);
+  auto x = check_integrity(file);
   if (options.json) {
     print_json({{"recording", options.recording.string()},
                 {"events", x.events},
@@ -94,7 +94,7 @@ exit_code verify_replay(const replay_options& options,
   setup_phase setup{{settings.interrupted, true}};
   recording_file file{options.recording};
   auto differs = select_kernels_for(file);
-  auto plan = verified_plan_of(file, registry, setup);
+  auto plan = checked_plan_of(file, registry, setup);
   check_simulation_memory(plan);
   setup.end();
   stopwatch all;

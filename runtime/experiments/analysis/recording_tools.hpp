@@ -9,17 +9,18 @@
 #include <string>
 #include <vector>
 
-// Implements the commands `verify`, `merge`, `diff`, `diagnose` and `replay`.
+// Implements the commands `check-recording`, `merge`, `diff`, `diagnose` and
+// `replay`.
 
 namespace caps {
 
-struct verify_options : common_options {
+struct check_recording_options : common_options {
   std::filesystem::path recording;
 };
 
 /// Checks the integrity of a recording and prints its record counts.
 /// @throws data_error naming the first corrupt record
-exit_code verify_recording(const verify_options& options);
+exit_code check_recording_file(const check_recording_options& options);
 
 struct merge_options : common_options {
   std::vector<std::filesystem::path> shards;

@@ -245,8 +245,8 @@ void recording_file::read_range() {
 
 void recording_file::check_range() {
   // Reject a huge, sparse range, over which loops would never finish: at least
-  // half of the evenly spaced probes must exist. `verify` reports individual
-  // gaps.
+  // half of the evenly spaced probes must exist. `check-recording` reports
+  // individual gaps.
   constexpr int64_t probes = 64;
   auto fail = [&] {
     throw data_error(

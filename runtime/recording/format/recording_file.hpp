@@ -56,8 +56,8 @@ public:
   /// The unit of the positions in the `metric` table.
   progress_unit report_unit();
 
-  /// The schema version and application id in the file header. Only `verify`
-  /// checks them.
+  /// The schema version and application id in the file header. Only
+  /// `check-recording` checks them.
   int32_t header_version() const noexcept { return header_version_; }
   int32_t application_id() const noexcept { return application_id_; }
 

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 #include "runtime/recording/store/rows.hpp"
-#include "runtime/recording/store/verify.hpp"
 
 #include <condition_variable>
 #include <cstddef>

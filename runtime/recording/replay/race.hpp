@@ -2,7 +2,7 @@
 
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/recording/replay/rerun.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -6,8 +6,8 @@
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/run_timings.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
-#include "runtime/recording/store/verify.hpp"
 #include "runtime/scenario/node_count.hpp"
 #include "runtime/scenario/source_files.hpp"
 
@@ -132,10 +132,10 @@ membership_payloads read_membership_payloads(recording_file& file) {
 
 } // namespace
 
-run_plan verified_plan_of(recording_file& file, const components& registry,
-                          setup_phase& setup) {
-  setup.begin("verifying the recording");
-  verify(file);
+run_plan checked_plan_of(recording_file& file, const components& registry,
+                         setup_phase& setup) {
+  setup.begin("checking the recording");
+  check_integrity(file);
   setup.begin(""); // loading plugins may prompt the user
   return plan_of(file, registry, &setup);
 }

@@ -42,8 +42,8 @@ run_plan plan_of(recording_file& file, const components& registry,
 
 /// Like `plan_of`, but first verifies the recording's checksums.
 /// @throws data_error if the recording is corrupt
-run_plan verified_plan_of(recording_file& file, const components& registry,
-                          setup_phase& setup);
+run_plan checked_plan_of(recording_file& file, const components& registry,
+                         setup_phase& setup);
 
 /// Like `plan_of`, but also accepts a recording without events.
 run_plan plan_without_events_of(recording_file& file,

@@ -3,7 +3,7 @@
 #include "actors/observation/metric_columns.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/replay/divergence.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -11,9 +11,9 @@
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/resimulation.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/recording_shard.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
-#include "runtime/recording/store/verify.hpp"
 
 #include <ATen/ops/from_blob.h>
 

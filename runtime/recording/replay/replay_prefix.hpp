@@ -2,7 +2,7 @@
 
 #include "runtime/engine/execution/event_sequencer.hpp"
 #include "runtime/recording/replay/replay_driver.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 
 #include <map>
 #include <optional>

@@ -10,7 +10,7 @@
 #include "runtime/engine/execution/virtual_compute.hpp"
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
 #include "runtime/recording/replay/replay_driver.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -4,7 +4,7 @@
 #include "runtime/engine/execution/run.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/replay_prefix.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 
 #include <atomic>
 #include <functional>

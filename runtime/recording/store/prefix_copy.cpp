@@ -2,9 +2,9 @@
 
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
-#include "runtime/recording/store/verify.hpp"
 
 namespace caps {
 

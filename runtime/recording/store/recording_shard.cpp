@@ -2,7 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/write_ahead_log.hpp"
 
 #include <fmt/format.h>
@@ -63,7 +63,7 @@ recording_shard::recording_shard(const std::filesystem::path& path)
       fmt::format("{}: not a recording shard; expected a per-process recording "
                   "from the output directory of a run",
                   path.string()));
-  ended = verify(file).ended;
+  ended = check_integrity(file).ended;
   try {
     auto x = nlohmann::json::parse(*text);
     run = x.at("run");

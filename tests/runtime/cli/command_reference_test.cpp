@@ -42,9 +42,10 @@ std::set<std::string> options_in(const std::string& text) {
 
 /// See test_python_commands.py for `report` and `study`.
 const std::vector<std::string> commands{
-  "check",    "compare",   "list",     "test-protocol", "chaos",  "calibrate",
-  "document", "verify",    "fork",     "diff",          "resume", "replay",
-  "race",     "landscape", "topology", "evaluate"};
+  "check", "compare",   "list",     "test-protocol",
+  "chaos", "calibrate", "document", "check-recording",
+  "fork",  "diff",      "resume",   "replay",
+  "race",  "landscape", "topology", "evaluate"};
 
 } // namespace
 
@@ -53,7 +54,7 @@ TEST_CASE("bash completes the command line", "[command_reference]") {
   auto script = sandbox.caps({"document", "bash"});
   REQUIRE(script.code == 0);
   write_text(sandbox / "completion", script.out);
-  CHECK(completed(sandbox, "caps_runtime che") == "check\n");
+  CHECK(completed(sandbox, "caps_runtime cal") == "calibrate\n");
   CHECK(completed(sandbox, "caps_runtime --scen") == "--scenario\n");
   CHECK(completed(sandbox, "caps_runtime --clock ''") == "virtual real\n");
   CHECK(completed(sandbox, "caps_runtime check --clo") == "--clock\n");

@@ -184,10 +184,11 @@ TEST_CASE("graphs can be compared and drawn", "[json]") {
   CHECK_THAT(none.err, contains("unknown topology 'circle'"));
 }
 
-TEST_CASE("verify and diff as JSON", "[json]") {
+TEST_CASE("check-recording and diff as JSON", "[json]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train().code == 0);
-  auto got = parsed(sandbox.caps({"verify", "out/run.caps", "--json"}));
+  auto got
+    = parsed(sandbox.caps({"check-recording", "out/run.caps", "--json"}));
   CHECK(shape(got)
         == "{recording:string events:integer metrics:integer notes:integer "
            "snapshots:integer payloads:integer transactions:integer "

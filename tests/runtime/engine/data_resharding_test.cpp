@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
 #include <ATen/TensorOperators.h>
@@ -108,7 +108,7 @@ TEST_CASE("runs with resharding replay", "[data_resharding]") {
     return row.find("trains on 5 samples of absent nodes") != std::string::npos;
   }));
   recording_file file{one.file};
-  CHECK(verify(file).events == one.outcome.events);
+  CHECK(check_integrity(file).events == one.outcome.events);
   check_replays(one);
   auto two = record(folder / "two.caps", settings, 2);
   CHECK(one.weights == two.weights);

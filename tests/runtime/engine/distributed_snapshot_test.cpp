@@ -7,8 +7,8 @@
 #include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/rerun.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
-#include "runtime/recording/store/verify.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
 #include <fmt/format.h>
@@ -73,7 +73,7 @@ void check_replay_from(recording_file& file, const run_plan& plan,
 /// after a node finished.
 std::vector<run_snapshot>
 check_snapshots_after_first_finish(recording_file& file) {
-  verify(file);
+  check_integrity(file);
   auto plan = plan_of(file, built_in_components());
   auto states = run_snapshots_in(file);
   REQUIRE_FALSE(states.empty());
@@ -101,7 +101,7 @@ TEST_CASE("distributed snapshots are consistent with later events",
   REQUIRE(run.end.code == exit_code::success);
   REQUIRE(run.failures.empty());
   recording_file file{run.file};
-  verify(file);
+  check_integrity(file);
   auto plan = plan_of(file, built_in_components());
   auto states = run_snapshots_in(file);
   REQUIRE(states.size() >= 2);
@@ -132,7 +132,7 @@ TEST_CASE("distributed snapshots include finished nodes",
   auto on = go_on(whole, folder / "on.caps", states[states.size() / 2]);
   CHECK(on.end.code == exit_code::success);
   recording_file longer{on.file};
-  verify(longer);
+  check_integrity(longer);
   CHECK(run_snapshots_in(longer).size() > states.size() / 2 + 1);
   check_replays(on);
 }
@@ -152,7 +152,7 @@ TEST_CASE("distributed snapshots span multiple processes",
   INFO(got.err);
   REQUIRE(got.code == 0);
   recording_file file{sandbox / "out/run.caps"};
-  verify(file);
+  check_integrity(file);
   auto plan = plan_of(file, built_in_components());
   auto states = run_snapshots_in(file);
   REQUIRE_FALSE(states.empty());
@@ -189,7 +189,7 @@ TEST_CASE("a real-clock run resumes from a snapshot",
   auto on = go_on(whole, folder / "on.caps", from);
   REQUIRE(on.end.code == exit_code::success);
   recording_file longer{on.file};
-  verify(longer);
+  check_integrity(longer);
   // The events match up to the snapshot, and the whole recording replays.
   auto before = contents(whole, "event");
   auto after = contents(on, "event");

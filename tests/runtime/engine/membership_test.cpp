@@ -3,7 +3,7 @@
 #include "tests/support/catch.hpp"
 
 #include "runtime/recording/format/query.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
 #include <fmt/format.h>
@@ -103,7 +103,7 @@ std::vector<node_id> ids(std::initializer_list<node_id> xs) {
 /// Checks that the recording verifies and replays.
 void check_recording_valid(const recorded_run& run) {
   recording_file file{run.file};
-  CHECK(verify(file).events == run.outcome.events);
+  CHECK(check_integrity(file).events == run.outcome.events);
   check_replays(run);
 }
 

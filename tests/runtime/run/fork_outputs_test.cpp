@@ -72,8 +72,9 @@ TEST_CASE("a fork without changes reproduces the output files",
   check_same(sandbox, "out", "late");
   check_same(sandbox, "out", "early");
   for (auto folder : {"late", "early"})
-    CHECK(sandbox.caps({"verify", std::string{folder} + "/run.caps"}).code
-          == 0);
+    CHECK(
+      sandbox.caps({"check-recording", std::string{folder} + "/run.caps"}).code
+      == 0);
 }
 
 } // namespace fork_outputs_test

@@ -81,7 +81,7 @@ public:
 
   /// Checks that the recording verifies and replays.
   void check_recording() const {
-    auto verified = sandbox_.caps({"verify", "out/run.caps"});
+    auto verified = sandbox_.caps({"check-recording", "out/run.caps"});
     INFO(verified.out << verified.err);
     CHECK(verified.code == 0);
     auto again = sandbox_.caps({"replay", "out/run.caps", "--verify"});

@@ -25,7 +25,8 @@ nlohmann::json answer_of(const process_result& got) {
 }
 
 int64_t events_in(const cli_sandbox& sandbox, const std::string& recording) {
-  return answer_of(sandbox.caps({"verify", recording, "--json"}))["events"];
+  return answer_of(
+    sandbox.caps({"check-recording", recording, "--json"}))["events"];
 }
 
 process_result fork(const cli_sandbox& sandbox, const std::string& recording,

@@ -95,7 +95,7 @@ TEST_CASE("a multi-process run is recorded and replays", "[recording_shards]") {
   REQUIRE(got.code == 0);
   for (const auto& x : fs::directory_iterator{sandbox / "out"})
     CHECK_FALSE(x.path().filename().string().starts_with("part-"));
-  auto verified = sandbox.caps({"verify", "out/run.caps", "--json"});
+  auto verified = sandbox.caps({"check-recording", "out/run.caps", "--json"});
   REQUIRE(verified.code == 0);
   auto contents = nlohmann::json::parse(verified.out);
   CHECK(contents["ended"] == true);
@@ -168,7 +168,7 @@ TEST_CASE("the shards of a killed run can be merged", "[recording_shards]") {
   CHECK_THAT(got.out, contains("events from 3 processes"));
   CHECK_THAT(got.out,
              contains("process 0 of 3: shard is truncated after event "));
-  auto verified = sandbox.caps({"verify", "whole.caps"});
+  auto verified = sandbox.caps({"check-recording", "whole.caps"});
   CHECK(verified.code == 0);
   CHECK_THAT(verified.out, contains("was killed"));
   auto again = sandbox.caps({"replay", "whole.caps", "--verify"});
@@ -184,7 +184,7 @@ TEST_CASE("the shards of a killed run can be merged", "[recording_shards]") {
   CHECK_THAT(
     fewer.out,
     contains("messages were sent by events that are missing from the shards"));
-  CHECK(sandbox.caps({"verify", "fewer.caps"}).code == 0);
+  CHECK(sandbox.caps({"check-recording", "fewer.caps"}).code == 0);
   // A new run with --force removes the shards.
   CHECK(sandbox.train({"--force"}).code == 0);
   CHECK_FALSE(fs::exists(parts[0]));
@@ -220,7 +220,7 @@ TEST_CASE("merge rejects invalid shards", "[recording_shards]") {
   auto event = content.rfind("gradient_ready");
   REQUIRE(event != std::string::npos);
   flip_a_bit((sandbox / "whole.caps").string(), content.size() - event);
-  CHECK(sandbox.caps({"verify", "whole.caps"}).code == 3);
+  CHECK(sandbox.caps({"check-recording", "whole.caps"}).code == 3);
 }
 
 TEST_CASE("merge names a corrupt shard", "[recording_shards]") {
@@ -244,7 +244,7 @@ TEST_CASE("a run that loses a process has a valid recording",
   CHECK(got.code == 5);
   CHECK_THAT(got.err,
              contains("process 1 of 3: shard is truncated after event "));
-  CHECK(sandbox.caps({"verify", "out/run.caps"}).code == 0);
+  CHECK(sandbox.caps({"check-recording", "out/run.caps"}).code == 0);
 }
 
 TEST_CASE("a process with a full disk continues without recording",
@@ -271,7 +271,7 @@ TEST_CASE("a process with a full disk continues without recording",
              contains("process 1: error: recording stopped: cannot write "));
   CHECK_THAT(errors,
              contains("process 1 of 3: shard is truncated after event "));
-  CHECK(sandbox.caps({"verify", "out/run.caps"}).code == 0);
+  CHECK(sandbox.caps({"check-recording", "out/run.caps"}).code == 0);
   for (const auto& x : fs::directory_iterator{sandbox / "out"})
     CHECK_FALSE(x.path().filename().string().starts_with("part-"));
 }

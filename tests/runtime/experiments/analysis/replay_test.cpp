@@ -53,13 +53,13 @@ TEST_CASE("the debugger navigates a recorded run", "[replay]") {
 TEST_CASE("a run directory is accepted in place of its recording", "[replay]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train().code == 0);
-  auto got = sandbox.caps({"verify", "out"});
+  auto got = sandbox.caps({"check-recording", "out"});
   CHECK(got.code == 0);
   CHECK_THAT(got.out, contains("out/run.caps: intact"));
   got = sandbox.caps({"diff", "out", "out/run.caps"});
   CHECK(got.code == 0);
   // If the directory has no recording, the error names the given path.
-  got = sandbox.caps({"verify", "."});
+  got = sandbox.caps({"check-recording", "."});
   CHECK(got.code == 3);
   CHECK_THAT(got.err, contains(".: not a regular file"));
 }

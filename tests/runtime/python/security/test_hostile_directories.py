@@ -79,7 +79,7 @@ CASES = {
     "diagnose": Case("diagnose . --threads 1"),
     "diff": Case("diff . ."),
     "race": Case("race . --node 0 --threads 1"),
-    "verify": Case("verify part-0.caps", "killed"),
+    "check-recording": Case("check-recording part-0.caps", "killed"),
     "merge": Case("merge part-0.caps part-1.caps part-2.caps --force", "killed"),
     "calibrate": Case("calibrate . --out fitted.toml --force", "real"),
     "topology": Case("topology ring --nodes 4 --charts .", "empty"),
@@ -283,8 +283,8 @@ def test_links_at_output_names_are_replaced(victim, key, names, kind):
         ("study", "runs", "directory link"),
         ("study with results", "t", "directory link"),
         ("fork of the real clock", "fork-times", "directory link"),
-        ("verify", "part-0.caps-shm", "hard link"),
-        ("verify", "part-0.caps-journal", "FIFO"),
+        ("check-recording", "part-0.caps-shm", "hard link"),
+        ("check-recording", "part-0.caps-journal", "FIFO"),
         ("merge", "part-0.caps", "hard link"),
         ("merge", "part-0.caps", "file link"),
         ("merge", "part-0.caps-wal", "hard link"),
@@ -318,13 +318,13 @@ def test_a_recorded_scenario_cannot_name_a_fifo(victim):
 
 def test_a_linked_recording_is_read_without_writing_next_to_it(victim):
     victim.reset("killed")
-    expected = victim.command("verify", "part-0.caps")
+    expected = victim.command("check-recording", "part-0.caps")
     shutil.copytree(victim.root / "killed", victim.mine / "run")
     for name in ("part-0.caps", "run.caps"):
         remove(victim.theirs / name)
         (victim.theirs / name).symlink_to(victim.mine / "run/part-0.caps")
     with victim.unharmed():
-        assert victim.command("verify", "part-0.caps") == expected
+        assert victim.command("check-recording", "part-0.caps") == expected
         assert len(caps_runtime.load(victim.theirs).events) > 0
 
 

@@ -3,8 +3,8 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/recording_diff.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
-#include "runtime/recording/store/verify.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
@@ -98,7 +98,7 @@ TEST_CASE("forking from a snapshot equals forking from the start", "[fork]") {
     CHECK(contents(one, table) == contents(other, table));
   }
   recording_file sound{one.file};
-  CHECK(verify(sound).events == one.outcome.events);
+  CHECK(check_integrity(sound).events == one.outcome.events);
   // Fork again, from a snapshot that includes the changes.
   auto again = fork(one, folder / "again.caps", one.outcome.events, {});
   CHECK(again.from > 130);

@@ -6,7 +6,7 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
 #include "runtime/recording/replay/rerun_states.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 

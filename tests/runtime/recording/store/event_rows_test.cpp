@@ -2,8 +2,8 @@
 
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/format/schema.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
-#include "runtime/recording/store/verify.hpp"
 #include "tests/support/files.hpp"
 
 #include <SQLiteCpp/Column.h>
@@ -83,7 +83,7 @@ TEST_CASE("a recording gives back every event as it was", "[event_rows]") {
     REQUIRE(x == row(i));
   }
   CHECK_FALSE(rows.next(x));
-  CHECK(verify(file).events == events);
+  CHECK(check_integrity(file).events == events);
   SQLite::Database plain{path};
   CHECK(plain.execAndGet("PRAGMA integrity_check").getString() == "ok");
 }

@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// Row counts of a verified recording.
+/// Row counts of a checked recording.
 struct recording_contents {
   int64_t events = 0;
   int64_t metrics = 0;
@@ -25,7 +25,7 @@ struct recording_contents {
 /// Checks every row of a recording against its checksum. On success, the
 /// contents are exactly as written.
 /// @throws data_error naming the first corrupt row
-recording_contents verify(recording_file& file);
+recording_contents check_integrity(recording_file& file);
 
 /// The intact leading portion of a recording.
 struct intact_prefix {
@@ -38,8 +38,8 @@ struct intact_prefix {
   std::string corruption;
 };
 
-/// Runs the checks of `verify` and returns the prefix that passes them. Later
-/// rows must not be trusted.
+/// Runs the checks of `check_integrity` and returns the prefix that passes
+/// them. Later rows must not be trusted.
 /// @throws data_error if even the initial metadata is corrupt
 intact_prefix find_intact_prefix(recording_file& file);
 

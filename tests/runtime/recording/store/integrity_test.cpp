@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "messages/base/random_stream.hpp"
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 #include "tests/runtime/support/program.hpp"
 #include "tests/runtime/support/recorded_run.hpp"
 
@@ -18,7 +18,7 @@
 #include <iterator>
 #include <thread>
 
-namespace verify_test {
+namespace integrity_test {
 
 using namespace caps;
 using namespace caps::test;
@@ -41,7 +41,7 @@ std::string contents(const std::filesystem::path& path) {
 
 recording_contents verified(const std::filesystem::path& path) {
   recording_file file{path};
-  return verify(file);
+  return check_integrity(file);
 }
 
 std::string problem_of(const std::filesystem::path& path) {
@@ -64,7 +64,8 @@ std::string problem_after(const recorded_run& run, const std::string& sql) {
 
 } // namespace
 
-TEST_CASE("recordings verify at every level and on both clocks", "[verify]") {
+TEST_CASE("recordings are intact at every level and on both clocks",
+          "[integrity]") {
   auto clock = GENERATE("virtual", "real");
   auto level = GENERATE("metrics", "events", "payloads");
   temporary_folder folder;
@@ -82,7 +83,7 @@ TEST_CASE("recordings verify at every level and on both clocks", "[verify]") {
   CHECK(found.transactions >= 2);
 }
 
-TEST_CASE("verify detects and locates every modification", "[verify]") {
+TEST_CASE("the check detects and locates every modification", "[integrity]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {"recording.level=payloads"}, 1);
   auto problem = [&](const std::string& sql) {
@@ -131,7 +132,7 @@ TEST_CASE("verify detects and locates every modification", "[verify]") {
     == "corrupt: the header has schema version 1, but the meta table has 6");
 }
 
-TEST_CASE("a recording with a modified schema is rejected", "[verify]") {
+TEST_CASE("a recording with a modified schema is rejected", "[integrity]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {}, 1);
   for (auto sql :
@@ -147,7 +148,7 @@ TEST_CASE("a recording with a modified schema is rejected", "[verify]") {
              contains("unsupported recording schema 2"));
 }
 
-TEST_CASE("bit flips and truncation are detected or harmless", "[verify]") {
+TEST_CASE("bit flips and truncation are detected or harmless", "[integrity]") {
   // Set CAPS_FLIPS=10000 for more trials.
   auto wanted = std::getenv("CAPS_FLIPS");
   auto flips = wanted != nullptr ? std::atoi(wanted) : 500;
@@ -190,7 +191,7 @@ TEST_CASE("bit flips and truncation are detected or harmless", "[verify]") {
   CHECK(harmless < flips / 2);
 }
 
-TEST_CASE("a killed run leaves a valid recording", "[verify]") {
+TEST_CASE("a killed run leaves a valid recording", "[integrity]") {
   temporary_folder folder;
   auto out = folder / "out";
   auto scenario = folder / "endless.toml";
@@ -228,4 +229,4 @@ training.epochs = 1000000
   CHECK(found.transactions >= 2);
 }
 
-} // namespace verify_test
+} // namespace integrity_test

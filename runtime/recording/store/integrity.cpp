@@ -1,4 +1,4 @@
-#include "runtime/recording/store/verify.hpp"
+#include "runtime/recording/store/integrity.hpp"
 
 #include "messages/base/errors.hpp"
 #include "messages/fwd.hpp"
@@ -95,10 +95,10 @@ struct seal_row {
   int64_t facts = 0;
 };
 
-/// Verifies a recording table by table.
-class verifier {
+/// Checks a recording table by table.
+class integrity_checker {
 public:
-  explicit verifier(recording_file& file)
+  explicit integrity_checker(recording_file& file)
     : file_(file), path_(file.path().string()) {}
 
   recording_contents run() {
@@ -117,13 +117,14 @@ public:
   intact_prefix find_prefix() {
     check_header();
     keeps_chains_ = true;
-    attempt(&verifier::read_seals);
+    attempt(&integrity_checker::read_seals);
     if (seals_.empty())
       throw data_error(corruption_);
     check_prefix_metadata();
-    for (auto check : {&verifier::check_events, &verifier::check_metrics,
-                       &verifier::check_notes, &verifier::check_snapshots,
-                       &verifier::check_payloads, &verifier::check_rows})
+    for (auto check :
+         {&integrity_checker::check_events, &integrity_checker::check_metrics,
+          &integrity_checker::check_notes, &integrity_checker::check_snapshots,
+          &integrity_checker::check_payloads, &integrity_checker::check_rows})
       attempt(check);
     if (corruption_.empty())
       return {{}, result_.ended, {}};
@@ -147,7 +148,7 @@ public:
 private:
   /// Runs a check without throwing `data_error`; keeps the first such error in
   /// `corruption_`.
-  void attempt(void (verifier::*check)()) {
+  void attempt(void (integrity_checker::*check)()) {
     try {
       (this->*check)();
     } catch (const data_error& e) {
@@ -302,7 +303,7 @@ private:
       fail("event {}: row is missing", result_.events + 1);
   }
 
-  /// Verifies the checksum chain of one table.
+  /// Checks the checksum chain of one table.
   /// @param place the table's index in `chains_`
   /// @param read reads a row's columns after the id and returns its checksum,
   ///   chained to the previous row's
@@ -443,12 +444,12 @@ bool event_reader::next(event_row& event) {
   return true;
 }
 
-recording_contents verify(recording_file& file) {
-  return verifier{file}.run();
+recording_contents check_integrity(recording_file& file) {
+  return integrity_checker{file}.run();
 }
 
 intact_prefix find_intact_prefix(recording_file& file) {
-  return verifier{file}.find_prefix();
+  return integrity_checker{file}.find_prefix();
 }
 
 } // namespace caps
