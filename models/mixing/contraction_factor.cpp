@@ -73,19 +73,21 @@ numbers sqrt_stationary_distribution(const mixing_matrix& w) {
         open.push_back(j);
       }
     }
-    for_each_weight(w, [&](size_t i, size_t j, double x) {
-      auto there = p[i] * x;
+    // That traversal has used only a spanning tree. The result is valid only if
+    // detailed balance holds on all edges.
+    for_each_weight(w, [&](size_t i, size_t j, double weight) {
+      auto there = p[i] * weight;
       auto back = p[j] * weight_between(w, j, i);
       if (!(std::abs(there - back) <= 1e-9 * there))
         throw input_error("cannot compute the contraction factor: the mixing "
                           "matrix is neither doubly stochastic nor reversible");
     });
   }
-  for (auto& x : p)
-    x = std::sqrt(x);
+  for (auto& element : p)
+    element = std::sqrt(element);
   auto norm = std::sqrt(dot(p, p));
-  for (auto& x : p)
-    x /= norm;
+  for (auto& element : p)
+    element /= norm;
   return p;
 }
 
@@ -113,10 +115,10 @@ void apply_transposed(const mixing_matrix& w, const numbers& root,
 /// `a` and off-diagonal `b`, known to lie in [0, 1] up to rounding: bisection
 /// on the signs of the leading minors (Sturm).
 double largest_eigenvalue(const numbers& a, const numbers& b) {
-  auto all_below = [&](double x) {
-    double pivot = x - a[0];
+  auto all_below = [&](double bound) {
+    double pivot = bound - a[0];
     for (size_t k = 1; pivot > 0 && k < a.size(); ++k)
-      pivot = x - a[k] - b[k - 1] * b[k - 1] / pivot;
+      pivot = bound - a[k] - b[k - 1] * b[k - 1] / pivot;
     return pivot > 0;
   };
   double low = 0;
@@ -154,15 +156,19 @@ double largest_deflated_eigenvalue(const numbers& root, Apply apply,
   size_t check_at = 16;
   constexpr size_t steps_max = 100'000;
   for (size_t step = 1; step <= steps_max; ++step) {
-    for (auto& x : q)
-      x /= norm;
+    // Extend the orthonormal basis by one vector. In this basis, the operator
+    // is a small tridiagonal matrix with about the same largest eigenvalue.
+    for (auto& element : q)
+      element /= norm;
     apply(q, next);
     add_scaled(next, -beta, previous);
     auto alpha = dot(next, q);
     add_scaled(next, -alpha, q);
     project_out(root, next, norm);
     diagonal.push_back(alpha);
-    // The Krylov space is exhausted, so the eigenvalues are exact.
+    // A vanishing norm means that the Krylov space is exhausted and the result
+    // is exact. Otherwise check at growing intervals, because each check costs
+    // a bisection.
     auto done = norm < 1e-14;
     if (done || step == check_at) {
       auto last = result;
@@ -191,6 +197,7 @@ double contraction_factor(const mixing_matrix& w, int64_t work_max) {
   for (const auto& list : w.graph)
     pass += static_cast<int64_t>(list.size());
   int64_t work = 0;
+  // The squared singular values of S are the eigenvalues of S^T S.
   auto square = largest_deflated_eigenvalue(
     root,
     [&](const numbers& x, numbers& y) {

@@ -33,11 +33,13 @@ struct weighted_edge {
   double mean = 0;
 };
 
+/// The state of the subgradient method of `fastest_mixing`: one weight per
+/// edge, and estimates of the two eigenvectors that limit the speed of mixing.
 class weight_search {
 public:
   explicit weight_search(const mixing_matrix& start)
-    : nodes_(start.graph.size()), edges_at_(nodes_), second_(vector()),
-      last_(vector()) {
+    : nodes_(start.graph.size()), edges_at_(nodes_), second_(random_start()),
+      last_(random_start()) {
     for (size_t i = 0; i < nodes_; ++i)
       for (size_t k = 0; k < start.graph[i].size(); ++k) {
         auto j = static_cast<size_t>(start.graph[i][k]);
@@ -52,39 +54,44 @@ public:
 
   /// Takes one subgradient step on the second largest absolute eigenvalue.
   void step(double length) {
+    // The weights change little per step, so a few iterations from the previous
+    // eigenvectors suffice.
     auto high = power_iterate(second_, 1);
     auto low = power_iterate(last_, -1);
     // Differentiate that eigenvalue with respect to each edge weight.
-    const auto& x = high >= -low ? second_ : last_;
+    const auto& eigenvector = high >= -low ? second_ : last_;
     auto sign = high >= -low ? 1.0 : -1.0;
     numbers subgradient;
-    for (const auto& e : edges_)
-      subgradient.push_back(sign * (x[e.a] - x[e.b]) * (x[e.a] - x[e.b]));
+    for (const auto& edge : edges_)
+      subgradient.push_back(sign * (eigenvector[edge.a] - eigenvector[edge.b])
+                            * (eigenvector[edge.a] - eigenvector[edge.b]));
     auto subgradient_norm = std::sqrt(std::inner_product(
       subgradient.begin(), subgradient.end(), subgradient.begin(), 0.0));
     if (subgradient_norm == 0)
       return;
+    // Step, and then restore the constraints: no weight is negative, including
+    // each node's own.
     for (size_t i = 0; i < edges_.size(); ++i)
       edges_[i].weight = std::max(
         0.0, edges_[i].weight + length * subgradient[i] / subgradient_norm);
-    for (const auto& at : edges_at_)
-      project_row(at);
-    for (auto& e : edges_)
-      e.mean += weight_average_rate * (e.weight - e.mean);
+    for (const auto& incident : edges_at_)
+      project_row(incident);
+    for (auto& edge : edges_)
+      edge.mean += weight_average_rate * (edge.weight - edge.mean);
   }
 
   /// Writes the averaged weights to a matrix of the same graph. The raw
   /// iterates oscillate when several eigenvalues are tied.
   void write(mixing_matrix& to) const {
-    for (const auto& e : edges_) {
-      set_weight(to, e.a, e.b, e.mean);
-      set_weight(to, e.b, e.a, e.mean);
+    for (const auto& edge : edges_) {
+      set_weight(to, edge.a, edge.b, edge.mean);
+      set_weight(to, edge.b, edge.a, edge.mean);
     }
   }
 
 private:
   /// Returns a random start vector for power iteration.
-  numbers vector() const {
+  numbers random_start() const {
     random_stream stream{1};
     numbers result(nodes_);
     std::ranges::generate(result, [&] { return stream.normal(); });
@@ -96,23 +103,27 @@ private:
   double power_iterate(numbers& x, double sign) const {
     double value = 0;
     for (int pass = 0; pass < power_iterations_per_step; ++pass) {
+      // Remove the constant eigenvector, whose eigenvalue is always 1, and
+      // normalize.
       auto mean = std::accumulate(x.begin(), x.end(), 0.0)
                   / static_cast<double>(nodes_);
       double square = 0;
-      for (auto& y : x) {
-        y -= mean;
-        square += y * y;
+      for (auto& element : x) {
+        element -= mean;
+        square += element * element;
       }
-      for (auto& y : x)
-        y /= std::sqrt(square);
+      for (auto& element : x)
+        element /= std::sqrt(square);
+      // Multiply by W, and estimate the eigenvalue by the Rayleigh quotient.
       auto next = x;
-      for (const auto& e : edges_) {
-        auto flow = e.weight * (x[e.b] - x[e.a]);
-        next[e.a] += flow;
-        next[e.b] -= flow;
+      for (const auto& edge : edges_) {
+        auto flow = edge.weight * (x[edge.b] - x[edge.a]);
+        next[edge.a] += flow;
+        next[edge.b] -= flow;
       }
       value = std::inner_product(x.begin(), x.end(), next.begin(), 0.0);
-      // (I + W)/2 or (I - W)/2: no eigenvalue is negative.
+      // Iterate with (I + W)/2 or (I - W)/2. They have no negative eigenvalues,
+      // so the wanted end of the spectrum dominates.
       for (size_t i = 0; i < nodes_; ++i)
         x[i] = (x[i] + sign * next[i]) / 2;
     }
@@ -121,22 +132,22 @@ private:
 
   /// Lowers a node's edge weights equally, clamping at zero, until they sum to
   /// at most 1.
-  void project_row(const std::vector<size_t>& at) {
+  void project_row(const std::vector<size_t>& incident) {
     for (;;) {
       double sum = 0;
       double least = 1;
       double count = 0;
-      for (auto i : at)
-        if (auto x = edges_[i].weight; x > 0) {
-          sum += x;
-          least = std::min(least, x);
+      for (auto i : incident)
+        if (auto weight = edges_[i].weight; weight > 0) {
+          sum += weight;
+          least = std::min(least, weight);
           ++count;
         }
       constexpr double tolerance = 1e-12;
       if (sum <= 1 + tolerance)
         return;
       auto less = std::min(least, (sum - 1) / count);
-      for (auto i : at)
+      for (auto i : incident)
         edges_[i].weight = std::max(0.0, edges_[i].weight - less);
     }
   }
@@ -154,8 +165,8 @@ private:
 
 mixing_matrix fastest_mixing(adjacency graph) {
   int64_t ends = 0;
-  for (const auto& x : graph)
-    ends += static_cast<int64_t>(x.size());
+  for (const auto& senders : graph)
+    ends += static_cast<int64_t>(senders.size());
   if (ends / 2 > fastest_mixing_edges_max)
     throw input_error(fmt::format(
       "fastest mixing supports graphs of up to {} edges, but this one has {}",
@@ -164,16 +175,18 @@ mixing_matrix fastest_mixing(adjacency graph) {
   if (best.graph.size() < 3)
     return best;
   auto factor = contraction_factor(best);
-  auto now = best;
-  weight_search x{best};
+  auto candidate = best;
+  weight_search search{best};
+  // A subgradient step may make the matrix worse, so measure it at intervals
+  // and keep the best one.
   for (int k = 1; k <= subgradient_steps; ++k) {
-    x.step(0.05 / std::sqrt(static_cast<double>(k)));
+    search.step(0.05 / std::sqrt(static_cast<double>(k)));
     if (k % subgradient_check_interval != 0)
       continue;
-    x.write(now);
-    if (auto found = contraction_factor(now); found < factor) {
+    search.write(candidate);
+    if (auto found = contraction_factor(candidate); found < factor) {
       factor = found;
-      best = now;
+      best = candidate;
     }
   }
   return best;

@@ -13,13 +13,14 @@ namespace caps {
 namespace {
 
 /// Whether all adjacency lists are sorted, which allows binary search.
-bool in_order(const adjacency& graph) {
+bool has_sorted_lists(const adjacency& graph) {
   return std::all_of(graph.begin(), graph.end(), [](const auto& list) {
     return std::is_sorted(list.begin(), list.end());
   });
 }
 
-bool names(const std::vector<int64_t>& list, int64_t node, bool ordered) {
+bool list_contains_node(const std::vector<int64_t>& list, int64_t node,
+                        bool ordered) {
   if (ordered)
     return std::binary_search(list.begin(), list.end(), node);
   return std::find(list.begin(), list.end(), node) != list.end();
@@ -98,6 +99,7 @@ void check_connected(const adjacency& graph) {
   check_adjacency(graph);
   if (graph.empty())
     return;
+  // Every node reaches every other if all reach node 0 and node 0 reaches all.
   check_reached(graph, "cannot reach");
   check_reached(reversed(graph), "is unreachable from");
 }
@@ -116,14 +118,14 @@ mixing_matrix uniform_mixing(adjacency graph) {
 
 mixing_matrix metropolis_hastings_mixing(adjacency graph) {
   check_adjacency(graph);
-  auto ordered = in_order(graph);
+  auto ordered = has_sorted_lists(graph);
   mixing_matrix result;
   for (size_t i = 0; i < graph.size(); ++i) {
     std::vector<double> row;
     double rest = 1;
     for (auto j : graph[i]) {
       const auto& other = graph[index(j)];
-      if (!names(other, static_cast<int64_t>(i), ordered))
+      if (!list_contains_node(other, static_cast<int64_t>(i), ordered))
         throw input_error(
           fmt::format("Metropolis-Hastings weights require an undirected "
                       "graph: node {} has neighbor {}, but not vice versa",
@@ -158,11 +160,11 @@ void check_weights(const mixing_matrix& weights, double tolerance) {
 }
 
 mixing_matrix lazy_mixing(mixing_matrix weights) {
-  for (auto& x : weights.self)
-    x = (1 + x) / 2;
+  for (auto& weight : weights.self)
+    weight = (1 + weight) / 2;
   for (auto& row : weights.neighbors)
-    for (auto& x : row)
-      x /= 2;
+    for (auto& weight : row)
+      weight /= 2;
   return weights;
 }
 

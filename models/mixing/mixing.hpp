@@ -23,9 +23,10 @@ struct mixing_matrix {
 /// neighbors. Doubly stochastic only on regular graphs.
 mixing_matrix uniform_mixing(adjacency graph);
 
-/// 1/(1 + max(E_i, E_j)) for neighbors, the rest for the node itself (Xiao
-/// and Boyd 2004): symmetric and doubly stochastic on every undirected graph.
-/// Throws `input_error` if the graph is directed.
+/// Returns the Metropolis-Hastings weights (Xiao and Boyd 2004). An edge
+/// between nodes with E_i and E_j neighbors gets 1/(1 + max(E_i, E_j)), and
+/// each node keeps the rest. The matrix is symmetric and doubly stochastic.
+/// @throws input_error if the graph is directed
 mixing_matrix metropolis_hastings_mixing(adjacency graph);
 
 /// Sets W_ij to `weight` in [0, 1] and adjusts W_ii so that the row sums to 1.
@@ -83,9 +84,10 @@ double contraction_factor(const mixing_matrix& weights,
 /// mixing is slow.
 double spectral_gap(const mixing_matrix& weights);
 
-/// The smallest eigenvalue, from -1 to 1, at the cost of `contraction_factor`.
-/// The weights must be symmetric and doubly stochastic, or uniform on an
-/// undirected graph; throws `input_error` otherwise. 1 for one node.
+/// Returns the smallest eigenvalue, from -1 to 1, and 1 for a single node. It
+/// costs as much as `contraction_factor`.
+/// @throws input_error unless the weights are symmetric and doubly stochastic,
+///   or uniform on an undirected graph
 double smallest_eigenvalue(const mixing_matrix& weights);
 
 } // namespace caps

@@ -21,6 +21,8 @@ namespace {
 void clip_around(const at::Tensor& center, std::span<const at::Tensor> vectors,
                  std::span<const double> weights, double radius,
                  const at::Tensor& next) {
+  // Shorten each vector's difference from the center to the radius. This bounds
+  // the influence of a Byzantine node, whatever it sends.
   std::vector<at::Tensor> finite;
   std::vector<double> factors;
   for (size_t i = 0; i < vectors.size(); ++i)
@@ -28,6 +30,7 @@ void clip_around(const at::Tensor& center, std::span<const at::Tensor> vectors,
       finite.push_back(vectors[i]);
       factors.push_back(weights[i] * (length > radius ? radius / length : 1));
     }
+  // v + sum_i f_i (x_i - v) is an average in which v has the remaining weight.
   auto rest = 1 - std::accumulate(factors.begin(), factors.end(), 0.0);
   average(center, rest, finite, factors, next);
 }
@@ -37,16 +40,21 @@ void clip_around(const at::Tensor& center, std::span<const at::Tensor> vectors,
 void aggregation_rule::describe(option_visitor& visitor) {
   visitor.choice("aggregation", name_,
                  {"mean", "median", "trimmed_mean", "centered_clipping"},
-                 "how the nodes' vectors are combined; all but mean tolerate "
-                 "Byzantine nodes");
-  visitor.integer("trim", trim_, {.min = 1, .max = 1'000'000},
-                  "trimmed_mean discards this many of the smallest and of the "
-                  "largest values of each coordinate");
-  visitor.real("clip_radius", clip_radius_, positive(),
-               "centered_clipping limits each vector's L2 distance from the "
-               "center to this radius");
+                 "rule that combines the vectors of several nodes; median and "
+                 "trimmed_mean work on each coordinate, and all rules except "
+                 "mean tolerate some faulty or malicious (Byzantine) nodes");
+  visitor.integer(
+    "trim", trim_, {.min = 1, .max = 1'000'000},
+    "number of values that aggregation = \"trimmed_mean\" discards at each end "
+    "of every coordinate; a node must aggregate at least 2 trim + 1 vectors");
+  visitor.real(
+    "clip_radius", clip_radius_, positive(),
+    "L2 distance from the center to which aggregation = \"centered_clipping\" "
+    "clips each vector; the center is the previous result, or a peer's own "
+    "vector when it mixes with neighbors");
   visitor.integer("clip_iterations", clip_iterations_, {.min = 1, .max = 1000},
-                  "iterations of centered_clipping");
+                  "number of times that aggregation = \"centered_clipping\" "
+                  "clips and averages, each time around the last result");
   auto reason = fmt::format("aggregation is \"{}\"", name_);
   if (name_ != "trimmed_mean")
     visitor.mark_ineffective("trim", reason);
@@ -89,6 +97,7 @@ void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
                                  std::span<const double> weights,
                                  const at::Tensor& center,
                                  const at::Tensor& next) const {
+  // The median is a trimmed mean that trims as much as possible.
   if (is_mean())
     average(vectors[0], weights[0], vectors.subspan(1), weights.subspan(1),
             next);
@@ -117,8 +126,8 @@ void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
   if (inputs.empty())
     return;
   auto total = std::accumulate(shares.begin(), shares.end(), 0.0);
-  for (auto& x : shares)
-    x /= total;
+  for (auto& share : shares)
+    share /= total;
   result.renew([&](const at::Tensor& next) {
     aggregate(inputs, shares, result.read(), next);
   });

@@ -39,9 +39,10 @@ public:
 
   bool needs_center() const noexcept { return name_ == "centered_clipping"; }
 
-  /// The rule for model buffers. A clipping radius has the unit of the
-  /// parameters, so buffers get the median instead. The median of two would be
-  /// their mean, so a server then adds its previous buffers as a third vector.
+  /// Returns the rule to use for the model's buffers. The clipping radius is
+  /// chosen for the scale of the parameters, so centered clipping is replaced
+  /// by the median. The median of two vectors would be their mean, so a server
+  /// then adds its previous buffers as a third vector.
   aggregation_rule for_buffers() const;
 
   /// The fewest vectors among which the rule can reject one.

@@ -11,10 +11,10 @@
 namespace caps {
 
 void check(const c_admm_options& options) {
-  auto require_positive = [](const char* name, double x) {
-    if (!(x > 0) || !std::isfinite(x))
+  auto require_positive = [](const char* name, double value) {
+    if (!(value > 0) || !std::isfinite(value))
       throw input_error(
-        fmt::format("c_admm: {} is {}, but must be positive", name, x));
+        fmt::format("c_admm: {} is {}, but must be positive", name, value));
   };
   require_positive("rho", options.rho);
   require_positive("mu", options.mu);
@@ -38,6 +38,8 @@ void c_admm(const c_admm_options& options, const at::Tensor& weights,
   auto own_factor = (options.mu + rho * edges) / denominator;
   auto gradient_factor = -1 / denominator;
   auto neighbor_factor = rho / denominator;
+  // With few neighbors, one fused kernel updates the multiplier and the
+  // parameters.
   auto in_one_pass = [&](auto count) {
     fused_pass(joined(into(alpha), into(target)),
                joined(from(own, gradient, alpha),
@@ -55,6 +57,7 @@ void c_admm(const c_admm_options& options, const at::Tensor& weights,
   };
   if (dispatch_degree(received.size(), in_one_pass))
     return;
+  // Otherwise, do both for one block at a time, while it is in the cache.
   std::vector<flat_view> others(received.begin(), received.end());
   std::vector<linear_term> terms{
     {own_factor, own}, {gradient_factor, gradient}, {gradient_factor, alpha}};

@@ -23,6 +23,7 @@ void choco_average(const at::Tensor& half, const at::Tensor& public_copy,
   flat_view own{public_copy};
   flat_view result{next};
   std::vector<flat_view> others(copies.begin(), copies.end());
+  // Add all neighbors to one block at a time, while it is in the cache.
   for_each_block(result, [&](element_range block) {
     const auto* current = &start;
     for (size_t j = 0; j < others.size(); ++j) {
@@ -33,6 +34,7 @@ void choco_average(const at::Tensor& half, const at::Tensor& public_copy,
                  });
       current = &result;
     }
+    // Without neighbors, the result is the half step.
     if (current != &result)
       fused_pass(block, into(result), from(start), [](auto x) { return x; });
   });

@@ -12,21 +12,22 @@ namespace caps {
 
 namespace {
 
-/// Calls `f(begin, end)` for consecutive ranges of `x`. Temporaries in double
-/// precision would otherwise take twice the memory of a model each.
+/// Calls `f(begin, end)` for consecutive ranges of `whole`. Working on ranges
+/// keeps the double-precision temporaries small; each would otherwise take
+/// twice the memory of a model.
 template <class F>
-void for_each_slice(const at::Tensor& x, F f) {
+void for_each_slice(const at::Tensor& whole, F f) {
   constexpr int64_t length = 1 << 17;
-  for (int64_t begin = 0; begin < x.numel(); begin += length)
-    f(begin, std::min(begin + length, x.numel()));
+  for (int64_t begin = 0; begin < whole.numel(); begin += length)
+    f(begin, std::min(begin + length, whole.numel()));
 }
 
 /// Returns the mean of one range of the vectors, in double precision.
 at::Tensor mean_of_slices(std::span<const at::Tensor> vectors, int64_t begin,
                           int64_t end) {
   auto sum = at::zeros_like(vectors[0].slice(0, begin, end), at::kDouble);
-  for (const auto& x : vectors)
-    sum.add_(x.slice(0, begin, end));
+  for (const auto& term : vectors)
+    sum.add_(term.slice(0, begin, end));
   return sum.div_(static_cast<double>(vectors.size()));
 }
 
@@ -66,8 +67,8 @@ double consensus_distance(std::span<const at::Tensor> parameters) {
         distances[i], slice_distance(parameters[i].slice(0, begin, end), mean));
   });
   double sum = 0;
-  for (auto x : distances)
-    sum += x;
+  for (auto length : distances)
+    sum += length;
   return sum / static_cast<double>(parameters.size());
 }
 

@@ -35,26 +35,30 @@ struct fused_dual_rule {
   std::array<coefficient, Edges> duals, twice;
   coefficient half = 0.5;
 
-  /// @param xs the received dual of each edge, followed by the averages and the
+  /// @param per_edge the received dual of each edge, followed by the averages
+  /// and the
   ///   parameters if they are used
   template <class T, class... More>
-  auto operator()(const T& w, const T& g, const More&... xs) const {
-    std::array<T, sizeof...(More)> x{xs...};
+  auto operator()(const T& w, const T& g, const More&... per_edge) const {
+    std::array<T, sizeof...(More)> inputs{per_edge...};
+    // Primal update: the gradient step, plus each edge's dual and proximal
+    // term.
     auto next = weights * w + gradient * g;
     constexpr size_t averaged = averaging ? Edges : 0;
     constexpr size_t to_prepare = prepares ? Edges : 0;
     auto means = for_each_neighbor<averaged>(
-      [&](size_t j) { return half * (x[Edges + j] + x[j]); });
+      [&](size_t j) { return half * (inputs[Edges + j] + inputs[j]); });
     for (size_t j = 0; j < Edges; ++j)
       if constexpr (averaging)
         next = next + duals[j] * means[j];
       else
-        next = next + duals[j] * x[j];
+        next = next + duals[j] * inputs[j];
     if constexpr (reads_parameters)
       for (size_t j = 0; j < Edges; ++j)
-        next = next + parameters * x[x.size() - Edges + j];
+        next = next + parameters * inputs[inputs.size() - Edges + j];
+    // Dual update: it uses the new parameters, and is sent to the neighbor.
     auto prepared = for_each_neighbor<to_prepare>(
-      [&](size_t j) { return x[j] - twice[j] * next; });
+      [&](size_t j) { return inputs[j] - twice[j] * next; });
     if constexpr (averaging || prepares)
       return std::tuple_cat(std::tuple{next}, means, prepared);
     else
@@ -92,10 +96,12 @@ void run_in_one_pass(const dual_step& step, element_range range,
 bool run_in_one_pass(const dual_step& step, element_range range,
                      const dual_factors& f) {
   auto prepared = std::ranges::count_if(
-    step.edges, [](const dual_edge& x) { return x.prepared.defined(); });
+    step.edges, [](const dual_edge& edge) { return edge.prepared.defined(); });
   auto all = std::ssize(step.edges);
   if (prepared != 0 && prepared != all)
     return false;
+  // Turn the options into template arguments, so that the loop over the
+  // elements has no branches.
   return dispatch_degree(step.edges.size(), [&](auto edges) {
     auto with = [&](auto averaging, auto parameters, auto prepares) {
       run_in_one_pass<edges(), averaging(), parameters(), prepares()>(step,
@@ -119,6 +125,8 @@ bool run_in_one_pass(const dual_step& step, element_range range,
 void run(const dual_step& step, element_range range, const dual_factors& f) {
   if (run_in_one_pass(step, range, f))
     return;
+  // The general case runs the three updates on one block at a time, while that
+  // block is in the cache.
   std::vector<linear_term> terms{{f.weights, step.weights},
                                  {f.gradient, step.gradient}};
   for (const auto& edge : step.edges)

@@ -49,14 +49,13 @@ struct dual_step {
   bool averaging = false;
 };
 
-/// Over `range` writes
+/// Applies one primal-dual step to the elements in `range`, in one pass over
+/// memory. PDMM and ADMM, with SGD or ISVR, all have this form:
 ///
 ///     average_j = (average_j + z_j) / 2                    (averaging only)
 ///     next = f.weights w + f.gradient g
 ///            + sum_j f.dual a_j (z_j or average_j) + sum_j f.parameters r_j
 ///     prepared_j = z_j - 2 a_j next
-///
-/// in one pass over memory.
 void run(const dual_step& step, element_range range, const dual_factors& f);
 
 } // namespace caps

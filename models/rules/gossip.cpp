@@ -21,6 +21,7 @@ void gossip(const at::Tensor& weights, std::span<const at::Tensor> received,
   flat_view result{next};
   auto middle
     = [half = coefficient{0.5}](auto w, auto r) { return half * (w + r); };
+  // With few neighbors, one fused kernel writes all intermediate averages.
   auto in_one_pass = [&](auto count) {
     fused_pass(joined(into(next), for_each_neighbor<count()>([&](size_t j) {
                         return flat_view{sent[j]};
@@ -36,6 +37,8 @@ void gossip(const at::Tensor& weights, std::span<const at::Tensor> received,
   if (std::ranges::all_of(sent, &at::Tensor::defined)
       && dispatch_degree(sent.size(), in_one_pass))
     return;
+  // Otherwise, work block by block. Each average is written straight into its
+  // neighbor's output, from which the next one reads.
   std::vector<flat_view> others(received.begin(), received.end());
   std::vector<std::optional<flat_view>> copies(sent.size());
   for (size_t j = 0; j < sent.size(); ++j)

@@ -22,6 +22,7 @@ void step_with(const isvr_options& options, double learning_rate,
   auto gamma = options.use_gcoef
                  ? 1 - learning_rate * eta * degree * (steps / options.piw - 1)
                  : 1.0;
+  // Divide the update of isvr.hpp through, which gives one factor per vector.
   auto denominator = 1 / learning_rate + neighbors * eta;
   run(step, {0, step.next.numel()},
       {.weights = 1 / learning_rate / denominator,

@@ -41,11 +41,14 @@ void step_with(const pdmm_sgd_options& options, double learning_rate,
   if (layout.numel() != step.next.numel())
     throw error(fmt::format("pdmm_sgd got {} parameters, but the model has {}",
                             step.next.numel(), layout.numel()));
+  // In the symbols of pdmm_sgd.hpp, `mu` is m, `pull` is e and `proximity` is
+  // rho.
   auto mu = 1 / learning_rate;
   auto neighbors = static_cast<double>(step.edges.size());
   auto degree = options.degree > 0 ? options.degree : std::max(neighbors, 1.0);
   auto pull = step.edges.empty() ? 0 : mu * (options.eta / options.mu);
   auto proximity = step.edges.empty() ? 0 : options.rho;
+  // The factors depend on the layer's fan-in, so each layer has its own pass.
   for_each_fan_in(layout, [&](element_range range, int64_t fan_in) {
     auto scale = std::sqrt(static_cast<double>(fan_in));
     auto denominator = mu + neighbors / degree * scale * (pull + proximity);

@@ -39,12 +39,14 @@ struct async_diloco_protocol : parameter_server_protocol {
 
   void options(option_visitor& visitor) override {
     describe_local_steps(visitor, settings.local_steps);
-    visitor.boolean("dynamic_steps", settings.dynamic_steps,
-                    "scale each worker's local steps by its speed; the fastest "
-                    "worker takes local_steps");
+    visitor.boolean(
+      "dynamic_steps", settings.dynamic_steps,
+      "give slower workers proportionally fewer local steps, so that all "
+      "rounds take about the same time; the fastest worker takes local_steps");
     visitor.time("grace", settings.grace,
-                 "time the server waits for more workers after a push; all "
-                 "that push in this window receive the same parameters");
+                 "time by which the server delays its reply to a push, so that "
+                 "all workers that push within this time continue from the "
+                 "same parameters; 0 replies at once");
     outer.describe(visitor);
     if (settings.local_steps == 1)
       visitor.mark_ineffective("dynamic_steps", "local_steps is 1");
@@ -83,6 +85,8 @@ struct async_diloco_protocol : parameter_server_protocol {
     "delayed_nesterov"};
 };
 
+/// Trains for the number of steps that the server assigns, pushes the
+/// pseudo-gradient, and continues from the parameters in the reply.
 class async_diloco_worker final : public role {
 public:
   async_diloco_worker(node_context& node, const async_diloco_protocol& method)
@@ -135,8 +139,10 @@ public:
 private:
   void apply(const incoming<worker_push>& push) {
     const auto& from = workers_[push.from];
+    // Measure the worker's speed, which sets the length of its next round.
     if (auto time = to_seconds(node().now() - from.replied_at); time > 0)
       speed_of(from.id) = static_cast<double>(push->steps) / time;
+    // Take the outer step at once, without waiting for other workers.
     if (!workers_.update(*outer_, workers_.weighted(from.id, push->gradient),
                          push->steps))
       return;
@@ -144,6 +150,8 @@ private:
       reply_with(from.id, next_round_length(from.id));
       return;
     }
+    // The first push opens a grace period. Workers that finish almost together
+    // then all continue from parameters that include each other's updates.
     if (deferred_.empty())
       after(options_.grace, &async_diloco_server::end_grace);
     deferred_[from.id] = next_round_length(from.id);

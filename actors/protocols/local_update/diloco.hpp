@@ -6,10 +6,11 @@ namespace caps {
 
 /// DiLoCo (Douillard et al., "DiLoCo: distributed low-communication training of
 /// language models", 2023). Each node takes H steps with an inner optimizer
-/// whose state stays local. An outer optimizer then applies the mean
-/// pseudo-gradient. The paper uses AdamW as the inner optimizer, and SGD with
-/// Nesterov momentum 0.9 and learning rate 0.7 as the outer one. The outer
-/// optimizer runs on the servers or on every peer.
+/// whose state stays local. Its pseudo-gradient is the parameters at the start
+/// of this round minus the trained ones. An outer optimizer, on the servers or
+/// on every peer, then applies the mean pseudo-gradient. The paper uses AdamW
+/// as the inner optimizer, and SGD with Nesterov momentum 0.9 and learning rate
+/// 0.7 as the outer one. `local_rounds` implements the rounds.
 ///
 /// Without servers, each node averages with its neighbors and takes the outer
 /// step from its own round-start parameters. On a complete graph with shared

@@ -34,8 +34,10 @@ struct easgd_protocol : parameter_server_protocol {
   void options(option_visitor& visitor) override {
     describe_local_steps(visitor, period);
     visitor.real("moving_rate", moving_rate, {.min = 1e-30},
-                 "moving rate beta; each exchange moves the worker and the "
-                 "center by alpha = beta / workers of their difference");
+                 "strength beta of the pull between the workers and the "
+                 "servers' center model; each exchange moves a worker and the "
+                 "center toward each other by beta / workers of their "
+                 "difference; must be below the number of workers");
   }
 
   int64_t local_steps() const override { return period; }
@@ -73,7 +75,7 @@ struct easgd_protocol : parameter_server_protocol {
   bool data_independent() const override { return true; }
 
   int64_t period = 10;
-  /// beta, alpha times the number of workers.
+  /// beta, which is alpha times the number of workers.
   double moving_rate = 0.9;
 };
 
@@ -97,6 +99,7 @@ public:
 
 private:
   void begin_round() {
+    // All steps of a round but the last are ordinary local steps.
     auto steps = servers_.round_length(local_steps_ - step() % local_steps_);
     steps = std::min(steps, node().steps_total() - step());
     if (steps > 1)
@@ -113,13 +116,16 @@ private:
 
   void push(const batch_totals& last) {
     batches_ += last;
+    // Send the parameters themselves. The reply, the updated center, goes to
+    // `elastic_step` instead of replacing them.
     servers_.push(weights(), batches_, &easgd_worker::begin_round,
                   &easgd_worker::elastic_step);
   }
 
   void elastic_step(const incoming<pulled_parameters>& center) {
-    // The center has closed scale * alpha of the gap. This rate still moves the
-    // worker by alpha of the original gap.
+    // The reply is the center after its move, which has closed scale * alpha of
+    // the gap. Choose the rate that moves the worker by alpha of the original
+    // gap.
     auto scale
       = center_scale(aggregation_weights(node(), weighting_), node().id());
     auto rate = alpha_ / (1 + alpha_ * (1 - scale));
@@ -128,6 +134,7 @@ private:
     auto target = center->parameters;
     if (rounds_pushes_)
       target = servers_.unsent_parameters().add_(target);
+    // Move toward the center, and then apply the gradient from before the move.
     node().parameters().weights().renew([&](const at::Tensor& next) {
       elastic_pull(weights(), target, rate, next);
     });
@@ -140,7 +147,7 @@ private:
   /// Whether the center sees nearly, but not exactly, this worker's weights.
   bool rounds_pushes_;
   server_group servers_;
-  /// Of the current round.
+  /// The batches of the current round.
   batch_totals batches_;
 };
 
@@ -156,6 +163,8 @@ public:
 
 private:
   void move_center(const incoming<worker_push>& push) {
+    // Moving the center by alpha (x - center) is an SGD step along center - x.
+    // The field `gradient` of the push holds the worker's parameters x.
     auto& gap = node().parameters().gradient();
     gap.renew([&](const at::Tensor& next) {
       difference(weights(), push->gradient, next);
@@ -165,7 +174,7 @@ private:
     workers_.reply(push.from);
   }
 
-  /// Has no state.
+  /// Plain SGD, so snapshots need not save it.
   sgd move_;
   worker_group workers_;
 };

@@ -5,6 +5,7 @@
 namespace caps {
 
 std::unique_ptr<protocol_factory> local_sgd() {
+  // Without an outer optimizer, the mean itself becomes the next parameters.
   return local_rounds("local_sgd", nullptr);
 }
 

@@ -71,10 +71,13 @@ private:
   }
 
   void synchronize() {
+    // All nodes evaluate the same schedule, so pairing needs no messages.
     std::vector<node_id> partners;
     for (auto id : node().out_neighbors())
       if (schedule().due(end_of_round(), node().id(), id))
         partners.push_back(id);
+    // Exchange the round's start and its change. A node waits only for its
+    // partner, so there is no global barrier.
     noloco_message own{.slow = slow_, .delta = weights().sub(slow_)};
     if (node().averages_buffers())
       own.buffers = {buffers()};
@@ -85,12 +88,15 @@ private:
   void outer_step(const gathered<noloco_message>& pair,
                   const noloco_message& own) {
     const auto& rule = options_.aggregation;
+    // Follow the pair's mean change. Different pairs take different steps, so
+    // also pull toward the pair's mean start, which keeps the models close.
     momentum_
       = momentum_.mul(options_.outer_momentum)
           .add_(mean(pair, own, &noloco_message::delta, rule),
                 options_.outer_lr)
           .add_(mean(pair, own, &noloco_message::slow, rule).sub_(slow_),
                 options_.gamma);
+    // The next round starts from the new slow weights.
     slow_ = slow_.add(momentum_);
     set_weights(slow_);
     auto buffers_of = [](const noloco_message& x) { return x.buffers.value; };
@@ -130,13 +136,17 @@ class noloco_factory final : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, options_.local_steps);
-    visitor.real("outer_lr", options_.outer_lr,
-                 {.min = 0, .max = 1e30, .min_open = true},
-                 "beta, the factor of the pair's mean parameter change");
+    visitor.real(
+      "outer_lr", options_.outer_lr, {.min = 0, .max = 1e30, .min_open = true},
+      "learning rate beta of the outer step, which multiplies the mean "
+      "parameter change of a node and its partner in the last round");
     visitor.real("outer_momentum", options_.outer_momentum, between_open(0, 1),
-                 "alpha, the momentum of the outer step");
+                 "momentum alpha: the fraction of the previous outer step that "
+                 "is added to the next one");
     visitor.real("gamma", options_.gamma, between(0, 1e30),
-                 "strength of the pull toward the pair's mean slow weights");
+                 "strength with which the outer step pulls a node toward the "
+                 "mean of its own and its partner's parameters at the start of "
+                 "the round; keeps the models from drifting apart");
     options_.aggregation.describe(visitor);
     options_.compression.describe(visitor);
   }

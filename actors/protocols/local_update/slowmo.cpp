@@ -10,11 +10,12 @@ namespace {
 class slowmo_options final : public outer_options {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.real(
-      "slow_lr", slow_.learning_rate, positive(),
-      "slow learning rate alpha, relative to the inner learning rate");
+    visitor.real("slow_lr", slow_.learning_rate, positive(),
+                 "learning rate alpha of the outer step after each round, as a "
+                 "multiple of the inner learning rate");
     visitor.real("slow_momentum", slow_.momentum, between_open(0, 1),
-                 "slow momentum beta; 0 with slow_lr = 1 equals local_sgd");
+                 "momentum beta of the outer step after each round; 0 with "
+                 "slow_lr = 1 gives local_sgd");
   }
 
   std::unique_ptr<optimizer> make(std::shared_ptr<const parameter_layout>,

@@ -25,11 +25,12 @@ struct streaming_options {
   double mix = 0.5;
 };
 
-/// Takes the outer step of one fragment at a time. A built-in optimizer has an
-/// instance for each. A task's has one, which skips the other fragments.
+/// Takes the outer step of one fragment at a time. A built-in optimizer gets
+/// one instance per fragment. An optimizer that the task defines covers the
+/// whole model, so each step tells it to skip the other fragments.
 class fragment_optimizer {
 public:
-  /// @param ring learns whether its fragments must consist of whole tensors
+  /// @param ring its `keeps_tensors_whole` is set if the optimizer needs that
   fragment_optimizer(node_context& node, const outer_optimizer_choice& choice,
                      ring_options& ring)
     : layout_(node.parameters().layout_ptr()) {
@@ -53,6 +54,8 @@ public:
       auto part = parameters.narrow(0, offset, numel);
       return rules_[fragment]->step(part, gradient, part);
     }
+    // Mark the other fragments' gradients as missing. A zero gradient would
+    // still let momentum move them.
     auto padded = at::zeros_like(parameters);
     padded.narrow(0, offset, numel).copy_(gradient);
     tensor_mask others;
@@ -88,9 +91,9 @@ struct fragment_transfer {
   enum class stage : uint8_t { queued, running, averaged };
 
   size_t fragment = 0;
-  /// It is merged after that many steps.
+  /// The step count of the node at which the result is merged.
   int64_t merge_at = 0;
-  /// This node's, and then the means.
+  /// This node's pseudo-gradient and buffers, and later their means.
   at::Tensor delta{};
   at::Tensor buffers{};
   stage progress = stage::queued;
@@ -125,7 +128,8 @@ public:
     });
   }
 
-  /// If the ring starts over, the next pseudo-gradients include the lost ones.
+  /// Also runs if the ring restarts. Dropping the pending transfers loses no
+  /// progress, because the next pseudo-gradients include it.
   void start() override {
     if (!global_.defined())
       global_ = weights().clone();
@@ -149,6 +153,7 @@ private:
     return turn + period > node().steps_total() ? node().steps_total() : turn;
   }
 
+  /// Training pauses at the next step in which a fragment is sent or merged.
   int64_t steps_left_in_round() const override {
     auto end
       = transfers_.empty() ? node().steps_total() : transfers_.front().merge_at;
@@ -162,6 +167,7 @@ private:
     return whole.narrow(0, offset, numel);
   }
 
+  /// Phase 1: queues the pseudo-gradient of each fragment whose turn it is.
   void synchronize() {
     auto steps = step() + 1; // the latest is not counted yet
     for (size_t i = 0; i < ring_.fragments().size(); ++i) {
@@ -183,7 +189,8 @@ private:
     return found != transfers_.end() ? &*found : nullptr;
   }
 
-  /// The all-reduces run one after the other.
+  /// Phase 2: starts the oldest queued all-reduce. The ring runs only one
+  /// operation at a time.
   void average_next() {
     auto next = first_without_mean();
     if (next == nullptr || next->progress != fragment_transfer::stage::queued)
@@ -202,11 +209,14 @@ private:
     if (node().averages_buffers())
       transfer->buffers = result.buffers;
     average_next();
+    // Resume if training was waiting for this mean. An early mean waits for its
+    // step instead, so that results do not depend on the network's timing.
     if (!has_computation())
       merge_and_train();
   }
 
-  /// Stops at a fragment that is due but has not arrived.
+  /// Phase 3: merges the fragments that are due, and continues training. If a
+  /// due mean has not arrived, training waits for `receive_mean`.
   void merge_and_train() {
     for (; !transfers_.empty(); transfers_.pop_front()) {
       const auto& transfer = transfers_.front();
@@ -220,6 +230,8 @@ private:
   }
 
   void merge(const fragment_transfer& transfer) {
+    // Blending keeps a part of the progress made during the all-reduce. After
+    // the last step, all nodes take the outer parameters instead.
     auto mix = node().is_last_step() ? 0 : options_.mix;
     auto blend = [mix](const at::Tensor& own, const at::Tensor& shared) {
       average(own, mix, std::array{shared}, std::array{1 - mix}, own);
@@ -255,20 +267,25 @@ public:
   }
 
   void describe(option_visitor& visitor) override {
-    visitor.integer(
-      "fragments", ring_.fragments, {.min = 1, .max = 10'000},
-      "number P of parts of the model, which are synchronized in turn");
+    visitor.integer("fragments", ring_.fragments, {.min = 1, .max = 10'000},
+                    "number P of fragments into which the parameters are "
+                    "split; they are synchronized at different steps, which "
+                    "spreads the traffic over the round");
     visitor.integer("local_steps", options_.local_steps,
                     {.min = 1, .max = 1'000'000},
-                    "local steps H between two synchronizations of a fragment");
+                    "number H of local steps between two synchronizations of "
+                    "the same fragment");
     visitor.integer("overlap", options_.overlap, at_least(0),
-                    "steps tau that nodes take while a fragment is in "
-                    "flight; must be less than local_steps");
+                    "number tau of steps that nodes keep training during a "
+                    "fragment's all-reduce, before they wait for its result; "
+                    "must be less than local_steps");
     visitor.real("mix", options_.mix, {.min = 0, .max = 1, .max_open = true},
-                 "weight alpha of the local parameters when merging a "
-                 "fragment; 0 discards the steps taken during the overlap");
+                 "weight alpha that a node's local parameters keep when it "
+                 "merges a synchronized fragment; 0 replaces them, which "
+                 "discards the steps taken during the overlap");
     visitor.integer("servers", servers_, at_least(0),
-                    "must be 0: unlike diloco, it always all-reduces");
+                    "must be 0, because streaming_diloco always all-reduces "
+                    "and, unlike diloco, cannot use parameter servers");
     if (servers_ > 0)
       visitor.mark_conflicting(
         "servers",

@@ -7,6 +7,8 @@ namespace caps {
 
 namespace {
 
+/// Connects the update rules of models/rules/isvr.hpp to
+/// `primal_dual_algorithm`, which exchanges the dual variables.
 class isvr_algorithm final : public primal_dual_algorithm {
 public:
   explicit isvr_algorithm(bool averaging)
@@ -15,12 +17,15 @@ public:
   }
 
   void options(option_visitor& visitor) override {
-    visitor.real("piw", options_.piw, positive(),
-                 "weight p of the dual variables; must be below K (E + 1)/E "
-                 "for K steps per round and E neighbors");
-    visitor.boolean("use_gcoef", options_.use_gcoef,
-                    "scale gradients by K/(K E + K - p E), the published "
-                    "correction for the bias of degree = \"own\"");
+    visitor.real(
+      "piw", options_.piw, positive(),
+      "weight p of the dual variables, which pull neighbors toward agreement; "
+      "must be below K (E + 1)/E for K steps per round and E neighbors");
+    visitor.boolean(
+      "use_gcoef", options_.use_gcoef,
+      "scale each gradient by K/(K E + K - p E), with the symbols of piw; this "
+      "is the published correction for degree = \"own\", under which nodes "
+      "with different numbers of neighbors count unequally");
     describe_degree(visitor);
   }
 

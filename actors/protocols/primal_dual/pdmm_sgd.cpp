@@ -7,19 +7,25 @@ namespace caps {
 
 namespace {
 
+/// Connects the update rules of models/rules/pdmm_sgd.hpp to
+/// `primal_dual_algorithm`, which exchanges the dual variables.
 class pdmm_sgd_algorithm final : public primal_dual_algorithm {
 public:
   explicit pdmm_sgd_algorithm(bool averaging)
     : primal_dual_algorithm(averaging ? "admm_sgd" : "pdmm_sgd", averaging) {}
 
   void options(option_visitor& visitor) override {
-    visitor.real("mu", options_.mu, positive(),
-                 "reference inverse learning rate mu_0 for eta");
+    visitor.real(
+      "mu", options_.mu, positive(),
+      "inverse of the learning rate at which eta applies unscaled; at the "
+      "learning rate lr, the dual variables have the weight eta / (mu lr)");
     visitor.real("eta", options_.eta, positive(),
-                 "weight of the dual variables at learning rate 1/mu");
+                 "weight of the dual variables, which pull neighbors toward "
+                 "agreement, at the learning rate 1/mu");
     visitor.real("rho", options_.rho, non_negative(),
-                 "weight of the proximal term toward the neighbors' "
-                 "parameters; 0 disables it and halves the message size");
+                 "strength of an additional pull toward the neighbors' last "
+                 "parameters (the proximal term); 0 disables it and halves the "
+                 "messages, which then contain no parameters");
     describe_degree(visitor);
   }
 

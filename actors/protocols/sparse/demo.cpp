@@ -21,12 +21,15 @@ public:
 
 private:
   void share() {
+    // Add the gradient to the momentum, and take out its largest coefficients.
+    // Each node selects different ones, so they are gathered, not all-reduced.
     auto learning_rate = node().optimizer().learning_rate();
     ring_.all_gather(momentum_.compress(last_gradient(), learning_rate),
                      &demo_peer::update);
   }
 
   void update(const gathered<sparse_message>& all) {
+    // Every node decodes the same messages, so all take the same sign step.
     optimizer_step(momentum_.mean(all.received).sign_());
     start();
   }

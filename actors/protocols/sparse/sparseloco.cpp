@@ -31,11 +31,15 @@ public:
 
 private:
   void synchronize() {
+    // Add the round's pseudo-gradient to the error buffer, and send the largest
+    // elements. The others accumulate there for later rounds.
     ring_.all_gather(updates_.compress(anchor_.sub(weights())),
                      &sparseloco_peer::outer_step);
   }
 
   void outer_step(const gathered<sparse_message>& all) {
+    // Step from the shared start of the round, not from the local parameters,
+    // so that all replicas are identical again.
     anchor_ = anchor_.sub(updates_.mean(all.received), outer_lr_);
     set_weights(anchor_);
     train(local_steps_, &sparseloco_peer::synchronize);
@@ -60,9 +64,11 @@ public:
     describe_local_steps(visitor, local_steps_);
     visitor.real("outer_lr", outer_lr_,
                  {.min = 0, .max = 1e30, .min_open = true},
-                 "learning rate of the outer step");
+                 "learning rate of the outer step, which multiplies the mean "
+                 "of the nodes' sparse parameter changes after each round");
     visitor.integer("bits", updates_.compression.bits, {.min = 0, .max = 8},
-                    "bits per value; 0 for no quantization");
+                    "number of bits to which each sent value is quantized; 0 "
+                    "disables quantization");
     sparse_ring_factory::describe(visitor);
   }
 
