@@ -66,7 +66,7 @@ private:
 void append_event_name(fixed_text& text, const call_site& site) noexcept;
 
 /// Leaves the number out of all later event names. A worker process calls this,
-/// because merging its shard numbers the events anew.
+/// because merging its recording part numbers the events anew.
 void omit_event_numbers() noexcept;
 
 } // namespace caps

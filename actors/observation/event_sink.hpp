@@ -225,7 +225,8 @@ inline constexpr std::string_view evaluation = "evaluation_due";
 inline constexpr std::string_view down = "down";
 inline constexpr std::string_view proposal = "proposal";
 inline constexpr std::string_view view = "view";
-/// Stands for a process's events before a run snapshot if its shard is lost.
+/// Stands for a process's events before a run snapshot if its recording part is
+/// lost.
 inline constexpr std::string_view gap = "gap";
 
 /// Whether `kind` is a membership message, whose content recordings store.

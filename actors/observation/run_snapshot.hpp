@@ -23,7 +23,7 @@ struct run_snapshot {
   /// Sequence number of the last event included.
   int64_t position = 0;
   /// In a multi-process run, the snapshot number, from 1; 0 once the recording
-  /// shards are merged, and in a single process.
+  /// parts are merged, and in a single process.
   int64_t number = 0;
   /// The clock, in-flight messages, links, coordinator and evaluator, as a
   /// safetensors file.
@@ -36,7 +36,7 @@ struct run_snapshot {
   std::vector<std::string> observed;
 
   /// What one worker process adds to `run`. Events and times are those of its
-  /// recording shard.
+  /// recording part.
   struct process_state {
     size_t process = 0;
     int64_t position = 0;

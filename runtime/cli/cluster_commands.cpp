@@ -144,7 +144,7 @@ void declare_join(CLI::App& app, join_options& options) {
                "Exit after one run, with its exit code");
   app
     .add_option("--recordings", options.recordings,
-                "Directory for recording shards until the head collects them "
+                "Directory for recording parts until the head collects them "
                 "[current directory]")
     ->check(CLI::ExistingDirectory)
     ->type_name("PATH");

@@ -86,7 +86,7 @@ void declare_check_recording(CLI::App& app, check_recording_options& options) {
 }
 
 void declare_merge(CLI::App& app, merge_options& options) {
-  app.add_option("shard", options.shards, "Recording shards (part-N.caps)")
+  app.add_option("part", options.parts, "Recording parts (part-N.caps)")
     ->required()
     ->type_name("PATH");
   app.add_option("--out", options.out, "Output file [run.caps]")
@@ -119,9 +119,9 @@ void add_recording_commands(command_line& cli) {
     "Check the integrity of a recording and report the first corrupt record.",
     declare_check_recording, check_recording_file);
   cli.add("merge",
-          "Merge the per-process recording shards of a "
+          "Merge the per-process recording parts of a "
           "killed run into one recording.",
-          declare_merge, merge_shards);
+          declare_merge, merge_recording_parts);
 }
 
 } // namespace caps

@@ -44,7 +44,7 @@ caps_sources(cluster GROUP agents
   control/host_policy.cpp
   control/launch_spec.cpp
   control/pinned_files.cpp
-  control/shard_transfer.cpp
+  control/part_transfer.cpp
   control/worker_launcher.cpp
   control/remote_network.cpp)
 

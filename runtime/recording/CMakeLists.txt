@@ -29,7 +29,7 @@ caps_sources(recording GROUP store
   store/recording_budget.cpp
   store/recording_level.cpp
   store/recording_metadata.cpp
-  store/recording_shard.cpp
+  store/recording_part.cpp
   store/recording_writer.cpp
   store/rows.cpp
   store/run_snapshot_io.cpp
@@ -43,7 +43,7 @@ caps_sources(recording GROUP replay
   merge/async_io.cpp
   merge/clock_alignment.cpp
   merge/merge.cpp
-  merge/shard_stream.cpp
+  merge/part_stream.cpp
   merge/snapshot_translation.cpp
   replay/diagnose_run.cpp
   replay/divergence.cpp

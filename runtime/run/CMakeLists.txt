@@ -11,7 +11,7 @@ caps_sources(runtime GROUP run
   run_options.cpp
   launch_program.cpp
   run_scenario.cpp
-  shard_merging.cpp
+  part_merging.cpp
   validate_scenario.cpp
   resource_estimate.cpp
   elected_run.cpp

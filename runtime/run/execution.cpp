@@ -59,13 +59,14 @@ std::shared_ptr<fork_server> make_fork_server(const run_plan& plan) {
   }
 }
 
-/// Tells the merge that a process recorded nothing, so no shard is missing.
-void write_empty_shard(const run_plan& plan,
-                       const recording_shard_paths& shards, launch_spec spec) {
-  if (!shards)
+/// Tells the merge that a process recorded nothing, so no part is missing.
+void write_empty_part(const run_plan& plan,
+                      const recording_part_paths& part_paths,
+                      launch_spec spec) {
+  if (!part_paths)
     return;
-  spec.part = shards.file(spec.process);
-  make_shard_recorder(plan, spec)->notify(run_end{});
+  spec.part = part_paths.file(spec.process);
+  make_part_recorder(plan, spec)->notify(run_end{});
 }
 
 } // namespace
@@ -112,7 +113,7 @@ run_end execution::run(const std::filesystem::path& out,
     return run_on_hosts(
       plan_, settings_, *hosts_, scenario_file, tracked, memory,
       [&] { return to_json(tracker.current_status()); },
-      std::bind_front(write_empty_shard, std::cref(plan_), settings_.parts));
+      std::bind_front(write_empty_part, std::cref(plan_), settings_.parts));
   if (settings_.processes > 1)
     return run_processes(plan_, settings_, scenario_file,
                          std::move(forkserver_), tracked);
@@ -162,7 +163,7 @@ exit_code run_launched_worker(const run_plan& plan,
   open_privacy_ledgers(plan, nodes, spec.continues());
   for (const auto& x : load_node_data(plan, nodes))
     print_diagnostic("process {}: warning: {}\n", spec.process, x);
-  auto recording = make_shard_recorder(plan, spec);
+  auto recording = make_part_recorder(plan, spec);
   auto end = run_worker_process(plan, settings, spec, recording.get());
   auto is_public
     = end.text.empty() || plan.training.disclosures.allows(disclosure::text);

@@ -18,7 +18,7 @@
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 #include "runtime/reporting/outputs/client_report.hpp"
 #include "runtime/reporting/outputs/console.hpp"
@@ -33,8 +33,8 @@
 #include "runtime/run/external_observer.hpp"
 #include "runtime/run/final_diagnosis.hpp"
 #include "runtime/run/optional_outputs.hpp"
+#include "runtime/run/part_merging.hpp"
 #include "runtime/run/resource_estimate.hpp"
-#include "runtime/run/shard_merging.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
@@ -373,7 +373,7 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
       && recorder_settings.level > recording_level::metrics) {
     recorder_settings.level = recording_level::metrics;
     recorder_settings.file = settings.parts.file(settings.processes);
-    recorder_settings.part = shard_descriptor(
+    recorder_settings.part = part_descriptor(
       settings.parts.run, settings.processes, settings.processes, {});
   }
   if (recorder_settings.original != nullptr)
@@ -398,7 +398,7 @@ void write_run_inputs(const run_plan& plan, const run_settings& settings,
                       output_directory& results) {
   results.claim(result_file_names(plan.nodes.size()));
   if (settings.parts)
-    results.claim(shard_file_names(settings.parts, settings.processes));
+    results.claim(part_file_names(settings.parts, settings.processes));
   write_file(results.path() / "scenario.toml", to_toml(plan.scenario));
   write_file(results.path() / outline_file, plan.facts.outline.json() + "\n");
 }
@@ -520,9 +520,9 @@ std::vector<std::string> all_warnings(const run_plan& plan,
   return result;
 }
 
-recording_shard_paths plan_recording_shards(const run_plan& plan,
-                                            size_t processes,
-                                            const std::filesystem::path& out) {
+recording_part_paths plan_recording_parts(const run_plan& plan,
+                                          size_t processes,
+                                          const std::filesystem::path& out) {
   auto has_events
     = parse_recording_level(plan.scenario.recording) >= recording_level::events;
   if (processes == 1 || !has_events)
@@ -530,14 +530,14 @@ recording_shard_paths plan_recording_shards(const run_plan& plan,
   return {out, random_secret(8)};
 }
 
-std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
-                                              const launch_spec& spec) {
+std::unique_ptr<recorder> make_part_recorder(const run_plan& plan,
+                                             const launch_spec& spec) {
   if (spec.part.empty() || !plan.training.disclosures.allows(disclosure::trace))
     return nullptr;
   auto recorder_settings = recording_options(plan);
   auto processes = spec.placement.processes();
   recorder_settings.file = spec.part;
-  recorder_settings.part = shard_descriptor(
+  recorder_settings.part = part_descriptor(
     spec.run, spec.process, processes, spec.placement.nodes_of(spec.process));
   recorder_settings.nodes = spec.placement.nodes_of(spec.process);
   recorder_settings.resumes = spec.incarnation > 0;
@@ -627,7 +627,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
 
   // Write the outputs that need the whole run.
   if (settings.parts && recording != nullptr)
-    outcome.set_merged_recording(merge_run_shards(
+    outcome.set_merged_recording(merge_run_parts(
       settings.parts, settings.processes, out / "run.caps",
       parse_recording_level(plan.scenario.recording), *log, options.quiet));
   committer.end(end);

@@ -58,16 +58,16 @@ struct report_options {
 std::vector<std::string> all_warnings(const run_plan& plan,
                                       const report_options& options);
 
-/// Returns where the local processes of a run write their recording shards.
+/// Returns where the local processes of a run write their recording parts.
 /// Empty for a single process, or if events are not recorded.
-recording_shard_paths plan_recording_shards(const run_plan& plan,
-                                            size_t processes,
-                                            const std::filesystem::path& out);
+recording_part_paths plan_recording_parts(const run_plan& plan,
+                                          size_t processes,
+                                          const std::filesystem::path& out);
 
-/// Creates a worker process's shard recorder. Returns null if the process does
+/// Creates a worker process's part recorder. Returns null if the process does
 /// not record.
-std::unique_ptr<recorder> make_shard_recorder(const run_plan& plan,
-                                              const launch_spec& spec);
+std::unique_ptr<recorder> make_part_recorder(const run_plan& plan,
+                                             const launch_spec& spec);
 
 /// Executes a plan and returns the outcome. The peak memory of other hosts goes
 /// to the meter.

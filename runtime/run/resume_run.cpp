@@ -38,27 +38,27 @@ namespace fs = std::filesystem;
 
 constexpr auto recording_name = "run.caps";
 
-/// Whether the file is named like a recording shard: "part-1.caps" or
+/// Whether the file is named like a recording part: "part-1.caps" or
 /// "f6550007df0f2080-part-1.caps".
-bool is_shard_file(const fs::path& file) {
+bool is_part_file(const fs::path& file) {
   auto name = file.stem().string();
   auto i = name.rfind("part-");
   return file.extension() == ".caps" && i != name.npos
          && (i == 0 || name[i - 1] == '-');
 }
 
-std::vector<fs::path> shards_in(const fs::path& folder) {
+std::vector<fs::path> part_files_in(const fs::path& folder) {
   std::vector<fs::path> result;
   std::error_code missing;
   for (const auto& x : fs::directory_iterator{folder, missing})
-    if (is_shard_file(x.path()))
+    if (is_part_file(x.path()))
       result.push_back(x.path());
   return result;
 }
 
-/// Merges the recording shards left by a killed run.
-void merge_shards_in(const fs::path& folder, const fs::path& to, bool quiet) {
-  auto report = merge_recordings(shards_in(folder), to);
+/// Merges the recording parts left by a killed run.
+void merge_parts_in(const fs::path& folder, const fs::path& to, bool quiet) {
+  auto report = merge_recordings(part_files_in(folder), to);
   if (!quiet)
     for (const auto& x : report.remarks)
       print_diagnostic("note: {}\n", x);
@@ -76,32 +76,32 @@ fs::path folder_to_resume(const fs::path& given) {
 }
 
 /// Checks that no program has the recording open, restores backed-up results
-/// and merges shards.
+/// and merges parts.
 void recover_results(const fs::path& folder, bool quiet) {
   auto file = folder / recording_name;
   throw_if_in_use(file);
-  for (const auto& x : shards_in(folder))
+  for (const auto& x : part_files_in(folder))
     throw_if_in_use(x);
   restore_earlier_results(folder);
-  auto shards = shards_in(folder);
-  auto has_shards = !fs::exists(file) && !shards.empty();
-  if (!has_shards && !fs::exists(file))
+  auto parts = part_files_in(folder);
+  auto has_parts = !fs::exists(file) && !parts.empty();
+  if (!has_parts && !fs::exists(file))
     throw data_error(
       fmt::format("{}: cannot resume without {}; run the scenario again",
                   folder.string(), recording_name));
   auto is_listed = [&](const fs::path& x) {
     return is_in_manifest(folder, x.filename().string());
   };
-  if (has_shards ? std::ranges::none_of(shards, is_listed) : !is_listed(file))
+  if (has_parts ? std::ranges::none_of(parts, is_listed) : !is_listed(file))
     throw input_error(
       fmt::format("{}: not a run directory ({} does not list {}); use 'fork' "
                   "to continue in a new directory",
                   folder.string(), "files.txt",
-                  (has_shards ? shards.front() : file).filename().string()));
-  if (has_shards) {
+                  (has_parts ? parts.front() : file).filename().string()));
+  if (has_parts) {
     for (std::string suffix : {"", latest_snapshot_suffix})
       add_to_manifest(folder, recording_name + suffix);
-    merge_shards_in(folder, file, quiet);
+    merge_parts_in(folder, file, quiet);
   }
 }
 
@@ -227,7 +227,7 @@ exit_code resume_run(const resume_options& options,
   reports.warnings = training.warnings();
   if (differs)
     reports.warnings.insert(reports.warnings.begin(), *differs);
-  settings.parts = plan_recording_shards(plan, settings.processes, reports.out);
+  settings.parts = plan_recording_parts(plan, settings.processes, reports.out);
   std::optional<run_snapshot> from;
   // A finished simulation repeats at least its last event, which ends the run.
   auto repeats_last = !on_real_clock && end && is_final(end->code);

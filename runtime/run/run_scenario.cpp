@@ -130,7 +130,7 @@ exit_code run_head_process(const run_options& options,
   auto out = options.out.empty() ? default_output_directory(plan.scenario.name)
                                  : options.out;
   reports.out = out;
-  settings.parts = plan_recording_shards(plan, settings.processes, out);
+  settings.parts = plan_recording_parts(plan, settings.processes, out);
   caller_control control{options, settings, reports};
 
   // Train. `run_and_report` first moves earlier results aside, so the viewer

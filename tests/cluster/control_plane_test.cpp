@@ -41,14 +41,14 @@ std::shared_ptr<X509> any_certificate() {
 /// A host monitor, and the host's end of its connection.
 struct monitored_host {
   monitored_host(control_plane& head, const std::string& name,
-                 const std::filesystem::path& shard = {}) {
+                 const std::filesystem::path& part_file = {}) {
     int ends[2];
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
     stream.emplace(ends[0]);
     host_monitor_config config;
     config.session = {
       name, std::make_shared<plain_stream>(ends[1]), any_certificate(), {}, 1h};
-    config.shard = shard;
+    config.part_file = part_file;
     config.on_process_exited = [this](const auto& x) { exited.set_value(x); };
     config.on_closed
       = [x = closed](auto reason, auto) { x->set_value(reason); };
@@ -118,30 +118,30 @@ caf::node_id node_number(uint32_t pid) {
   return caf::make_node_id(pid, {{1, 2, 3}});
 }
 
-struct shard_host final : agent_delegate {
+struct part_host final : agent_delegate {
   std::filesystem::path prepare(launch_request& x) override {
     throw error("no room for " + x.name);
   }
-  std::filesystem::path find_shard(const stop_request&) override {
-    return shard;
+  std::filesystem::path find_part(const stop_request&) override {
+    return part_file;
   }
 
-  std::filesystem::path shard;
+  std::filesystem::path part_file;
 };
 
 } // namespace
 
-TEST_CASE("an agent reports a failed launch and uploads its shard",
+TEST_CASE("an agent reports a failed launch and uploads its part",
           "[control_plane]") {
   test::temporary_folder folder;
   // More chunks than the window, a partial last one, and a log.
   std::string content(5'000'001, '\0');
   for (size_t i = 0; i < content.size(); ++i)
     content[i] = static_cast<char>(i % 251);
-  shard_host delegate;
-  delegate.shard = folder.write_text("there.caps", content);
+  part_host delegate;
+  delegate.part_file = folder.write_text("there.caps", content);
   folder.write_text("there.caps-wal", "log");
-  auto here = delegate.shard.parent_path() / "here.caps";
+  auto here = delegate.part_file.parent_path() / "here.caps";
   control_plane head{true};
   monitored_host b{head, "b", here};
   control_plane host{true};
@@ -201,7 +201,7 @@ TEST_CASE("a host cannot act beyond its role", "[control_plane]") {
       b.send(b.monitor.id(),
              GENERATE(caf::make_message(stop_request{}, release_request{}),
                       caf::make_message(caf::exit_msg{}),
-                      caf::make_message(shard_chunk{}, std::vector<char>{})));
+                      caf::make_message(part_chunk{}, std::vector<char>{})));
       is_closed_with("that its role may not send");
     }
     SECTION("it cannot declare another agent down") {

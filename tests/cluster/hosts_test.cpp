@@ -550,7 +550,7 @@ TEST_CASE("a run whose head was killed resumes on other hosts", "[hosts]") {
   REQUIRE(wait_for_log(hosts / "out", "node 0 finished step 100,"));
   run->send_signal(SIGKILL);
   run->wait();
-  // The head's directory has none of the hosts' recording shards.
+  // The head's directory has none of the hosts' recording parts.
   hosts.leave("c", SIGKILL);
   write_text(hosts / "fewer.toml",
              "listen = '127.0.0.1:" + std::to_string(hosts.port())
@@ -566,7 +566,7 @@ TEST_CASE("a run whose head was killed resumes on other hosts", "[hosts]") {
           == read_text(reference / "out" / file));
   got = reference.caps({"replay", out + "/run.caps", "--verify"});
   CHECK(got.code == 0);
-  CHECK_THAT(got.out, contains("a shard is missing"));
+  CHECK_THAT(got.out, contains("a recording part is missing"));
 }
 
 } // namespace hosts_test

@@ -96,7 +96,7 @@ TEST_CASE("a run finishes without a host that never joins", "[late_hosts]") {
   auto got = hosts.train();
   INFO(got.err);
   CHECK(got.code == 0);
-  CHECK_THAT(got.err, !contains("shard"));
+  CHECK_THAT(got.err, !contains("recording part"));
   CHECK(late_summary_of(hosts)["status"] == "degraded");
   check_recording(hosts);
 }

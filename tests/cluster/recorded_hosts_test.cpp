@@ -1,4 +1,4 @@
-// End-to-end tests of recording on hosts and collecting the shards at the head.
+// End-to-end tests of recording on hosts and collecting the parts at the head.
 
 #include "tests/support/catch.hpp"
 
@@ -20,8 +20,8 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Returns the recording shards in a directory.
-std::vector<std::string> shards_in(const fs::path& folder) {
+/// Returns the recording parts in a directory.
+std::vector<std::string> part_files_in(const fs::path& folder) {
   std::vector<std::string> result;
   for (const auto& x : fs::directory_iterator{folder})
     if (x.path().filename().string().find("part-") != std::string::npos
@@ -58,8 +58,8 @@ TEST_CASE("a cluster run is recorded and replays", "[recorded_hosts]") {
   auto got = hosts.train({"--set", std::string{"protocol.name="} + protocol});
   INFO(got.err << hosts.output_of("b"));
   REQUIRE(got.code == 0);
-  CHECK(shards_in(hosts / "").empty());
-  CHECK(shards_in(hosts / "out").empty());
+  CHECK(part_files_in(hosts / "").empty());
+  CHECK(part_files_in(hosts / "out").empty());
   auto summary
     = nlohmann::json::parse(read_text(hosts / "out" / "summary.json"));
   CHECK(summary["recording"]["events"] > 0);
@@ -99,7 +99,7 @@ TEST_CASE("clock offsets between hosts are corrected",
   CHECK(nlohmann::json::parse(times.out)["seconds"] < 600);
 }
 
-TEST_CASE("shards can be merged after the head is killed",
+TEST_CASE("parts can be merged after the head is killed",
           "[recorded_hosts][long]") {
   host_cluster hosts;
   hosts.add("b");
@@ -114,13 +114,13 @@ TEST_CASE("shards can be merged after the head is killed",
   for (auto host : {"b", "c"})
     CHECK(wait_until(
       [&] {
-        return hosts.output_of(host).find("recording shard kept in")
+        return hosts.output_of(host).find("recording part kept in")
                != std::string::npos;
       },
       30s));
-  auto parts = shards_in(hosts / "");
+  auto parts = part_files_in(hosts / "");
   CHECK(parts.size() == 2);
-  for (auto& x : shards_in(hosts / "out"))
+  for (auto& x : part_files_in(hosts / "out"))
     parts.push_back(x);
   CHECK(parts.size() >= 3);
   parts.insert(parts.begin(), "merge");
@@ -149,12 +149,12 @@ TEST_CASE("a killed cluster run can be resumed", "[recorded_hosts]") {
   for (auto host : {"b", "c"}) {
     REQUIRE(wait_until(
       [&] {
-        return hosts.output_of(host).find("recording shard kept in")
+        return hosts.output_of(host).find("recording part kept in")
                != std::string::npos;
       },
       30s));
   }
-  for (const auto& part : shards_in(hosts / ""))
+  for (const auto& part : part_files_in(hosts / ""))
     fs::copy(part, out);
   process_options options;
   options.folder = hosts / "";
@@ -167,7 +167,7 @@ TEST_CASE("a killed cluster run can be resumed", "[recorded_hosts]") {
   CHECK_THAT(got.out, contains("in one process (originally 3)"));
 }
 
-TEST_CASE("a host uploads its shard before it leaves",
+TEST_CASE("a host uploads its part before it leaves",
           "[recorded_hosts][long]") {
   auto rejoins = GENERATE(false, true);
   CAPTURE(rejoins);
@@ -182,8 +182,7 @@ TEST_CASE("a host uploads its shard before it leaves",
   auto head = "127.0.0.1:" + std::to_string(hosts.port());
   REQUIRE(command(hosts, {"leave", head, "--identity", "b"}).code == 0);
   REQUIRE(wait_until([&] { return !hosts.is_running("b"); }, 30s));
-  CHECK_THAT(hosts.output_of("b"),
-             contains("recording shard sent to the head"));
+  CHECK_THAT(hosts.output_of("b"), contains("recording part sent to the head"));
   if (rejoins) {
     hosts.join("b");
     CHECK(wait_for_log(hosts / "out", "node 1 begins in view"));
@@ -193,7 +192,7 @@ TEST_CASE("a host uploads its shard before it leaves",
   auto got = run->wait();
   INFO(got.err << hosts.output_of("b"));
   CHECK(got.code == 130);
-  CHECK(shards_in(hosts / "out").empty());
+  CHECK(part_files_in(hosts / "out").empty());
   CHECK_FALSE(fs::exists(hosts / "out" / "part-1.caps.earlier-1"));
   auto again = command(hosts, {"replay", "out/run.caps", "--verify"});
   INFO(again.out << again.err);
@@ -201,7 +200,7 @@ TEST_CASE("a host uploads its shard before it leaves",
   CHECK_THAT(again.out, contains("all as recorded"));
 }
 
-TEST_CASE("the shard of a lost host can be merged later",
+TEST_CASE("the part of a lost host can be merged later",
           "[recorded_hosts][long]") {
   host_cluster hosts;
   hosts.add("b");
@@ -216,17 +215,17 @@ TEST_CASE("the shard of a lost host can be merged later",
   auto got = run->wait();
   INFO(got.err);
   CHECK(got.code == 5);
-  CHECK_THAT(got.err, contains("host c: cannot collect its recording shard"));
+  CHECK_THAT(got.err, contains("host c: cannot collect its recording part"));
   CHECK_THAT(got.err, contains("can be merged with the missing ones"));
-  auto parts = shards_in(hosts / "out");
-  auto left = shards_in(hosts / "");
+  auto parts = part_files_in(hosts / "out");
+  auto left = part_files_in(hosts / "");
   REQUIRE(left.size() == 1);
   parts.insert(parts.begin(), "merge");
   parts.insert(parts.end(), {left[0], "--out", "whole.caps"});
   auto merged = command(hosts, parts);
   INFO(merged.out << merged.err);
   CHECK(merged.code == 0);
-  CHECK_THAT(merged.out, contains("shard is truncated after event"));
+  CHECK_THAT(merged.out, contains("part is truncated after event"));
 }
 
 } // namespace recorded_hosts_test

@@ -1,7 +1,7 @@
 #include "runtime/cluster/control/agent.hpp"
 
 #include "messages/base/options.hpp"
-#include "runtime/cluster/control/shard_transfer.hpp"
+#include "runtime/cluster/control/part_transfer.hpp"
 #include "runtime/os/memory_meter.hpp"
 
 #include <caf/actor_system.hpp>
@@ -29,7 +29,7 @@ struct agent_state {
   struct pending_stop {
     stop_request request;
     idle_timeout grace;
-    caf::typed_response_promise<shard_offer> reply;
+    caf::typed_response_promise<part_offer> reply;
   };
 
   explicit agent_state(agent_actor::pointer owner) : self(owner) {}
@@ -63,7 +63,7 @@ struct agent_state {
     }
   }
 
-  caf::typed_response_promise<shard_offer>
+  caf::typed_response_promise<part_offer>
   begin_stop(const stop_request& request) {
     for (auto process : request.starting)
       launcher.kill(process);
@@ -71,7 +71,7 @@ struct agent_state {
       return has_succeeded && is_any_process_busy(own_process_tree());
     };
     stop = pending_stop{request, idle_timeout{request.grace, is_finishing},
-                        self->make_response_promise<shard_offer>()};
+                        self->make_response_promise<part_offer>()};
     return stop->reply;
   }
 
@@ -84,9 +84,9 @@ struct agent_state {
       self->send(head, std::move(x));
     }
     if (stop && launcher.empty()) {
-      shard = config.delegate->find_shard(stop->request);
+      part_file = config.delegate->find_part(stop->request);
       std::exchange(stop, {})->reply.deliver(
-        shard.empty() ? shard_offer{} : offer_shard(shard));
+        part_file.empty() ? part_offer{} : offer_part(part_file));
     }
     // Counting ticks excludes the time during which this process is suspended.
     silent += agent_poll_interval;
@@ -100,8 +100,8 @@ struct agent_state {
   host_monitor_actor head;
   caf::timespan silent{0};
   std::optional<pending_stop> stop;
-  /// The offered shard.
-  std::filesystem::path shard;
+  /// The offered part.
+  std::filesystem::path part_file;
   /// Unset on the head's host, whose processes the head measures.
   std::optional<memory_meter> memory;
 };
@@ -131,7 +131,7 @@ agent(agent_actor::stateful_pointer<agent_state> self, agent_config config) {
     [self](const stop_request& x) { return self->state.begin_stop(x); },
     [self](const chunk_request& x) {
       self->state.hear_from_head();
-      return read_shard_chunk(self->state.shard, x);
+      return read_part_chunk(self->state.part_file, x);
     },
     [self](const release_request& x) {
       self->state.config.delegate->on_release(x);

@@ -20,8 +20,8 @@ public:
   /// @throws error if the process cannot be started
   virtual std::filesystem::path prepare(launch_request& request) = 0;
 
-  /// Returns the closed recording shard that `x` names; empty if there is none.
-  virtual std::filesystem::path find_shard(const stop_request&) { return {}; }
+  /// Returns the closed recording part that `x` names; empty if there is none.
+  virtual std::filesystem::path find_part(const stop_request&) { return {}; }
 
   virtual void on_process_exited(const process_exited&) {}
   virtual void on_revocations(const std::string&) {}

@@ -44,21 +44,21 @@ struct stop_request {
   caf::timespan grace{0};
   /// Processes that get no grace period, because they are still starting.
   std::vector<uint32_t> starting{};
-  /// Identify the recording shard to offer; `recording` is empty for none.
+  /// Identify the recording part to offer; `recording` is empty for none.
   std::string recording{};
   uint32_t process = 0;
   /// The `exit_code` of the run; success for a host that leaves it.
   uint8_t outcome = 0;
 };
 
-/// Reads a chunk of the offered shard.
+/// Reads a chunk of the offered part.
 struct chunk_request {
-  /// Index into `shard_offer::bytes`.
+  /// Index into `part_offer::bytes`.
   uint32_t file = 0;
   uint64_t offset = 0;
 };
 
-/// The last request, once the head has stored the offered shard.
+/// The last request, once the head has stored the offered part.
 struct release_request {
   /// Whether the host leaves an ongoing run.
   bool leave = false;
@@ -85,14 +85,14 @@ struct process_exited {
   caf::timespan silent{0};
 };
 
-struct shard_offer {
-  /// Path on the host; empty if the host has no shard.
+struct part_offer {
+  /// Path on the host; empty if the host has no part.
   std::string path;
   /// Sizes of the SQLite file and of its write-ahead log.
   std::array<uint64_t, 2> bytes{};
 };
 
-struct shard_chunk {
+struct part_chunk {
   std::string bytes;
 };
 
@@ -133,12 +133,12 @@ typename Inspector::result_type inspect(Inspector& f, process_exited& x) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, shard_offer& x) {
+typename Inspector::result_type inspect(Inspector& f, part_offer& x) {
   return f(x.path, x.bytes);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, shard_chunk& x) {
+typename Inspector::result_type inspect(Inspector& f, part_chunk& x) {
   return f(x.bytes);
 }
 
@@ -149,14 +149,14 @@ typename Inspector::result_type inspect(Inspector& f, shard_chunk& x) {
 using agent_actor
   = caf::typed_actor<caf::replies_to<heartbeat_request>::with<agent_reply>,
                      caf::replies_to<launch_request>::with<agent_reply>,
-                     caf::replies_to<stop_request>::with<shard_offer>,
-                     caf::replies_to<chunk_request>::with<shard_chunk>,
+                     caf::replies_to<stop_request>::with<part_offer>,
+                     caf::replies_to<chunk_request>::with<part_chunk>,
                      caf::replies_to<release_request>::with<agent_reply>,
                      caf::reacts_to<caf::tick_atom>>;
 
 /// Represents one agent at the head, and is the only actor that this agent can
 /// reach. After `stop_request` and `release_request`, it downloads the
-/// recording shard and exits.
+/// recording part and exits.
 using host_monitor_actor = caf::typed_actor<
   caf::reacts_to<launch_request>, caf::reacts_to<stop_request, release_request>,
   caf::reacts_to<process_exited>, caf::reacts_to<caf::tick_atom>>;

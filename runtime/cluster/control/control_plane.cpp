@@ -55,8 +55,8 @@ caf::actor_system_config& configure_control(caf::actor_system_config& config,
   const auto& agent = agent_limits.type_prefix;
   config.add_message_type<agent_reply>(agent + "reply");
   config.add_message_type<process_exited>(agent + "exited");
-  config.add_message_type<shard_offer>(agent + "offer");
-  config.add_message_type<shard_chunk>(agent + "chunk");
+  config.add_message_type<part_offer>(agent + "offer");
+  config.add_message_type<part_chunk>(agent + "chunk");
   // The control actors block on processes and files, so they are detached.
   config.set("scheduler.max-threads", 1);
   config.set("scheduler.policy", caf::atom("sharing"));

@@ -1,6 +1,6 @@
 #include "runtime/cluster/control/host_monitor.hpp"
 
-#include "runtime/cluster/control/shard_transfer.hpp"
+#include "runtime/cluster/control/part_transfer.hpp"
 #include "runtime/cluster/control/worker_launcher.hpp"
 
 #include <caf/send.hpp>
@@ -145,15 +145,15 @@ struct host_monitor_state {
   // -- end of the run ---------------------------------------------------------
 
   void stop(stop_request request) {
-    // The agent sends no heartbeats while it recovers a shard.
+    // The agent sends no heartbeats while it recovers a part.
     detector = failure_detector{std::max<caf::timespan>(
       {heartbeat::limit, config.session.failure_timeout, request.grace})};
     stop_grace = request.grace;
-    ask<shard_offer>(std::move(request), [this](const shard_offer& offer) {
-      if (config.shard.empty() || offer.path.empty())
+    ask<part_offer>(std::move(request), [this](const part_offer& offer) {
+      if (config.part_file.empty() || offer.path.empty())
         return release();
       offered_path = offer.path;
-      download.emplace(offer, config.shard);
+      download.emplace(offer, config.part_file);
       for (int i = 0; i < chunk_window; ++i)
         request_chunk();
     });
@@ -161,7 +161,7 @@ struct host_monitor_state {
 
   void request_chunk() {
     if (auto x = download->next_request())
-      ask<shard_chunk>(*x, [this, x](const shard_chunk& chunk) {
+      ask<part_chunk>(*x, [this, x](const part_chunk& chunk) {
         download->store(*x, chunk) ? release() : request_chunk();
       });
   }
@@ -180,7 +180,7 @@ struct host_monitor_state {
   std::map<uint32_t, uint32_t> running;
   release_request last_request;
   std::string offered_path;
-  std::optional<shard_download> download;
+  std::optional<part_download> download;
   /// Set on the middleman's thread if it closes the connection.
   std::shared_ptr<std::promise<std::string>> violation
     = std::make_shared<std::promise<std::string>>();

@@ -27,8 +27,8 @@ struct host_monitor_config {
   /// connect to the one at the other end of `session`.
   agent_actor agent;
   agent_session session{};
-  /// Destination of the host's recording shard; empty to collect none.
-  std::filesystem::path shard{};
+  /// Destination of the host's recording part; empty to collect none.
+  std::filesystem::path part_file{};
 
   // The callbacks run on the monitor's thread.
 

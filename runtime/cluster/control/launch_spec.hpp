@@ -81,9 +81,9 @@ struct launch_spec {
   /// Socket for receiving connections to restarted processes
   /// (`data_plane::take_streams_from`); -1 if there is none.
   int streams = -1;
-  /// Path of the process's recording shard; empty if it does not record.
+  /// Path of the process's recording part; empty if it does not record.
   std::string part = {};
-  /// Unique ID shared by all shards of the recording.
+  /// Unique ID shared by all parts of the recording.
   std::string run = {};
   /// Path prefix of the files in which nodes save their state.
   std::string states = {};

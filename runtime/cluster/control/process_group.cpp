@@ -4,12 +4,12 @@
 #include "messages/base/options.hpp"
 #include "models/tensor/state_values.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
+#include "runtime/cluster/control/part_transfer.hpp"
 #include "runtime/cluster/control/pinned_files.hpp"
-#include "runtime/cluster/control/shard_transfer.hpp"
 #include "runtime/engine/execution/resumed_run.hpp"
 #include "runtime/engine/planning/node_data.hpp"
 #include "runtime/os/standard_streams.hpp"
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <boost/asio/post.hpp>
@@ -63,11 +63,11 @@ std::optional<int64_t> resume_time_of(const run_snapshot* from) {
   return (now - virtual_start).count();
 }
 
-/// Whether `shard` is `earlier` with more events, and not a new one.
-bool continues_shard(const std::filesystem::path& shard,
-                     const std::filesystem::path& earlier) {
+/// Whether `part_file` is `earlier` with more events, and not a new one.
+bool continues_part(const std::filesystem::path& part_file,
+                    const std::filesystem::path& earlier) {
   try {
-    return recording_file{shard}.meta("created")
+    return recording_file{part_file}.meta("created")
            == recording_file{earlier}.meta("created");
   } catch (const error&) {
     return false;
@@ -80,7 +80,8 @@ bool continues_shard(const std::filesystem::path& shard,
 class process_group::local_delegate final : public agent_delegate {
 public:
   local_delegate(const process_group& group, node_id nodes)
-    : scenario_file_(group.settings_.scenario_file), shards_(group.shards_),
+    : scenario_file_(group.settings_.scenario_file),
+      part_paths_(group.part_paths_),
       states_(state_file_prefix(scenario_file_.parent_path())), nodes_(nodes) {}
 
   /// Deletes the node state files left by killed processes.
@@ -92,21 +93,21 @@ public:
 
   std::filesystem::path prepare(launch_request& x) override {
     x.spec.states = states_;
-    if (shards_)
-      x.spec.part = shards_.file(x.spec.process);
+    if (part_paths_)
+      x.spec.part = part_paths_.file(x.spec.process);
     return scenario_file_;
   }
 
 private:
   std::filesystem::path scenario_file_;
-  recording_shard_paths shards_;
+  recording_part_paths part_paths_;
   std::string states_;
   node_id nodes_;
 };
 
 process_group::process_group(const run_plan& plan, const run_settings& run,
                              settings all)
-  : settings_(std::move(all)), shards_(run.parts),
+  : settings_(std::move(all)), part_paths_(run.parts),
     is_elastic_(plan.membership != nullptr), members_(settings_.names.size()),
     delegate_(std::make_unique<local_delegate>(*this, plan.training.nodes)),
     plane_(settings_.network.has_value()) {
@@ -119,7 +120,7 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
     request_.file_digests = shared_file_digests(for_hosts);
   request_.failure_timeout = failure_timeout_of(plan.membership.get());
   request_.spec.network = settings_.network;
-  request_.spec.run = shards_.run;
+  request_.spec.run = part_paths_.run;
   request_.spec.resume_time = resume_time_of(run.from);
   request_.spec.resumes = run.resumes;
 }
@@ -178,8 +179,8 @@ void process_group::add_remote_host(size_t process, host_spec host,
   auto config = monitor_config(process, 1);
   config.session = std::move(session);
   config.session.failure_timeout = request_.failure_timeout;
-  if (shards_)
-    config.shard = shards_.file(process);
+  if (part_paths_)
+    config.part_file = part_paths_.file(process);
   config.on_peak_memory
     = std::bind_front(&memory_meter::add_host, settings_.memory, process);
   config.on_connected = [=, this](const host_monitor_actor& monitor) {
@@ -243,10 +244,11 @@ void process_group::launch(size_t process) {
   request.threads = x.host.threads;
   request.spec.process = static_cast<uint32_t>(process);
   request.spec.incarnation = x.incarnation;
-  if (auto shard = shards_.file(process);
-      shards_ && !x.is_local && exists(shard))
-    move_shard(shard, x.earlier_shards.emplace_back(fmt::format(
-                        "{}.earlier-{}", shard.string(), x.incarnation)));
+  if (auto part_file = part_paths_.file(process);
+      part_paths_ && !x.is_local && exists(part_file))
+    move_part(part_file,
+              x.earlier_parts.emplace_back(fmt::format(
+                "{}.earlier-{}", part_file.string(), x.incarnation)));
   caf::anon_send(x.monitor, std::move(request));
 }
 
@@ -311,7 +313,7 @@ void process_group::stop(size_t process, stop_request request, bool leave) {
   if (!x.monitor || std::exchange(x.is_stopping, true)
       || (x.is_local && process > 0))
     return;
-  request.recording = x.was_launched ? shards_.run : "";
+  request.recording = x.was_launched ? part_paths_.run : "";
   request.process = static_cast<uint32_t>(process);
   if (x.is_loading)
     request.starting.push_back(request.process);
@@ -335,9 +337,9 @@ void process_group::finish(exit_code outcome, std::chrono::milliseconds grace,
   for (size_t i = 0; i < size(); ++i)
     while (awaited[i].monitor && members_[i].monitor == awaited[i].monitor)
       wait(100ms);
-  for (size_t i = 0; shards_ && i < size(); ++i)
+  for (size_t i = 0; part_paths_ && i < size(); ++i)
     if (members_[i].was_launched && !members_[i].is_local)
-      check_shards(i);
+      check_parts(i);
 }
 
 std::vector<launch_spec> process_group::unlaunched() const {
@@ -348,19 +350,19 @@ std::vector<launch_spec> process_group::unlaunched() const {
   return result;
 }
 
-void process_group::check_shards(size_t process) const {
+void process_group::check_parts(size_t process) const {
   const auto& x = members_[process];
   auto print = [&](const std::string& text) {
     print_diagnostic("warning: {}: {}\n", name_of(process), text);
   };
-  auto shard = shards_.file(process);
-  if (!exists(shard))
+  auto part_file = part_paths_.file(process);
+  if (!exists(part_file))
     print(
-      "cannot collect its recording shard: "
+      "cannot collect its recording part: "
       + (x.close_reason.empty() ? "the host offered none" : x.close_reason));
-  for (const auto& earlier : x.earlier_shards)
-    if (continues_shard(shard, earlier))
-      remove_shard(earlier);
+  for (const auto& earlier : x.earlier_parts)
+    if (continues_part(part_file, earlier))
+      remove_part(earlier);
     else
       print(
         "the recording lacks the events from before a host left; they are in "

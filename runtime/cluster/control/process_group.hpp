@@ -113,11 +113,11 @@ public:
   events poll(std::chrono::milliseconds timeout, bool may_restart);
 
   /// Releases the host of a process from the run, once the process has exited
-  /// and its recording shard is downloaded. The host may join again.
+  /// and its recording part is downloaded. The host may join again.
   void dismiss(size_t process);
 
   /// Waits up to `grace` for the processes to exit, kills the rest, and
-  /// downloads the recording shards. A missing shard is a warning.
+  /// downloads the recording parts. A missing part is a warning.
   /// @param outcome that of the run, for the hosts
   /// @param starting processes that get no grace period
   void finish(exit_code outcome, std::chrono::milliseconds grace,
@@ -156,8 +156,8 @@ private:
     clock::time_point launch_time{};
     clock::time_point restart_time{};
     clock::duration backoff{0};
-    /// The shards that were collected when a host left.
-    std::vector<std::filesystem::path> earlier_shards{};
+    /// The parts that were collected when a host left.
+    std::vector<std::filesystem::path> earlier_parts{};
   };
 
   class local_delegate;
@@ -166,10 +166,10 @@ private:
   void launch(size_t process);
   void lose(process_lost x);
   void stop(size_t process, stop_request request, bool leave);
-  void check_shards(size_t process) const;
+  void check_parts(size_t process) const;
 
   settings settings_;
-  recording_shard_paths shards_;
+  recording_part_paths part_paths_;
   bool is_elastic_;
   /// The fields that all processes share.
   launch_request request_;

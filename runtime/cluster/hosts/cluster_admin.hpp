@@ -47,7 +47,7 @@ struct join_options : scheduler_options {
   std::string listen;
   /// Return after one run.
   bool once = false;
-  /// Directory for recording shards until the head collects them.
+  /// Directory for recording parts until the head collects them.
   std::filesystem::path recordings = ".";
   /// Apply unless `trust` is set. Under a scheduler, the head acts for the same
   /// user and is trusted unless a permission is given.

@@ -7,7 +7,7 @@
 #include "runtime/cluster/control/approved_scenario.hpp"
 #include "runtime/cluster/control/control_plane.hpp"
 #include "runtime/cluster/control/file_state_store.hpp"
-#include "runtime/cluster/control/shard_transfer.hpp"
+#include "runtime/cluster/control/part_transfer.hpp"
 #include "runtime/cluster/election/leader_watch.hpp"
 #include "runtime/cluster/transport/dial.hpp"
 #include "runtime/os/scratch_directory.hpp"
@@ -83,7 +83,7 @@ public:
     spec.policy = settings_.policy;
     spec.states = state_file_prefix(fs::absolute(settings_.recordings),
                                     checked_run_id(network.run));
-    spec.part = shard_ = shard_path(spec.run, spec.process);
+    spec.part = part_file_ = part_path(spec.run, spec.process);
     auto file = folder_.emplace().path() / "scenario.toml";
     if (!(std::ofstream{file} << text << std::flush))
       throw error(
@@ -104,25 +104,25 @@ public:
     });
   }
 
-  fs::path find_shard(const stop_request& x) override {
+  fs::path find_part(const stop_request& x) override {
     outcome_.lost_run = false;
     outcome_.code = static_cast<exit_code>(x.outcome);
     if (outcome_.code != exit_code::success)
       log(fmt::format(
         "the run ended with exit code {}; the head has the reason", x.outcome));
-    warn_on_error("", [&] { shard_ = shard_path(x.recording, x.process); });
-    return close_shard() ? shard_ : "";
+    warn_on_error("", [&] { part_file_ = part_path(x.recording, x.process); });
+    return close_part() ? part_file_ : "";
   }
 
   void on_release(const release_request& request) override {
     outcome_.left = request.leave;
-    auto shard = std::exchange(shard_, {});
-    if (!request.leave && !shard.empty())
-      remove_shard(shard);
-    else if (exists(shard))
-      log(fmt::format("recording shard sent to the head; {} is needed only to "
+    auto part_file = std::exchange(part_file_, {});
+    if (!request.leave && !part_file.empty())
+      remove_part(part_file);
+    else if (exists(part_file))
+      log(fmt::format("recording part sent to the head; {} is needed only to "
                       "rejoin this run",
-                      shard.string()));
+                      part_file.string()));
   }
 
   /// Thread-safe; the first reason is kept.
@@ -137,11 +137,11 @@ public:
       log(fmt::format("the head {}; the run stops on this host", head_loss_));
     if (outcome_.left)
       log("left the run; use `caps_runtime join` to rejoin");
-    if (close_shard())
+    if (close_part())
       log(fmt::format(
-        "recording shard kept in {}; if the head lacks it, copy it into the "
+        "recording part kept in {}; if the head lacks it, copy it into the "
         "head's output directory before `resume`, or use `merge`",
-        shard_.string()));
+        part_file_.string()));
     return outcome_;
   }
 
@@ -160,20 +160,20 @@ private:
   }
 
   /// Returns an empty path if the run is not recorded.
-  fs::path shard_path(const std::string& run, uint32_t process) const {
+  fs::path part_path(const std::string& run, uint32_t process) const {
     if (run.empty())
       return {};
     return fs::absolute(settings_.recordings)
            / fmt::format("{}-part-{}.caps", checked_run_id(run), process);
   }
 
-  /// Adds the last events of a killed process to its shard. Returns whether the
-  /// shard exists.
-  bool close_shard() const {
-    if (std::error_code unknown; !exists(shard_, unknown))
+  /// Adds the last events of a killed process to its part. Returns whether the
+  /// part exists.
+  bool close_part() const {
+    if (std::error_code unknown; !exists(part_file_, unknown))
       return false;
-    // After an error, the rest of the shard is still usable.
-    warn_on_error("", [&] { recover_recording(shard_); });
+    // After an error, the rest of the part is still usable.
+    warn_on_error("", [&] { recover_recording(part_file_); });
     return true;
   }
 
@@ -182,8 +182,8 @@ private:
   const identity& own_;
   int listener_;
   std::optional<scratch_directory> folder_;
-  /// The recording shard, until the head has stored it.
-  fs::path shard_;
+  /// The recording part, until the head has stored it.
+  fs::path part_file_;
   session_outcome outcome_;
   std::once_flag head_lost_;
   std::string head_loss_;

@@ -23,7 +23,7 @@ struct host_service_settings {
   /// Address on which this host's processes accept peers; port 0 selects a free
   /// port.
   endpoint listen{"::", 0};
-  /// Directory for recording shards until the head collects them.
+  /// Directory for recording parts until the head collects them.
   std::filesystem::path recordings = ".";
   host_policy policy{};
   /// Compute threads per run.

@@ -15,16 +15,16 @@ namespace caps {
 class event_sequencer;
 class setup_phase;
 
-/// Locations of the per-process recording shards.
-struct recording_shard_paths {
+/// Locations of the per-process recording parts.
+struct recording_part_paths {
   /// The output directory; empty if recording is off.
   std::filesystem::path folder = {};
-  /// Unique id shared by all shards of the run.
+  /// Unique id shared by all parts of the run.
   std::string run = {};
 
   explicit operator bool() const noexcept { return !folder.empty(); }
 
-  /// Returns the shard path of a process. The head has the highest number.
+  /// Returns the part path of a process. The head has the highest number.
   std::filesystem::path file(size_t process) const {
     return folder / ("part-" + std::to_string(process) + ".caps");
   }
@@ -49,8 +49,8 @@ struct run_settings {
   /// Snapshot from which the run resumes; must outlive the run.
   /// Later configuration changes in the plan still apply.
   const run_snapshot* from = nullptr;
-  /// Recording shards of a multi-process run.
-  recording_shard_paths parts = {};
+  /// Recording parts of a multi-process run.
+  recording_part_paths parts = {};
   /// Whether the run has started before, even if it has no snapshot.
   bool resumes = false;
   /// Whether nodes may run on other machines.

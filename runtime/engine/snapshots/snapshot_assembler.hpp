@@ -24,7 +24,7 @@ run_snapshot deserialize_share(const std::string& bytes);
 
 /// Returns the share from which a worker process that hosts `nodes` resumes.
 /// References to events are negated, to tell them from the events of the new
-/// recording shard.
+/// recording part.
 run_snapshot share_to_resume(const run_snapshot& whole,
                              const std::vector<node_id>& nodes);
 

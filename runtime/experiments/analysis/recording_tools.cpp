@@ -58,7 +58,7 @@ exit_code check_recording_file(const check_recording_options& options) {
   return exit_code::success;
 }
 
-exit_code merge_shards(const merge_options& options) {
+exit_code merge_recording_parts(const merge_options& options) {
   auto to = options.out.empty() ? "run.caps" : options.out;
   if (!options.force && std::filesystem::exists(to))
     throw input_error(fmt::format("--out {}: already exists; choose another "
@@ -66,7 +66,7 @@ exit_code merge_shards(const merge_options& options) {
                                   to.string()));
   if (std::filesystem::exists(to)) // it may be the recording of a live run
     throw_if_locked(std::filesystem::absolute(to).parent_path());
-  auto x = merge_recordings(options.shards, to);
+  auto x = merge_recordings(options.parts, to);
   if (options.json) {
     print_json({{"recording", to.string()},
                 {"events", x.events},

@@ -23,15 +23,15 @@ struct check_recording_options : common_options {
 exit_code check_recording_file(const check_recording_options& options);
 
 struct merge_options : common_options {
-  std::vector<std::filesystem::path> shards;
+  std::vector<std::filesystem::path> parts;
   /// Output file; empty for run.caps.
   std::filesystem::path out;
   /// Overwrite earlier results.
   bool force = false;
 };
 
-/// Merges per-process shards into one recording and reports missing data.
-exit_code merge_shards(const merge_options& options);
+/// Merges per-process parts into one recording and reports missing data.
+exit_code merge_recording_parts(const merge_options& options);
 
 struct diff_options : common_options {
   std::filesystem::path recording;

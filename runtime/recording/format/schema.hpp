@@ -59,7 +59,8 @@ struct recording_table {
 /// - kind: a message type such as "parameters", or "start", "stop", "crash"
 ///   (permanent), "down" (temporary), "proposal" and "view" (the two phases of
 ///   a membership change), "gradient_ready", "timer", "gap" (stands for the
-///   events of a missing shard), "evaluation_due" (see `evaluation.interval`)
+///   events of a missing recording part), "evaluation_due" (see
+///   `evaluation.interval`)
 /// - source (-1: not a node), destination
 /// - message: the sender's sequence number, starting at v * 10^9 in view v; a
 ///   per-node counter for computations and timers; the view number for
@@ -89,8 +90,9 @@ struct recording_table {
 /// - A `run_snapshot` has the encoding "safetensors" and consists of the kinds
 ///   "run" and "observed" (node -1) and one "node" row per node. Epoch and step
 ///   are 0, except that the step of "run" counts the snapshots skipped for
-///   `recording.budget`. In a multi-process run, the head's shard holds them,
-///   with the snapshot number as epoch and one "process" row per worker.
+///   `recording.budget`. In a multi-process run, the head's recording part
+///   holds them, with the snapshot number as epoch and one "process" row per
+///   worker.
 /// - Beyond the budget, one "reference" row (JSON, otherwise like "run") stands
 ///   for all kinds but "observed"; see store/latest_snapshot.hpp.
 /// - The encoding suffix "/zstd" marks compression (delta_codec.hpp), and

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-// Background reader and writer threads for merging recording shards.
+// Background reader and writer threads for merging recording parts.
 
 namespace caps {
 

@@ -54,12 +54,12 @@ clock_offset reversed(const clock_offset& offset) {
   return result;
 }
 
-using shard_list = std::vector<std::unique_ptr<recording_shard>>;
+using recording_part_list = std::vector<std::unique_ptr<recording_part>>;
 
-/// Groups shards by host. The host of the first shard has index 0.
-class shard_hosts {
+/// Groups parts by host. The host of the first part has index 0.
+class part_hosts {
 public:
-  explicit shard_hosts(const shard_list& parts) {
+  explicit part_hosts(const recording_part_list& parts) {
     std::map<std::string, size_t> numbers;
     // Treat an unnamed clock as unique.
     auto clock_of
@@ -75,7 +75,7 @@ public:
       auto [found, is_new] = numbers.try_emplace(clock_of(part), names_.size());
       if (is_new)
         names_.emplace_back();
-      host_of_shard_.push_back(found->second);
+      host_of_part_.push_back(found->second);
       auto& own = names_[found->second];
       own += (own.empty() ? "" : ", ") + part->name();
     }
@@ -83,18 +83,18 @@ public:
 
   size_t count() const noexcept { return names_.size(); }
 
-  size_t of(size_t part) const { return host_of_shard_[part]; }
+  size_t of(size_t part) const { return host_of_part_[part]; }
 
-  /// Returns the comma-separated names of the host's shards.
+  /// Returns the comma-separated names of the host's parts.
   const std::string& name(size_t machine) const { return names_[machine]; }
 
 private:
-  std::vector<size_t> host_of_shard_;
+  std::vector<size_t> host_of_part_;
   std::vector<std::string> names_;
 };
 
-/// Returns the event times of a shard, indexed by sequence number - 1.
-std::vector<int64_t> times_of(recording_shard& part) {
+/// Returns the event times of a part, indexed by sequence number - 1.
+std::vector<int64_t> times_of(recording_part& part) {
   std::vector<int64_t> result;
   query rows{part.file, "SELECT time FROM event ORDER BY sequence"};
   while (rows.next())
@@ -103,22 +103,22 @@ std::vector<int64_t> times_of(recording_shard& part) {
 }
 
 /// Feeds all messages between different hosts into a `clock_alignment`.
-clock_alignment compare(const shard_list& parts, const shard_hosts& all,
+clock_alignment compare(const recording_part_list& parts, const part_hosts& all,
                         const std::vector<std::vector<int64_t>>& times) {
-  std::map<node_id, size_t> shard_by_node;
+  std::map<node_id, size_t> part_by_node;
   for (size_t i = 0; i < parts.size(); ++i)
     for (auto node : parts[i]->nodes)
-      shard_by_node[node] = i;
+      part_by_node[node] = i;
   clock_alignment result;
   for (size_t to = 0; to < parts.size(); ++to) {
     query rows{parts[to]->file, "SELECT source, cause, time FROM event "
                                 "WHERE cause IS NOT NULL "
                                 "AND source <> destination"};
     while (rows.next()) {
-      auto home = shard_by_node.find(
+      auto home = part_by_node.find(
         static_cast<node_id>(rows.integer(0).value_or(no_node)));
       auto cause = rows.integer(1).value_or(0);
-      if (home == shard_by_node.end() || all.of(home->second) == all.of(to)
+      if (home == part_by_node.end() || all.of(home->second) == all.of(to)
           || cause < 1 || cause > std::ssize(times[home->second]))
         continue;
       result.add(all.of(home->second), all.of(to),
@@ -131,7 +131,7 @@ clock_alignment compare(const shard_list& parts, const shard_hosts& all,
 
 /// Returns the time of each host's first event.
 std::vector<std::optional<int64_t>>
-first_times(const shard_hosts& all,
+first_times(const part_hosts& all,
             const std::vector<std::vector<int64_t>>& times) {
   std::vector<std::optional<int64_t>> result(all.count());
   for (size_t i = 0; i < times.size(); ++i)
@@ -265,10 +265,10 @@ clock_alignment::offsets(size_t clocks) const {
 }
 
 std::vector<clock_offset>
-shard_clock_offsets(const shard_list& parts,
-                    std::vector<std::string>& remarks) {
+part_clock_offsets(const recording_part_list& parts,
+                   std::vector<std::string>& remarks) {
   std::vector<clock_offset> result(parts.size());
-  shard_hosts all{parts};
+  part_hosts all{parts};
   if (all.count() < 2)
     return result;
   std::vector<std::vector<int64_t>> times;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -60,12 +60,12 @@ private:
   std::map<std::pair<size_t, size_t>, delays_by_second> pairs_;
 };
 
-/// Returns the clock offset of each shard from the first shard. The offset is
+/// Returns the clock offset of each part from the first part. The offset is
 /// zero on the same host and is otherwise estimated from the messages between
 /// nodes. It has no drift in a run with `training.duration`.
 /// @param remarks receives one line per remote host, describing its offset
 std::vector<clock_offset>
-shard_clock_offsets(const std::vector<std::unique_ptr<recording_shard>>& parts,
-                    std::vector<std::string>& remarks);
+part_clock_offsets(const std::vector<std::unique_ptr<recording_part>>& parts,
+                   std::vector<std::string>& remarks);
 
 } // namespace caps

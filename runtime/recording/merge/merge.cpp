@@ -5,7 +5,7 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/merge/async_io.hpp"
-#include "runtime/recording/merge/shard_stream.hpp"
+#include "runtime/recording/merge/part_stream.hpp"
 #include "runtime/recording/merge/snapshot_translation.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
@@ -33,15 +33,15 @@ class merger {
 public:
   merger(const std::vector<std::filesystem::path>& files,
          const std::filesystem::path& to)
-    : shards_(open_shard_streams(files, report_)),
-      writer_(to, merged_metadata(shards_), recording_durability::disposable) {
-    for (auto& shard : shards_) {
-      shard_by_process_[shard.part->process] = &shard;
-      for (auto node : shard.part->nodes)
-        shard_by_node_[node] = &shard;
+    : streams_(open_part_streams(files, report_)),
+      writer_(to, merged_metadata(streams_), recording_durability::disposable) {
+    for (auto& input : streams_) {
+      stream_by_process_[input.part->process] = &input;
+      for (auto node : input.part->nodes)
+        stream_by_node_[node] = &input;
     }
-    if (shards_.back().part->is_head()) {
-      head_ = &shards_.back();
+    if (streams_.back().part->is_head()) {
+      head_ = &streams_.back();
       auto latest = read_latest_snapshot(head_->part->file);
       if (latest && latest->number == 0) // from before the run resumed
         latest_snapshot_ = std::exchange(latest, std::nullopt);
@@ -60,7 +60,7 @@ public:
     std::map<std::string, std::string> end{
       {"events", std::to_string(writer_.events())},
       {"chain", std::to_string(signed_bits(writer_.last_chain()))}};
-    auto& head = *shards_.back().part;
+    auto& head = *streams_.back().part;
     if (auto ended = head.file.meta("ended"); ended && head.is_head())
       end["ended"] = *ended;
     writer_.finish(end);
@@ -75,32 +75,33 @@ public:
 private:
   void report_missing_data() {
     std::set<size_t> there;
-    for (const auto& stream : shards_) {
+    for (const auto& stream : streams_) {
       auto& x = *stream.part;
       there.insert(x.process);
       report_.parts += x.is_head() ? 0 : 1;
       if (auto count = x.file.meta("snapshots_left_out"))
         report_.snapshots_left_out += std::strtoll(count->c_str(), nullptr, 10);
       if (!x.ended)
-        report_.remarks.push_back(fmt::format(
-          "{}: shard is truncated after event {}", x.name(), x.file.last()));
+        report_.remarks.push_back(
+          fmt::format("{}: recording part is truncated after event {}",
+                      x.name(), x.file.last()));
     }
-    auto all = shards_.front().part->processes;
+    auto all = streams_.front().part->processes;
     for (size_t i = 0; i < all; ++i)
       if (!there.contains(i))
         report_.remarks.push_back(
-          fmt::format("process {} of {}: shard is missing", i, all));
+          fmt::format("process {} of {}: recording part is missing", i, all));
     if (!there.contains(all))
-      report_.remarks.emplace_back(
-        "the head process: shard is missing, so the recording has no metrics");
+      report_.remarks.emplace_back("the head process: recording part is "
+                                   "missing, so the recording has no metrics");
   }
 
   // -- events -----------------------------------------------------------------
 
-  /// Returns the shard under `key`, unless it starts after the elapsed `time`.
-  /// It then replaces a shard that was lost along with its host.
+  /// Returns the part under `key`, unless it starts after the elapsed `time`.
+  /// It then replaces a part that was lost along with its host.
   template <class Key>
-  shard_stream* find_shard(const std::map<Key, shard_stream*>& all, Key key,
+  part_stream* find_stream(const std::map<Key, part_stream*>& all, Key key,
                            int64_t time) const {
     auto i = all.find(key);
     if (i == all.end())
@@ -110,42 +111,43 @@ private:
                                                              : i->second;
   }
 
-  /// Returns the shard that holds an event of `node` before the elapsed `time`,
-  /// or null if that shard is missing. A negated event is from before the run
+  /// Returns the part that holds an event of `node` before the elapsed `time`,
+  /// or null if that part is missing. A negated event is from before the run
   /// resumed.
-  shard_stream* shard_of(node_id node, int64_t event, int64_t time) {
-    return event < 0 ? head_ : find_shard(shard_by_node_, node, time);
+  part_stream* stream_of_event(node_id node, int64_t event, int64_t time) {
+    return event < 0 ? head_ : find_stream(stream_by_node_, node, time);
   }
 
   /// Returns the part of a run snapshot that holds the last event of `stream`
   /// before it; null if its process was down, or was recording to another
-  /// shard.
+  /// part.
   const run_snapshot::process_state*
-  cut_of(const shard_stream& stream, const run_snapshot& snapshot) const {
+  cut_of(const part_stream& stream, const run_snapshot& snapshot) const {
     auto process = stream.part->process;
     auto cut = std::ranges::lower_bound(snapshot.processes, process, {},
                                         &run_snapshot::process_state::process);
-    auto has_cut = cut != snapshot.processes.end() && cut->process == process
-                   && find_shard(shard_by_process_, process, snapshot.elapsed);
+    auto has_cut
+      = cut != snapshot.processes.end() && cut->process == process
+        && find_stream(stream_by_process_, process, snapshot.elapsed);
     return has_cut ? &*cut : nullptr;
   }
 
-  /// Returns the shard that holds the cause of the next event of `stream`.
-  shard_stream* shard_of_cause(shard_stream& stream) {
+  /// Returns the part that holds the cause of the next event of `stream`.
+  part_stream* stream_of_cause(part_stream& stream) {
     const auto& x = *stream.next;
     if (&stream == head_)
       return head_;
-    return shard_of(x.source == no_node ? x.destination : x.source, *x.cause,
-                    x.time - origin_);
+    return stream_of_event(x.source == no_node ? x.destination : x.source,
+                           *x.cause, x.time - origin_);
   }
 
   /// Whether the cause of the next event of `stream` is already merged or is in
-  /// no shard.
-  bool is_ready(shard_stream& stream) {
+  /// no part.
+  bool is_ready(part_stream& stream) {
     const auto& cause = stream.next->cause;
     if (!cause)
       return true;
-    auto home = shard_of_cause(stream);
+    auto home = stream_of_cause(stream);
     auto comes
       = home != nullptr && *cause >= 1 && *cause <= home->part->file.last();
     return !comes || home->number_of(*cause);
@@ -158,7 +160,7 @@ private:
 
   /// Whether the next event of `stream` precedes the next run snapshot. False
   /// for a process that is not part of that snapshot.
-  bool precedes_state(const shard_stream& stream) {
+  bool precedes_state(const part_stream& stream) {
     auto state = next_state();
     if (!stream.next || state == nullptr)
       return stream.next.has_value();
@@ -168,33 +170,33 @@ private:
 
   bool has_events_before_state() {
     return std::ranges::any_of(
-      shards_, [this](const shard_stream& x) { return precedes_state(x); });
+      streams_, [this](const part_stream& x) { return precedes_state(x); });
   }
 
-  /// Returns the shard with the next event to merge, or null if no event before
+  /// Returns the part with the next event to merge, or null if no event before
   /// the next run snapshot is ready. Run snapshots act as barriers: an event
-  /// that follows a snapshot in its shard also follows it in the output.
-  shard_stream* next_shard() {
+  /// that follows a snapshot in its part also follows it in the output.
+  part_stream* next_stream() {
     if (head_ != nullptr && head_->next)
       return head_;
     if (!has_events_before_state())
       return nullptr;
-    shard_stream* result = nullptr;
-    for (auto& shard : shards_) {
-      auto was_down = next_state() && cut_of(shard, *next_state()) == nullptr;
-      if (shard.next && (was_down || precedes_state(shard)) && is_ready(shard)
-          && (result == nullptr || shard.next->time < result->next->time))
-        result = &shard;
+    part_stream* result = nullptr;
+    for (auto& input : streams_) {
+      auto was_down = next_state() && cut_of(input, *next_state()) == nullptr;
+      if (input.next && (was_down || precedes_state(input)) && is_ready(input)
+          && (result == nullptr || input.next->time < result->next->time))
+        result = &input;
     }
     return result;
   }
 
-  /// Whether the shards hold all events before a run snapshot.
+  /// Whether the parts hold all events before a run snapshot.
   bool has_events_of(const run_snapshot& snapshot) const {
-    return shards_.size() == shards_.front().part->processes + 1
+    return streams_.size() == streams_.front().part->processes + 1
            && std::ranges::all_of(snapshot.processes, [&](const auto& cut) {
-                auto home = find_shard(shard_by_process_, cut.process,
-                                       snapshot.elapsed);
+                auto home = find_stream(stream_by_process_, cut.process,
+                                        snapshot.elapsed);
                 return home != nullptr
                        && home->part->file.last() >= cut.position;
               });
@@ -204,7 +206,7 @@ private:
   void pass_state(async_writer& whole) {
     auto& state = *next_state();
     if (!has_events_before_state()) {
-      if (std::exchange(has_lost_shard_, false) || !has_events_of(state)) {
+      if (std::exchange(has_lost_part_, false) || !has_events_of(state)) {
         event_row gap;
         gap.time
           = std::max(state.elapsed, latest_.empty() ? 0 : latest_.back());
@@ -222,7 +224,7 @@ private:
   /// Returns the time of the earliest event on the reference host's clock.
   int64_t origin() const {
     std::optional<int64_t> result;
-    for (const auto& x : shards_)
+    for (const auto& x : streams_)
       if (x.next)
         result = std::min(result.value_or(x.next->time), x.next->time);
     return result.value_or(0);
@@ -244,7 +246,7 @@ private:
     return std::ssize(times_);
   }
 
-  void add_next_event(shard_stream& from, async_writer& whole) {
+  void add_next_event(part_stream& from, async_writer& whole) {
     auto x = *from.next;
     // Node behavior depends on event times, so out-of-order times are
     // preserved.
@@ -254,8 +256,8 @@ private:
     else if (!is_incomplete(x))
       x.wall += earlier_wall_ + from.created() - *wall_origin_;
     if (x.cause) {
-      auto home = shard_of_cause(from);
-      has_lost_shard_ |= home == nullptr;
+      auto home = stream_of_cause(from);
+      has_lost_part_ |= home == nullptr;
       x.cause
         = home != nullptr ? home->number_of(std::abs(*x.cause)) : std::nullopt;
       x.sent.reset();
@@ -270,33 +272,33 @@ private:
 
   /// Whether the cause of the next event of `stream` was lost in the crash of a
   /// plugin. No replay could pass that event, so the recording ends before it.
-  bool depends_on_crash(shard_stream& stream) {
-    auto home = stream.next->cause ? shard_of_cause(stream) : nullptr;
+  bool depends_on_crash(part_stream& stream) {
+    auto home = stream.next->cause ? stream_of_cause(stream) : nullptr;
     return home != nullptr && home->has_crashed
            && *stream.next->cause > home->part->file.last();
   }
 
   void skip_remaining_events() {
-    for (auto& shard : shards_)
-      while (shard.next)
-        shard.advance();
+    for (auto& input : streams_)
+      while (input.next)
+        input.advance();
     states_passed_ = states_.size();
   }
 
   void add_events() {
-    auto is_resumed = shards_.front().part->file.meta("resumed").has_value();
-    for (auto& shard : shards_) {
-      shard.start();
-      if (shard.next && !wall_origin_)
-        wall_origin_ = shard.created();
+    auto is_resumed = streams_.front().part->file.meta("resumed").has_value();
+    for (auto& input : streams_) {
+      input.start();
+      if (input.next && !wall_origin_)
+        wall_origin_ = input.created();
     }
     origin_ = is_resumed ? 0 : origin();
-    for (const auto& x : shards_)
+    for (const auto& x : streams_)
       if (x.part->file.meta("late"))
         late_starts_[&x] = x.next ? x.next->time - origin_ : INT64_MAX;
     async_writer whole{writer_};
     for (;;) {
-      auto from = next_shard();
+      auto from = next_stream();
       if (from != nullptr && depends_on_crash(*from))
         skip_remaining_events();
       else if (from != nullptr)
@@ -308,28 +310,28 @@ private:
     }
     if (has_events_before_state())
       throw data_error(
-        "inconsistent shards: their events have a cyclic dependency");
+        "inconsistent parts: their events have a cyclic dependency");
     whole.finish();
     report_.events = std::ssize(times_);
     if (lost_causes_ > 0)
       report_.remarks.push_back(fmt::format(
-        "{} messages were sent by events that are missing from the shards; "
-        "if you copied a shard, include its -wal, -last0 and -last1 files",
+        "{} messages were sent by events that are missing from the parts; "
+        "if you copied a part, include its -wal, -last0 and -last1 files",
         lost_causes_));
   }
 
   // -- snapshots and payloads -------------------------------------------------
 
-  /// Returns the selected rows of all shards as (merged event number, file, row
+  /// Returns the selected rows of all parts as (merged event number, file, row
   /// id), sorted by event.
   std::vector<std::tuple<int64_t, recording_file*, int64_t>>
   rows_by_event(const char* select) {
     std::vector<std::tuple<int64_t, recording_file*, int64_t>> result;
-    for (auto& shard : shards_) {
-      auto& file = shard.part->file;
+    for (auto& input : streams_) {
+      auto& file = input.part->file;
       query rows{file, select};
       while (rows.next())
-        if (auto number = shard.number_of(rows.integer(1).value_or(0)))
+        if (auto number = input.number_of(rows.integer(1).value_or(0)))
           result.emplace_back(*number, &file, rows.integer(0).value_or(0));
     }
     std::ranges::stable_sort(result, {},
@@ -357,17 +359,16 @@ private:
   }
 
   /// Returns the mapping for a process's share of a run snapshot at time `now`.
-  shard_mapping mapping_of(const run_snapshot& snapshot,
-                           const run_snapshot::process_state& cut,
-                           int64_t now) {
+  part_mapping mapping_of(const run_snapshot& snapshot,
+                          const run_snapshot::process_state& cut, int64_t now) {
     auto find = [this, &snapshot](node_id node, int64_t event) {
-      auto home = shard_of(node, event, snapshot.elapsed);
+      auto home = stream_of_event(node, event, snapshot.elapsed);
       auto number
         = home != nullptr ? home->number_of(std::abs(event)) : std::nullopt;
-      return number ? shard_mapping::place{*number, time_of(*number)}
-                    : shard_mapping::place{};
+      return number ? part_mapping::place{*number, time_of(*number)}
+                    : part_mapping::place{};
     };
-    auto home = find_shard(shard_by_process_, cut.process, snapshot.elapsed);
+    auto home = find_stream(stream_by_process_, cut.process, snapshot.elapsed);
     // Without events, only the cut relates the two clocks.
     if (home == nullptr || home->merged.empty())
       return {[shift = now - cut.time](int64_t time) { return time + shift; },
@@ -384,7 +385,7 @@ private:
       if (x.position == 0)
         continue;
       auto now = latest_.begin()[x.position - 1];
-      std::map<size_t, shard_mapping> counts;
+      std::map<size_t, part_mapping> counts;
       for (const auto& cut : x.processes)
         counts[cut.process] = mapping_of(x, cut, now);
       run_snapshot state;
@@ -435,19 +436,19 @@ private:
   void add_notes() {
     std::vector<note_row> result;
     std::set<std::pair<node_id, std::string>> seen_notes;
-    for (auto& shard : shards_) { // the head comes last
-      query rows{shard.part->file,
+    for (auto& input : streams_) { // the head comes last
+      query rows{input.part->file,
                  "SELECT sequence, time, node, kind, text FROM note "
                  "ORDER BY id"};
       while (rows.next()) {
         note_row y{0, rows.integer(1).value_or(0),
                    static_cast<node_id>(rows.integer(2).value_or(no_node)),
                    rows.text(3) == "failure", rows.text(4)};
-        // The head's shard duplicates most notes.
+        // The head's part duplicates most notes.
         if (!seen_notes.insert({y.node, y.text}).second
-            && shard.part->is_head())
+            && input.part->is_head())
           continue;
-        if (auto number = shard.number_of(rows.integer(0).value_or(0))) {
+        if (auto number = input.number_of(rows.integer(0).value_or(0))) {
           y.sequence = *number;
           y.time = time_of(*number);
         } else {
@@ -466,7 +467,7 @@ private:
   /// it. The position's metrics are not reported earlier.
   std::map<int64_t, int64_t> last_events_by_position() {
     std::map<int64_t, int64_t> result;
-    auto& head = shards_.back().part->file;
+    auto& head = streams_.back().part->file;
     if (std::ranges::any_of(head.nodes(), [](const recorded_node& x) {
           return x.role != "peer";
         }))
@@ -485,8 +486,8 @@ private:
   void add_metrics() {
     std::vector<metric_row> result;
     auto ends = last_events_by_position();
-    for (auto& shard : shards_) {
-      query rows{shard.part->file,
+    for (auto& input : streams_) {
+      query rows{input.part->file,
                  "SELECT time, node, epoch, step, name, value FROM "
                  "metric ORDER BY id"};
       while (rows.next()) {
@@ -510,25 +511,25 @@ private:
   }
 
   merge_report report_;
-  shard_stream_list shards_;
+  part_stream_list streams_;
   recording_writer writer_;
-  /// The shard that holds each node's events.
-  std::map<node_id, shard_stream*> shard_by_node_;
-  /// The elapsed time at the first event of each shard that a later incarnation
+  /// The part that holds each node's events.
+  std::map<node_id, part_stream*> stream_by_node_;
+  /// The elapsed time at the first event of each part that a later incarnation
   /// of its process has created.
-  std::map<const shard_stream*, int64_t> late_starts_;
-  std::map<size_t, shard_stream*> shard_by_process_;
-  /// Null if the head's shard is missing.
-  shard_stream* head_ = nullptr;
+  std::map<const part_stream*, int64_t> late_starts_;
+  std::map<size_t, part_stream*> stream_by_process_;
+  /// Null if the head's part is missing.
+  part_stream* head_ = nullptr;
   std::vector<run_snapshot> states_;
   std::optional<run_snapshot> latest_snapshot_;
   int64_t last_state_position_ = 0;
   int64_t lost_causes_ = 0;
-  /// Whether an event since the last run snapshot has its cause in no shard.
-  bool has_lost_shard_ = false;
+  /// Whether an event since the last run snapshot has its cause in no part.
+  bool has_lost_part_ = false;
   /// Wall time of the last event from before the run resumed.
   int64_t earlier_wall_ = 0;
-  /// The origin of `wall` in the first shard with events.
+  /// The origin of `wall` in the first part with events.
   std::optional<int64_t> wall_origin_;
   /// Number of run snapshots that the merge has passed.
   size_t states_passed_ = 0;
@@ -549,7 +550,7 @@ merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
     std::error_code unknown;
     if (std::filesystem::equivalent(part, to, unknown))
       throw input_error(fmt::format("{}: the output would overwrite an input "
-                                    "shard; choose another output file",
+                                    "part; choose another output file",
                                     to.string()));
   }
   auto temporary_path = to;

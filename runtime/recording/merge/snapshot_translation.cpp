@@ -48,10 +48,10 @@ node_id source_in(const at::Tensor& stamp) {
 /// Translates the event numbers and times in a node's state to those of the
 /// merged recording.
 std::string remap_node_state(const std::string& bytes, node_id id,
-                             const shard_mapping& count) {
+                             const part_mapping& count) {
   auto file
     = from_safetensors(bytes, fmt::format("the snapshot of node {}", id));
-  shard_mapping::place cause;
+  part_mapping::place cause;
   for (const auto& x : file.tensors)
     if (x.name == "pending.cause")
       cause = count.find(id, integer_in(x));
@@ -77,12 +77,12 @@ std::vector<int64_t> take_hosted_nodes(tensor_file& file) {
   return result;
 }
 
-/// Merges the run-level state of all shards.
+/// Merges the run-level state of all parts.
 class run_state_merger {
 public:
   explicit run_state_merger(int64_t now) : now_(now) {}
 
-  void add(tensor_file file, const shard_mapping& count) {
+  void add(tensor_file file, const part_mapping& count) {
     auto causes = causes_in(file, count);
     auto begin = due_;
     for (auto& tensor : file.tensors) {
@@ -126,8 +126,8 @@ private:
 
   /// Returns the sending event of each in-flight message, keyed by delivery
   /// number.
-  static std::map<int64_t, shard_mapping::place>
-  causes_in(const tensor_file& file, const shard_mapping& count) {
+  static std::map<int64_t, part_mapping::place>
+  causes_in(const tensor_file& file, const part_mapping& count) {
     std::map<int64_t, node_id> sources;
     std::map<int64_t, int64_t> events;
     for (const auto& tensor : file.tensors)
@@ -136,15 +136,15 @@ private:
       else if (tensor.name.starts_with("due.")
                && tensor.name.ends_with(".cause"))
         events[due_name{tensor.name}.number] = integer_in(tensor);
-    std::map<int64_t, shard_mapping::place> result;
+    std::map<int64_t, part_mapping::place> result;
     for (auto [number, source] : sources)
       result[number] = count.find(source, events[number]);
     return result;
   }
 
   void remap(named_tensor& tensor, int64_t begin,
-             const std::map<int64_t, shard_mapping::place>& causes,
-             const shard_mapping& count) const {
+             const std::map<int64_t, part_mapping::place>& causes,
+             const part_mapping& count) const {
     due_name name{tensor.name};
     if (name.field == "time")
       set(tensor, virtual_start.count()
@@ -207,7 +207,7 @@ find_head_snapshots(recording_file& head, std::optional<run_snapshot> latest) {
 
 run_snapshot translate_snapshot(const run_snapshot& snapshot,
                                 recording_file& head,
-                                const std::map<size_t, shard_mapping>& counts,
+                                const std::map<size_t, part_mapping>& counts,
                                 int64_t now, int64_t after) {
   auto shares = read_shares(snapshot, head, after);
   run_snapshot result;
@@ -215,7 +215,7 @@ run_snapshot translate_snapshot(const run_snapshot& snapshot,
   result.observed = std::move(shares.observed);
   run_state_merger run{now};
   run.add(from_safetensors(shares.run, "the run snapshot"), {});
-  std::map<int64_t, const shard_mapping*> count_by_node;
+  std::map<int64_t, const part_mapping*> count_by_node;
   for (const auto& process : shares.processes) {
     const auto& count = counts.at(process.process);
     auto file = from_safetensors(process.run, "the run snapshot");

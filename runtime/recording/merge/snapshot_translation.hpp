@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/observation/run_snapshot.hpp"
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -12,24 +12,24 @@
 namespace caps {
 
 /// Returns the complete run snapshots that the head has taken, oldest first.
-/// Those in the shard's rows lack their states, which `translate_snapshot`
+/// Those in the part's rows lack their states, which `translate_snapshot`
 /// reads. Each `position` is 0, for the caller to set.
-/// @param latest the content of the shard's snapshot file, if it is among them
+/// @param latest the content of the part's snapshot file, if it is among them
 std::vector<run_snapshot>
 find_head_snapshots(recording_file& head, std::optional<run_snapshot> latest);
 
-/// Maps the event numbers and times of a shard to those of the merged
+/// Maps the event numbers and times of a part to those of the merged
 /// recording.
-struct shard_mapping {
+struct part_mapping {
   struct place {
     /// Sequence number and time of the event; both 0 if it is missing.
     int64_t event = 0;
     int64_t time = 0;
   };
 
-  /// Converts a time on the shard's clock to the run's elapsed time.
+  /// Converts a time on the part's clock to the run's elapsed time.
   std::function<int64_t(int64_t time)> time;
-  /// Looks up an event by its sequence number in the shard that holds `node`.
+  /// Looks up an event by its sequence number in the part that holds `node`.
   std::function<place(node_id node, int64_t event)> find;
 };
 
@@ -40,7 +40,7 @@ struct shard_mapping {
 ///   all observations since then
 run_snapshot translate_snapshot(const run_snapshot& snapshot,
                                 recording_file& head,
-                                const std::map<size_t, shard_mapping>& counts,
+                                const std::map<size_t, part_mapping>& counts,
                                 int64_t now, int64_t after);
 
 } // namespace caps

@@ -99,10 +99,10 @@ void check_fork(recording_file& file, int64_t after) {
   if (file.meta("clock") != "real")
     return;
   if (auto gap = last_gap(file); gap >= after)
-    throw input_error(
-      fmt::format("--at {}: {} lacks the events of a shard up to event {}; "
-                  "choose a later event",
-                  after, path, *gap));
+    throw input_error(fmt::format(
+      "--at {}: {} lacks the events of a recording part up to event {}; "
+      "choose a later event",
+      after, path, *gap));
   if (auto last = last_before_stop(file); after > last)
     throw input_error(fmt::format(
       "--at {}: the run in {} was stopped at event {}; choose an earlier event",
@@ -129,10 +129,11 @@ fork_point find_fork_point(recording_file& file, const run_plan& plan,
     auto from = from_start ? std::nullopt : run_snapshot_before(file, after);
     auto begin = from ? from->position : 0;
     if (auto gap = last_gap(file); gap > begin)
-      throw input_error(fmt::format(
-        "--at {}: {} lacks the events of a shard up to event {}; choose an "
-        "event after a later run snapshot, without --from-start",
-        at, file.path().string(), *gap));
+      throw input_error(
+        fmt::format("--at {}: {} lacks the events of a recording part up to "
+                    "event {}; choose an "
+                    "event after a later run snapshot, without --from-start",
+                    at, file.path().string(), *gap));
     auto end
       = fork_spec(file, plan, after, from ? &*from : nullptr).order_until;
     auto change = plan.membership != nullptr

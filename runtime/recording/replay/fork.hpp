@@ -25,7 +25,8 @@ int64_t last_before_stop(recording_file& file);
 int64_t last_before_failure(recording_file& file,
                             const std::string& error_text);
 
-/// Returns the last event that stands for the events of a missing shard.
+/// Returns the last event that stands for the events of a missing recording
+/// part.
 std::optional<int64_t> last_gap(recording_file& file);
 
 /// Checks that a recording can be forked after event `after`.

@@ -12,7 +12,7 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/resimulation.hpp"
 #include "runtime/recording/store/integrity.hpp"
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
 #include <ATen/ops/from_blob.h>
@@ -124,7 +124,7 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
                                  *state);
 }
 
-/// Returns the run snapshot at the last gap that a missing shard has left in
+/// Returns the run snapshot at the last gap that a missing part has left in
 /// the recording, if events follow it, or else the one that has replaced it.
 std::optional<run_snapshot> snapshot_at_last_gap(recording_file& file) {
   auto gap = last_gap(file);
@@ -170,7 +170,7 @@ std::set<int64_t> failed_events_of(recording_file& file) {
   return result;
 }
 
-/// Tracks the nodes whose state depends on events that no shard holds.
+/// Tracks the nodes whose state depends on events that no part holds.
 class undetermined_nodes {
 public:
   explicit undetermined_nodes(recording_file& file)
@@ -238,10 +238,11 @@ replay_report check_in_recorded_order(recording_file& file,
         break;
       if (result.skipped++ == 0) {
         result.first_skipped = event.sequence;
-        result.remarks.push_back(fmt::format(
-          "the first skipped one is {}: a shard is missing or ends early, as "
-          "after a killed host, a full disk or an incomplete copy",
-          printable(event_text(event))));
+        result.remarks.push_back(
+          fmt::format("the first skipped one is {}: a recording part is "
+                      "missing or ends early, as "
+                      "after a killed host, a full disk or an incomplete copy",
+                      printable(event_text(event))));
       }
       continue;
     }
@@ -369,10 +370,10 @@ private:
   std::optional<rerun_inputs> inputs_;
 };
 
-void reject_shard(recording_file& file) {
+void reject_part(recording_file& file) {
   if (file.meta("part"))
     throw input_error(
-      fmt::format("{}: is one shard of a recording; combine the shards with "
+      fmt::format("{}: is one part of a recording; combine the parts with "
                   "'merge', and replay the result",
                   file.path().string()));
 }
@@ -428,7 +429,7 @@ std::string replay_report::text() const {
 
 replay_report check_replay(recording_file& file, const run_plan& plan,
                            const run_settings& settings) {
-  reject_shard(file);
+  reject_part(file);
   auto report = is_simulation(file, plan)
                   ? check_by_simulation(file, plan, settings)
                   : check_in_recorded_order(file, plan, settings, std::nullopt);
@@ -443,7 +444,7 @@ replay_report check_resumed_replay(recording_file& file, const run_plan& plan,
   if (at < 1 || at > file.last())
     throw input_error(fmt::format("--resume-at {}: {} has events 1 to {}", at,
                                   file.path().string(), file.last()));
-  reject_shard(file);
+  reject_part(file);
   return with_early_end(check_in_recorded_order(file, plan, settings, at),
                         file);
 }

@@ -55,7 +55,7 @@ struct replay_report {
 ///
 /// A recording that ends early is checked as far as it determines the run. The
 /// outcome of an event in which a node failed is not compared, because the
-/// cause may lie outside the run. If a shard lacks events, a node is skipped
+/// cause may lie outside the run. If a part lacks events, a node is skipped
 /// from the first message that depends on them until the run snapshot at the
 /// last gap.
 ///
@@ -64,7 +64,7 @@ struct replay_report {
 /// @param plan the plan of the recorded run
 /// @throws error with `exit_code::interrupted` if canceled
 /// @throws error if a run snapshot cannot be restored
-/// @throws input_error if the file is a shard
+/// @throws input_error if the file is a part
 replay_report check_replay(recording_file& file, const run_plan& plan,
                            const run_settings& settings);
 

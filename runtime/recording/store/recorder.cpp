@@ -13,7 +13,7 @@
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/prefix_copy.hpp"
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 #include "runtime/recording/store/rows.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
@@ -103,8 +103,8 @@ recorder::recorder(recorder_options options, recording_metadata metadata)
   needs_time_rebase_ = options_.start_time.has_value();
   auto on_real_clock = metadata.meta["clock"] == "real";
   try {
-    if (options_.resumes && shard_exists(options_.file)) {
-      reopen_shard();
+    if (options_.resumes && part_exists(options_.file)) {
+      reopen_part();
     } else {
       if (options_.resumes)
         metadata.meta["late"] = "1";
@@ -153,13 +153,13 @@ void recorder::copy_prefix(bool on_real_clock) {
                      metrics.integer(2), metrics.integer(3));
 }
 
-void recorder::reopen_shard() {
+void recorder::reopen_part() {
   recover_recording(options_.file);
   {
-    recording_shard before{options_.file};
+    recording_part before{options_.file};
     if (before.clock != monotonic_clock_id())
       throw error(
-        fmt::format("{}: cannot append to the shard: its timestamps are from "
+        fmt::format("{}: cannot append to the part: its timestamps are from "
                     "another clock because the host has rebooted",
                     options_.file.string()));
     created_ = clock::time_point{std::chrono::nanoseconds{before.created}};

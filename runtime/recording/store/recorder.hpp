@@ -46,14 +46,14 @@ struct recorder_options {
   int64_t snapshot_steps = 0;
   /// File size in bytes beyond which snapshots are skipped.
   int64_t budget = int64_t{1} << 30;
-  /// Identifies the shard (`shard_descriptor`) in a multi-process run; event
+  /// Identifies the part (`part_descriptor`) in a multi-process run; event
   /// times are then on the host's clock. Empty for a standalone recording.
   std::string part{};
-  /// Whether to append to the existing shard after a process restart.
+  /// Whether to append to the existing part after a process restart.
   bool resumes = false;
   /// The nodes whose events are recorded; empty for all.
   std::vector<node_id> nodes{};
-  /// For a worker's shard of a resumed run: the elapsed time of its first
+  /// For a worker's part of a resumed run: the elapsed time of its first
   /// event, in nanoseconds.
   std::optional<int64_t> start_time{};
   /// Whether to request run snapshots. Each is a copy of the run's state in
@@ -148,7 +148,7 @@ private:
   using item = std::variant<full_event, metric_row, note_row, run_snapshot>;
 
   void copy_prefix(bool on_real_clock);
-  void reopen_shard();
+  void reopen_part();
   bool is_copied(const metric_row& x) const;
   void log_event_begin(const event_begin& event, const event_ticket& ticket);
   /// Blocks until the queue has space for `bytes`, then reserves it. Returns
@@ -183,7 +183,7 @@ private:
   recorder_options options_;
   clock::time_point created_ = clock::now();
   std::unique_ptr<recording_writer> writer_;
-  /// Used only for shards, whose processes can be killed individually.
+  /// Used only for parts, whose processes can be killed individually.
   std::optional<write_ahead_log> wal_;
   /// Events that finished ahead of a lower-numbered event. Writer thread only.
   std::map<int64_t, full_event> reorder_buffer_;

@@ -17,8 +17,8 @@ namespace run_state_kind {
 inline constexpr const char* run = "run";
 inline constexpr const char* observed = "observed";
 inline constexpr const char* node = "node";
-/// A `run_snapshot::process_state`, in the head's shard only. The columns
-/// `node`, `sequence` and `step` hold its process, position and time.
+/// A `run_snapshot::process_state`, in the head's recording part only. The
+/// columns `node`, `sequence` and `step` hold its process, position and time.
 inline constexpr const char* process = "process";
 /// Stands for all rows but `observed` if the snapshot exceeded the budget; see
 /// latest_snapshot.hpp.

@@ -44,7 +44,7 @@ public:
   /// Includes the privacy guarantee, under the same conditions.
   void attach(const privacy_report& x) { privacy_ = &x; }
 
-  /// Updates the finished summary after the recording shards were merged.
+  /// Updates the finished summary after the recording parts were merged.
   void set_merged_recording(const recording_outcome& x);
 
   /// Adds the per-client results to the finished summary.

@@ -20,7 +20,7 @@ constexpr auto finalization_timeout
   = recording_lock_timeout + std::chrono::seconds{1};
 
 /// Returns 12 for "part-12.caps", and `nullopt` for other names.
-std::optional<int> shard_index_of(const std::string& name) {
+std::optional<int> part_index_of(const std::string& name) {
   constexpr std::string_view begin = "part-", end = ".caps";
   if (!name.starts_with(begin) || !name.ends_with(end))
     return std::nullopt;
@@ -47,11 +47,11 @@ fs::path resolve_live_recording(const fs::path& path) {
   if (fs::exists(path))
     return path;
   auto result = path;
-  // The head's shard has the highest index.
+  // The head's part has the highest index.
   int last = 0;
   std::error_code missing;
   for (const auto& x : fs::directory_iterator{path.parent_path(), missing})
-    if (auto number = shard_index_of(x.path().filename());
+    if (auto number = part_index_of(x.path().filename());
         number && *number > last) {
       last = *number;
       result = x.path();
@@ -90,7 +90,7 @@ live_recording::poll_result live_recording::release_for_finalization() {
   while (has_log(opened_) && !canceled_
          && std::chrono::steady_clock::now() < end)
     std::this_thread::sleep_for(std::chrono::milliseconds{5});
-  // Shards are deleted after the merge.
+  // Parts are deleted after the merge.
   if (!fs::exists(opened_))
     return replace();
   open(opened_);
@@ -119,7 +119,7 @@ live_recording::poll_result live_recording::poll() {
 }
 
 bool live_recording::is_live() const {
-  // A finalized shard is about to be merged.
+  // A finalized part is about to be merged.
   if (has_ended_)
     return opened_ != path_;
   return written_here_ || user_->find();

@@ -12,7 +12,7 @@ namespace caps {
 
 /// Follows a recording that may still be growing. When the run ends, closes the
 /// file briefly so that the writer can finalize it. In a multi-process run,
-/// reads the head's shard (metrics only) until the merged recording replaces
+/// reads the head's part (metrics only) until the merged recording replaces
 /// it.
 class live_recording {
 public:
@@ -54,7 +54,7 @@ private:
   std::optional<recording_file> file_;
 };
 
-/// Returns `path` if it exists, or else the head's shard next to it. Returns
+/// Returns `path` if it exists, or else the head's part next to it. Returns
 /// `path` if neither exists.
 std::filesystem::path resolve_live_recording(const std::filesystem::path& path);
 

@@ -32,7 +32,7 @@ public:
   viewed_run(const viewed_run&) = delete;
   viewed_run& operator=(const viewed_run&) = delete;
 
-  /// The requested path, even while a shard is read instead.
+  /// The requested path, even while a recording part is read instead.
   const std::filesystem::path& path() const noexcept { return path_; }
 
   // -- indexer thread ---------------------------------------------------------

@@ -218,16 +218,16 @@ def route_changes(results):
     return changes
 
 
-def merge_leftover_shards(directory, results):
+def merge_leftover_parts(directory, results):
     """Does what the head asks for if a host was unreachable at the end of the run."""
     collected = sorted(results.glob("part-*.caps"))
     if not collected:
         return False
-    with contextlib.closing(sqlite3.connect(collected[-1])) as shard:
-        (descriptor,) = shard.execute("SELECT value FROM meta WHERE key = 'part'").fetchone()
+    with contextlib.closing(sqlite3.connect(collected[-1])) as part:
+        (descriptor,) = part.execute("SELECT value FROM meta WHERE key = 'part'").fetchone()
     kept = directory.glob(f"h?/{json.loads(descriptor)['run']}-*.caps")
-    shards = {x.name.split("-", 1)[1]: x for x in kept} | {x.name: x for x in collected}
-    caps_runtime(directory, "merge", *shards.values(), "--out=merged.caps")
+    parts = {x.name.split("-", 1)[1]: x for x in kept} | {x.name: x for x in collected}
+    caps_runtime(directory, "merge", *parts.values(), "--out=merged.caps")
     (directory / "merged.caps").replace(results / "run.caps")
     return True
 
@@ -262,5 +262,5 @@ def run(directory, settings, schedule, stall_limit=90, layout=Cluster):
             time.sleep(0.1)
     outcome.elections = elections(directory)
     if outcome.exit_codes[-1:] == [0]:
-        outcome.merged_manually = merge_leftover_shards(directory, outcome.results)
+        outcome.merged_manually = merge_leftover_parts(directory, outcome.results)
     return outcome

@@ -9,8 +9,8 @@
 
 namespace caps::test {
 
-/// Waits until a live recording, or the head's shard, has committed a run
-/// snapshot; returns false on timeout. Commits lag behind the log.
+/// Waits until a live recording, or the head's recording part, has committed a
+/// run snapshot; returns false on timeout. Commits lag behind the log.
 inline bool wait_for_stored_snapshot(const std::filesystem::path& recording) {
   return wait_until([&] {
     try {

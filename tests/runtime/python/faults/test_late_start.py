@@ -61,7 +61,7 @@ def check_rejoined(sandbox, process, nodes):
     assert views[0]["cause"].startswith(f"process {process} ")
     assert int(views[-1]["members"]) == nodes
     assert summary(sandbox)["status"] == "degraded"
-    assert "shard is missing" not in (sandbox.path / "out" / "log.txt").read_text()
+    assert "part is missing" not in (sandbox.path / "out" / "log.txt").read_text()
     assert "skipped" not in sandbox.command("replay", "out/run.caps", "--verify")
 
 
@@ -87,7 +87,7 @@ def test_process_joins_after_a_resume(sandbox):
 
 
 @pytest.mark.long
-def test_shard_that_replaces_a_lost_one_is_merged(sandbox):
+def test_part_that_replaces_a_lost_one_is_merged(sandbox):
     with running(sandbox, *in_processes(ELASTIC)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
         for file in (sandbox.path / "out").glob("part-1.caps*"):

@@ -58,7 +58,7 @@ SLOW = ["training.epochs=30", "compute.delay=10ms"]
 
 @pytest.fixture(scope="module")
 def killed(shared_sandbox):
-    """The shards of a killed run in out/, and the results of an undisturbed one."""
+    """The parts of a killed run in out/, and the results of an undisturbed one."""
     shared_sandbox.train("tiny", *SLOW, out="reference")
     with running(shared_sandbox, *in_processes(SLOW)) as run:
         wait_for_snapshots(shared_sandbox, run, 3)
@@ -70,52 +70,52 @@ def killed(shared_sandbox):
     return shared_sandbox
 
 
-def drop_log(shard):
-    os.remove(f"{shard}-wal")
+def drop_log(part):
+    os.remove(f"{part}-wal")
 
 
-def cut(shard):
-    drop_log(shard)
-    os.truncate(shard, 20_000)
+def cut(part):
+    drop_log(part)
+    os.truncate(part, 20_000)
 
 
-def end_early(shard):
+def end_early(part):
     """Keeps the first transaction with events, as a full disk does."""
-    with contextlib.closing(sqlite3.connect(shard)) as database, database:
+    with contextlib.closing(sqlite3.connect(part)) as database, database:
         seal, events = database.execute(
             "SELECT id, events FROM seal WHERE events > 0 ORDER BY id"
         ).fetchone()
         database.execute("DELETE FROM seal WHERE id > ?", [seal])
         for table in "event", "note", "snapshot", "payload":
             database.execute(f"DELETE FROM {table} WHERE sequence > ?", [events])
-    for log in shard.parent.glob(f"{shard.name}-last*"):
+    for log in part.parent.glob(f"{part.name}-last*"):
         log.unlink()
 
 
 @pytest.mark.parametrize(
     ("damage", "remark"),
     [
-        (drop_log, "process 0 of 3: shard is truncated after event 0"),
+        (drop_log, "process 0 of 3: recording part is truncated after event 0"),
         (cut, "part-0.caps: skipped, because it is cut off"),
-        (end_early, "process 0 of 3: shard is truncated after event"),
+        (end_early, "process 0 of 3: recording part is truncated after event"),
     ],
 )
 @pytest.mark.matrix(3)
-def test_a_damaged_shard_blocks_nothing(killed, damage, remark):
+def test_a_damaged_part_blocks_nothing(killed, damage, remark):
     out = damage.__name__
     folder = shutil.copytree(killed.path / "out", killed.path / out)
     damage(folder / "part-0.caps")
-    shards = sorted(folder.glob("part-?.caps"))
-    assert remark in killed.command("merge", *shards, f"--out={out}.caps")
+    parts = sorted(folder.glob("part-?.caps"))
+    assert remark in killed.command("merge", *parts, f"--out={out}.caps")
     assert "all as recorded" in killed.command("replay", f"{out}.caps", "--verify")
     assert remark in killed.command("resume", out)
     assert results(killed, out)[0] == results(killed, "reference")[0]
     output = killed.command("replay", f"{out}/run.caps", "--verify")
     assert "all as recorded; skipped" in output
-    assert "a shard is missing or ends early" in output
+    assert "a recording part is missing or ends early" in output
 
 
-def test_a_single_shard_is_not_replayed(killed):
+def test_a_single_part_is_not_replayed(killed):
     assert "'merge'" in killed.command("replay", "out/part-1.caps", "--verify", code=2)
 
 

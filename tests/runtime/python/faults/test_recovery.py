@@ -93,10 +93,10 @@ def wait_for(condition, run):
 
 def stored_snapshots(sandbox, processes):
     """Counts the run snapshots that the head has committed since it started."""
-    shard = sandbox.path / "out" / f"part-{processes}.caps"
+    part = sandbox.path / "out" / f"part-{processes}.caps"
     sql = "SELECT id FROM snapshot WHERE kind IN ('run', 'reference') AND epoch > 0"
     try:
-        return len(query(shard, sql))
+        return len(query(part, sql))
     except sqlite3.Error:
         return 0
 
@@ -108,11 +108,11 @@ def wait_for_snapshots(sandbox, run, processes, count=2):
 
 def wait_for_events(sandbox, run, process=0):
     """Waits for two transactions with events, which a process commits at its own pace."""
-    shard = sandbox.path / "out" / f"part-{process}.caps"
+    part = sandbox.path / "out" / f"part-{process}.caps"
 
     def has_events():
         with contextlib.suppress(sqlite3.Error):
-            return len(query(shard, "SELECT DISTINCT events FROM seal WHERE events > 0")) >= 2
+            return len(query(part, "SELECT DISTINCT events FROM seal WHERE events > 0")) >= 2
 
     wait_for(has_events, run)
 

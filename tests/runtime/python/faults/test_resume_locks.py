@@ -11,15 +11,15 @@ from faults.test_recovery import in_processes, running, wait_for, wait_for_snaps
 
 
 @pytest.fixture
-def shard(sandbox):
-    """The head's shard of a killed run."""
+def part(sandbox):
+    """The head's part of a killed run."""
     with running(sandbox, *in_processes(["training.epochs=40", "compute.delay=20ms"])) as run:
         wait_for_snapshots(sandbox, run, 3)
     return (sandbox.path / "out" / "part-3.caps").resolve()
 
 
-def reading(shard, mode):
-    database = sqlite3.connect(f"file:{shard}?mode={mode}", uri=True)
+def reading(part, mode):
+    database = sqlite3.connect(f"file:{part}?mode={mode}", uri=True)
     database.execute("SELECT count(*) FROM snapshot").fetchall()
     return contextlib.closing(database)
 
@@ -31,16 +31,16 @@ def has_open(process, file):
 
 
 @pytest.mark.parametrize(("mode", "code"), [("ro", 0), ("rw", 1)])
-def test_resume_waits_for_a_reader_but_not_for_a_writer(sandbox, shard, mode, code):
+def test_resume_waits_for_a_reader_but_not_for_a_writer(sandbox, part, mode, code):
     # Like a run that ends, a writable connection checkpoints the WAL when it closes.
-    with reading(shard, mode) as database, running(sandbox, "resume", "out") as run:
-        wait_for(lambda: has_open(run, shard), run)
+    with reading(part, mode) as database, running(sandbox, "resume", "out") as run:
+        wait_for(lambda: has_open(run, part), run)
         database.close()
         assert run.wait(120) == code, run.stdout.read()
 
 
-def test_resume_names_a_reader_that_stays(sandbox, shard):
-    with reading(shard, "ro"):
+def test_resume_names_a_reader_that_stays(sandbox, part):
+    with reading(part, "ro"):
         output = sandbox.command("resume", "out", code=1)
     assert f"part-3.caps: in use by process {os.getpid()};" in output
 

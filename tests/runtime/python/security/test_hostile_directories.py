@@ -65,7 +65,7 @@ CASES = {
     "run in processes": Case(f"{RUN} --processes 2 --set membership.elastic=true"),
     "launch": Case("launch --scenario ../ranks.toml --out . --force ../script.py"),
     "resume": Case("resume . --threads 1 --set training.steps=12"),
-    "resume from shards": Case("resume . --threads 1", "killed"),
+    "resume from parts": Case("resume . --threads 1", "killed"),
     "fork": Case("fork ../run --at 9 --threads 1 --out . --force"),
     "fork of the real clock": Case("fork . --at 9 --threads 1 --out fork --force", "real"),
     "compare": Case("compare ../s.toml --threads 1 --out . --force", "empty"),
@@ -339,8 +339,8 @@ def test_python_refuses_a_linked_wal_index(victim):
 
 def test_a_rollback_journal_cannot_name_a_file_to_delete(victim):
     victim.reset("killed")
-    shard = victim.theirs / "part-0.caps"
-    with contextlib.closing(sqlite3.connect(shard)) as database:
+    part = victim.theirs / "part-0.caps"
+    with contextlib.closing(sqlite3.connect(part)) as database:
         database.execute("PRAGMA journal_mode = DELETE")
         pages, size = (
             database.execute(f"PRAGMA {x}").fetchone()[0] for x in ("page_count", "page_size")
@@ -350,7 +350,7 @@ def test_a_rollback_journal_cannot_name_a_file_to_delete(victim):
     magic = bytes.fromhex("d9d505f920a163d7")
     header = (magic + struct.pack(">5I", 0, 0, pages, 512, size)).ljust(512, b"\0")
     trailer = bytes(4) + name + struct.pack(">2I", len(name), sum(name)) + magic
-    Path(f"{shard}-journal").write_bytes(header + trailer)
+    Path(f"{part}-journal").write_bytes(header + trailer)
     with victim.unharmed():
         assert victim.run_line(CASES["merge"].command)[0] == 0
 

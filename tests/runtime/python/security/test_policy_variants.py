@@ -89,7 +89,7 @@ def test_resume_finds_a_failure_whose_text_is_withheld(pair):
     assert f"no run snapshot before event {failure - 1}:" in output
 
 
-def test_the_shard_omits_the_categories_of_a_column(pair):
+def test_the_part_omits_the_categories_of_a_column(pair):
     pair.write("s.toml", SCENARIO.split("node_path")[0] + "categorical = ['a']\n")
     pair.write("head/test.csv", "a,y\n" + "public,0\nopen,1\n" * 20)
     pair.write("host/test.csv", "a,y\n" + f"{SECRET},0\nopen,1\n" * 20)

@@ -156,7 +156,7 @@ TEST_CASE("bit flips and truncation are detected or harmless", "[integrity]") {
   auto file = folder / "run.caps";
   if (GENERATE(true, false)) {
     record(file, {"recording.level=payloads", "training.epochs=20"}, 1);
-  } else { // merged from shards
+  } else { // merged from parts
     REQUIRE(
       folder.train({"--processes", "3", "--set", "recording.level=payloads"})
         .code

@@ -22,7 +22,7 @@ export enum LoadState {
 
 /** The properties that change while a recording loads or grows. */
 export interface RunProgress {
-  /** Changes when the shards of a multi-process run are merged. */
+  /** Changes when the recording parts of a multi-process run are merged. */
   edition: number;
   state: LoadState;
   events: number;

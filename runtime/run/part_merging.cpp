@@ -1,10 +1,10 @@
-#include "runtime/run/shard_merging.hpp"
+#include "runtime/run/part_merging.hpp"
 
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/merge/merge.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 
 #include <fmt/format.h>
 
@@ -12,8 +12,8 @@
 
 namespace caps {
 
-std::vector<std::string> shard_file_names(const recording_shard_paths& parts,
-                                          size_t processes) {
+std::vector<std::string> part_file_names(const recording_part_paths& parts,
+                                         size_t processes) {
   std::vector<std::string> result;
   for (size_t i = 0; i <= processes; ++i) {
     auto name = parts.file(i).filename().string();
@@ -25,21 +25,21 @@ std::vector<std::string> shard_file_names(const recording_shard_paths& parts,
   return result;
 }
 
-recording_outcome merge_run_shards(const recording_shard_paths& parts,
-                                   size_t processes,
-                                   const std::filesystem::path& to,
-                                   recording_level level, spdlog::logger& log,
-                                   bool quiet) {
+recording_outcome merge_run_parts(const recording_part_paths& parts,
+                                  size_t processes,
+                                  const std::filesystem::path& to,
+                                  recording_level level, spdlog::logger& log,
+                                  bool quiet) {
   std::vector<std::filesystem::path> files;
   for (size_t i = 0; i <= processes; ++i)
-    if (shard_exists(parts.file(i)))
+    if (part_exists(parts.file(i)))
       files.push_back(parts.file(i));
   recording_outcome result;
   result.level = level;
   result.file = to.filename();
   try {
     setup_phase progress{{nullptr, !quiet}};
-    progress.begin("merging recording shards");
+    progress.begin("merging recording parts");
     auto report = merge_recordings(files, to);
     progress.end();
     result.events = report.events;
@@ -53,19 +53,20 @@ recording_outcome merge_run_shards(const recording_shard_paths& parts,
       print_diagnostic("warning: recording: {}\n", remark);
     }
     if (files.size() == processes + 1 && report.parts == processes) {
-      for (const auto& x : shard_file_names(parts, processes))
+      for (const auto& x : part_file_names(parts, processes))
         std::filesystem::remove(parts.folder / x);
     } else {
-      auto text = fmt::format("the available shards are kept in {} so that "
-                              "they can be merged with the missing ones",
-                              parts.folder.string());
+      auto text
+        = fmt::format("the available recording parts are kept in {} so that "
+                      "they can be merged with the missing ones",
+                      parts.folder.string());
       log.warn("recording: {}", text);
       print_diagnostic("note: {}\n", text);
     }
   } catch (const std::exception& e) {
     result.failure = e.what();
     auto text = fmt::format(
-      "cannot merge the recording shards, which are kept in {}: {}",
+      "cannot merge the recording parts, which are kept in {}: {}",
       parts.folder.string(), e.what());
     log.error("{}", text);
     print_diagnostic("error: {}\n", text);

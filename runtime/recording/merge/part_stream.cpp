@@ -1,4 +1,4 @@
-#include "runtime/recording/merge/shard_stream.hpp"
+#include "runtime/recording/merge/part_stream.hpp"
 
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/merge/clock_alignment.hpp"
@@ -13,7 +13,7 @@ namespace caps {
 
 namespace {
 
-std::string placement_text(const shard_stream_list& parts) {
+std::string placement_text(const part_stream_list& parts) {
   auto result = nlohmann::json::array();
   for (const auto& x : parts)
     if (!x.part->is_head())
@@ -21,7 +21,7 @@ std::string placement_text(const shard_stream_list& parts) {
   return result.dump();
 }
 
-int64_t clock_uncertainty(const shard_stream_list& parts) {
+int64_t clock_uncertainty(const part_stream_list& parts) {
   double result = 0;
   for (const auto& x : parts)
     result = std::max(result, x.clock.uncertainty);
@@ -30,20 +30,20 @@ int64_t clock_uncertainty(const shard_stream_list& parts) {
 
 } // namespace
 
-shard_stream_list
-open_shard_streams(const std::vector<std::filesystem::path>& files,
-                   merge_report& report) {
-  auto parts = open_shards(files, report.remarks);
+part_stream_list
+open_part_streams(const std::vector<std::filesystem::path>& files,
+                  merge_report& report) {
+  auto parts = open_parts(files, report.remarks);
   auto clocks = parts.front()->file.meta("resumed")
                   ? std::vector<clock_offset>(parts.size())
-                  : shard_clock_offsets(parts, report.clocks);
-  shard_stream_list result;
+                  : part_clock_offsets(parts, report.clocks);
+  part_stream_list result;
   for (size_t i = 0; i < parts.size(); ++i)
     result.emplace_back(std::move(parts[i]), clocks[i]);
   return result;
 }
 
-recording_metadata merged_metadata(const shard_stream_list& parts) {
+recording_metadata merged_metadata(const part_stream_list& parts) {
   recording_metadata result;
   auto& whole = parts.back().part->file;
   query meta{whole, "SELECT key, value FROM meta"};
@@ -51,7 +51,7 @@ recording_metadata merged_metadata(const shard_stream_list& parts) {
     result.meta[meta.text(0)] = meta.text(1);
   for (auto key : {"ended", "events", "chain"})
     result.meta.erase(key);
-  for (auto key : shard_meta_keys)
+  for (auto key : part_meta_keys)
     result.meta.erase(key);
   result.meta["processes"] = std::to_string(parts.front().part->processes);
   result.meta["placement"] = placement_text(parts);

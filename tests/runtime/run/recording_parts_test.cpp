@@ -1,4 +1,4 @@
-// End-to-end tests of recording and merging per-process shards.
+// End-to-end tests of recording and merging per-process parts.
 
 #include "tests/support/catch.hpp"
 
@@ -14,7 +14,7 @@
 
 #include <sys/resource.h>
 
-namespace recording_shards_test {
+namespace recording_parts_test {
 
 namespace fs = std::filesystem;
 
@@ -35,8 +35,8 @@ std::unique_ptr<process> endless(const cli_sandbox& sandbox,
   return run;
 }
 
-/// Kills all processes of a run at once and returns their shards.
-std::vector<std::string> shards_of_killed_run(const cli_sandbox& sandbox) {
+/// Kills all processes of a run at once and returns their parts.
+std::vector<std::string> parts_of_killed_run(const cli_sandbox& sandbox) {
   auto run = endless(sandbox);
   auto out = sandbox / "out";
   REQUIRE(wait_until(
@@ -77,7 +77,7 @@ std::vector<std::string> merge_arguments(std::vector<std::string> parts,
 
 } // namespace
 
-TEST_CASE("a multi-process run is recorded and replays", "[recording_shards]") {
+TEST_CASE("a multi-process run is recorded and replays", "[recording_parts]") {
   auto [protocol, processes, more]
     = GENERATE_MATRIX(5, table<std::string, std::string, std::string>(
                            {{"dsgd", "3", "nodes.count=3"},
@@ -111,7 +111,7 @@ TEST_CASE("a multi-process run is recorded and replays", "[recording_shards]") {
   CHECK_THAT(again.out, contains("all as recorded"));
 }
 
-TEST_CASE("timing-dependent server decisions replay", "[recording_shards]") {
+TEST_CASE("timing-dependent server decisions replay", "[recording_parts]") {
   // The server sets round lengths from the workers' speeds. Run snapshots place
   // some events after later events of other processes.
   cli_sandbox sandbox;
@@ -128,7 +128,7 @@ TEST_CASE("timing-dependent server decisions replay", "[recording_shards]") {
   CHECK_THAT(again.out, contains("all as recorded"));
 }
 
-TEST_CASE("the debugger works on a merged recording", "[recording_shards]") {
+TEST_CASE("the debugger works on a merged recording", "[recording_parts]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train({"--processes", "3"}).code == 0);
   auto walk = sandbox.caps({"replay", "out/run.caps", "--command",
@@ -146,7 +146,7 @@ TEST_CASE("the debugger works on a merged recording", "[recording_shards]") {
 }
 
 TEST_CASE("an interrupted multi-process run has a valid recording",
-          "[recording_shards]") {
+          "[recording_parts]") {
   cli_sandbox sandbox;
   auto run = endless(sandbox);
   run->send_signal(SIGINT);
@@ -158,16 +158,17 @@ TEST_CASE("an interrupted multi-process run has a valid recording",
   CHECK_THAT(again.out, contains("all as recorded"));
 }
 
-TEST_CASE("the shards of a killed run can be merged", "[recording_shards]") {
+TEST_CASE("the parts of a killed run can be merged", "[recording_parts]") {
   cli_sandbox sandbox;
-  auto parts = shards_of_killed_run(sandbox);
+  auto parts = parts_of_killed_run(sandbox);
   auto got = sandbox.caps(merge_arguments(parts, "whole.caps"));
   INFO(got.out << got.err);
   REQUIRE(got.code == 0);
   CHECK_THAT(got.out, contains("whole.caps: "));
   CHECK_THAT(got.out, contains("events from 3 processes"));
-  CHECK_THAT(got.out,
-             contains("process 0 of 3: shard is truncated after event "));
+  CHECK_THAT(
+    got.out,
+    contains("process 0 of 3: recording part is truncated after event "));
   auto verified = sandbox.caps({"check-recording", "whole.caps"});
   CHECK(verified.code == 0);
   CHECK_THAT(verified.out, contains("was killed"));
@@ -175,24 +176,25 @@ TEST_CASE("the shards of a killed run can be merged", "[recording_shards]") {
   INFO(again.out << again.err);
   CHECK(again.code == 0);
   CHECK_THAT(again.out, contains("all as recorded"));
-  // Any shard may be missing, including the head's.
+  // Any part may be missing, including the head's.
   auto fewer
     = sandbox.caps(merge_arguments({parts[0], parts[2]}, "fewer.caps"));
   REQUIRE(fewer.code == 0);
-  CHECK_THAT(fewer.out, contains("process 1 of 3: shard is missing"));
-  CHECK_THAT(fewer.out, contains("the head process: shard is missing"));
+  CHECK_THAT(fewer.out, contains("process 1 of 3: recording part is missing"));
+  CHECK_THAT(fewer.out,
+             contains("the head process: recording part is missing"));
   CHECK_THAT(
     fewer.out,
-    contains("messages were sent by events that are missing from the shards"));
+    contains("messages were sent by events that are missing from the parts"));
   CHECK(sandbox.caps({"check-recording", "fewer.caps"}).code == 0);
-  // A new run with --force removes the shards.
+  // A new run with --force removes the parts.
   CHECK(sandbox.train({"--force"}).code == 0);
   CHECK_FALSE(fs::exists(parts[0]));
 }
 
-TEST_CASE("merge rejects invalid shards", "[recording_shards]") {
+TEST_CASE("merge rejects invalid parts", "[recording_parts]") {
   cli_sandbox sandbox;
-  auto parts = shards_of_killed_run(sandbox);
+  auto parts = parts_of_killed_run(sandbox);
   auto refused = [&](const std::vector<std::string>& which, int code,
                      const std::string& reason) {
     auto got = sandbox.caps(merge_arguments(which, "never.caps"));
@@ -205,13 +207,13 @@ TEST_CASE("merge rejects invalid shards", "[recording_shards]") {
   refused({parts[0], (sandbox / "nowhere").string()}, 3, "no such file");
   fs::copy_file(parts[0], sandbox / "twice.caps");
   refused({parts[0], (sandbox / "twice.caps").string()}, 2,
-          "are both shards of process 0 of 3");
+          "are both parts of process 0 of 3");
   cli_sandbox other;
-  auto foreign_shards = shards_of_killed_run(other);
-  refused({parts[0], foreign_shards[1]}, 2, "belong to different runs");
+  auto foreign_parts = parts_of_killed_run(other);
+  refused({parts[0], foreign_parts[1]}, 2, "belong to different runs");
   REQUIRE(other.train({"--force"}).code == 0);
   refused({parts[0], (other / "out" / "run.caps").string()}, 2,
-          "not a recording shard");
+          "not a recording part");
   // Corrupt the file after merging.
   REQUIRE(sandbox.caps(merge_arguments(parts, "whole.caps")).code == 0);
   CHECK(sandbox.caps(merge_arguments(parts, "whole.caps")).code == 2);
@@ -223,9 +225,9 @@ TEST_CASE("merge rejects invalid shards", "[recording_shards]") {
   CHECK(sandbox.caps({"check-recording", "whole.caps"}).code == 3);
 }
 
-TEST_CASE("merge names a corrupt shard", "[recording_shards]") {
+TEST_CASE("merge names a corrupt part", "[recording_parts]") {
   cli_sandbox sandbox;
-  auto parts = shards_of_killed_run(sandbox);
+  auto parts = parts_of_killed_run(sandbox);
   REQUIRE(sandbox.caps(merge_arguments(parts, "whole.caps")).code == 0);
   auto event = read_text(parts[1]).rfind("gradient_ready");
   REQUIRE(event != std::string::npos);
@@ -236,19 +238,20 @@ TEST_CASE("merge names a corrupt shard", "[recording_shards]") {
 }
 
 TEST_CASE("a run that loses a process has a valid recording",
-          "[recording_shards]") {
+          "[recording_parts]") {
   cli_sandbox sandbox;
   auto run = endless(sandbox, "false");
   kill(children_of(run->pid()).at(1), SIGKILL);
   auto got = run->wait();
   CHECK(got.code == 5);
-  CHECK_THAT(got.err,
-             contains("process 1 of 3: shard is truncated after event "));
+  CHECK_THAT(
+    got.err,
+    contains("process 1 of 3: recording part is truncated after event "));
   CHECK(sandbox.caps({"check-recording", "out/run.caps"}).code == 0);
 }
 
 TEST_CASE("a process with a full disk continues without recording",
-          "[recording_shards]") {
+          "[recording_parts]") {
   cli_sandbox sandbox;
   process_options options;
   options.errors = sandbox / "errors";
@@ -269,11 +272,12 @@ TEST_CASE("a process with a full disk continues without recording",
   CHECK(got.code == 130);
   CHECK_THAT(errors,
              contains("process 1: error: recording stopped: cannot write "));
-  CHECK_THAT(errors,
-             contains("process 1 of 3: shard is truncated after event "));
+  CHECK_THAT(
+    errors,
+    contains("process 1 of 3: recording part is truncated after event "));
   CHECK(sandbox.caps({"check-recording", "out/run.caps"}).code == 0);
   for (const auto& x : fs::directory_iterator{sandbox / "out"})
     CHECK_FALSE(x.path().filename().string().starts_with("part-"));
 }
 
-} // namespace recording_shards_test
+} // namespace recording_parts_test

@@ -1,4 +1,4 @@
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 
 #include "messages/base/errors.hpp"
 #include "runtime/os/monotonic_clock_id.hpp"
@@ -43,9 +43,9 @@ bool is_cut_off(const std::filesystem::path& path) {
 
 } // namespace
 
-std::string shard_descriptor(const std::string& run, size_t process,
-                             size_t processes,
-                             const std::vector<node_id>& nodes) {
+std::string part_descriptor(const std::string& run, size_t process,
+                            size_t processes,
+                            const std::vector<node_id>& nodes) {
   return nlohmann::json{{"run", run},
                         {"process", process},
                         {"processes", processes},
@@ -54,13 +54,12 @@ std::string shard_descriptor(const std::string& run, size_t process,
     .dump();
 }
 
-recording_shard::recording_shard(const std::filesystem::path& path)
-  : file(path) {
+recording_part::recording_part(const std::filesystem::path& path) : file(path) {
   auto text = file.meta("part");
   auto created_text = file.meta("created");
   if (!text || !created_text)
     throw input_error(
-      fmt::format("{}: not a recording shard; expected a per-process recording "
+      fmt::format("{}: not a recording part; expected a per-process recording "
                   "from the output directory of a run",
                   path.string()));
   ended = check_integrity(file).ended;
@@ -74,41 +73,41 @@ recording_shard::recording_shard(const std::filesystem::path& path)
     created = std::stoll(*created_text);
   } catch (const std::exception&) {
     throw data_error(
-      fmt::format("{}: corrupt: invalid shard metadata", path.string()));
+      fmt::format("{}: corrupt: invalid part metadata", path.string()));
   }
 }
 
-std::string recording_shard::name() const {
+std::string recording_part::name() const {
   return is_head() ? "the head process"
                    : fmt::format("process {} of {}", process, processes);
 }
 
-std::vector<std::unique_ptr<recording_shard>>
-open_shards(const std::vector<std::filesystem::path>& files,
-            std::vector<std::string>& remarks) {
+std::vector<std::unique_ptr<recording_part>>
+open_parts(const std::vector<std::filesystem::path>& files,
+           std::vector<std::string>& remarks) {
   if (files.empty())
-    throw input_error("no shards to merge");
+    throw input_error("no parts to merge");
   for (const auto& file : files) {
     try {
       recover_recording(file);
     } catch (const data_error&) {
-      // Opening the shard reports the error.
+      // Opening the part reports the error.
     }
   }
-  // Open the shards in parallel; verification dominates the cost.
-  std::vector<std::future<std::unique_ptr<recording_shard>>> opened;
+  // Open the parts in parallel; verification dominates the cost.
+  std::vector<std::future<std::unique_ptr<recording_part>>> opened;
   for (const auto& file : files)
     opened.push_back(std::async(std::launch::async, [&file] {
-      return std::make_unique<recording_shard>(file);
+      return std::make_unique<recording_part>(file);
     }));
-  std::vector<std::unique_ptr<recording_shard>> result;
+  std::vector<std::unique_ptr<recording_part>> result;
   for (size_t i = 0; i < files.size(); ++i) {
     try {
       result.push_back(opened[i].get());
     } catch (const data_error& e) {
       if (!is_cut_off(files[i]))
         throw data_error(fmt::format(
-          "{}; the other shards can be used without this file", e.what()));
+          "{}; the other parts can be used without this file", e.what()));
       remarks.push_back(fmt::format("{}: skipped, because it is cut off or was "
                                     "copied without its -wal file",
                                     files[i].string()));
@@ -116,7 +115,7 @@ open_shards(const std::vector<std::filesystem::path>& files,
   }
   if (result.empty())
     throw data_error(
-      fmt::format("{}: all shards are cut off; copy them again, with their "
+      fmt::format("{}: all parts are cut off; copy them again, with their "
                   "-wal files",
                   files.front().string()));
   std::ranges::sort(result, {}, [](const auto& x) { return x->process; });
@@ -128,14 +127,14 @@ open_shards(const std::vector<std::filesystem::path>& files,
                                     first.file.path().string(),
                                     x.file.path().string()));
     if (x.process == result[i - 1]->process)
-      throw input_error(fmt::format("{} and {} are both shards of {}",
+      throw input_error(fmt::format("{} and {} are both parts of {}",
                                     result[i - 1]->file.path().string(),
                                     x.file.path().string(), x.name()));
   }
   return result;
 }
 
-bool shard_exists(const std::filesystem::path& file) {
+bool part_exists(const std::filesystem::path& file) {
   constexpr size_t empty_database_bytes_max = 8192;
   if (!std::filesystem::exists(file))
     return false;

@@ -3,7 +3,7 @@
 #include "runtime/recording/merge/async_io.hpp"
 #include "runtime/recording/merge/clock_alignment.hpp"
 #include "runtime/recording/merge/merge.hpp"
-#include "runtime/recording/store/recording_shard.hpp"
+#include "runtime/recording/store/recording_part.hpp"
 #include "runtime/recording/store/recording_writer.hpp"
 #include "runtime/recording/store/rows.hpp"
 
@@ -17,10 +17,10 @@
 
 namespace caps {
 
-/// Streams the events of one recording shard into a merge and tracks their new
+/// Streams the events of one recording part into a merge and tracks their new
 /// sequence numbers.
-struct shard_stream {
-  shard_stream(std::unique_ptr<recording_shard> x, const clock_offset& off)
+struct part_stream {
+  part_stream(std::unique_ptr<recording_part> x, const clock_offset& off)
     : part(std::move(x)), clock(off), has_crashed(ends_in_crash(part->file)) {}
 
   /// Loads the first event into `next`. The stream needs exclusive use of the
@@ -39,7 +39,7 @@ struct shard_stream {
     next = std::move(row);
   }
 
-  /// Maps a sequence number in the shard to that in the merged recording.
+  /// Maps a sequence number in the part to that in the merged recording.
   /// Returns `nullopt` if the event has not been merged.
   std::optional<int64_t> number_of(int64_t sequence) const {
     if (sequence < 1 || sequence > std::ssize(merged))
@@ -47,11 +47,11 @@ struct shard_stream {
     return merged[static_cast<size_t>(sequence - 1)];
   }
 
-  /// Returns the origin of the shard's `wall` times on the reference clock.
+  /// Returns the origin of the part's `wall` times on the reference clock.
   int64_t created() const { return clock.corrected(part->created); }
 
-  std::unique_ptr<recording_shard> part;
-  /// Offset from the reference clock: that of the first shard with events.
+  std::unique_ptr<recording_part> part;
+  /// Offset from the reference clock: that of the first part with events.
   clock_offset clock;
   bool has_crashed;
   std::optional<prefetcher> rows;
@@ -62,16 +62,16 @@ struct shard_stream {
 
 /// Streams in process order. They hold statements on their files and must not
 /// move.
-using shard_stream_list = std::list<shard_stream>;
+using part_stream_list = std::list<part_stream>;
 
-/// Opens the shards of one run and aligns their clocks.
+/// Opens the parts of one run and aligns their clocks.
 /// @param report receives the clock offsets, and remarks on skipped files
-shard_stream_list
-open_shard_streams(const std::vector<std::filesystem::path>& files,
-                   merge_report& report);
+part_stream_list
+open_part_streams(const std::vector<std::filesystem::path>& files,
+                  merge_report& report);
 
-/// Builds the metadata of the merged recording from the head's shard or, if
-/// that is missing, from another one; every shard describes the entire run.
-recording_metadata merged_metadata(const shard_stream_list& parts);
+/// Builds the metadata of the merged recording from the head's part or, if
+/// that is missing, from another one; every part describes the entire run.
+recording_metadata merged_metadata(const part_stream_list& parts);
 
 } // namespace caps

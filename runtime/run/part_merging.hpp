@@ -1,0 +1,28 @@
+#pragma once
+
+#include "runtime/engine/execution/run.hpp"
+#include "runtime/recording/store/recorder.hpp"
+
+#include <spdlog/logger.h>
+
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// Returns the file names of all recording parts, including their journals and
+/// logs.
+std::vector<std::string> part_file_names(const recording_part_paths& parts,
+                                         size_t processes);
+
+/// Merges the per-process recording parts of a run into `to` and reports the
+/// outcome. Keeps the parts if one is missing or the merge fails.
+recording_outcome merge_run_parts(const recording_part_paths& parts,
+                                  size_t processes,
+                                  const std::filesystem::path& to,
+                                  recording_level level, spdlog::logger& log,
+                                  bool quiet);
+
+} // namespace caps
