@@ -75,7 +75,7 @@ def command_reference(page, config):
     if not program.exists():
         log.info("build/caps_runtime does not exist, so the commands' options are left out")
         return "To list all options here, run `./bootstrap run --version`, then `./bootstrap docs`."
-    parts = [f"## caps_runtime\n\n```text\n{run(program, '--help')}\n```"]
+    parts = [f"## caps_runtime\n\n```text\n{run(program, '--help-all')}\n```"]
     headings = re.findall(r"(?m)^\.S(?:H COMMANDS: (.*)|S (.*))", run(program, "document", "man"))
     for group, command in headings:
         if group:

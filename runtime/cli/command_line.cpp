@@ -1,5 +1,6 @@
 #include "runtime/cli/command_line.hpp"
 
+#include "runtime/cli/command_reference.hpp"
 #include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -19,6 +20,23 @@ constexpr auto program_description
   = "Simulate or run distributed neural network "
     "training, as described by a scenario file.";
 
+/// The start of `--help`, which must fit a terminal of 24 lines and 80 columns.
+constexpr auto short_help_start
+  = R"(Example: caps_runtime --scenario scenarios/ring3.toml --set link.latency=50ms
+
+Simulates or runs the distributed training that a scenario file describes.
+  --scenario PATH   Scenario file to run (TOML)
+  --set KEY=VALUE   Override a key of the scenario; repeatable
+  --seed N          Seed of the run's random numbers
+  --out PATH        Output directory [runs/<scenario>-<time>]
+  --force           Overwrite earlier results in --out
+  --processes N     Run in N local processes; more than one uses the real clock
+  --json            Print only the final summary, as JSON
+  --help-all        Show all options (also for clusters), commands, exit codes
+
+Other commands; caps_runtime COMMAND --help explains each:)";
+
+/// The end of `--help-all` and of the man page.
 constexpr auto help_footer
   = R"(Use caps_runtime COMMAND --help for the options of a command.
 
@@ -47,6 +65,22 @@ Examples:
   caps_runtime check-recording runs/ring3/run.caps
   caps_runtime resume runs/ring3
   caps_runtime fork runs/ring3/run.caps --at 5000 --set link.message_loss=0.2)";
+
+/// Returns the text of `--help`: an example, the common options of a run, and
+/// one line for each group of commands.
+std::string short_help(const CLI::App& app) {
+  std::string text = short_help_start;
+  std::string heading;
+  for (const auto& command : describe_commands(app)) {
+    if (command.name.empty())
+      continue;
+    if (std::exchange(heading, command.group) == command.group)
+      text += ", " + command.name;
+    else
+      text += fmt::format("\n  {:<18}{}", heading, command.name);
+  }
+  return text + "\n";
+}
 
 /// Options before a subcommand are those of a plain run; the subcommand would
 /// ignore or overwrite them.
@@ -92,7 +126,8 @@ command_line::command_line() : app_(program_description, "caps_runtime") {
   add_recording_commands(*this);
   add_cluster_commands(*this);
   add_reference_commands(*this);
-  // Set last, so that the commands do not inherit it.
+  // Set last, so that the commands do not inherit them.
+  app_.set_help_all_flag("--help-all", "Print all options and commands");
   app_.footer(help_footer);
 }
 
@@ -117,6 +152,13 @@ std::optional<int> command_line::parse(std::vector<std::string> arguments) {
     if (app_.get_subcommands().empty() && app_.count("--scenario") == 0)
       throw CLI::RequiredError("--scenario");
     return std::nullopt;
+  } catch (const CLI::CallForHelp&) {
+    print_text(app_.get_subcommands().empty() ? short_help(app_) : app_.help());
+    return static_cast<int>(exit_code::success);
+  } catch (const CLI::CallForAllHelp&) {
+    // CLI11's own answer would add the options of every command.
+    print_text(app_.help());
+    return static_cast<int>(exit_code::success);
   } catch (const CLI::Success& e) {
     return app_.exit(e);
   } catch (const CLI::ParseError& e) {

@@ -198,7 +198,7 @@ void declare_study_trial(CLI::App& app, trial_options& options) {
 } // namespace
 
 void add_experiment_commands(command_line& cli) {
-  cli.begin_group("Experiments and protocol tests");
+  cli.begin_group("Experiments");
   cli.add("compare", "Run several scenarios and tabulate their results.",
           declare_compare, compare_scenarios);
   cli.add_python(
@@ -211,14 +211,15 @@ void add_experiment_commands(command_line& cli) {
           "Fit the simulator's step time, link capacities, latency and host "
           "costs to a recorded run, or the host costs to a table of times.",
           declare_calibrate, calibrate_run);
+  cli.add("examples", "Copy the installed example scenarios, to edit them.",
+          declare_examples, copy_examples);
+  cli.begin_group("Your protocols");
+  cli.add("new", "Create a project with a working protocol to start from.",
+          declare_new, new_protocol);
   cli.add("test-protocol",
           "Run the conformance suite on a protocol: unreliable links, "
           "restarts, forks, determinism, convergence.",
           declare_test_protocol, test_protocol);
-  cli.add("new", "Create a project with a working protocol to start from.",
-          declare_new, new_protocol);
-  cli.add("examples", "Copy the installed example scenarios, to edit them.",
-          declare_examples, copy_examples);
   cli.add("chaos",
           "Run a scenario's protocol repeatedly under "
           "random faults and check invariants.",

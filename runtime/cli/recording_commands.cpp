@@ -98,7 +98,7 @@ void declare_merge(CLI::App& app, merge_options& options) {
 } // namespace
 
 void add_recording_commands(command_line& cli) {
-  cli.begin_group("Recordings and debugging");
+  cli.begin_group("Debugging");
   cli.add("diagnose",
           "Find the first abnormal event of a run that diverged or degraded.",
           declare_diagnose, diagnose_recording);

@@ -14,6 +14,8 @@ namespace caps {
 
 namespace {
 
+constexpr auto cluster_help_heading = "Cluster options";
+
 void reject_conflicting_shorthands(const run_options& options) {
   if (options.seed)
     reject_settings(options.settings, {"seed"}, "conflicts with --seed");
@@ -30,6 +32,9 @@ void add_placement_options(CLI::App& app, placement_options& options) {
                 "Number of local processes to distribute the nodes over; more "
                 "than one uses the real clock")
     ->check(CLI::Range(1, 1024));
+  // The help lists the remaining options under a heading of their own.
+  std::string usual_heading = app.option_defaults()->get_group();
+  app.option_defaults()->group(cluster_help_heading);
   app
     .add_option("--hosts", options.hosts,
                 "Hosts file (TOML) for a cluster run; uses the real clock")
@@ -42,6 +47,7 @@ void add_placement_options(CLI::App& app, placement_options& options) {
                 "Run on this many pods of a StatefulSet; pod 0 is the head")
     ->type_name("PODS")
     ->check(CLI::Range(size_t{2}, size_t{10'000}));
+  app.option_defaults()->group(usual_heading);
 }
 
 /// Adds the options shared by a run and `check`.
@@ -92,7 +98,8 @@ void declare_run(CLI::App& app, candidate_options& options) {
     .add_option("--rendezvous", options.rendezvous,
                 "With --hosts: be one of several head candidates, elected in "
                 "etcd://HOST:PORT,.../RUN")
-    ->type_name("URL");
+    ->type_name("URL")
+    ->group(cluster_help_heading);
   app.add_option(
     "--metrics", options.metrics_port,
     "Serve Prometheus metrics at /metrics on this local port during the run");

@@ -1,4 +1,4 @@
-"""The package's errors. Each carries the exit code that `caps_runtime --help` documents."""
+"""The package's errors. Each carries the exit code that `caps_runtime --help-all` documents."""
 
 from __future__ import annotations
 

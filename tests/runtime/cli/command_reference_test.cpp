@@ -5,6 +5,7 @@
 #include "tests/runtime/support/program.hpp"
 
 #include <set>
+#include <sstream>
 
 namespace command_reference_test {
 
@@ -95,9 +96,31 @@ TEST_CASE("the man page and completions cover every option",
   CHECK(sandbox.caps({"document", "poems"}).code == 2);
 }
 
-TEST_CASE("--help and the man page group the commands", "[command_reference]") {
+TEST_CASE("--help fits a screen and begins with an example",
+          "[command_reference]") {
   cli_sandbox sandbox;
-  CHECK_THAT(sandbox.caps({"--help"}).out,
+  auto help = sandbox.caps({"--help"});
+  CHECK(help.code == 0);
+  CHECK_THAT(help.out, starts_with("Example: caps_runtime --scenario "));
+  std::istringstream text{help.out};
+  auto line_count = 0;
+  for (std::string line; std::getline(text, line); ++line_count)
+    CHECK(line.size() <= 80);
+  CHECK(line_count < 24);
+  for (const auto& command : commands)
+    CHECK_THAT(help.out, contains(" " + command));
+  // The short help is written by hand, so its options must be shown to exist.
+  auto all_options = options_in(sandbox.caps({"--help-all"}).out);
+  for (const auto& option : options_in(help.out))
+    CHECK(all_options.count(option) == 1);
+  CHECK(all_options.count("--slurm") == 1);
+  CHECK(options_in(help.out).count("--slurm") == 0);
+}
+
+TEST_CASE("--help-all and the man page group the commands",
+          "[command_reference]") {
+  cli_sandbox sandbox;
+  CHECK_THAT(sandbox.caps({"--help-all"}).out,
              contains("\nTraining:\n  check")
                && contains("\nClusters:\n  cluster"));
   CHECK_THAT(sandbox.caps({"document", "man"}).out,

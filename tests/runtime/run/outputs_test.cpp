@@ -390,13 +390,13 @@ TEST_CASE("list shows every component of a kind", "[outputs]") {
   CHECK(sandbox.caps({"list", "rabbits"}).code == 2);
 }
 
-TEST_CASE("--version and --help succeed", "[outputs]") {
+TEST_CASE("--version and --help-all succeed", "[outputs]") {
   cli_sandbox sandbox;
   auto version = sandbox.caps({"--version"});
   CHECK(version.code == 0);
   CHECK_THAT(version.out, starts_with("caps_runtime "));
   CHECK_THAT(version.out, contains("CAF 0.17"));
-  auto help = sandbox.caps({"--help"});
+  auto help = sandbox.caps({"--help-all"});
   CHECK(help.code == 0);
   for (auto option : {"--scenario", "--out", "--seed", "--clock", "--set",
                       "--processes", "--threads", "--quiet", "--json",

@@ -23,7 +23,7 @@ def bare_python(tmp_path_factory):
 
 @pytest.mark.parametrize("command", ["report", "study"])
 def test_python_parses_the_options(sandbox, command):
-    assert f"\n  {command} " in sandbox.command("--help")
+    assert f"\n  {command} " in sandbox.command("--help-all")
     manual = sandbox.command("document", "man")
     assert rf"caps_runtime {command} \-\-help" in manual
     output = sandbox.command(command, "x", "--no-such-option", code=2)

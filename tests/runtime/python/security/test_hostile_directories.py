@@ -248,7 +248,7 @@ def victim(tmp_path_factory):
 
 def test_every_command_has_a_case(victim):
     victim.reset("empty")
-    commands = set(re.findall(r"^  ([a-z][a-z-]+)  ", victim.command("--help"), re.MULTILINE))
+    commands = set(re.findall(r"^  ([a-z][a-z-]+)  ", victim.command("--help-all"), re.MULTILINE))
     assert commands == {x.command.split()[0] for x in CASES.values()} - {"--scenario"}
 
 
