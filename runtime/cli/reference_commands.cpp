@@ -11,6 +11,8 @@ namespace {
 
 struct list_arguments : common_options {
   std::string kind;
+  /// The component to show in detail; empty to list all of the kind.
+  std::string name;
 };
 
 struct document_arguments : common_options {
@@ -19,8 +21,9 @@ struct document_arguments : common_options {
 
 exit_code list_command(const list_arguments& options,
                        const components& registry) {
-  print_text(options.json ? list_components_json(registry, options.kind)
-                          : list_components(registry, options.kind));
+  print_text(options.json
+               ? list_components_json(registry, options.kind, options.name)
+               : list_components(registry, options.kind, options.name));
   flush_standard_output();
   return exit_code::success;
 }
@@ -53,6 +56,8 @@ void declare_list(CLI::App& app, list_arguments& options) {
     ->required()
     ->type_name("{protocols,models,datasets,partitions,optimizers,schedules,"
                 "topologies,communication,compressors}");
+  app.add_option("name", options.name,
+                 "Component to show with its options [list all, one per line]");
   add_plugin_option(app, options);
   add_json_option(app, options);
 }

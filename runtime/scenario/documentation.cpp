@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <functional>
 #include <iterator>
 #include <limits>
@@ -280,16 +281,20 @@ std::vector<net_cost> costs_of(const registry<net_factory>::entry& entry) {
 }
 
 std::vector<listed_component> components_of(const components& registry,
-                                            std::string_view kind) {
+                                            std::string_view kind,
+                                            std::string_view name) {
   std::vector<listed_component> result;
   std::vector<std::string> kinds;
   for_each_kind(registry, [&](std::string_view plural, const auto& entries) {
     kinds.emplace_back(plural);
     if (plural != kind)
       return;
+    // `at` refuses an unknown name, and suggests the nearest known one.
+    const auto* chosen = name.empty() ? nullptr : &entries.at(name);
     for (const auto& entry : entries.entries())
-      result.push_back(
-        {entry.name, entry.doc, costs_of(entry), options_of(entry)});
+      if (chosen == nullptr || chosen == &entry)
+        result.push_back(
+          {entry.name, entry.doc, costs_of(entry), options_of(entry)});
   });
   if (result.empty())
     throw input_error(
@@ -299,29 +304,40 @@ std::vector<listed_component> components_of(const components& registry,
 
 } // namespace
 
-std::string list_components(const components& registry, std::string_view kind) {
+std::string list_components(const components& registry, std::string_view kind,
+                            std::string_view name) {
   std::string out;
   auto to = std::back_inserter(out);
-  for (const auto& component : components_of(registry, kind)) {
-    fmt::format_to(to, "{}\n    {}\n", component.name, component.doc);
-    for (const auto& [data, cost] : component.costs)
-      fmt::format_to(to,
-                     "    on {}: {} parameters, {} buffers, {} bytes, {} "
-                     "multiply-adds per sample\n",
-                     fmt::join(data, "x"), cost.parameters, cost.buffers,
-                     cost.bytes, cost.multiply_adds);
-    for (const auto& option : component.options)
-      fmt::format_to(to, "    {} = {}  ({}) {}\n", option.name, option.initial,
-                     option.type, option.doc);
+  auto listing = components_of(registry, kind, name);
+  if (name.empty()) {
+    size_t width = 0;
+    for (const auto& item : listing)
+      width = std::max(width, item.name.size());
+    for (const auto& item : listing)
+      fmt::format_to(to, "{:<{}}  {}\n", item.name, width, item.doc);
+    fmt::format_to(to, "\nFor details and options: caps_runtime list {} NAME\n",
+                   kind);
+    return out;
   }
+  const auto& chosen = listing.front();
+  fmt::format_to(to, "{}\n    {}\n", chosen.name, chosen.doc);
+  for (const auto& [data, cost] : chosen.costs)
+    fmt::format_to(to,
+                   "    on {}: {} parameters, {} buffers, {} bytes, {} "
+                   "multiply-adds per sample\n",
+                   fmt::join(data, "x"), cost.parameters, cost.buffers,
+                   cost.bytes, cost.multiply_adds);
+  for (const auto& option : chosen.options)
+    fmt::format_to(to, "    {} = {}  ({})\n        {}\n", option.name,
+                   option.initial, option.type, option.doc);
   return out;
 }
 
 std::string list_components_json(const components& registry,
-                                 std::string_view kind) {
+                                 std::string_view kind, std::string_view name) {
   using json_value = nlohmann::ordered_json;
   auto list = json_value::array();
-  for (const auto& component : components_of(registry, kind)) {
+  for (const auto& component : components_of(registry, kind, name)) {
     json_value entry{{"name", component.name}, {"meaning", component.doc}};
     auto& options = entry["options"] = json_value::array();
     for (const auto& option : component.options)

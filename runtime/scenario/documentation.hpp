@@ -14,13 +14,16 @@ std::string document_scenario(const components& registry);
 /// for their default options.
 std::string document_objectives(const components& registry);
 
-/// Lists all components of one kind ("protocols", "models", ..., "compressors")
-/// with their options, as plain text.
-/// @throws input_error for an unknown kind
-std::string list_components(const components& registry, std::string_view kind);
+/// Returns the text of `caps_runtime list`.
+/// @param kind "protocols", "models", ..., "compressors"
+/// @param name the component to show with its options; if empty, each component
+///   of the kind gets one line
+/// @throws input_error for an unknown kind or name
+std::string list_components(const components& registry, std::string_view kind,
+                            std::string_view name);
 
-/// Like `list_components`, as a JSON object.
+/// Like `list_components`, as a JSON object that always includes the options.
 std::string list_components_json(const components& registry,
-                                 std::string_view kind);
+                                 std::string_view kind, std::string_view name);
 
 } // namespace caps

@@ -117,7 +117,8 @@ TEST_CASE("a nondeterministic, undocumented protocol fails conformance",
                  {"unchanged fork", "FAIL"}});
   CHECK_THAT(got.out, contains("option 'strength' has no description"));
   CHECK_THAT(command_for(got.out, "options"),
-             starts_with("caps_runtime list protocols --plugin /"));
+             Catch::Matchers::Matches(
+               R"(caps_runtime list protocols \w+ --plugin /[\s\S]*)"));
 }
 
 TEST_CASE("a protocol with incomplete snapshots fails conformance",

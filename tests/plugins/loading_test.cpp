@@ -118,7 +118,7 @@ TEST_CASE("a plugin that fails to register is rejected", "[loading]") {
 TEST_CASE("list includes the components of a plugin", "[loading]") {
   auto got = list_with(plugin("fails_to_register"));
   CHECK(got.code == 0);
-  CHECK_THAT(got.out, contains("\ntwin\n"));
+  CHECK_THAT(got.out, contains("\ntwin  "));
   CHECK_THAT(cli_sandbox{}.caps({"list", "optimizers"}).out, !contains("twin"));
 }
 

@@ -61,8 +61,8 @@ if(DEFINED ENV{CAPS_LONG_TESTS})
 endif()
 
 new_project(my_sgd)
-run(out ${caps_runtime} list protocols --plugin build/my_sgd.so)
-expect("${out}" "\nmy_sgd\n    a new peer-to-peer protocol\n    gamma = 1")
+run(out ${caps_runtime} list protocols my_sgd --plugin build/my_sgd.so)
+expect("${out}" "^my_sgd\n    a new peer-to-peer protocol\n    gamma = 1")
 
 # The plugin loads from the scenario, from the resolved scenario in another
 # directory, and in worker processes.

@@ -237,7 +237,8 @@ private:
     }
     fail("options", problem.text,
          is_python ? "caps_runtime test-protocol " + options_.protocol
-                   : "caps_runtime list protocols" + plugin_option());
+                   : "caps_runtime list protocols " + options_.protocol
+                       + plugin_option());
   }
 
   /// Returns the `--plugin` option for commands that reproduce a failure.

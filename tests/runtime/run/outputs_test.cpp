@@ -374,20 +374,36 @@ TEST_CASE("list shows every component of a kind", "[outputs]") {
     auto got = sandbox.caps({"list", kind});
     CHECK(got.code == 0);
     for (const auto& x : components.entries())
-      CHECK_THAT("\n" + got.out,
-                 contains("\n" + x.name + "\n    " + x.doc + "\n"));
+      CHECK_THAT("\n" + got.out, contains("\n" + x.name + "  ")
+                                   && contains("  " + x.doc + "\n"));
+    // One line each, a blank line, and the hint at the details.
+    CHECK(std::ranges::count(got.out, '\n')
+          == std::ssize(components.entries()) + 2);
   };
   check("protocols", *registry.protocols);
   check("models", *registry.models);
   check("datasets", *registry.datasets);
   check("topologies", *registry.topologies);
-  auto models = sandbox.caps({"list", "models"}).out;
+  CHECK(sandbox.caps({"list", "rabbits"}).code == 2);
+}
+
+TEST_CASE("list shows the details of a named component", "[outputs]") {
+  cli_sandbox sandbox;
+  auto details = sandbox.caps({"list", "protocols", "pdmm_sgd"}).out;
+  CHECK_THAT(details, starts_with("pdmm_sgd\n"));
+  CHECK_THAT(details, contains("\n    mu = 200 "));
+  CHECK_THAT(details, !contains("\nadmm_sgd"));
+  std::string models;
+  for (auto model : {"lenet5", "resnet18", "least_squares"})
+    models += sandbox.caps({"list", "models", model}).out;
   for (auto part :
        {"    on 1x28x28: 61706 parameters, 0 buffers, 246824 bytes, ",
         "    on 3x32x32: 11173962 parameters, 9600 buffers, 44734248 bytes, ",
         "    on 16: 17 parameters, 0 buffers, 68 bytes, 16 multiply-adds"})
     CHECK_THAT(models, contains(part));
-  CHECK(sandbox.caps({"list", "rabbits"}).code == 2);
+  auto misspelled = sandbox.caps({"list", "protocols", "scafold"});
+  CHECK(misspelled.code == 2);
+  CHECK_THAT(misspelled.err, contains("did you mean 'scaffold'"));
 }
 
 TEST_CASE("--version and --help-all succeed", "[outputs]") {
