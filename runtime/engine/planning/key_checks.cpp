@@ -275,6 +275,35 @@ void warn_of_late_messages(const run_plan& plan, source_map& locations) {
                                to_text(e.communication.timeout)));
 }
 
+/// Warns if several weight files would consist mostly of the same frozen
+/// tensors, such as the base model of LoRA. A user who sets
+/// `checkpoint.tensors` to either value has decided, and gets no warning.
+void warn_of_frozen_copies(const run_plan& plan, source_map& locations) {
+  constexpr double frozen_values_min = 1e6; // 4 MB per file in float32
+  if (!plan.facts.has_weights || locations.is_set("checkpoint.tensors")
+      || plan.scenario.checkpoint_tensors != "all")
+    return;
+  double frozen_values = 0;
+  for (const auto& entry : plan.training.layout().frozen()) {
+    double entry_values = 1;
+    for (auto extent : entry.shape)
+      entry_values *= static_cast<double>(extent);
+    frozen_values += entry_values;
+  }
+  auto has_several_files = (plan.scenario.nodes > 1 && plan.result.includes(0))
+                           || plan.scenario.checkpoint_every > 0
+                           || plan.scenario.checkpoint_every_steps > 0
+                           || plan.scenario.checkpoint_best;
+  if (has_several_files && frozen_values >= frozen_values_min
+      && frozen_values > static_cast<double>(plan.facts.parameters))
+    locations.warn(
+      "checkpoint.tensors",
+      fmt::format("each weight file will repeat the model's {:.1f} million "
+                  "frozen values; set checkpoint.tensors = \"trained\" to omit "
+                  "them, or \"all\" to keep them without this warning",
+                  frozen_values / 1e6));
+}
+
 /// Returns the network's keys and tables that cannot matter, with the reason.
 std::vector<std::pair<std::string, std::string_view>>
 ineffective_network_keys(const run_plan& plan) {
@@ -529,6 +558,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   warn_of_lossy_links(plan, locations);
   warn_of_idle_trace(plan, locations);
   warn_of_late_messages(plan, locations);
+  warn_of_frozen_copies(plan, locations);
   warn_of_link_backlog(plan, locations);
   warn_unreached_milestones(plan, locations);
   auto round = x.protocol.factory()->local_steps();

@@ -61,6 +61,20 @@ def test_no_file_of_a_run_holds_the_frozen_tensors(box):
         assert_close(box.weights("next")[name], x.data)
 
 
+def test_copies_of_a_large_frozen_part_get_a_warning(box):
+    (box.path / "default.toml").write_text(BUILT_IN.replace('checkpoint.tensors = "trained"', ""))
+    large = "data.height=32", "data.width=32", "model.hidden=[1000]"
+
+    def check(*settings):
+        return box.command("check", "default.toml", *(f"--set={x}" for x in settings))
+
+    output = box.train("default", *large)
+    assert '1.0 million frozen values; set checkpoint.tensors = "trained"' in output
+    assert "frozen values" not in check()
+    for setting in "checkpoint.tensors=all", "checkpoint.tensors=trained", "protocol.name=sync_sgd":
+        assert "frozen values" not in check(*large, setting)
+
+
 def test_a_built_in_model_omits_what_a_policy_freezes(box):
     box.train("mlp", "checkpoint.tensors=all", out="whole")
     box.train("mlp")
