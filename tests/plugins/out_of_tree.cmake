@@ -37,6 +37,14 @@ if(SANITIZE)
 endif()
 run(out ${CMAKE_COMMAND} --install ${BUILD} --prefix ${prefix})
 
+# `examples` copies nested directories, but not the bytecode that pip adds.
+file(WRITE ${prefix}/share/caps/scenarios/examples/__pycache__/task.pyc "")
+run(out ${caps_runtime} examples --out copied)
+expect_same_file(copied/examples/README.md installed/share/caps/scenarios/examples/README.md)
+if(EXISTS ${folder}/copied/examples/__pycache__)
+  message(FATAL_ERROR "examples has copied __pycache__")
+endif()
+
 # Creates and builds a project, and changes `folder` to it.
 macro(new_project name)
   set(folder ${SCRATCH}/${name})
