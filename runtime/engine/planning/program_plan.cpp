@@ -113,4 +113,13 @@ void plan_open_ended_training(training_config& training) {
   training.steps_per_epoch = training.unit == progress_unit::round ? 1 : 10;
 }
 
+void reject_launched_program(const loaded_scenario& loaded,
+                             std::string_view reason) {
+  if (loaded.scenario.protocol.factory()->program())
+    throw input_error(
+      fmt::format("{}: protocol.name: {} runs a launched program, but {}",
+                  loaded.locations.location("protocol.name"),
+                  loaded.scenario.protocol.name(), reason));
+}
+
 } // namespace caps

@@ -16,4 +16,11 @@ void plan_program(scenario& x, const source_map& locations);
 /// Lets the program decide when the run ends.
 void plan_open_ended_training(training_config& training);
 
+/// Refuses a launched program, for a command that rewrites the scenario before
+/// planning it. With a plan, use `run_facts::require_model` instead.
+/// @param reason why the command cannot run a program, and what to do instead
+/// @throws input_error if the scenario's protocol runs a launched program
+void reject_launched_program(const loaded_scenario& loaded,
+                             std::string_view reason);
+
 } // namespace caps

@@ -1,6 +1,7 @@
 #include "runtime/experiments/chaos/chaos.hpp"
 
 #include "runtime/engine/planning/communication_setup.hpp"
+#include "runtime/engine/planning/program_plan.hpp"
 #include "runtime/experiments/chaos/fault_sampler.hpp"
 #include "runtime/os/jobs.hpp"
 #include "runtime/run/resource_estimate.hpp"
@@ -95,6 +96,8 @@ public:
     : options_(options), registry_(registry), on_progress_(on_progress) {
     reject_replaced_settings(options.settings);
     auto loaded = load_scenario(options.scenario, options.settings, registry);
+    reject_launched_program(loaded, "chaos must train its own test problem; "
+                                    "choose a built-in protocol or your own");
     normalize_scenario(loaded);
     auto& x = loaded.scenario;
     auto communication = plan_communication(x, loaded.locations).second;

@@ -90,6 +90,12 @@ def test_script_gets_its_arguments_and_ends_as_in_python(sandbox):
     assert "unknown option" in launch(sandbox, "--nproc-per-node 2 script.py", code=2)
 
 
+def test_chaos_refuses_a_launched_program(sandbox):
+    (sandbox.path / "s.toml").write_text('protocol.name = "torch_distributed"')
+    output = sandbox.command("chaos", "s.toml", code=2)
+    assert "protocol.name: torch_distributed runs a launched program, but chaos" in output
+
+
 # -- time
 
 
