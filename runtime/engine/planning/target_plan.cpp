@@ -143,6 +143,17 @@ void plan_target(run_plan& plan, bool whole_tensors,
         "target: the message size of protocol.compressor depends on the matrix "
         "shapes; "
         "set target.config, python or shapes instead of parameters");
+    // A robust rule makes the ring gather each fragment's compressed messages,
+    // and `message_projection` does not know the shapes within a fragment.
+    if (plan.training.protocol->timing().fragments > 1
+        && protocol_choice(plan.scenario, "compressor") == "powersgd"
+        && resolved_value(plan.scenario, "protocol", "aggregation",
+                          std::string{"mean"})
+             != "mean")
+      throw input_error(
+        "target: cannot project the PowerSGD factors of fragments under robust "
+        "aggregation; set protocol.aggregation = \"mean\", or use another "
+        "compressor");
     auto sizes = group_field_sizes();
     for (auto& size : plan.training.protocol->field_sizes())
       sizes.push_back(std::move(size));

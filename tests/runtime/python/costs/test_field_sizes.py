@@ -104,3 +104,11 @@ def test_an_allreduce_does_not_scale_buffers(box, dtype, width):
     protocol = f"protocol={{name='allreduce_sgd', allreduce_dtype='{dtype}'}}"
     sent = traffic(box, "nodes.count=2", "training={steps=3, batch_size=4}", protocol, scenario="t")
     assert sent == approx(2 * 3 * width * 1e9, rel=1e-5)
+
+
+def test_check_refuses_gathered_factors_of_fragments(box):
+    protocol = "protocol={name='streaming_diloco', fragments=2, compressor='powersgd'}"
+    command = "check", "s.toml", "--set=nodes.count=3", f"--set={TARGET}", f"--set={protocol}"
+    box.command(*command)
+    output = box.command(*command, "--set=protocol.aggregation=median", code=2)
+    assert "cannot project the PowerSGD factors of fragments" in output
