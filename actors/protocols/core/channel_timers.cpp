@@ -181,6 +181,11 @@ void channel::probe(pending_wait& wait, node_id id) {
       auto reason = fmt::format("it has been silent for {:.3f} s and answers "
                                 "no probe (communication.timeout is {})",
                                 to_seconds(silence), to_text(plan().timeout));
+      // A node that has finished answers no probes either. This node cannot
+      // tell the causes apart, so the error of the run names all of them.
+      if (wait.options.required)
+        reason += "; that node has failed, is unreachable, or has finished "
+                  "without taking part in this operation";
       if (!give_up(id, reason, error_code::deadline_passed))
         drop_member(wait, id, reason); // it was lost before the wait began
       return;

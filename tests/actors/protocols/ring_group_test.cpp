@@ -119,6 +119,20 @@ TEST_CASE("a ring completes no mismatched operations", "[ring_group]") {
     CHECK_FALSE(result_at(network[id]).has_value());
 }
 
+TEST_CASE("a timeout says that a node may have skipped the operation",
+          "[ring_group]") {
+  fake_network network{2, single([](single_peer& self, node_id id) {
+                         if (id == 1)
+                           self.finish();
+                         else
+                           self.ring.average(self.weights(), "keep");
+                       })};
+  form_ring(network, {0, 1});
+  network.run();
+  CHECK_THAT(network[0].failure, Contains("from node 1"));
+  CHECK_THAT(network[0].failure, Contains("finished without taking part"));
+}
+
 TEST_CASE("a ring starts from the weights of node 0", "[ring_group]") {
   fake_network network{3, single([](single_peer& self, node_id) {
                          self.ring.average(self.weights(), "keep");
