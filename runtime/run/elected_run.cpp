@@ -35,8 +35,9 @@ using namespace std::chrono_literals;
 constexpr auto campaign_interval = 250ms;
 constexpr auto lease_check_interval = 50ms;
 
-/// Rejects what would otherwise fail only after an election or a failover. Also
-/// lets `load_run` re-execute the program before it holds a lease.
+/// Rejects options that would otherwise fail only after an election or a
+/// failover. `load_run` may re-execute this process, which is another reason to
+/// call it here, before the process holds a lease.
 void check_candidate(const run_options& options, const components& registry) {
   if (options.hosts.empty() || options.out.empty())
     throw input_error("--rendezvous requires --hosts, and --out on storage "
@@ -96,8 +97,8 @@ public:
     retry([&] { election_.proclaim(address.text()); });
   }
 
-  void commit(const run_commit& x) const {
-    if (!retry([&] { return election_.commit(x.text()); }))
+  void commit(const run_commit& record) const {
+    if (!retry([&] { return election_.commit(record.text()); }))
       step_down();
   }
 
@@ -226,6 +227,8 @@ exit_code run_as_candidate(const candidate_options& options,
   ignore_sigpipe();
   await_election(election, options.quiet);
   leadership leader{election};
+  // The last commit says how far earlier leaders got; term 0 means that none
+  // began to train.
   auto last = leader.committed();
   auto folder = term_directory(options.out, last.term);
   if (last.term != 0 && !std::filesystem::exists(folder))

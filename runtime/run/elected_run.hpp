@@ -6,8 +6,13 @@
 
 #include <string>
 
+// Lets a cluster run survive the loss of its head (--rendezvous). Several
+// candidates elect a leader through etcd, and the leader acts as the head. A
+// term is the time in office of one leader.
+
 namespace caps {
 
+/// The options of a run whose head is elected.
 struct candidate_options : run_options {
   /// An `etcd_url`; empty for a run without an election.
   std::string rendezvous;

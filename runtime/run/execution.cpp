@@ -79,6 +79,7 @@ execution::execution(const run_plan& plan, run_settings& settings,
       = check_memory(plan, hosts_ ? std::nullopt : std::optional{processes}))
     warnings_.push_back(*warning);
   settings.has_remote_hosts = hosts_.has_value();
+  // On hosts, each node process opens the ledgers of its own nodes.
   std::vector<node_id> local_nodes(hosts_ ? 0 : plan.nodes.size());
   std::iota(local_nodes.begin(), local_nodes.end(), node_id{0});
   open_privacy_ledgers(plan, local_nodes, settings.resumes);
@@ -89,7 +90,8 @@ execution::execution(const run_plan& plan, run_settings& settings,
   } else if (processes > 1) {
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
-    // No worker sees the data that its nodes share with those of another.
+    // A private run must detect samples that two nodes have in common. A node
+    // process loads only the data of its own nodes, so the head checks all.
     if (plan.training.privacy != nullptr)
       load_all_node_data(plan);
   } else {
@@ -101,6 +103,7 @@ execution::execution(const run_plan& plan, run_settings& settings,
 run_end execution::run(const std::filesystem::path& out,
                        const run_services& services, memory_meter& memory,
                        std::optional<uint16_t> metrics_port) {
+  // The tracker answers the status command and the Prometheus endpoint.
   live_status_tracker tracker{services.observer, plan_.scenario.name,
                               plan_.training.nodes,
                               plan_.training.report_unit()};
@@ -125,10 +128,10 @@ run_end execution::run(const std::filesystem::path& out,
 std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& spec) {
   return std::make_unique<heartbeat>(
     STDIN_FILENO,
-    [i = spec.process] {
+    [process = spec.process] {
       print_diagnostic(
         "process {}: error: no heartbeat from the launching process for {} s\n",
-        i, heartbeat::limit.count());
+        process, heartbeat::limit.count());
       ::_exit(static_cast<int>(exit_code::lost));
     },
     failure_detector{heartbeat::limit}, ::getppid());
@@ -137,7 +140,8 @@ std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& spec) {
 void write_exit_reason(const launch_spec& spec,
                        const std::filesystem::path& scenario_file,
                        const release_policy& disclosures, const error& reason) {
-  // These two name only paths that the head has sent.
+  // These two kinds of error are safe to send, because they name only paths
+  // that came from the head.
   auto is_public
     = disclosures.allows(disclosure::text)
       || dynamic_cast<const policy_refusal*>(&reason) != nullptr
@@ -161,10 +165,12 @@ exit_code run_launched_worker(const run_plan& plan,
   if (spec.network && !nodes.empty())
     check_host_memory(plan, nodes);
   open_privacy_ledgers(plan, nodes, spec.continues());
-  for (const auto& x : load_node_data(plan, nodes))
-    print_diagnostic("process {}: warning: {}\n", spec.process, x);
+  for (const auto& warning : load_node_data(plan, nodes))
+    print_diagnostic("process {}: warning: {}\n", spec.process, warning);
   auto recording = make_part_recorder(plan, spec);
   auto end = run_worker_process(plan, settings, spec, recording.get());
+  // The recording goes to the head, so it may get a placeholder for the error.
+  // The full text goes to this host's standard error.
   auto is_public
     = end.text.empty() || plan.training.disclosures.allows(disclosure::text);
   if (recording)

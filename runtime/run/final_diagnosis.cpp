@@ -17,6 +17,7 @@ std::string final_diagnosis(const run_plan& plan, const run_settings& settings,
     return ended_badly
              ? "To find the cause, repeat the run with --record events.\n"
              : "";
+  // The diagnosis calls this only if it must re-execute a part of the run.
   auto own_plan = [&](recording_file&) {
     if (settings.processes > 1 && plan.data.train->is_private())
       throw error("the nodes' data is private");

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// What `caps_runtime fork` tells the debugger that has started it. They share
-/// a memory file, so the outcome so far survives a killed fork.
+/// The result that `caps_runtime fork` reports to the debugger that started it.
+/// The fork writes it to a memory file that both processes have open, so the
+/// debugger can read it even if the fork is killed.
 struct fork_outcome {
   /// Whether the output directory holds a new run, which may have failed.
   bool has_run = false;

@@ -37,7 +37,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Refuses settings that only a fork at the start accepts.
+/// Thrown for settings that cannot change during a run, but that a fork at the
+/// start would accept.
 class late_change_error final : public input_error {
 public:
   using input_error::input_error;
@@ -56,8 +57,8 @@ fs::path fork_trace_directory(const fs::path& out, bool force) {
 }
 
 bool changes_network(const std::string& setting) {
-  return std::ranges::any_of(tables_of_setting(setting), [](const auto& x) {
-    return x == "network" || x == "host" || x == "site";
+  return std::ranges::any_of(tables_of_setting(setting), [](const auto& table) {
+    return table == "network" || table == "host" || table == "site";
   });
 }
 
@@ -154,6 +155,7 @@ public:
     }
     if (auto text = check_memory(plan_, 1))
       warn(*text);
+    // A run snapshot saves re-executing the events before it.
     if (point.from) {
       reports_.original = &file_;
       settings.from = &*point.from;
@@ -170,7 +172,8 @@ public:
     try {
       return run_and_report(plan_, settings, reports_, execute);
     } catch (const late_change_error&) {
-      // Another caller, such as the viewer, may have opened the run by now.
+      // Only the debugger's fork removes the refused run. Another caller, such
+      // as the viewer, may have opened it by now.
       if (options_.outcome_fd >= 0)
         remove_refused_run();
       throw;
@@ -178,6 +181,8 @@ public:
   }
 
 private:
+  /// Returns the latest point at or before event `requested` at which the
+  /// settings can change, and warns if that is an earlier event.
   fork_point choose_point(int64_t requested) {
     check_fork(file_, requested);
     auto latest
@@ -207,8 +212,11 @@ private:
                                   options_.recording.string(), after);
   }
 
+  /// Changes the plan so that the new settings apply after event `after`.
   void change_plan(int64_t after) {
     auto changes = options_.settings;
+    // A new length applies to the whole plan. The other settings become a
+    // change that takes effect during the run.
     if (auto length = take_length_settings(changes); !length.empty()) {
       auto last = last_before_final_rounds(file_, plan_);
       plan_ = extended_plan(file_, plan_, length, registry_);
@@ -242,13 +250,15 @@ private:
         "to them; to predict another network, use 'calibrate'");
   }
 
-  /// The traces of a refused fork would block the next attempt.
+  /// Removes the timing traces of a refused fork, because they would block the
+  /// next attempt.
   void remove_new_traces() const {
     if (std::error_code ignored; are_traces_new_)
       fs::remove_all(traces_, ignored);
   }
 
-  /// Keeps files in the output directory that are not results.
+  /// Deletes the results of a refused fork, but no other files in its
+  /// directory.
   void remove_refused_run() const {
     output_directory{reports_.out, true}.commit();
     std::error_code not_empty;

@@ -11,6 +11,7 @@
 
 namespace caps {
 
+/// The options of the `fork` command.
 struct fork_options : common_options {
   std::filesystem::path recording;
   /// The position from which `settings` apply; see `move_to_position`.
@@ -34,8 +35,8 @@ inline constexpr std::string_view fork_at_start_advice
   = "; to run these settings from the start, fork with --at start";
 
 /// Branches a recording at an event and continues it with new settings on the
-/// virtual clock. At the start, it runs the recorded scenario anew with these
-/// settings, which may then also be those that are fixed during a run.
+/// virtual clock. A fork at the start runs the recorded scenario anew, so it
+/// can also change settings that are fixed during a run.
 /// @returns the outcome of the new run
 /// @throws input_error if the event does not exist or a key cannot change
 /// @throws data_error if the recording is corrupt

@@ -17,6 +17,7 @@ namespace caps {
 
 namespace {
 
+/// Translates a script or module and its arguments into scenario overrides.
 std::vector<std::string> command_settings(const launch_options& options) {
   auto word = options.command.begin();
   auto is_module = *word == "-m" || *word == "--module";
@@ -64,6 +65,7 @@ exit_code launch_program(const launch_options& options,
     + toml_string(std::filesystem::current_path().string()));
   if (options.emulates_cuda)
     run.settings.emplace_back("protocol.emulate_cuda=true");
+  // The user's overrides come last, so that they take precedence.
   std::ranges::copy(options.settings, std::back_inserter(run.settings));
   if (!options.json)
     send_program_output_to(STDOUT_FILENO);

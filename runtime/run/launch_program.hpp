@@ -8,11 +8,13 @@
 
 namespace caps {
 
-/// A run with either a script or a Flower app.
+/// The options of the `launch` command, which simulates an unmodified
+/// torch.distributed script or Flower app.
 struct launch_options : run_options {
   /// A script, or "-m" and a module, followed by its arguments.
   std::vector<std::string> command;
-  /// Whether it starts a Flower simulation instead of being a rank.
+  /// Whether the script starts a Flower simulation. Otherwise each node runs
+  /// the script as one rank.
   bool is_flower_script = false;
   bool emulates_cuda = false;
   /// The directory of a Flower app, and overrides of its configuration.

@@ -20,8 +20,8 @@ void write_report(const run_plan& plan, const run_settings& settings,
     request.run = options.out;
     request.threads = settings.threads;
     auto data = report_data(request, plan, progress);
-    for (const auto& x : data["analysis"]["remarks"])
-      log.warn("report: {}", x.get<std::string>());
+    for (const auto& remark : data["analysis"]["remarks"])
+      log.warn("report: {}", remark.get<std::string>());
     progress.begin("writing the report");
     run_python_command("render-report", {options.out.string()},
                        json_line(data));
@@ -34,11 +34,11 @@ void write_report(const run_plan& plan, const run_settings& settings,
 tensorboard_observer& add_tensorboard_observer(const run_plan& plan,
                                                const std::filesystem::path& out,
                                                observers& all) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   tensorboard_run_info run_info;
-  run_info.settings = hyperparameters_of(to_toml(plan.scenario), x.name);
+  run_info.settings = hyperparameters_of(to_toml(plan.scenario), scenario.name);
   run_info.roles = plan.facts.outline.roles;
-  run_info.unit = x.report_unit();
+  run_info.unit = scenario.report_unit();
   return all.add<tensorboard_observer>(out / tensorboard_directory,
                                        std::move(run_info));
 }

@@ -6,6 +6,8 @@
 
 #include <filesystem>
 
+// The outputs that `run_and_report` writes only if [report] asks for them.
+
 namespace spdlog {
 class logger;
 } // namespace spdlog

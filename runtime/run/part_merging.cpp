@@ -46,15 +46,15 @@ recording_outcome merge_run_parts(const recording_part_paths& parts,
     result.warnings = report.remarks;
     result.bytes = report.bytes;
     result.snapshots_left_out = report.snapshots_left_out;
-    for (const auto& x : report.clocks)
-      log.info("recording: {}", x);
+    for (const auto& line : report.clocks)
+      log.info("recording: {}", line);
     for (const auto& remark : report.remarks) {
       log.warn("recording: {}", remark);
       print_diagnostic("warning: recording: {}\n", remark);
     }
     if (files.size() == processes + 1 && report.parts == processes) {
-      for (const auto& x : part_file_names(parts, processes))
-        std::filesystem::remove(parts.folder / x);
+      for (const auto& name : part_file_names(parts, processes))
+        std::filesystem::remove(parts.folder / name);
     } else {
       auto text
         = fmt::format("the available recording parts are kept in {} so that "

@@ -52,22 +52,22 @@ namespace {
 std::optional<target_description> describe_target(const run_plan& plan) {
   if (plan.training.target == nullptr)
     return {};
-  const auto& x = plan.scenario.target;
-  return target_description{.name = x.name,
+  const auto& target = plan.scenario.target;
+  return target_description{.name = target.name,
                             .parameters = plan.training.target->layout.numel(),
-                            .dtype = x.dtype,
-                            .tokens_per_step = x.tokens_per_step,
-                            .timing_only = x.timing_only,
+                            .dtype = target.dtype,
+                            .tokens_per_step = target.tokens_per_step,
+                            .timing_only = target.timing_only,
                             .note = plan.facts.outline.target_note};
 }
 
 run_description describe_run(const run_plan& plan,
                              const run_settings& settings) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   const auto& training = plan.training;
-  return {.scenario = x.name,
-          .clock = x.clock,
-          .protocol = x.protocol.name(),
+  return {.scenario = scenario.name,
+          .clock = scenario.clock,
+          .protocol = scenario.protocol.name(),
           .task_optimizer
           = plan.optimizers.inner.value_or(task_optimizer{}).name,
           .task_outer_optimizer
@@ -85,7 +85,8 @@ run_description describe_run(const run_plan& plan,
           .duration_seconds = to_seconds(training.times.duration)};
 }
 
-/// Simulates the runs from which this one is extrapolated, besides itself.
+/// An extrapolated run predicts its totals from several short simulations. The
+/// run itself is the first of them, and this function simulates the others.
 std::vector<run_totals> time_longer_runs(const run_plan& plan,
                                          const run_settings& settings,
                                          const report_options& options) {
@@ -240,8 +241,8 @@ private:
   bool committed_ = false;
 };
 
-/// Keeps the Python files in the run's directory. Code may import further ones
-/// at any time.
+/// Copies the scenario's Python files to the run's directory. It looks for new
+/// files at each event, because code can import a module at any time.
 class source_writer final : public run_observer {
 public:
   source_writer(output_directory& results, const source_files& sources)
@@ -283,16 +284,18 @@ previous_results_directory(const output_directory& results,
            : std::filesystem::path{};
 }
 
-/// A trace is usually longer than the run, so only its first change must occur.
+/// Warns if the run ends before the first change in its availability trace.
+/// Later changes may be missed, because a trace is usually longer than the run.
 void watch_availability(const run_plan& plan, status_tracker& status) {
   if (plan.membership == nullptr)
     return;
   constexpr auto never = fault::duration::max();
   auto first = never;
-  for (const auto& x : plan.membership->faults)
-    if (x.kind == fault_kind::unavailable)
+  for (const auto& outage : plan.membership->faults)
+    if (outage.kind == fault_kind::unavailable)
       first
-        = std::min(first, x.starts_offline() ? x.lasts.value_or(never) : x.at);
+        = std::min(first, outage.starts_offline() ? outage.lasts.value_or(never)
+                                                  : outage.at);
   if (first != never)
     status.warn_unless_reached(
       to_seconds(first),
@@ -301,6 +304,7 @@ void watch_availability(const run_plan& plan, status_tracker& status) {
                   to_text(first)));
 }
 
+/// Warns of faults that are scheduled after the end of training.
 void watch_faults(const run_plan& plan, status_tracker& status) {
   watch_availability(plan, status);
   if (plan.changes)
@@ -325,13 +329,14 @@ recorder_options recording_options(const run_plan& plan) {
   return result;
 }
 
-/// On the virtual clock, the scenario itself specifies every straggler.
+/// Warns if slow workers bias a real-clock run on non-IID data. On the virtual
+/// clock, the scenario itself specifies every straggler.
 void watch_stragglers(const run_plan& plan, status_tracker& status) {
-  const auto& x = plan.scenario;
-  if (x.clock == "real" && plan.facts.outline.roles.servers > 0
+  const auto& scenario = plan.scenario;
+  if (scenario.clock == "real" && plan.facts.outline.roles.servers > 0
       && !plan.facts.shares_steps && !has_iid_shards(plan)
       && !plan.training.times.has_duration())
-    status.watch_stragglers(static_cast<node_id>(x.nodes));
+    status.watch_stragglers(static_cast<node_id>(scenario.nodes));
 }
 
 /// Warns of a duration that is too short, or of the lack of one.
@@ -369,6 +374,8 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
   }
   if (recorder_settings.level == recording_level::off)
     return nullptr;
+  // With several processes, the node processes record the events. The head
+  // records only metrics, in a file that is merged with theirs after the run.
   if (settings.processes > 1
       && recorder_settings.level > recording_level::metrics) {
     recorder_settings.level = recording_level::metrics;
@@ -543,11 +550,12 @@ std::unique_ptr<recorder> make_part_recorder(const run_plan& plan,
   recorder_settings.resumes = spec.incarnation > 0;
   recorder_settings.start_time = spec.resume_time;
   recorder_settings.budget /= static_cast<int64_t>(processes);
-  recorder_settings.on_failure = [i = spec.process](const std::string& reason) {
-    print_diagnostic(
-      "process {}: error: recording stopped: {}; the run continues\n", i,
-      reason);
-  };
+  recorder_settings.on_failure
+    = [process = spec.process](const std::string& reason) {
+        print_diagnostic(
+          "process {}: error: recording stopped: {}; the run continues\n",
+          process, reason);
+      };
   return std::make_unique<recorder>(std::move(recorder_settings),
                                     recording_metadata_of(plan));
 }

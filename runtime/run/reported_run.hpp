@@ -15,6 +15,9 @@
 #include <string>
 #include <vector>
 
+// Connects a run to its outputs: the result files, the recording, the log and
+// the console. New, resumed and forked runs all go through `run_and_report`.
+
 namespace caps {
 
 class memory_meter;
@@ -49,6 +52,7 @@ struct report_options {
   bool json = false;
   /// May be null.
   external_observer* extra_observer = nullptr;
+  /// Receives each row of metrics.csv; may be empty.
   metrics_csv::listener on_row{};
   /// Called when the nodes begin to run; may be empty.
   std::function<void()> on_training{};

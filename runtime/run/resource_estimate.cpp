@@ -48,12 +48,12 @@ constexpr double refusal_margin = 1.1;
 
 /// Expected local steps of all clients in a federated run.
 double steps_of_clients(const run_plan& plan, const federated_rounds& rounds) {
-  const auto& e = plan.training;
+  const auto& training = plan.training;
   double sum = 0;
   for (int64_t node = 0; node < plan.scenario.nodes; ++node) {
-    auto batches = batches_per_pass(plan, e.sampling, node);
+    auto batches = batches_per_pass(plan, training.sampling, node);
     sum += static_cast<double>(
-      rounds.local_steps_of((batches - 1) / e.accumulation_steps + 1));
+      rounds.local_steps_of((batches - 1) / training.accumulation_steps + 1));
   }
   auto clients = plan.scenario.nodes;
   return sum / static_cast<double>(clients)
@@ -72,6 +72,7 @@ int64_t evaluation_count(const run_plan& plan) {
   if (every.empty())
     return estimated_positions(plan);
   auto last = estimated_positions(plan) - 1;
+  // Count the multiples of either interval, and those of both only once.
   auto a = every.front(), b = every.back();
   auto common = last / a / (b / std::gcd(a, b));
   return last / a + last / b - common + 1;
@@ -79,12 +80,12 @@ int64_t evaluation_count(const run_plan& plan) {
 
 /// Total samples evaluated during a run.
 double evaluated_samples(const run_plan& plan) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   auto test = plan.data.test ? plan.data.test->size() : 0;
-  if (x.test_samples > 0)
-    test = std::min(test, x.test_samples);
-  auto measured = plan.training.servers.empty() ? x.nodes : 1;
-  auto models = measured + (x.evaluation_mean_model ? 1 : 0);
+  if (scenario.test_samples > 0)
+    test = std::min(test, scenario.test_samples);
+  auto measured = plan.training.servers.empty() ? scenario.nodes : 1;
+  auto models = measured + (scenario.evaluation_mean_model ? 1 : 0);
   return static_cast<double>(evaluation_count(plan) * models)
          * static_cast<double>(test + std::ssize(plan.validation_samples));
 }
@@ -98,8 +99,9 @@ int64_t resident_models(const run_plan& plan) {
 
 // -- node state ---------------------------------------------------------------
 
-/// Returns the parameters of `model` with short dimensions. It includes the
-/// personal ones, which the optimizer's patterns may name.
+/// Returns a copy of the layout with at most 16 elements per dimension, on
+/// which an optimizer's state is cheap to measure. The copy includes the
+/// personal parameters, because the optimizer's patterns may name them.
 std::shared_ptr<const parameter_layout>
 miniature_of(const parameter_layout& model) {
   constexpr int64_t extent_max = 16;
@@ -142,14 +144,14 @@ double outer_share(const run_plan& plan, const node_config& node) {
   return node.role == node_role::parameter_server ? 1 / servers : 0;
 }
 
-/// One node for each role and in-degree among `nodes`, or among all if that is
-/// empty, with the number of such nodes. Protocols measure their components,
-/// which is too slow to repeat for every node.
+/// Groups `nodes` (all nodes if empty) by role and in-degree, and returns one
+/// node of each group with the group's size. A protocol estimates its memory by
+/// running its components, which is too slow to repeat for every node.
 std::vector<std::pair<const node_config*, double>>
 node_kinds(const run_plan& plan, std::span<const node_id> nodes = {}) {
   std::vector<std::pair<const node_config*, double>> result;
-  auto kind = [](const node_config* x) {
-    return std::pair{x->role, x->in_neighbors.size()};
+  auto kind = [](const node_config* config) {
+    return std::pair{config->role, config->in_neighbors.size()};
   };
   for (const auto& node : plan.nodes) {
     if (!nodes.empty() && std::ranges::find(nodes, node.id) == nodes.end())
@@ -171,37 +173,41 @@ memory_cost memory_of_nodes(const run_plan& plan,
                             std::span<const node_id> nodes = {}) {
   if (!plan.facts.has_model)
     return {};
-  const auto& e = plan.training;
+  const auto& training = plan.training;
   const auto& [inner, outer] = plan.optimizers;
-  auto optimizer = inner ? inner->state_vectors
-                         : optimizer_vectors_of(
-                             *e.optimizer, miniature_of(plan.model->layout()));
-  // The protocol has counted its own outer optimizer.
-  auto outer_change = outer ? outer->state_vectors
-                                - e.protocol->outer_optimizer_vectors().value()
-                            : 0;
+  auto optimizer = inner
+                     ? inner->state_vectors
+                     : optimizer_vectors_of(*training.optimizer,
+                                            miniature_of(plan.model->layout()));
+  // The protocol's estimate includes its own outer optimizer. If the task
+  // replaces that optimizer, add the difference.
+  auto outer_change
+    = outer ? outer->state_vectors
+                - training.protocol->outer_optimizer_vectors().value()
+            : 0;
   memory_cost result{.compression = 0};
   for (const auto& [node, count] : node_kinds(plan, nodes)) {
-    auto own = e.protocol->memory(setting_of(plan, *node, 0));
+    auto own = training.protocol->memory(setting_of(plan, *node, 0));
     own.resident += outer_change * outer_share(plan, *node);
     own.stored += outer_change * outer_share(plan, *node);
     // The model of the last complete round; see `model_selector`.
-    if (e.times.is_enabled() && e.servers.empty() && e.is_synchronous()
-        && !e.protocol->has_outer_model()) {
+    if (training.times.is_enabled() && training.servers.empty()
+        && training.is_synchronous() && !training.protocol->has_outer_model()) {
       own.resident += 1;
       own.stored += 1;
     }
     auto moments = optimizer * optimizer_share(plan, *node);
     // The result of a worker's local steps waits beside the node's own model.
-    if (e.describe_model().has_workers && node->duties.has_data
-        && (e.has_idle_nodes || plan.facts.outline.local_steps > 1))
-      own.resident
-        += 2 * optimizer_share(plan, *node) + (e.has_idle_nodes ? 0 : moments);
+    if (training.describe_model().has_workers && node->duties.has_data
+        && (training.has_idle_nodes || plan.facts.outline.local_steps > 1))
+      own.resident += 2 * optimizer_share(plan, *node)
+                      + (training.has_idle_nodes ? 0 : moments);
     if (node->device.value_or(at::kCPU).is_cpu())
       result.resident += count * (own.resident + moments);
     // Federated runs are saved as a round begins, before any local step.
-    result.stored += count * (own.stored + (e.has_idle_nodes ? 0 : moments));
-    result.compression += count * own.compression / e.nodes;
+    result.stored
+      += count * (own.stored + (training.has_idle_nodes ? 0 : moments));
+    result.compression += count * own.compression / training.nodes;
   }
   return result;
 }
@@ -222,13 +228,13 @@ double reported_bytes(const run_plan& plan) {
 
 /// How often nodes offer their parameters to the recorder before the end.
 int64_t snapshot_rounds(const run_plan& plan) {
-  const auto& e = plan.training;
+  const auto& training = plan.training;
   auto frequency = intervals_of(plan).snapshots;
   if (frequency.per_epoch > 0)
     return (estimated_steps(plan) - 1)
-           * std::min(frequency.per_epoch, e.steps_per_epoch)
-           / e.steps_per_epoch;
-  auto last = (estimated_steps(plan) - 1) / e.steps_per_unit();
+           * std::min(frequency.per_epoch, training.steps_per_epoch)
+           / training.steps_per_epoch;
+  auto last = (estimated_steps(plan) - 1) / training.steps_per_unit();
   return frequency.every > 0 ? last / frequency.every : 0;
 }
 
@@ -253,6 +259,7 @@ double due_run_snapshots(const run_plan& plan, const memory_cost& state) {
   auto rounds = static_cast<double>(snapshot_rounds(plan));
   if (rounds == 0 || intervals_of(plan).snapshots.is_required)
     return rounds;
+  // Default snapshots are limited to a size that grows with the bytes sent.
   auto allowance = policy::base_allowance_bytes
                    + sent_bytes(plan, state) * rounds / (rounds + 1)
                        / policy::message_bytes_per_state_byte;
@@ -276,18 +283,19 @@ double run_snapshots(const run_plan& plan, const memory_cost& state) {
 
 /// The raw size of the parameter snapshots in the recording.
 double node_snapshot_bytes(const run_plan& plan) {
-  const auto& x = plan.scenario;
-  recording_budget budget{static_cast<size_t>(x.recording_budget), 0};
+  const auto& scenario = plan.scenario;
+  recording_budget budget{static_cast<size_t>(scenario.recording_budget), 0};
   if (!records_events(plan)
       || vector_bytes(plan) > static_cast<double>(budget.snapshot_bytes_max()))
     return 0;
   auto rounds = snapshot_rounds(plan);
   if (auto frequency = intervals_of(plan).snapshots;
       frequency.per_epoch == 0 && !frequency.is_required)
-    rounds = std::min(rounds, (estimated_steps(plan) - 1)
-                                / std::max<int64_t>(1, x.recording_steps));
+    rounds
+      = std::min(rounds, (estimated_steps(plan) - 1)
+                           / std::max<int64_t>(1, scenario.recording_steps));
   // Equal initial parameters are stored once.
-  auto first = x.shared_init ? vector_bytes(plan) : reported_bytes(plan);
+  auto first = scenario.shared_init ? vector_bytes(plan) : reported_bytes(plan);
   return first + static_cast<double>(rounds + 1) * reported_bytes(plan);
 }
 
@@ -301,36 +309,36 @@ double recorded_run_snapshots(const run_plan& plan, const memory_cost& state) {
 }
 
 double recording_bytes(const run_plan& plan, const memory_cost& state) {
-  const auto& x = plan.scenario;
-  if (x.recording == "off")
+  const auto& scenario = plan.scenario;
+  if (scenario.recording == "off")
     return 0;
   auto messages = traffic_of(plan).messages;
   // Federated clients report each round that they take part in.
-  auto rows = x.report_unit() == progress_unit::round
+  auto rows = scenario.report_unit() == progress_unit::round
                 ? messages / 2
-                : static_cast<double>(evaluation_count(plan) * x.nodes);
+                : static_cast<double>(evaluation_count(plan) * scenario.nodes);
   auto result = recorded_bytes_per_evaluation * rows;
   if (!records_events(plan))
     return result;
   result += recorded_bytes_per_event * (steps_of_all(plan) + messages);
-  if (x.recording == "payloads")
+  if (scenario.recording == "payloads")
     result += sent_bytes(plan, state);
   auto snapshots
     = node_snapshot_bytes(plan)
       + recorded_run_snapshots(plan, state) * state.stored * vector_bytes(plan);
   return result
          + std::min(snapshot_compression_ratio * snapshots,
-                    static_cast<double>(x.recording_budget));
+                    static_cast<double>(scenario.recording_budget));
 }
 
 /// The size of the weight files, checkpoints and the latest run snapshot.
 double other_file_bytes(const run_plan& plan, const memory_cost& state) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   auto every = intervals_of(plan).checkpoint;
   auto checkpoints = every > 0 ? estimated_positions(plan) / every : 0;
-  if (x.checkpoint_keep > 0)
-    checkpoints = std::min(checkpoints, x.checkpoint_keep);
-  auto copies = 1 + checkpoints + (x.checkpoint_best ? 1 : 0);
+  if (scenario.checkpoint_keep > 0)
+    checkpoints = std::min(checkpoints, scenario.checkpoint_keep);
+  auto copies = 1 + checkpoints + (scenario.checkpoint_best ? 1 : 0);
   auto overflows
     = run_snapshots(plan, state) > recorded_run_snapshots(plan, state);
   return static_cast<double>(copies) * reported_bytes(plan)
@@ -409,8 +417,9 @@ double transport_memory(const run_plan& plan, size_t processes) {
   if (processes == 1)
     return 0;
   // A peer may be one exchange ahead of a neighbor that still holds the last.
-  const auto& e = plan.training;
-  auto is_pipelined = e.servers.empty() && plan.facts.outline.local_steps == 1
+  const auto& training = plan.training;
+  auto is_pipelined = training.servers.empty()
+                      && plan.facts.outline.local_steps == 1
                       && !plan.facts.is_ring;
   return (is_pipelined ? 1.5 : 1) * distinct_bytes_sent(plan)
          + reported_bytes(plan);
@@ -418,11 +427,12 @@ double transport_memory(const run_plan& plan, size_t processes) {
 
 /// The messages that are in flight because peers do not wait for them.
 double unawaited_message_memory(const run_plan& plan) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   if (plan.training.communication.mode != communication_mode::overlap)
     return 0;
   auto step_time = plan.nodes.front().compute.step_time;
-  auto exchanges = std::min(to_seconds(x.link.latency)
+  // One exchange is in flight for each round that fits into the latency.
+  auto exchanges = std::min(to_seconds(scenario.link.latency)
                               / std::max(1e-3, to_seconds(step_time)),
                             static_cast<double>(estimated_steps(plan)))
                    / static_cast<double>(plan.facts.outline.local_steps);
@@ -445,21 +455,23 @@ memory_items memory_of_run(const run_plan& plan, const memory_cost& state,
           .outputs = output_memory(plan, state)};
 }
 
-/// Throws `input_error` if `x` exceeds the memory of `processes` processes.
+/// Throws `input_error` if `needed` exceeds the memory of `processes`
+/// processes.
 /// @param nodes the number of nodes that `state` sums over
-void refuse_excess(const run_plan& plan, const memory_items& x,
+void refuse_excess(const run_plan& plan, const memory_items& needed,
                    const memory_cost& state, size_t nodes, size_t processes) {
   auto limit = static_cast<double>(memory_limit_bytes(processes));
-  if (x.total() <= refusal_margin * limit)
+  if (needed.total() <= refusal_margin * limit)
     return;
   throw input_error(fmt::format(
     "the run needs about {} of memory, but this machine allows {}: {} nodes "
     "hold {:.0f} copies of a {} model ({}), messages in flight take {}, "
     "evaluation and recording {}, and the program and data {}; use fewer "
     "nodes, a smaller model or more hosts",
-    human_bytes(x.total()), human_bytes(limit), nodes, state.resident,
-    human_bytes(vector_bytes(plan)), human_bytes(x.nodes),
-    human_bytes(x.transport), human_bytes(x.outputs), human_bytes(x.program)));
+    human_bytes(needed.total()), human_bytes(limit), nodes, state.resident,
+    human_bytes(vector_bytes(plan)), human_bytes(needed.nodes),
+    human_bytes(needed.transport), human_bytes(needed.outputs),
+    human_bytes(needed.program)));
 }
 
 // -- measurement of the task --------------------------------------------------
@@ -475,19 +487,19 @@ struct step_profile {
 };
 
 /// Planning has started one worker, if the task needs any.
-void add_python_worker(step_profile& x) {
+void add_python_worker(step_profile& profile) {
   for (auto pid : python_worker_processes()) {
     auto now = resident_memory_of(pid);
     auto libraries = static_cast<double>(now.file);
     // The vectors that it maps belong to this process.
-    x.working_bytes += static_cast<double>(peak_memory_bytes(pid)) - libraries
-                       - static_cast<double>(now.shared);
-    x.library_bytes = std::max(x.library_bytes, libraries);
+    profile.working_bytes += static_cast<double>(peak_memory_bytes(pid))
+                             - libraries - static_cast<double>(now.shared);
+    profile.library_bytes = std::max(profile.library_bytes, libraries);
   }
 }
 
 step_profile measure_step(const run_plan& plan) {
-  const auto& e = plan.training;
+  const auto& training = plan.training;
   step_profile result;
   auto tensors = probe_tensors(plan);
   auto probe = probe_data(plan.data);
@@ -500,7 +512,8 @@ step_profile measure_step(const run_plan& plan) {
   result.gradient_seconds = gradient_seconds(plan, tensors);
   // Unlike a built-in optimizer, a task's can take as long as the gradient.
   if (plan.optimizers.inner && !plan.model->describe().has_custom_step) {
-    auto rule = e.optimizer->make(plan.model->layout_ptr(), e.options);
+    auto rule
+      = training.optimizer->make(plan.model->layout_ptr(), training.options);
     auto next = tensors.weights.clone();
     result.gradient_seconds += mean_seconds_of(
       [&] { rule->step(tensors.weights, tensors.gradient, next); });
@@ -537,24 +550,25 @@ step_profile probe_step(const run_plan& plan) {
 
 double wall_seconds(const run_plan& plan, const step_profile& step,
                     size_t threads) {
-  const auto& x = plan.scenario;
-  if (x.clock == "real" && plan.training.times.has_duration())
-    return to_seconds(x.duration);
+  const auto& scenario = plan.scenario;
+  if (scenario.clock == "real" && plan.training.times.has_duration())
+    return to_seconds(scenario.duration);
   auto sent = traffic_of(plan);
   auto steps = steps_of_all(plan);
-  auto training
-    = steps * static_cast<double>(x.accumulation_steps) * step.gradient_seconds;
+  auto training = steps * static_cast<double>(scenario.accumulation_steps)
+                  * step.gradient_seconds;
   auto evaluation = evaluated_samples(plan) * step.seconds_per_evaluated_sample;
   // The probe has used all intra-op threads, and a node computes one gradient
   // at a time.
   auto jobs = std::max(1.0, static_cast<double>(threads)
-                              / static_cast<double>(x.intra_op_threads));
-  auto nodes = static_cast<double>(std::min(resident_models(plan), x.nodes));
+                              / static_cast<double>(scenario.intra_op_threads));
+  auto nodes
+    = static_cast<double>(std::min(resident_models(plan), scenario.nodes));
   auto result = std::max((training + evaluation) / jobs, training / nodes)
                 + seconds_per_event * (steps + sent.messages)
                 + seconds_per_byte_sent * sent.bytes;
-  if (x.clock == "real")
-    result += steps / nodes * to_seconds(x.compute.delay);
+  if (scenario.clock == "real")
+    result += steps / nodes * to_seconds(scenario.compute.delay);
   return result;
 }
 

@@ -50,9 +50,9 @@ bool is_part_file(const fs::path& file) {
 std::vector<fs::path> part_files_in(const fs::path& folder) {
   std::vector<fs::path> result;
   std::error_code missing;
-  for (const auto& x : fs::directory_iterator{folder, missing})
-    if (is_part_file(x.path()))
-      result.push_back(x.path());
+  for (const auto& entry : fs::directory_iterator{folder, missing})
+    if (is_part_file(entry.path()))
+      result.push_back(entry.path());
   return result;
 }
 
@@ -60,8 +60,8 @@ std::vector<fs::path> part_files_in(const fs::path& folder) {
 void merge_parts_in(const fs::path& folder, const fs::path& to, bool quiet) {
   auto report = merge_recordings(part_files_in(folder), to);
   if (!quiet)
-    for (const auto& x : report.remarks)
-      print_diagnostic("note: {}\n", x);
+    for (const auto& remark : report.remarks)
+      print_diagnostic("note: {}\n", remark);
 }
 
 /// Returns the run directory for `given` (the directory or its recording).
@@ -80,8 +80,8 @@ fs::path folder_to_resume(const fs::path& given) {
 void recover_results(const fs::path& folder, bool quiet) {
   auto file = folder / recording_name;
   throw_if_in_use(file);
-  for (const auto& x : part_files_in(folder))
-    throw_if_in_use(x);
+  for (const auto& part_file : part_files_in(folder))
+    throw_if_in_use(part_file);
   restore_earlier_results(folder);
   auto parts = part_files_in(folder);
   auto has_parts = !fs::exists(file) && !parts.empty();
@@ -89,8 +89,10 @@ void recover_results(const fs::path& folder, bool quiet) {
     throw data_error(
       fmt::format("{}: cannot resume without {}; run the scenario again",
                   folder.string(), recording_name));
-  auto is_listed = [&](const fs::path& x) {
-    return is_in_manifest(folder, x.filename().string());
+  // Resuming replaces the files in the manifest, so the recording must be one
+  // of them.
+  auto is_listed = [&](const fs::path& candidate) {
+    return is_in_manifest(folder, candidate.filename().string());
   };
   if (has_parts ? std::ranges::none_of(parts, is_listed) : !is_listed(file))
     throw input_error(
@@ -105,7 +107,8 @@ void recover_results(const fs::path& folder, bool quiet) {
   }
 }
 
-/// Whether a run directory shows that its head will not need any hosts.
+/// Whether the run in a directory has finished. The head then returns at once,
+/// so the other hosts of a scheduler job must not wait for it.
 bool has_final_summary(const fs::path& given) {
   auto summary
     = read_run_summary(fs::is_directory(given) ? given : given.parent_path());
@@ -161,6 +164,7 @@ std::string describe_resume_point(recording_file& file,
 
 exit_code resume_run(const resume_options& options,
                      const components& registry) {
+  // As in `run_scenario`, all hosts of a scheduler job but one join the head.
   auto scheduler_job = job_of(options, !options.hosts.empty());
   if (scheduler_job && !scheduler_job->is_head())
     return options.settings.empty() && has_final_summary(options.recording)
@@ -184,6 +188,8 @@ exit_code resume_run(const resume_options& options,
   ignore_sigpipe();
   setup_phase setup{{settings.interrupted, !options.quiet}};
   settings.setup = &setup;
+
+  // Clean up after a killed run, and find how much of its recording is intact.
   report_options reports;
   reports.out = folder_to_resume(options.recording);
   directory_lock lock{reports.out};
@@ -206,9 +212,14 @@ exit_code resume_run(const resume_options& options,
       "warning: {}; treating the recording as truncated after event {}\n",
       intact.corruption, std::min(intact.rows.events, file.last()));
   file.end_at(intact.rows);
+
+  // Rebuild the plan from the recorded scenario.
   setup.begin(""); // loading plugins may prompt the user
   auto plan = plan_without_events_of(file, registry, &setup);
   check_placement(options, plan);
+
+  // Find the last event to keep. The events of the stop or failure must not be
+  // repeated, nor the final rounds of a run that is being extended.
   setup.begin("finding the resume point");
   auto has_failed
     = end && !is_final(end->code) && end->code != exit_code::interrupted;
@@ -228,6 +239,8 @@ exit_code resume_run(const resume_options& options,
   if (differs)
     reports.warnings.insert(reports.warnings.begin(), *differs);
   settings.parts = plan_recording_parts(plan, settings.processes, reports.out);
+
+  // Start from the latest run snapshot up to that event.
   std::optional<run_snapshot> from;
   // A finished simulation repeats at least its last event, which ends the run.
   auto repeats_last = !on_real_clock && end && is_final(end->code);
@@ -248,6 +261,9 @@ exit_code resume_run(const resume_options& options,
   auto spec = fork_spec(file, plan, last, settings.from);
   if (!on_real_clock)
     reports.prefix_length = spec.order_until;
+
+  // Write to the same directory. The earlier results stay in a backup until the
+  // new run has caught up with them.
   auto resume_point = describe_resume_point(file, settings.from, last);
   reports.changes = changes_of(file);
   reports.parent = file.meta("parent");
@@ -274,6 +290,10 @@ exit_code resume_run(const resume_options& options,
     resume_point += fmt::format(", in one process (originally {})", *processes);
   if (!options.quiet && !options.json)
     print("{}: {}\n", file.path().string(), resume_point);
+
+  // A real-clock run continues from the snapshot. A simulation first repeats
+  // the recorded events after the snapshot, and compares them with the
+  // recording.
   return run_and_report(
     plan, settings, reports,
     [&](const run_services& services, memory_meter& memory) {

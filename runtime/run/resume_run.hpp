@@ -12,6 +12,7 @@ namespace caps {
 
 struct external_observer;
 
+/// The options of the `resume` command.
 struct resume_options : placement_options {
   /// The run directory, or the run.caps in it.
   std::filesystem::path recording;

@@ -25,26 +25,28 @@ loaded_scenario load_run(const run_options& options,
                          const components& registry) {
   auto result
     = load_scenario(options.scenario, options.all_settings(), registry);
-  auto& x = result.scenario;
+  auto& scenario = result.scenario;
   if (!result.locations.unread_tables().empty())
     return result; // the other checks would see defaults in their place
   reject_overridden_keys(result);
-  select_kernels_for(x);
+  select_kernels_for(scenario);
   if (options.processes == 1 && !options.on_hosts())
     return result;
-  if (x.clock == "virtual" && result.locations.is_set("clock.kind"))
+  // Several processes need the real clock. Switch to it, unless the user has
+  // explicitly asked for the virtual clock.
+  if (scenario.clock == "virtual" && result.locations.is_set("clock.kind"))
     throw input_error(fmt::format("{}: the virtual clock cannot run on several "
                                   "{}; use --clock real, or run in one process",
                                   options.clock.empty()
                                     ? result.locations.location("clock.kind")
                                     : "--clock virtual",
                                   options.on_hosts() ? "hosts" : "processes"));
-  check_process_count(options, x);
+  check_process_count(options, scenario);
   if (options.launch_spec_fd < 0 && options.threads > 0
       && options.threads < options.processes)
     result.locations.warn(fmt::format(
       "--threads: is raised to {}, one per process", options.processes));
-  x.clock = "real";
+  scenario.clock = "real";
   default_to_elastic_membership(result);
   return result;
 }

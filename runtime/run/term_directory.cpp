@@ -22,9 +22,9 @@ constexpr std::chrono::milliseconds copy_retry_interval{250};
 /// Returns the size and modification time of each file.
 auto file_versions_in(const fs::path& folder) {
   std::map<fs::path, std::pair<uintmax_t, fs::file_time_type>> result;
-  for (const auto& x : fs::recursive_directory_iterator{folder})
-    if (x.is_regular_file())
-      result[x.path()] = {x.file_size(), x.last_write_time()};
+  for (const auto& entry : fs::recursive_directory_iterator{folder})
+    if (entry.is_regular_file())
+      result[entry.path()] = {entry.file_size(), entry.last_write_time()};
   return result;
 }
 

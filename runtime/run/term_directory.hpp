@@ -10,6 +10,7 @@ namespace caps {
 //     term-N/  the results written by the leader of term N
 //     final    a symbolic link to the term that finished the run
 
+/// Returns `out/term-N`.
 /// @throws input_error if the directory is a link
 std::filesystem::path term_directory(const std::filesystem::path& out,
                                      int64_t term);

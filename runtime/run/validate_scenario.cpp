@@ -85,13 +85,14 @@ void print_graph(const run_plan& plan) {
 }
 
 /// Prints the optimizers of the task, which the scenario does not show.
-void print_task_optimizers(const task_optimizers& x) {
-  if (x.inner)
+void print_task_optimizers(const task_optimizers& optimizers) {
+  if (optimizers.inner)
     print("# optimizer: {} of the task, instead of [optimizer]{}\n",
-          x.inner->name, x.inner->unit ? " and [lr_schedule]" : "");
-  if (x.outer)
+          optimizers.inner->name,
+          optimizers.inner->unit ? " and [lr_schedule]" : "");
+  if (optimizers.outer)
     print("# outer optimizer: {} of the task, instead of the protocol's\n",
-          x.outer->name);
+          optimizers.outer->name);
 }
 
 void print_privacy(const run_plan& plan) {
@@ -101,17 +102,20 @@ void print_privacy(const run_plan& plan) {
   print("# {}\n", privacy_report{plan, false, no_outputs}.forecast());
 }
 
-/// Whether only the run will tell how many steps it takes.
+/// Whether the number of steps cannot be predicted, because the run lasts for a
+/// duration on the real clock.
 bool has_unknown_steps(const run_plan& plan) {
   return plan.scenario.clock == "real" && plan.training.times.has_duration();
 }
 
-/// Whether that holds for its steps or its evaluations, and so for its files.
+/// Whether the size of the files cannot be predicted, because the number of
+/// steps or evaluations depends on the real clock.
 bool has_unknown_files(const run_plan& plan) {
   return plan.scenario.clock == "real" && plan.training.times.is_enabled();
 }
 
-/// Qualifies a figure that is proportional to `estimated_steps`.
+/// Formats a total that is proportional to `estimated_steps`. In a run with a
+/// duration, the total is approximate or unknown.
 std::string qualified_total(const run_plan& plan, const std::string& figure) {
   if (has_unknown_steps(plan))
     return "unknown";
@@ -119,30 +123,31 @@ std::string qualified_total(const run_plan& plan, const std::string& figure) {
 }
 
 void print_estimate(const run_plan& plan, const run_options& options,
-                    const resource_estimate& x) {
-  auto files
-    = has_unknown_files(plan)
-        ? std::string{"unknown size"}
-        : qualified_total(plan, fmt::format("{} ({} with all files)",
-                                            human_bytes(x.recording_bytes),
-                                            human_bytes(x.disk_bytes)));
+                    const resource_estimate& estimate) {
+  auto files = has_unknown_files(plan)
+                 ? std::string{"unknown size"}
+                 : qualified_total(
+                     plan, fmt::format("{} ({} with all files)",
+                                       human_bytes(estimate.recording_bytes),
+                                       human_bytes(estimate.disk_bytes)));
   auto threads = options.thread_count();
   print("# estimate: {} of memory, a recording of {}, {} on {} thread{}\n",
-        human_bytes(x.memory_bytes), files, human_seconds(x.wall_seconds),
-        threads, threads == 1 ? "" : "s");
+        human_bytes(estimate.memory_bytes), files,
+        human_seconds(estimate.wall_seconds), threads, threads == 1 ? "" : "s");
   auto limit = static_cast<double>(memory_limit_bytes(options.processes));
-  if (x.memory_bytes > limit)
+  if (estimate.memory_bytes > limit)
     print("# warning: only {} of memory available\n", human_bytes(limit));
   auto free = static_cast<double>(std::filesystem::space(".").available);
-  if (x.disk_bytes > free && !has_unknown_files(plan))
+  if (estimate.disk_bytes > free && !has_unknown_files(plan))
     print("# warning: only {} of disk space available\n", human_bytes(free));
 }
 
-std::string batch_text(const scenario& x) {
-  return fmt::format("batch size {}{}", x.batch_size,
-                     x.accumulation_steps > 1
-                       ? fmt::format(" x {} accumulated", x.accumulation_steps)
-                       : "");
+std::string batch_text(const scenario& scenario) {
+  return fmt::format(
+    "batch size {}{}", scenario.batch_size,
+    scenario.accumulation_steps > 1
+      ? fmt::format(" x {} accumulated", scenario.accumulation_steps)
+      : "");
 }
 
 /// Returns the estimated traffic, at the size of the target if there is one.
@@ -150,7 +155,8 @@ traffic charged_traffic(const run_plan& plan) {
   return traffic_of(plan, plan.training.target.get());
 }
 
-/// Qualifies `charged_traffic` if the protocol may send another amount.
+/// Returns a remark for the traffic line if the protocol may send another
+/// amount than `charged_traffic`.
 std::string_view traffic_note(const run_plan& plan) {
   auto first = setting_of(plan, plan.nodes.front(), 0);
   auto compresses = plan.training.protocol->compression_traits()
@@ -188,15 +194,15 @@ void print_rounds(const run_plan& plan, const federated_rounds& rounds) {
 }
 
 void print_steps(const run_plan& plan) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   auto shared = plan.facts.shares_steps;
   auto has_duration = plan.training.times.has_duration();
   auto steps = estimated_steps(plan);
   auto per_epoch = plan.training.steps_per_epoch;
-  auto epochs = x.steps > 0 || has_duration
+  auto epochs = scenario.steps > 0 || has_duration
                   ? fmt::format("{:.4g}", static_cast<double>(steps)
                                             / static_cast<double>(per_epoch))
-                  : std::to_string(x.epochs);
+                  : std::to_string(scenario.epochs);
   print("# steps: {} per {}{}{}, {}\n",
         qualified_total(plan, std::to_string(steps)),
         plan.facts.outline.roles.training_role,
@@ -206,7 +212,7 @@ void print_steps(const run_plan& plan) {
         has_known_epochs(plan) && !has_unknown_steps(plan)
           ? fmt::format(" ({} epochs of {})", epochs, per_epoch)
           : "",
-        batch_text(x));
+        batch_text(scenario));
   auto sent = charged_traffic(plan);
   print("# traffic: {} messages and {} per round of {} step{}, {} in total{}\n",
         to_text(sent.messages_per_round), human_bytes(sent.bytes_per_round),
@@ -215,20 +221,21 @@ void print_steps(const run_plan& plan) {
 }
 
 void print_cost(const run_plan& plan) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   const auto& layout = plan.model->layout();
   const auto& whole = layout.unsharded();
   auto multiply_adds = plan.model->describe().multiply_adds;
-  print("# model: {}, {} {}parameters ({}), {} buffers{}\n", x.model_name(),
-        layout.numel(), layout.numel() < whole.numel() ? "shared " : "",
+  print("# model: {}, {} {}parameters ({}), {} buffers{}\n",
+        scenario.model_name(), layout.numel(),
+        layout.numel() < whole.numel() ? "shared " : "",
         human_bytes(vector_bytes(plan)), whole.buffer_numel(),
         multiply_adds > 0
           ? fmt::format(", {} multiply-adds per sample", multiply_adds)
           : "");
-  if (x.target.is_set())
+  if (scenario.target.is_set())
     print("# target: {}\n", plan.facts.outline.target_note);
   if (plan.training.times.has_duration())
-    print("# duration: {}; {}\n", to_text(x.duration),
+    print("# duration: {}; {}\n", to_text(scenario.duration),
           has_unknown_steps(plan)
             ? "on the real clock, only the run will tell its totals"
             : "totals follow from the mean step times, as if no node waited");
@@ -256,8 +263,9 @@ sample_counts samples_of(const run_plan& plan) {
 /// The samples of each class, by node; empty if the classes are unknown.
 using class_counts = std::vector<std::vector<int64_t>>;
 
-/// Also validates the private data on this host. Missing data is only a
-/// warning, because its node may run on another host.
+/// Counts the classes in each node's data. This loads, and so validates, the
+/// private data on this host. Missing data is only a warning, because its node
+/// may run on another host.
 /// @param warnings receives the warnings about that data
 class_counts count_classes(const run_plan& plan,
                            std::vector<std::string>& warnings) {
@@ -333,22 +341,23 @@ void print_roles(const parameter_layout& layout) {
   for (const auto& entry : layout.entries()) {
     auto pattern = without_layer_indices(entry.name);
     auto i = std::ranges::find_if(groups, [&](const auto& other) {
-      const auto& y = *other.second.front();
-      return other.first == pattern && y.shape == entry.shape
-             && y.role == entry.role && y.default_role == entry.default_role;
+      const auto& member = *other.second.front();
+      return other.first == pattern && member.shape == entry.shape
+             && member.role == entry.role
+             && member.default_role == entry.default_role;
     });
     (i == groups.end() ? groups.emplace_back(pattern, group{}) : *i)
       .second.push_back(&entry);
   }
   print("# parameter roles (model.parameter_roles overrides them):\n");
   for (const auto& [pattern, members] : groups) {
-    const auto& x = *members.front();
-    print("#   {:<13}{} {}{}{}\n", to_text(x.role),
-          members.size() > 1 ? pattern : x.name, shape_text(x.shape),
+    const auto& first = *members.front();
+    print("#   {:<13}{} {}{}{}\n", to_text(first.role),
+          members.size() > 1 ? pattern : first.name, shape_text(first.shape),
           members.size() > 1 ? fmt::format(", {} tensors", members.size()) : "",
-          x.role == x.default_role
+          first.role == first.default_role
             ? ""
-            : fmt::format(", instead of {}", to_text(x.default_role)));
+            : fmt::format(", instead of {}", to_text(first.default_role)));
   }
 }
 
@@ -359,12 +368,12 @@ struct listed_tensor {
 
 std::vector<listed_tensor> list_tensors(const parameter_layout& layout) {
   std::vector<listed_tensor> result;
-  for (const auto& x : layout.entries())
-    result.push_back({x.name, tensor_policy::shared});
-  for (const auto& x : layout.buffers())
-    result.push_back({x.name, x.policy});
-  for (const auto& x : layout.frozen())
-    result.push_back({x.name, tensor_policy::frozen});
+  for (const auto& entry : layout.entries())
+    result.push_back({entry.name, tensor_policy::shared});
+  for (const auto& entry : layout.buffers())
+    result.push_back({entry.name, entry.policy});
+  for (const auto& entry : layout.frozen())
+    result.push_back({entry.name, tensor_policy::frozen});
   return result;
 }
 
@@ -372,8 +381,8 @@ std::vector<listed_tensor> list_tensors(const parameter_layout& layout) {
 /// index share a line if they have one policy.
 void print_policies(const parameter_layout& layout) {
   std::map<std::string, std::vector<listed_tensor>> groups;
-  for (const auto& x : list_tensors(layout))
-    groups[without_layer_indices(x.name)].push_back(x);
+  for (const auto& listed : list_tensors(layout))
+    groups[without_layer_indices(listed.name)].push_back(listed);
   std::multimap<tensor_policy, std::string> lines;
   for (const auto& [pattern, members] : groups) {
     auto policy = members.front().policy;
@@ -383,8 +392,8 @@ void print_policies(const parameter_layout& layout) {
       lines.emplace(policy,
                     fmt::format("{}, {} tensors", pattern, members.size()));
     else
-      for (const auto& x : members)
-        lines.emplace(x.policy, x.name);
+      for (const auto& listed : members)
+        lines.emplace(listed.policy, listed.name);
   }
   lines.erase(tensor_policy::shared);
   print("# tensor policies (model.tensors overrides them): {} are shared\n",
@@ -405,8 +414,8 @@ json_object graph_json(const run_plan& plan) {
 }
 
 /// Returns the resolved scenario as JSON.
-json_object scenario_json(const scenario& x) {
-  auto table = toml::parse(to_toml(x));
+json_object scenario_json(const scenario& scenario) {
+  auto table = toml::parse(to_toml(scenario));
   std::ostringstream text;
   text << toml::json_formatter(table);
   return json_object::parse(text.str());
@@ -430,11 +439,12 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     if (streams[i] == 0)
       shards[i]["samples"] = nullptr;
   auto roles = json_object::array();
-  for (const auto& x : layout.unsharded().entries())
-    roles.push_back({{"name", x.name}, {"role", to_text(x.role)}});
+  for (const auto& entry : layout.unsharded().entries())
+    roles.push_back({{"name", entry.name}, {"role", to_text(entry.role)}});
   auto policies = json_object::array();
-  for (const auto& x : list_tensors(layout))
-    policies.push_back({{"name", x.name}, {"policy", to_text(x.policy)}});
+  for (const auto& entry : list_tensors(layout))
+    policies.push_back(
+      {{"name", entry.name}, {"policy", to_text(entry.policy)}});
   auto servers = plan.training.servers.size();
   json_object result{
     {"file", options.scenario.string()},
@@ -472,6 +482,7 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     result["task_optimizer"] = inner->name;
   if (const auto& outer = plan.optimizers.outer)
     result["task_outer_optimizer"] = outer->name;
+  // Figures that are unknown or do not apply become null.
   if (plan.data.train->loading().has_unknown_sizes())
     result["train_samples"] = nullptr;
   if (!has_known_epochs(plan))
@@ -491,28 +502,29 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
   return result;
 }
 
-/// Only running a program would tell its cost.
+/// Prints the result for a launched program. There is no estimate, because the
+/// cost is unknown until the program runs.
 void print_program(const run_plan& plan, const run_options& options) {
   if (options.json)
     return print_json(json_object{{"warnings", plan.warnings},
                                   {"skipped", json_object::array()},
                                   {"scenario", scenario_json(plan.scenario)}});
   print("# {} is a valid scenario\n", options.scenario.string());
-  for (const auto& x : plan.warnings)
-    print("# warning: {}\n", x);
+  for (const auto& warning : plan.warnings)
+    print("# warning: {}\n", warning);
   print("\n{}", to_toml(plan.scenario));
   flush_standard_output();
 }
 
 /// Returns a policy that adds the code that `policy` refuses to `skipped`.
 access_policy skipping(access_policy policy, std::vector<resource>& skipped) {
-  return [policy = std::move(policy), &skipped](const resource& x) {
+  return [policy = std::move(policy), &skipped](const resource& named) {
     try {
-      return !policy || policy(x);
+      return !policy || policy(named);
     } catch (const input_error&) {
-      if (x.type != resource::kind::code)
+      if (named.type != resource::kind::code)
         throw;
-      skipped.push_back(x);
+      skipped.push_back(named);
       return false;
     }
   };
@@ -523,20 +535,20 @@ access_policy skipping(access_policy policy, std::vector<resource>& skipped) {
 void validate_without_code(loaded_scenario loaded,
                            const std::vector<resource>& code,
                            const run_options& options) {
-  auto& x = loaded.scenario;
+  auto& scenario = loaded.scenario;
   const auto& locations = loaded.locations;
   std::vector<std::string> skipped;
-  for (const auto& y : code) {
-    auto file = entry_point_file(y.name);
+  for (const auto& named : code) {
+    auto file = entry_point_file(named.name);
     std::error_code unknown;
-    if (y.name.starts_with('/')
-        && !std::filesystem::is_regular_file(file.empty() ? y.name : file,
+    if (named.name.starts_with('/')
+        && !std::filesystem::is_regular_file(file.empty() ? named.name : file,
                                              unknown))
       throw input_error(fmt::format("{}: {}: {}: is not a regular file",
-                                    y.location, y.key,
-                                    file.empty() ? y.name : file));
+                                    named.location, named.key,
+                                    file.empty() ? named.name : file));
     skipped.push_back(
-      fmt::format("the code in {} = {}", y.key, toml_string(y.name)));
+      fmt::format("the code in {} = {}", named.key, toml_string(named.name)));
   }
   for (const auto& table : locations.unread_tables())
     skipped.push_back(fmt::format("the keys of [{}]", table));
@@ -544,13 +556,13 @@ void validate_without_code(loaded_scenario loaded,
     return std::ranges::find_first_of(locations.unread_tables(), tables)
            == locations.unread_tables().end();
   };
-  if (x.task.python.empty() && has_read({"data", "model"}))
-    load_task(x, locations);
+  if (scenario.task.python.empty() && has_read({"data", "model"}))
+    load_task(scenario, locations);
   else
     skipped.emplace_back("the data and the model");
   if (has_read({"topology", "communication", "protocol"})) {
-    plan_communication(x, locations);
-    plan_network(x.network, count_all_nodes(x), locations);
+    plan_communication(scenario, locations);
+    plan_network(scenario.network, count_all_nodes(scenario), locations);
   } else {
     skipped.emplace_back("the topology and the network");
   }
@@ -576,6 +588,8 @@ exit_code validate_scenario(const run_options& options,
   setup_phase setup{{}};
   setup.begin("reading the scenario");
   auto hosts = hosts_of(options, job_of(options, !options.hosts.empty()));
+  // Code that the user has not trusted is skipped instead of refused, so that a
+  // stranger's scenario can be checked safely.
   std::vector<resource> skipped;
   auto cautious = registry;
   cautious.policy = skipping(registry.policy, skipped);
@@ -585,6 +599,8 @@ exit_code validate_scenario(const run_options& options,
     validate_without_code(std::move(loaded), skipped, options);
     return exit_code::success;
   }
+
+  // Make the checks that a run would make before training.
   auto plan = with_data_schema(make_plan(std::move(loaded), &setup));
   if (!plan.facts.has_model) {
     setup.end();
@@ -609,13 +625,15 @@ exit_code validate_scenario(const run_options& options,
                           / static_cast<double>(lengths.front());
     plan.training.steps = extrapolation->full_length; // for the traffic
   }
+
+  // The text output is valid TOML: comments, followed by the resolved scenario.
   if (options.json) {
     print_json(plan_json(plan, classes, costs, warnings, options));
     return exit_code::success;
   }
   print("# {} is a valid scenario\n", options.scenario.string());
-  for (const auto& x : warnings)
-    print("# warning: {}\n", x);
+  for (const auto& warning : warnings)
+    print("# warning: {}\n", warning);
   if (plan.training.servers.empty())
     print_graph(plan);
   else if (const auto& rounds = plan.facts.rounds)

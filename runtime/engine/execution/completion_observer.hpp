@@ -12,8 +12,9 @@
 
 namespace caps {
 
-/// Serializes calls to another observer and lets a driver wait for the run to
-/// end.
+/// Tells the loop that drives a run, such as `run_virtual` or `run_real`, when
+/// the run has ended. It forwards all events to another observer under a mutex,
+/// so that observer need not be thread-safe.
 class completion_observer final : public run_observer {
 public:
   /// @param notice receives progress for stall detection; may be null
@@ -67,8 +68,9 @@ private:
     std::lock_guard lock{mutex_};
     if (std::holds_alternative<run_started>(event))
       started_ = true;
-    if (auto x = std::get_if<stopping_report>(&event); x && !x->reason.empty())
-      stopped_at_ = x->position;
+    if (auto report = std::get_if<stopping_report>(&event);
+        report && !report->reason.empty())
+      stopped_at_ = report->position;
     if (is_after_early_stop(event))
       return;
     try {
@@ -83,8 +85,8 @@ private:
     }
   }
 
-  /// Whether `event` is not part of the results. Stopping reports offline nodes
-  /// as lost.
+  /// Whether `event` follows an early stop and must be left out of the results.
+  /// That includes lost nodes, because stopping reports offline nodes as lost.
   bool is_after_early_stop(const run_event& event) const {
     if (!has_stopped_early())
       return false;
@@ -97,8 +99,8 @@ private:
     auto now = stall_notice::clock::now();
     match(
       event,
-      [&](const step_progress& x) {
-        notice_->record_progress(x.node, x.step, now);
+      [&](const step_progress& progress) {
+        notice_->record_progress(progress.node, progress.step, now);
       },
       [&](const node_done& x) { notice_->finish(x.node, now); },
       [&](const metrics_row&) { notice_->record_progress(now); });

@@ -19,7 +19,7 @@ public:
 
   /// Offers a pending delivery from a restored snapshot. Returns false to let
   /// the clock schedule it.
-  virtual bool take_over(const due_delivery& x) = 0;
+  virtual bool take_over(const due_delivery& pending) = 0;
 
   /// Delivers the next event and sets the clock to its time. First called with
   /// the nodes connected but not started, then whenever all actors are idle.

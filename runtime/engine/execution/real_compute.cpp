@@ -26,7 +26,8 @@ compute_service::completion real_compute::begin(caf::scheduled_actor* self,
     auto stretch = bounded_duration(
       spent * (step_cost.slowdown > 1 ? step_cost.slowdown - 1 : 0));
     auto wait = step_cost.delay + stretch;
-    // A worker runs ahead of a slowed node, which must still spend this time.
+    // A Python executor may have computed this step ahead of time. A slowed
+    // node must still wait for the time that the step took.
     if (wait.count() > 0)
       wait += std::max(duration{0}, start + spent - machine_clock::now());
     notify(node, wait);

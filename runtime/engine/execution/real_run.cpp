@@ -34,6 +34,8 @@ void restore_all_nodes(resumed_run& from, const std::vector<node_handle>& nodes,
     std::rethrow_exception(failure);
 }
 
+/// Waits for the end of the run. Meanwhile, reports stalls and passes a stop
+/// request on to the coordinator.
 run_end supervise_run(completion_observer& watch, const actor_handles& actors,
                       const run_settings& settings) {
   bool stopping = false;

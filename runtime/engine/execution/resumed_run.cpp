@@ -31,14 +31,14 @@ int64_t step_in(const std::string& state) {
   return result;
 }
 
-/// Returns the message that a node receives for `x`.
-caf::message message_for(due_delivery x) {
-  if (x.has_message())
-    return caf::make_message(std::move(x.msg));
-  if (x.what == due_delivery::kind::computation)
+/// Returns the message that a node receives for `pending`.
+caf::message message_for(due_delivery pending) {
+  if (pending.has_message())
+    return caf::make_message(std::move(pending.msg));
+  if (pending.what == due_delivery::kind::computation)
     return computed_message();
-  if (x.what == due_delivery::kind::crash)
-    return caf::make_message(crash_due{x.crash_at});
+  if (pending.what == due_delivery::kind::crash)
+    return caf::make_message(crash_due{pending.crash_at});
   throw input_error("snapshot field 'what' is out of range");
 }
 
@@ -87,63 +87,70 @@ resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
                   > 0;
   if (membership_ != nullptr && !(unread_ && has_tick))
     membership_->armed.reset();
+  // Time continues from the snapshot.
   coordinator_->started = virtual_start - now_;
-  for (const auto& x : plan.nodes)
-    if (!coordinator_->running.contains(x.id)) {
-      coordinator_->gate.leave(x.id);
-      evaluator_->gate.leave(x.id);
+  // Finished nodes send no more snapshot markers, so the head must not wait for
+  // them.
+  for (const auto& planned : plan.nodes)
+    if (!coordinator_->running.contains(planned.id)) {
+      coordinator_->gate.leave(planned.id);
+      evaluator_->gate.leave(planned.id);
     }
-  // The coordinator could not report a corrupt history.
+  // Read the saved results once now, so that corruption throws here. The
+  // coordinator, which emits them later, could not report the error.
   null_observer unused;
   replay_observations(state, system, unused);
 }
 
-void resumed_run::install_hooks(coordinator_config& x) const {
-  x.from = coordinator_;
-  x.on_resume = [this, observer = x.observer] { report_history(*observer); };
+void resumed_run::install_hooks(coordinator_config& config) const {
+  config.from = coordinator_;
+  config.on_resume
+    = [this, observer = config.observer] { report_history(*observer); };
 }
 
-void resumed_run::install_hooks(evaluator_config& x) const {
-  x.from = evaluator_;
+void resumed_run::install_hooks(evaluator_config& config) const {
+  config.from = evaluator_;
 }
 
-void resumed_run::install_hooks(membership_config& x) const {
-  x.from = membership_;
+void resumed_run::install_hooks(membership_config& config) const {
+  config.from = membership_;
 }
 
 void resumed_run::report_history(run_observer& observer) const {
   replay_observations(state_, system_, observer);
-  for (node_id id = 0; const auto& x : state_.nodes)
-    observer.notify(step_progress{id++, step_in(x)});
+  for (node_id id = 0; const auto& saved : state_.nodes)
+    observer.notify(step_progress{id++, step_in(saved)});
   observer.notify(run_resumed{});
 }
 
 void resumed_run::restore_nodes(
   const std::vector<node_handle>& nodes, event_sink* events,
   const std::function<void(std::exception_ptr)>& on_restored) {
+  // Wait for each node, and for the deliveries at the end of this function.
   auto outcome
     = std::make_shared<restore_outcome>(nodes.size() + 1, on_restored);
-  auto restore_node = [this, events, outcome](node& x) {
+  auto restore_node = [this, events, outcome](node& restored) {
     std::exception_ptr failure;
     try {
-      restore(x, state_);
+      restore(restored, state_);
       if (events != nullptr)
-        for (const auto& from : x.in_neighbors())
+        for (const auto& from : restored.in_neighbors())
           if (!coordinator_->running.contains(from.id))
-            events->end_edge(from.id, x.id());
+            events->end_edge(from.id, restored.id());
     } catch (...) {
       failure = std::current_exception();
     }
-    x.pause();
+    restored.pause();
     outcome->add(failure);
   };
-  for (const auto& x : nodes)
-    caf::anon_send(x.handle, node_visit{restore_node});
+  for (const auto& local : nodes)
+    caf::anon_send(local.handle, node_visit{restore_node});
   if (virtual_scheduler::of(system_) == nullptr) {
-    for (auto& x : std::exchange(due_, {})) {
-      auto to = std::ranges::lower_bound(nodes, x.to, {}, &node_handle::id);
-      if (to != nodes.end() && to->id == x.to)
-        deliver(std::move(x), to->handle, events);
+    for (auto& pending : std::exchange(due_, {})) {
+      auto to
+        = std::ranges::lower_bound(nodes, pending.to, {}, &node_handle::id);
+      if (to != nodes.end() && to->id == pending.to)
+        deliver(std::move(pending), to->handle, events);
     }
   }
   outcome->add(nullptr); // new messages must not overtake the restored ones
@@ -173,47 +180,50 @@ void resumed_run::continue_simulation(const actor_handles& actors,
   scheduler.run_ready();
   if (actors.membership)
     membership_of(actors).unreachable = membership_->unreachable;
-  for (auto& x : std::exchange(due_, {}))
-    if (sequencer == nullptr || !sequencer->take_over(x))
-      schedule(std::move(x), actors);
+  for (auto& pending : std::exchange(due_, {}))
+    if (sequencer == nullptr || !sequencer->take_over(pending))
+      schedule(std::move(pending), actors);
   actor_object<network_injector>(actors.network).arm();
 }
 
-void resumed_run::deliver(due_delivery x, const caf::actor& to,
+void resumed_run::deliver(due_delivery pending, const caf::actor& to,
                           event_sink* events) const {
-  auto left = x.time - now_;
+  auto left = pending.time - now_;
   // The message may still be in flight at the next snapshot.
-  if (events != nullptr && x.has_message())
-    events->take(x.to, x.msg,
-                 x.time - virtual_start
-                   - std::chrono::nanoseconds{x.msg.origin.sent});
-  if (left.count() > 0 && x.what != due_delivery::kind::computation)
-    caf::delayed_anon_send(to, left, message_for(std::move(x)));
+  if (events != nullptr && pending.has_message())
+    events->take(pending.to, pending.msg,
+                 pending.time - virtual_start
+                   - std::chrono::nanoseconds{pending.msg.origin.sent});
+  if (left.count() > 0 && pending.what != due_delivery::kind::computation)
+    caf::delayed_anon_send(to, left, message_for(std::move(pending)));
   else
-    caf::anon_send(to, message_for(std::move(x)));
+    caf::anon_send(to, message_for(std::move(pending)));
 }
 
-void resumed_run::schedule(due_delivery x, const actor_handles& actors) const {
+void resumed_run::schedule(due_delivery pending,
+                           const actor_handles& actors) const {
   auto& clock = virtual_scheduler::of(system_)->clock();
   auto& network = actor_object<network_injector>(actors.network);
-  auto time = x.time;
-  if (x.what == due_delivery::kind::membership_tick && actors.membership) {
+  auto time = pending.time;
+  if (pending.what == due_delivery::kind::membership_tick
+      && actors.membership) {
     schedule_on_clock(clock, time, actors.membership,
                       caf::make_message(caf::tick_atom::value));
     return;
   }
-  if (x.what == due_delivery::kind::network_tick) {
+  if (pending.what == due_delivery::kind::network_tick) {
     network.schedule_tick(time);
     return;
   }
-  if (x.to < 0 || static_cast<size_t>(x.to) >= actors.nodes.size())
+  if (pending.to < 0 || static_cast<size_t>(pending.to) >= actors.nodes.size())
     throw input_error("snapshot field 'to' is out of range");
-  const auto& to = actors.nodes[static_cast<size_t>(x.to)];
-  if (auto ticket = x.ticket; x.what == due_delivery::kind::transfer)
+  const auto& to = actors.nodes[static_cast<size_t>(pending.to)];
+  if (auto ticket = pending.ticket;
+      pending.what == due_delivery::kind::transfer)
     network.held().insert(
-      {ticket, {to, message_for(std::move(x)), time - now_}});
+      {ticket, {to, message_for(std::move(pending)), time - now_}});
   else
-    schedule_on_clock(clock, time, to, message_for(std::move(x)));
+    schedule_on_clock(clock, time, to, message_for(std::move(pending)));
 }
 
 } // namespace caps

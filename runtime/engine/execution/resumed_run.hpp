@@ -31,9 +31,9 @@ public:
               caf::actor_system& system);
 
   /// Configures an actor of the head to start from its saved state.
-  void install_hooks(coordinator_config& x) const;
-  void install_hooks(evaluator_config& x) const;
-  void install_hooks(membership_config& x) const;
+  void install_hooks(coordinator_config& config) const;
+  void install_hooks(evaluator_config& config) const;
+  void install_hooks(membership_config& config) const;
 
   /// Asks the local nodes to restore their state. On the real clock, also
   /// delivers their in-flight messages. Call once.
@@ -59,8 +59,12 @@ public:
 private:
   /// Re-emits the results from before the snapshot.
   void report_history(run_observer& observer) const;
-  void deliver(due_delivery x, const caf::actor& to, event_sink* events) const;
-  void schedule(due_delivery x, const actor_handles& actors) const;
+  /// Real clock: sends a saved message or timer after its remaining delay.
+  void deliver(due_delivery pending, const caf::actor& to,
+               event_sink* events) const;
+  /// Virtual clock: puts a saved delivery back on the clock or into the
+  /// network.
+  void schedule(due_delivery pending, const actor_handles& actors) const;
 
   const run_snapshot& state_;
   caf::actor_system& system_;

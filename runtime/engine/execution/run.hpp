@@ -10,6 +10,9 @@
 #include <functional>
 #include <string>
 
+// Executes a `run_plan` in one process, on the virtual or the real clock. These
+// functions write no files; they report to the observer in `run_services`.
+
 namespace caps {
 
 class event_sequencer;
@@ -41,8 +44,8 @@ struct run_settings {
   /// Set by an observer to stop a single-process run early, as if interrupted.
   /// May be null.
   const std::atomic<bool>* cancel_requested = nullptr;
-  /// Set by an observer to end the run successfully with the evaluation whose
-  /// rows it is receiving, or else with the next. May be null.
+  /// Set by an observer to end the run successfully. The run ends with the
+  /// evaluation that is being reported, or else with the next one. May be null.
   const std::atomic<bool>* finish_requested = nullptr;
   /// Setup progress, ended when training starts. May be null.
   setup_phase* setup = nullptr;
@@ -76,9 +79,10 @@ struct replay_hooks {
 };
 
 /// Whether an early stop was requested.
-inline bool should_stop_run(const run_settings& x) {
-  return (x.interrupted != nullptr && *x.interrupted)
-         || (x.cancel_requested != nullptr && *x.cancel_requested);
+inline bool should_stop_run(const run_settings& settings) {
+  return (settings.interrupted != nullptr && *settings.interrupted)
+         || (settings.cancel_requested != nullptr
+             && *settings.cancel_requested);
 }
 
 /// Runs a plan on the virtual clock, using the calling thread and the compute

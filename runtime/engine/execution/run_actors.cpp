@@ -114,6 +114,7 @@ run_actors::run_actors(caf::actor_system& system, const run_plan& plan,
   auto awaits_actors = system.await_actors_before_shutdown();
   system.await_actors_before_shutdown(false);
   if (local.observer == nullptr) {
+    // A node process has only nodes. The other actors run in the head.
     actors_.evaluation_queue = actors_.evaluator;
     spawn_nodes(services, local, remote);
   } else {
@@ -121,6 +122,7 @@ run_actors::run_actors(caf::actor_system& system, const run_plan& plan,
     auto config
       = make_evaluator_config(plan, *environment.compute, *local.observer);
     config.finish_requested = local.finish_requested;
+    // The evaluator and the coordinator each need the other's address.
     std::promise<caf::actor_addr> coordinator_address;
     config.coordinator = coordinator_address.get_future();
     install_snapshot_hooks(services, config);

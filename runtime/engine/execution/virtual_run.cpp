@@ -31,11 +31,11 @@ std::string describe_deadlock(const actor_handles& actors,
   std::vector<std::string> lines;
   size_t all = 0;
   for (const auto& handle : actors.nodes) {
-    const auto& one = actor_object<node>(handle);
-    for (const auto& wait : one.waits()) {
+    const auto& waiting = actor_object<node>(handle);
+    for (const auto& wait : waiting.waits()) {
       if (++all <= shown_max)
         lines.push_back(fmt::format(
-          "node {} has waited {:.3f} s for {} from {}", one.id(),
+          "node {} has waited {:.3f} s for {} from {}", waiting.id(),
           to_seconds(now - wait.since), wait.what,
           wait.from == no_node ? "any node"
                                : fmt::format("node {}", wait.from)));
@@ -148,6 +148,7 @@ run_end run_virtual(const run_plan& plan, const run_settings& settings,
 virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
                         const run_services& services, compute_service& clock,
                         const replay_hooks& hooks) {
+  // Create the services first, because they must outlive the actors.
   auto sequencer = hooks.sequencer;
   auto& compute = sequencer != nullptr ? sequencer->wrap_compute(clock) : clock;
   memory_state_store saved_states;
@@ -157,6 +158,9 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
     hooks.attach(*environment);
   observation_log log{services.observer};
   completion_observer watch{log};
+
+  // Create an actor system that runs an actor only when this thread tells it
+  // to. That makes the order of events deterministic.
   caf::actor_system_config config;
   add_messages(config);
   plan.scenario.messages.configure(config);
@@ -165,6 +169,9 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
   auto& scheduler = *virtual_scheduler::of(system);
   auto& time = scheduler.clock();
   time.now(virtual_clock::time_point{virtual_start});
+
+  // Spawn the actors, with the settings and state of the snapshot if there is
+  // one.
   auto changed_plan
     = settings.from != nullptr
         ? adopt_changes(plan, settings.from->position, *environment)
@@ -196,6 +203,8 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
   int64_t events = 0;
   if (settings.setup != nullptr)
     settings.setup->end();
+
+  // A replay or fork may dictate the order of the first events.
   if (sequencer != nullptr) {
     if (settings.from == nullptr)
       states.begin(watch);
@@ -204,6 +213,8 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
       scheduler.run_ready();
     states.readmit_absent_nodes();
   }
+
+  // The event loop. Each iteration runs one actor, or advances the clock.
   tick_source ticks{plan.training.times, time};
   for (int64_t iteration = 0; !watch.end(); ++iteration) {
     auto is_interrupted
@@ -217,12 +228,14 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
       ++events;
       continue;
     }
+    // All actors are idle, so their state can be changed or saved consistently.
     states.change_faults(changed_rules(plan, *environment));
     states.change_network(changed_network(plan, *environment), *environment);
     if (takes_snapshots && sink->wants_run_snapshot())
       takes_snapshots = take_run_snapshot(states, log, *sink);
     if (!stopping && ticks.send_if_next(actors.get().coordinator))
       continue;
+    // If nothing is scheduled either, no node can ever continue.
     if (!time.deliver_next())
       watch.notify(
         run_end{exit_code::lost,

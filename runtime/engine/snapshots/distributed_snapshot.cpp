@@ -19,14 +19,15 @@ namespace {
 
 /// Whether the in-flight map holds the only reference: the link dropped the
 /// message, or its receiver has exited.
-bool is_lost(const in_flight& x) {
-  return x.msg.content.empty() || x.msg.content.cvals()->unique();
+bool is_lost(const in_flight& item) {
+  return item.msg.content.empty() || item.msg.content.cvals()->unique();
 }
 
+/// Whether any link may deliver a message twice.
 bool duplicates(const run_plan& plan) {
-  return std::ranges::any_of(plan.nodes, [](const node_config& x) {
+  return std::ranges::any_of(plan.nodes, [](const node_config& config) {
     return std::ranges::any_of(
-      x.links, [](const auto& link) { return link.second.duplicate > 0; });
+      config.links, [](const auto& link) { return link.second.duplicate > 0; });
   });
 }
 
@@ -59,23 +60,24 @@ distributed_snapshot::distributed_snapshot(
   }
 }
 
-void distributed_snapshot::install_hooks(coordinator_config& x) {
-  x.observer = &*coordinator_log_;
-  x.save_state = [this](coordinator_state& state) {
+void distributed_snapshot::install_hooks(coordinator_config& config) {
+  config.observer = &*coordinator_log_;
+  config.save_state = [this](coordinator_state& state) {
     save_head_actor("coordinator", state, *coordinator_log_);
   };
 }
 
-void distributed_snapshot::install_hooks(evaluator_config& x) {
-  x.observer = &*evaluator_log_;
-  x.save_state = [this](evaluator_state& state) {
+void distributed_snapshot::install_hooks(evaluator_config& config) {
+  config.observer = &*evaluator_log_;
+  config.save_state = [this](evaluator_state& state) {
     save_head_actor("evaluator", state, *evaluator_log_);
   };
 }
 
-void distributed_snapshot::install_hooks(membership_config& x) {
-  x.observer = &*membership_log_;
-  x.save_state = std::bind_front(&distributed_snapshot::save_membership, this);
+void distributed_snapshot::install_hooks(membership_config& config) {
+  config.observer = &*membership_log_;
+  config.save_state
+    = std::bind_front(&distributed_snapshot::save_membership, this);
 }
 
 event_ticket distributed_snapshot::begin(const event_begin& event) {
@@ -88,6 +90,8 @@ event_ticket distributed_snapshot::begin(const event_begin& event) {
     // The snapshot could wait forever for a node that has left.
     if (event_kind::is_membership_event(event.origin.kind))
       abandon_current();
+    // Cut before this event if its sender has already taken a newer snapshot
+    // (Lai and Yang), or if the recorder asks for one.
     auto before = result.sequence - 1;
     if (event.origin.states > states_)
       open(event.origin.states, before);
@@ -97,6 +101,8 @@ event_ticket distributed_snapshot::begin(const event_begin& event) {
     time_ = result.time;
     result.states = states_;
     in_flight_.erase(in_flight_key_of(event.node, event.origin));
+    // A message from another process may be the last thing that the snapshot
+    // waits for.
     if (!state_ || event.origin.stamp.source == no_node
         || is_local_node(event.origin.stamp.source))
       return result;
@@ -122,14 +128,14 @@ void distributed_snapshot::record_remote_message(const event_begin& event) {
 void distributed_snapshot::open(int64_t number, int64_t position) {
   prune_dropped_messages();
   states_ = number;
-  auto& x = state_.emplace(partial_snapshot{});
-  x.number = number;
-  x.position = position;
-  x.time = time_;
-  x.in_flight_messages = in_flight_;
-  x.nodes.resize(plan_.nodes.size());
-  x.views.resize(plan_.nodes.size(), inactive_view);
-  x.nodes_missing = local_node_count_;
+  auto& snapshot = state_.emplace(partial_snapshot{});
+  snapshot.number = number;
+  snapshot.position = position;
+  snapshot.time = time_;
+  snapshot.in_flight_messages = in_flight_;
+  snapshot.nodes.resize(plan_.nodes.size());
+  snapshot.views.resize(plan_.nodes.size(), inactive_view);
+  snapshot.nodes_missing = local_node_count_;
 }
 
 void distributed_snapshot::abandon_current() {
@@ -176,6 +182,8 @@ void distributed_snapshot::save_node(saved_node saved) {
     --state_->nodes_missing;
     if (saved.computes)
       state_->computing.push_back(saved.id);
+    // Wait for each remote edge that may still carry a message from before the
+    // cut.
     for (auto from : saved.senders)
       if (edge in{from, saved.id}; !is_local_node(from)
                                    && !state_->drained.contains(in)
@@ -218,29 +226,31 @@ void distributed_snapshot::drain_edge(node_id from, node_id to,
   finish();
 }
 
-void distributed_snapshot::save_membership(membership_state& x,
+void distributed_snapshot::save_membership(membership_state& actor_state,
                                            int64_t number) {
   {
     std::lock_guard lock{mutex_};
     if (!state_ || state_->number != number)
       return;
-    if (!x.is_settled()) {
+    if (!actor_state.is_settled()) {
       abandon_current();
       return;
     }
     state_writer own;
     own.enter("membership");
-    x.visit_state(own, system_, plan_.nodes.size());
+    actor_state.visit_state(own, system_, plan_.nodes.size());
     own.leave();
     state_->heads.push_back(own.contents());
     state_writer log;
     membership_log_->visit_state(log, system_);
     membership_log_->clear();
     observed_.push_back(to_safetensors(log.contents()));
-    for (node_id id = 0; auto status : x.nodes) {
-      auto view = status == member_status::member ? x.number : inactive_view;
-      auto is_down
-        = x.unreachable.contains(id) || x.ended_and_down.contains(id);
+    // Note the membership view in which each node must have saved its state.
+    for (node_id id = 0; auto status : actor_state.nodes) {
+      auto view
+        = status == member_status::member ? actor_state.number : inactive_view;
+      auto is_down = actor_state.unreachable.contains(id)
+                     || actor_state.ended_and_down.contains(id);
       state_->expected_views.push_back(is_down ? unreachable_view : view);
       ++id;
     }
@@ -249,7 +259,7 @@ void distributed_snapshot::save_membership(membership_state& x,
 }
 
 template <class Head>
-void distributed_snapshot::save_head_actor(const char* name, Head& x,
+void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
                                            observation_log& observations) {
   if (!enabled_) {
     observations.stop();
@@ -260,12 +270,12 @@ void distributed_snapshot::save_head_actor(const char* name, Head& x,
     own.enter(name);
     int64_t elapsed = 0;
     if constexpr (std::is_same_v<Head, evaluator_state>) {
-      x.visit_state(own, system_);
+      actor_state.visit_state(own, system_);
     } else {
       // Snapshots use the virtual clock's time base.
-      auto started = std::exchange(x.started, virtual_start);
-      x.visit_state(own);
-      x.started = started;
+      auto started = std::exchange(actor_state.started, virtual_start);
+      actor_state.visit_state(own);
+      actor_state.started = started;
       elapsed = (system_.clock().now().time_since_epoch() - started).count();
     }
     own.leave();
@@ -273,7 +283,7 @@ void distributed_snapshot::save_head_actor(const char* name, Head& x,
     observations.visit_state(log, system_);
     auto observed = to_safetensors(log.contents());
     std::lock_guard lock{mutex_};
-    auto number = x.gate.number();
+    auto number = actor_state.gate.number();
     // A process without nodes first learns of a snapshot here. The evaluator
     // may lag by several snapshots, so the coordinator skips those.
     constexpr auto is_evaluator = std::is_same_v<Head, evaluator_state>;
@@ -308,6 +318,8 @@ void distributed_snapshot::finish() {
     std::lock_guard lock{mutex_};
     if (!is_complete())
       return;
+    // Nodes that saved their state in different views are inconsistent. With
+    // several processes, `snapshot_assembler` checks this.
     if (!submit_ && plan_.membership != nullptr
         && state_->views != state_->expected_views) {
       abandon_current();
@@ -317,6 +329,7 @@ void distributed_snapshot::finish() {
     observed = std::exchange(observed_, {});
     submitting_ = true;
   }
+  // Serialize without the lock, which every event of a node needs.
   try {
     auto views = coordinator_log_ ? whole->expected_views : whole->views;
     auto result = translate_snapshot(std::move(*whole));
@@ -341,6 +354,8 @@ distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
     return virtual_start + std::chrono::nanoseconds{time};
   };
   auto now = on_clock(snapshot.time);
+  // After a restore, timers keep their deadlines. Messages and results of
+  // computations are due at once.
   std::vector<due_delivery> due;
   for (auto& [key, item] : snapshot.in_flight_messages) {
     auto time = std::get<in_flight_kind>(key) == in_flight_kind::timer

@@ -65,14 +65,14 @@ public:
                        std::function<void(run_snapshot)> submit);
 
   /// Configures an actor of the head to participate in snapshots.
-  void install_hooks(membership_config& x);
-  void install_hooks(coordinator_config& x);
-  void install_hooks(evaluator_config& x);
+  void install_hooks(membership_config& config);
+  void install_hooks(coordinator_config& config);
+  void install_hooks(evaluator_config& config);
 
   // -- implementation of event_sink -------------------------------------------
 
   event_ticket begin(const event_begin& event) override;
-  void end(const event_end& x) override { next_.end(x); }
+  void end(const event_end& event) override { next_.end(event); }
   void note(node_id node, const event_ticket& event, bool failure,
             const std::string& text) override {
     next_.note(node, event, failure, text);
@@ -119,6 +119,7 @@ private:
   bool is_local_node(node_id id) const {
     return is_local_[static_cast<size_t>(id)];
   }
+  /// Begins snapshot `number`, whose cut follows the event `position`.
   void open(int64_t number, int64_t position);
   /// Saves a remote message as in flight, or completes its edge if it was sent
   /// after the cut.
@@ -127,14 +128,16 @@ private:
   void abandon_current();
   void prune_dropped_messages();
   template <class Head>
-  void save_head_actor(const char* name, Head& x,
+  void save_head_actor(const char* name, Head& actor_state,
                        observation_log& observations);
-  void save_membership(membership_state& x, int64_t number);
+  void save_membership(membership_state& actor_state, int64_t number);
   /// Whether all parts of the current snapshot have arrived.
   bool is_complete() const;
   /// Passes the snapshot to the recorder if it is complete.
   void finish();
+  /// Converts a complete snapshot to the format that both clocks restore.
   run_snapshot translate_snapshot(partial_snapshot snapshot);
+  /// Turns snapshots off for the rest of the run.
   void abandon_snapshots();
 
   event_sink& next_;

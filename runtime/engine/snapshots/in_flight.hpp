@@ -37,9 +37,9 @@ inline in_flight_key in_flight_key_of(node_id destination,
   return {destination, what, source, number};
 }
 
-inline in_flight_key in_flight_key_of(node_id to, const event_origin& x) {
-  return in_flight_key_of(to, x.kind, x.stamp.source,
-                          static_cast<int64_t>(x.stamp.sequence));
+inline in_flight_key in_flight_key_of(node_id to, const event_origin& origin) {
+  return in_flight_key_of(to, origin.kind, origin.stamp.source,
+                          static_cast<int64_t>(origin.stamp.sequence));
 }
 
 } // namespace caps

@@ -18,14 +18,14 @@ concept row = std::same_as<T, metrics_row> || std::same_as<T, edge_row>
 /// Sets a variant to alternative `number`; throws `input_error` if that is out
 /// of range.
 template <class... Ts>
-void set_alternative(std::variant<Ts...>& x, size_t number) {
+void set_alternative(std::variant<Ts...>& value, size_t number) {
   if (number >= sizeof...(Ts))
     throw input_error("snapshot field 'kind' is out of range: "
                       + std::to_string(number));
   using maker = std::variant<Ts...> (*)();
   static constexpr std::array<maker, sizeof...(Ts)> make{
     [] { return std::variant<Ts...>{Ts{}}; }...};
-  x = make[number]();
+  value = make[number]();
 }
 
 } // namespace
@@ -33,12 +33,12 @@ void set_alternative(std::variant<Ts...>& x, size_t number) {
 void observation_log::visit_state(state_visitor& visitor,
                                   caf::actor_system& system) {
   visit_list(visitor, "observations", observations_, metrics_row{},
-             [&](const std::string& name, observation& x) {
+             [&](const std::string& name, observation& entry) {
                visitor.enter(name);
-               auto kind = x.index();
+               auto kind = entry.index();
                visit_value(visitor, "kind", kind);
-               if (kind != x.index())
-                 set_alternative(x, kind);
+               if (kind != entry.index())
+                 set_alternative(entry, kind);
                std::visit(
                  [&]<class T>(T& content) {
                    if constexpr (row<T>)
@@ -49,20 +49,20 @@ void observation_log::visit_state(state_visitor& visitor,
                    else
                      visit_serialized(system, visitor, "content", content);
                  },
-                 x);
+                 entry);
                visitor.leave();
              });
 }
 
 void observation_log::report() const {
-  for (const auto& x : observations_)
-    std::visit([this](const auto& event) { next_.notify(event); }, x);
+  for (const auto& entry : observations_)
+    std::visit([this](const auto& event) { next_.notify(event); }, entry);
 }
 
 void observation_log::notify(const run_event& event) {
-  auto buffer = [this]<class T>([[maybe_unused]] const T& x) {
+  auto buffer = [this]<class T>([[maybe_unused]] const T& content) {
     if constexpr (std::convertible_to<T, observation>)
-      observations_.emplace_back(x);
+      observations_.emplace_back(content);
   };
   // Only final snapshots are needed after a resume.
   auto snapshot = std::get_if<node_snapshot>(&event);

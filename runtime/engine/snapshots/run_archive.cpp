@@ -19,8 +19,8 @@ namespace caps {
 namespace {
 
 void visit_pending_message(state_visitor& visitor, caf::actor_system& system,
-                           due_delivery& x) {
-  auto& [content, origin] = x.msg;
+                           due_delivery& pending) {
+  auto& [content, origin] = pending.msg;
   visit_serialized(system, visitor, "content", content);
   if (content.empty())
     throw input_error("snapshot field 'content' is empty");
@@ -30,8 +30,8 @@ void visit_pending_message(state_visitor& visitor, caf::actor_system& system,
   visit_value(visitor, "digest", origin.digest);
   visit_value(visitor, "cause", origin.cause);
   visit_value(visitor, "sent", origin.sent);
-  origin.kind
-    = origin.stamp.source == x.to ? event_kind::timer : message_kind(content);
+  origin.kind = origin.stamp.source == pending.to ? event_kind::timer
+                                                  : message_kind(content);
 }
 
 std::string name_of(const run_snapshot& state, std::string_view description) {
@@ -102,17 +102,17 @@ run_snapshot to_run_snapshot(tensor_file contents, const std::string& origin) {
 void visit_due(state_visitor& visitor, caf::actor_system& system,
                std::vector<due_delivery>& due) {
   visit_list(visitor, "due", due, {},
-             [&](const std::string& name, due_delivery& x) {
+             [&](const std::string& name, due_delivery& pending) {
                visitor.enter(name);
-               visit_value(visitor, "time", x.time);
-               visit_value(visitor, "to", x.to);
-               visit_value(visitor, "what", x.what);
-               if (x.has_message())
-                 visit_pending_message(visitor, system, x);
-               if (x.what == due_delivery::kind::crash)
-                 visit_value(visitor, "crash_at", x.crash_at);
-               if (x.what == due_delivery::kind::transfer)
-                 visit_value(visitor, "ticket", x.ticket);
+               visit_value(visitor, "time", pending.time);
+               visit_value(visitor, "to", pending.to);
+               visit_value(visitor, "what", pending.what);
+               if (pending.has_message())
+                 visit_pending_message(visitor, system, pending);
+               if (pending.what == due_delivery::kind::crash)
+                 visit_value(visitor, "crash_at", pending.crash_at);
+               if (pending.what == due_delivery::kind::transfer)
+                 visit_value(visitor, "ticket", pending.ticket);
                visitor.leave();
              });
 }
@@ -148,25 +148,25 @@ void replay_observations(const run_snapshot& state, caf::actor_system& system,
                          run_observer& observer) {
   observation_log log{observer};
   auto name = name_of(state, "the observation log");
-  for (const auto& x : state.observed) {
-    state_reader reader{from_safetensors(x, name), name, at::kCPU};
+  for (const auto& bytes : state.observed) {
+    state_reader reader{from_safetensors(bytes, name), name, at::kCPU};
     log.visit_state(reader, system);
     reader.finish();
     log.report();
   }
 }
 
-void restore(node& x, const run_snapshot& state) {
-  const auto& bytes = state.nodes.at(static_cast<size_t>(x.id()));
+void restore(node& restored, const run_snapshot& state) {
+  const auto& bytes = state.nodes.at(static_cast<size_t>(restored.id()));
   if (bytes == absent_node_state) {
-    x.mark_restarted();
+    restored.mark_restarted();
     return;
   }
-  auto name = name_of(state, fmt::format("node {}", x.id()));
-  state_reader reader{from_safetensors(bytes, name), name, x.device()};
-  x.visit_state(reader);
+  auto name = name_of(state, fmt::format("node {}", restored.id()));
+  state_reader reader{from_safetensors(bytes, name), name, restored.device()};
+  restored.visit_state(reader);
   reader.finish();
-  x.mark_config_applied();
+  restored.mark_config_applied();
 }
 
 void check_nodes(const run_snapshot& state, size_t nodes) {

@@ -92,7 +92,7 @@ void replay_observations(const run_snapshot& state, caf::actor_system& system,
 /// Restores a node that is connected but not started. A node that the snapshot
 /// lacks is marked absent instead.
 /// @throws input_error if the snapshot does not match the node
-void restore(node& x, const run_snapshot& state);
+void restore(node& restored, const run_snapshot& state);
 
 /// Throws `input_error` unless the snapshot has `nodes` nodes.
 void check_nodes(const run_snapshot& state, size_t nodes);

@@ -62,8 +62,8 @@ sim_snapshotter::sim_snapshotter(const actor_handles& actors,
                                  caf::actor_system& system,
                                  virtual_clock& clock)
   : actors_(actors), system_(system), clock_(clock) {
-  for (const auto& x : actors.nodes)
-    ids_.emplace(x.id(), static_cast<node_id>(ids_.size()));
+  for (const auto& handle : actors.nodes)
+    ids_.emplace(handle.id(), static_cast<node_id>(ids_.size()));
 }
 
 node& sim_snapshotter::at(size_t i) const {
@@ -76,6 +76,8 @@ network_injector& sim_snapshotter::network() const {
 
 std::optional<run_snapshot>
 sim_snapshotter::capture(observation_log& observed) {
+  // A change in progress is not part of the saved state, so wait until it is
+  // over.
   if (coordinator_of(actors_).stopping || !network().is_settled()
       || (actors_.membership && !membership_of(actors_).is_settled()))
     return std::nullopt;
@@ -85,6 +87,8 @@ sim_snapshotter::capture(observation_log& observed) {
   auto due = deliveries();
   if (!due)
     return std::nullopt;
+  // Save the global state, then the results since the last snapshot, then the
+  // nodes.
   run_snapshot result;
   state_writer run;
   auto now = clock_.now().time_since_epoch();
@@ -119,7 +123,7 @@ void sim_snapshotter::readmit_absent_nodes() {
   if (!actors_.membership)
     return;
   process_rejoined all;
-  for (const auto& [id, x] : membership_of(actors_).unreachable)
+  for (const auto& [id, absence] : membership_of(actors_).unreachable)
     all.nodes.push_back(id);
   caf::anon_send(actors_.membership, std::move(all));
 }
@@ -147,40 +151,40 @@ void sim_snapshotter::change_network(
 std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
   std::vector<due_delivery> result;
   for (const auto* event : clock_.pending_deliveries()) {
-    auto x = delivery_of(*event);
-    if (!x)
+    auto pending = delivery_of(*event);
+    if (!pending)
       return std::nullopt;
-    result.push_back(std::move(*x));
+    result.push_back(std::move(*pending));
   }
-  for (const auto& [ticket, x] : network().held()) {
-    if (!x.content.match_elements<observed_message>())
+  for (const auto& [ticket, held] : network().held()) {
+    if (!held.content.match_elements<observed_message>())
       return std::nullopt;
-    result.push_back({.time = clock_.now().time_since_epoch() + x.delay,
-                      .to = ids_.at(x.destination.id()),
+    result.push_back({.time = clock_.now().time_since_epoch() + held.delay,
+                      .to = ids_.at(held.destination.id()),
                       .what = due_delivery::kind::transfer,
-                      .msg = x.content.get_as<observed_message>(0),
+                      .msg = held.content.get_as<observed_message>(0),
                       .ticket = ticket});
   }
   return result;
 }
 
 std::optional<due_delivery>
-sim_snapshotter::delivery_of(const virtual_clock::delivery& x) const {
+sim_snapshotter::delivery_of(const virtual_clock::delivery& scheduled) const {
   due_delivery result;
-  result.time = x.due.time_since_epoch();
-  if (actors_.membership && x.to->id() == actors_.membership.id()) {
+  result.time = scheduled.due.time_since_epoch();
+  if (actors_.membership && scheduled.to->id() == actors_.membership.id()) {
     result.what = due_delivery::kind::membership_tick;
     return result;
   }
-  if (x.to->id() == actors_.network.id()) {
+  if (scheduled.to->id() == actors_.network.id()) {
     result.what = due_delivery::kind::network_tick;
     return result;
   }
-  auto to = ids_.find(x.to->id());
+  auto to = ids_.find(scheduled.to->id());
   if (to == ids_.end())
     return std::nullopt;
   result.to = to->second;
-  const auto& content = x.element->content();
+  const auto& content = scheduled.element->content();
   if (content.match_elements<observed_message>()) {
     result.msg = content.get_as<observed_message>(0);
   } else if (content.match_elements<computed>()) {

@@ -26,7 +26,9 @@ membership_state& membership_of(const actor_handles& actors);
 /// Saves or restores the simulated links and transfers of idle actors.
 void visit_network(state_visitor& visitor, const actor_handles& actors);
 
-/// Takes run snapshots on the virtual clock; `resumed_run` restores them.
+/// Takes run snapshots on the virtual clock; `resumed_run` restores them. It
+/// accesses the state of the actors directly, which is safe while none of them
+/// runs. `run_virtual` also uses it to apply the faults and network of a fork.
 class sim_snapshotter {
 public:
   /// All arguments must outlive this object.
@@ -58,9 +60,10 @@ public:
 private:
   node& at(size_t i) const;
   network_injector& network() const;
+  /// Returns all pending deliveries, or `nullopt` if one cannot be saved.
   std::optional<std::vector<due_delivery>> deliveries() const;
   std::optional<due_delivery>
-  delivery_of(const virtual_clock::delivery& x) const;
+  delivery_of(const virtual_clock::delivery& scheduled) const;
 
   const actor_handles& actors_;
   caf::actor_system& system_;

@@ -71,6 +71,7 @@ void snapshot_assembler::add(size_t process, run_snapshot share) {
       return entry.first < number && entry.first != previous;
     });
   }
+  // Ignore a share that is outdated or does not match this run.
   if (number <= completed_ || share.nodes.size() != node_count_
       || (!is_head && share.views.size() != node_count_))
     return;
@@ -92,6 +93,8 @@ bool snapshot_assembler::is_complete(const share_map& shares) const {
   auto head = shares.find(nodes_by_process_.size());
   if (head == shares.end())
     return false;
+  // Each reachable node must have saved its state in the membership view that
+  // the head expects.
   const auto& expected = head->second.views;
   for (size_t process = 0; process < nodes_by_process_.size(); ++process)
     for (auto id : nodes_by_process_[process]) {
@@ -106,6 +109,7 @@ bool snapshot_assembler::is_complete(const share_map& shares) const {
 }
 
 run_snapshot snapshot_assembler::assemble(share_map shares) {
+  // Start from the head's share. A node whose process was down stays absent.
   auto result = std::move(shares.at(nodes_by_process_.size()));
   result.nodes.assign(node_count_, std::string{absent_node_state});
   for (size_t process = 0; process < nodes_by_process_.size(); ++process) {
@@ -119,11 +123,12 @@ run_snapshot snapshot_assembler::assemble(share_map shares) {
     }
     if (!is_up)
       continue;
-    auto& x = shares.at(process);
+    auto& share = shares.at(process);
     result.processes.push_back(
-      {process, x.position, x.elapsed, std::move(x.run)});
+      {process, share.position, share.elapsed, std::move(share.run)});
   }
   result.views.clear();
+  // Include the results that came with earlier snapshots that never completed.
   while (!observed_.empty() && observed_.begin()->first <= result.number)
     result.observed.push_back(
       std::move(observed_.extract(observed_.begin()).mapped()));

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-// Splits and joins the run snapshots of a multi-process run. The head stores
-// every complete snapshot, so a run can resume even if the other hosts are
-// lost.
+// Splits and joins the run snapshots of a multi-process run. A share is the
+// portion of a snapshot that one process saves. The head stores every complete
+// snapshot, so a run can resume even if the other hosts are lost.
 
 namespace caps {
 
