@@ -98,7 +98,7 @@ caps_sources(actors GROUP collectives
 caps_sources(actors GROUP servers
   protocols/groups/servers/parameter_server_options.cpp
   protocols/groups/servers/server_group.cpp
-  protocols/groups/servers/shard_codec.cpp
+  protocols/groups/servers/slice_codec.cpp
   protocols/groups/servers/worker_group.cpp
   protocols/local_update/async_diloco.cpp
   protocols/local_update/easgd.cpp

@@ -24,7 +24,7 @@ caps_sources(kernels GROUP rules
   kernels/norms.cpp
   kernels/trimmed_mean.cpp
   kernels/vector_loop.cpp
-  kernels/vector_shards.cpp
+  kernels/vector_slices.cpp
   nets/logistic.cpp
   nets/max_pool.cpp
   optim/adam.cpp
@@ -131,7 +131,7 @@ caps_sources(models GROUP nets
   tensor/memory.cpp
   tensor/memory_traffic.cpp
   tensor/parameter_layout.cpp
-  tensor/parameter_shards.cpp
+  tensor/parameter_slices.cpp
   tensor/parameter_vector.cpp
   tensor/random_state.cpp
   tensor/state_inspector.cpp

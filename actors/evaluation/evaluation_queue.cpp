@@ -141,12 +141,12 @@ void evaluation_queue::save(const node_snapshot& report) {
   if (!report.has_model())
     return;
   if (std::ranges::count(training_->servers, report.stamp.source,
-                         &server_shard::server)
+                         &server_slice::server)
       > 0) {
-    shards_[report.stamp.source] = report;
-    if (shards_.size() < training_->servers.size())
+    slices_[report.stamp.source] = report;
+    if (slices_.size() < training_->servers.size())
       return;
-    server_model_ = join_shards(std::exchange(shards_, {}));
+    server_model_ = join_slices(std::exchange(slices_, {}));
     observer_->notify(last_model{*server_model_});
   } else if (report.weights.empty()) {
     private_parts_.push_back(report);

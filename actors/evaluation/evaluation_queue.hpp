@@ -70,7 +70,7 @@ private:
   bool has_stopped_early_ = false;
   bool is_flushed_ = false;
   /// Final reports that are only a part of a model.
-  std::map<node_id, node_snapshot> shards_;
+  std::map<node_id, node_snapshot> slices_;
   std::vector<node_snapshot> private_parts_;
   std::optional<node_snapshot> server_model_;
 };

@@ -41,7 +41,7 @@ struct evaluator_config {
   /// Number of nodes in the run.
   node_id nodes = 0;
   /// By ascending id; empty in a decentralized run.
-  std::vector<server_shard> servers;
+  std::vector<server_slice> servers;
   /// Whether the workers idle between requests. Only workers and edges with
   /// activity then get rows.
   bool has_idle_nodes = false;

@@ -67,14 +67,14 @@ edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
   return row;
 }
 
-node_snapshot join_shards(const std::map<node_id, node_snapshot>& reports) {
+node_snapshot join_slices(const std::map<node_id, node_snapshot>& reports) {
   auto whole = reports.begin()->second;
   if (reports.size() == 1)
     return whole;
   std::vector<at::Tensor> pieces;
-  for (const auto& [server, shard] : reports) {
-    pieces.push_back(to_tensor(shard.weights));
-    whole.time = std::max(whole.time, shard.time);
+  for (const auto& [server, slice] : reports) {
+    pieces.push_back(to_tensor(slice.weights));
+    whole.time = std::max(whole.time, slice.time);
   }
   whole.weights = to_payload(at::cat(pieces));
   return whole;

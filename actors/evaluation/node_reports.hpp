@@ -20,7 +20,7 @@ edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
 
 /// Returns the first server's report, with the parameters of all servers.
 /// @param reports one report of each server
-node_snapshot join_shards(const std::map<node_id, node_snapshot>& reports);
+node_snapshot join_slices(const std::map<node_id, node_snapshot>& reports);
 
 /// Gives a worker that has reported only its private tensors the parameters
 /// and averaged buffers of the servers.

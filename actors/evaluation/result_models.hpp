@@ -37,7 +37,7 @@ struct result_models {
   /// Whether each training node trains a model that is meant to differ from
   /// the others: one with private tensors, or a protocol's personal model.
   bool are_personal = false;
-  /// The first server, which reports the shards of all; unset among peers.
+  /// The first server, which reports the slices of all; unset among peers.
   std::optional<node_id> server;
   /// Whether the server lacks private tensors, and so has no model to score.
   bool is_server_partial = false;

@@ -49,9 +49,9 @@ node_snapshot for_next_cut(node_snapshot worker) {
   return worker;
 }
 
-/// Groups the final parameter shards of all servers, which may be in different
+/// Groups the final parameter slices of all servers, which may be in different
 /// positions when a run is stopped.
-constexpr auto final_shards_key = std::numeric_limits<int64_t>::max();
+constexpr auto final_slices_key = std::numeric_limits<int64_t>::max();
 
 } // namespace
 
@@ -107,7 +107,7 @@ void server_cuts::route(node_snapshot snapshot) {
   if (config().times.has_interval() && !snapshot.has_model())
     return report_rows(snapshot, unscored_row(snapshot));
   if (is_server && !snapshot.crashed)
-    add_shard(snapshot);
+    add_slice(snapshot);
   if (snapshot.stamp.source != first || snapshot.crashed)
     report_rows(snapshot, unscored_row(snapshot));
 }
@@ -151,16 +151,16 @@ void server_cuts::complete_personal_models() {
   }
 }
 
-void server_cuts::add_shard(const node_snapshot& snapshot) {
-  auto position = snapshot.final ? final_shards_key : snapshot.position;
-  auto& entry = shards_[position];
+void server_cuts::add_slice(const node_snapshot& snapshot) {
+  auto position = snapshot.final ? final_slices_key : snapshot.position;
+  auto& entry = slices_[position];
   entry[snapshot.stamp.source] = snapshot;
   if (entry.size() < config().servers.size())
     return;
-  auto whole = join_shards(entry);
-  shards_.erase(position);
+  auto whole = join_slices(entry);
+  slices_.erase(position);
   if (config().times.has_interval()) // some server has skipped the earlier cuts
-    shards_.erase(shards_.begin(), shards_.lower_bound(position));
+    slices_.erase(slices_.begin(), slices_.lower_bound(position));
   if (awaits_workers())
     close(std::exchange(server_model_, {}));
   if (stopping().stopped_at())
@@ -228,7 +228,7 @@ void server_cuts::close(node_snapshot whole) {
       scored, *config().result.server);
     notify(node_event{{}, whole.time, text, event_severity::warning});
   }
-  shards_.clear();
+  slices_.clear();
   whole.final = true;
   notify(whole);
   for (auto& [id, model] : personal_models_) {
@@ -274,13 +274,13 @@ void server_cuts::flush() {
   }
   if (!server_model_.weights.empty())
     close(std::exchange(server_model_, {}));
-  // An incomplete set of shards cannot be evaluated, but still yields a row.
-  for (auto& [position, known] : shards_) {
+  // An incomplete set of slices cannot be evaluated, but still yields a row.
+  for (auto& [position, known] : slices_) {
     const auto& x = known.begin()->second;
     if (x.stamp.source == config().servers.front().server)
       report_rows(x, unscored_row(x));
   }
-  shards_.clear();
+  slices_.clear();
   for (const auto& [id, snapshot] : std::exchange(awaiting_server_, {}))
     report_rows(snapshot, unscored_row(snapshot));
 }
@@ -290,7 +290,7 @@ void server_cuts::visit_state(state_visitor& visitor,
   auto sent = [&](const char* description, auto& x) {
     visit_serialized(system, visitor, description, x);
   };
-  visit_map(visitor, "parts", shards_,
+  visit_map(visitor, "parts", slices_,
             [&](std::map<node_id, node_snapshot>& x) {
               visit_map(visitor, "servers", x,
                         [&](node_snapshot& part) { sent("part", part); });

@@ -10,7 +10,7 @@ namespace caps {
 
 /// Collects the cuts of a run with parameter servers.
 ///
-/// The shards are concatenated and scored as the first server's model. Workers
+/// The slices are concatenated and scored as the first server's model. Workers
 /// and other servers get their rows immediately, without scores. If the workers
 /// hold the result, their rows have the scores. The server's row then follows
 /// theirs: it waits until all have reached its position, or any node has passed
@@ -28,7 +28,7 @@ public:
 private:
   /// Passes a report to the one of the next three functions that it needs.
   void route(node_snapshot snapshot);
-  void add_shard(const node_snapshot& snapshot);
+  void add_slice(const node_snapshot& snapshot);
   void report_personal_model(node_snapshot snapshot);
   void report_rows(const node_snapshot& snapshot, metrics_row row);
   /// Reports the workers' models that have waited for `server_model_`.
@@ -41,7 +41,7 @@ private:
   bool awaits_workers() const;
 
   /// Positions that some servers have not reached yet.
-  std::map<int64_t, std::map<node_id, node_snapshot>> shards_;
+  std::map<int64_t, std::map<node_id, node_snapshot>> slices_;
   /// If the workers hold the result: the servers' latest model while its row
   /// waits for theirs, and the reports of workers that wait for that model.
   node_snapshot server_model_;

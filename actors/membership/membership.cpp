@@ -817,7 +817,7 @@ bool membership_state::servers_have_finished() const {
   });
 }
 
-/// Workers need the last reply of each shard, also if the others have finished.
+/// Workers need the last reply of each slice, also if the others have finished.
 bool membership_state::is_awaited_server(node_id id) const {
   for (size_t i = 0; i < nodes.size(); ++i)
     if (nodes[i] == member_status::member

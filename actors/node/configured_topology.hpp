@@ -17,7 +17,7 @@ public:
   node_id id() const noexcept override { return own_.id; }
   node_id nodes() const noexcept override { return run_.nodes; }
   node_role role() const noexcept override { return own_.role; }
-  const std::vector<server_shard>& servers() const noexcept override {
+  const std::vector<server_slice>& servers() const noexcept override {
     return run_.servers;
   }
   const std::vector<neighbor>& in_neighbors() const noexcept override {

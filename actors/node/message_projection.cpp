@@ -199,8 +199,8 @@ message_projection::message_projection(const parameter_layout& proxy,
         "target.config, python or shapes instead of parameters",
         size.name));
   whole_ = with_growths({proxy, target.layout});
-  for (const auto& [server, shard] : by_server)
-    shards_[server] = with_growths(shard);
+  for (const auto& [server, slice] : by_server)
+    slices_[server] = with_growths(slice);
 }
 
 payload_sizes message_projection::project(node_id from, node_id to,
@@ -266,8 +266,8 @@ message_projection::with_growths(const part& model) const {
 const message_projection::sized_part&
 message_projection::part_between(node_id from, node_id to) const {
   for (auto node : {from, to})
-    if (auto shard = shards_.find(node); shard != shards_.end())
-      return shard->second;
+    if (auto slice = slices_.find(node); slice != slices_.end())
+      return slice->second;
   return whole_;
 }
 

@@ -71,7 +71,7 @@ public:
   double growth_of_average(const std::string& handler, int64_t numel) const;
 
   /// Returns how much larger a node's share of the target is than its share of
-  /// the proxy; 1 unless it is the server of a shard.
+  /// the proxy; 1 unless it is the server of a slice.
   double relative_share(node_id node) const;
 
 private:
@@ -108,7 +108,7 @@ private:
 
   std::vector<field_size> sizes_;
   sized_part whole_;
-  std::map<node_id, sized_part> shards_;
+  std::map<node_id, sized_part> slices_;
   element_type proxy_type_;
   int64_t element_bytes_;
 };

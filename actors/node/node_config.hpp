@@ -43,7 +43,7 @@ struct training_config {
   /// Number of nodes in the run.
   node_id nodes = 0;
   /// By ascending id; empty in a decentralized run.
-  std::vector<server_shard> servers;
+  std::vector<server_slice> servers;
   /// The seed of the scenario; every random stream derives from it.
   uint64_t seed = 0;
   /// Null if the nodes run a user's program. Their vectors are then empty.

@@ -39,7 +39,7 @@ public:
   node_id id() const noexcept { return topology_.id(); }
   node_id nodes() const noexcept { return topology_.nodes(); }
   node_role role() const noexcept { return topology_.role(); }
-  const std::vector<server_shard>& servers() const noexcept {
+  const std::vector<server_slice>& servers() const noexcept {
     return topology_.servers();
   }
   const std::vector<neighbor>& in_neighbors() const noexcept {

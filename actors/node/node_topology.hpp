@@ -29,12 +29,12 @@ enum class node_role : uint8_t {
   peer,
   /// Computes gradients for the parameter servers.
   worker,
-  /// Holds all parameters or a shard of them; has no data.
+  /// Holds all parameters or a slice of them; has no data.
   parameter_server,
 };
 
 /// A parameter server and the parameter range it owns.
-struct server_shard {
+struct server_slice {
   node_id server = no_node;
   element_range part;
 };
@@ -51,9 +51,9 @@ public:
 
   virtual node_role role() const noexcept = 0;
 
-  /// The parameter servers by ascending id; their shards are consecutive and
+  /// The parameter servers by ascending id; their slices are consecutive and
   /// cover all parameters. Empty in a decentralized run.
-  virtual const std::vector<server_shard>& servers() const noexcept = 0;
+  virtual const std::vector<server_slice>& servers() const noexcept = 0;
 
   /// The nodes whose messages reach this one, by ascending id.
   virtual const std::vector<neighbor>& in_neighbors() const noexcept = 0;

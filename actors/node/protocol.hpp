@@ -220,7 +220,7 @@ struct federated_rounds {
 
 /// The run setup that a parameter server protocol requires.
 struct server_requirements {
-  /// Number of servers that the parameters are sharded over; 0 if all nodes are
+  /// Number of servers that the parameters are split over; 0 if all nodes are
   /// peers.
   int64_t servers = 0;
   /// Whether each gradient is applied separately; otherwise an update
@@ -396,7 +396,7 @@ public:
   /// dropped messages are reset in the next view.
   virtual bool tolerates_drops() const { return !forms_ring(); }
 
-  /// Whether the servers' shards must end at tensor boundaries. Only a protocol
+  /// Whether the servers' slices must end at tensor boundaries. Only a protocol
   /// in which nothing works per tensor may return false.
   /// @throws input_error if options conflict
   virtual bool needs_whole_tensors() const { return true; }

@@ -27,7 +27,7 @@ layout_of(const node_environment& environment, const element_range& part) {
     part_of(*whole, part.offset, part.numel));
 }
 
-/// Returns the node's initial parameters; a shard is a slice of the full
+/// Returns the node's initial parameters; a server has a slice of the full
 /// initialization.
 parameter_vector initial_parameter_vector(const node_environment& environment,
                                           const node_config& config) {

@@ -26,7 +26,7 @@ class state_visitor;
 /// still write to any of them, so snapshots omit only what is unchanged.
 class training_state {
 public:
-  /// Initializes the node's parameters or parameter shard.
+  /// Initializes the node's parameters or parameter slice.
   /// @param config must have `part` and `device` filled in
   training_state(std::shared_ptr<const node_environment> environment,
                  const node_config& config);

@@ -235,7 +235,7 @@ typename Inspector::result_type inspect(Inspector& f, privacy_spent& x) {
 }
 
 /// Anything that a run reports to its observer; `run_end` comes last. The
-/// snapshots of parameter server shards are merged and attributed to the first
+/// snapshots of parameter server slices are merged and attributed to the first
 /// server.
 using run_event
   = std::variant<run_started, run_resumed, step_progress, node_done, node_loss,

@@ -143,7 +143,7 @@ private:
       } else {
         if (!second_[i].defined())
           second_[i] = at::zeros({shape.rank, shape.columns}, here.options());
-        // Keyed by message and matrix, so that sharding does not change it.
+        // Keyed by message and matrix, so that slicing does not change it.
         random_stream stream{record().bytes / x.nbytes(), -1, names_[i]};
         fill_empty_rows(second_[i], stream);
         factorize(shape, all.view({shape.rows, shape.columns}), second_[i],

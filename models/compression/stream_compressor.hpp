@@ -35,7 +35,7 @@ struct compression_stats {
   /// Current skip threshold, in percent of unchanged elements.
   std::optional<double> threshold;
 
-  /// Merges the statistics of another stream, such as another shard's.
+  /// Merges the statistics of another stream, such as another slice's.
   compression_stats& operator+=(const compression_stats& x);
 };
 
@@ -157,7 +157,7 @@ public:
 
   virtual compressor_traits traits() const { return {}; }
 
-  /// Whether the parameters may be sharded only between tensors. Only a
+  /// Whether the parameters may be split only between tensors. Only a
   /// compressor that ignores the layout may return false.
   virtual bool needs_whole_tensors() const { return true; }
 

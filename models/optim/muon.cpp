@@ -125,7 +125,7 @@ void muon_factory::describe(option_visitor& visitor) {
 std::unique_ptr<optimizer>
 muon_factory::make(std::shared_ptr<const parameter_layout> layout,
                    at::TensorOptions tensor_options) const {
-  auto matrices = muon_matrices(layout->unsharded(), adamw_parameters_);
+  auto matrices = muon_matrices(layout->whole_model(), adamw_parameters_);
   auto make_one = [&](std::shared_ptr<const parameter_layout> single)
     -> std::unique_ptr<optimizer> {
     const auto& entry = single->entries().front();

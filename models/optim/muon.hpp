@@ -56,7 +56,7 @@ public:
   void describe(option_visitor& visitor) override;
 
   /// @throws input_error if the model has no matrix for Muon, a pattern matches
-  ///   no parameter, or `layout` is a shard that splits such a matrix
+  ///   no parameter, or `layout` is a slice that splits such a matrix
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
        at::TensorOptions tensor_options) const override;

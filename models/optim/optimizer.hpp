@@ -37,7 +37,7 @@ public:
   /// other rules, which are not checked.
   virtual std::optional<sgd_dynamics> dynamics() const { return {}; }
 
-  /// Whether the parameters may be sharded only between tensors. Only an
+  /// Whether the parameters may be split only between tensors. Only an
   /// element-wise optimizer may return false.
   virtual bool needs_whole_tensors() const noexcept { return true; }
 

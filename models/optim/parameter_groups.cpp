@@ -23,7 +23,7 @@ public:
   std::unique_ptr<optimizer>
   make(std::shared_ptr<const parameter_layout> layout,
        at::TensorOptions tensor_options) const override {
-    auto rules = rules_by_name(layout->unsharded());
+    auto rules = rules_by_name(layout->whole_model());
     auto make_one = [&](std::shared_ptr<const parameter_layout> single) {
       auto grouped = rules.find(single->entries().front().name);
       const auto& rule = grouped != rules.end() ? *grouped->second : *rest_;

@@ -9,7 +9,7 @@ per_tensor_optimizer::per_tensor_optimizer(
   std::shared_ptr<const parameter_layout> layout, double base_rate,
   const tensor_rule& make)
   : optimizer(base_rate), layout_(std::move(layout)) {
-  // The parts of a part share one copy of the unsharded layout.
+  // The parts of a part share one copy of the whole model's layout.
   auto whole = part_of(*layout_, 0, layout_->numel());
   for (const auto& entry : layout_->entries()) {
     auto rule = make(std::make_shared<parameter_layout>(

@@ -18,7 +18,7 @@ struct field_size {
   /// that a joining node copies is "state/name". May be a glob pattern.
   std::string name;
   /// Returns the number of elements for a model. In a message to or from a
-  /// server, it gets the server's shard. Null if the size is fixed.
+  /// server, it gets the server's slice. Null if the size is fixed.
   std::function<int64_t(const parameter_layout&)> elements{};
   /// Whether to refuse a target of which only the parameter count is known.
   bool needs_shapes = true;

@@ -112,9 +112,9 @@ uint64_t parameter_layout::digest() const {
 parameter_layout part_of(const parameter_layout& whole, int64_t offset,
                          int64_t numel) {
   parameter_layout result;
-  result.unsharded_ = whole.unsharded_ != nullptr
-                        ? whole.unsharded_
-                        : std::make_shared<const parameter_layout>(whole);
+  result.whole_model_ = whole.whole_model_ != nullptr
+                          ? whole.whole_model_
+                          : std::make_shared<const parameter_layout>(whole);
   for (const auto& entry : whole.entries()) {
     auto first = std::max(entry.offset, offset);
     auto last = std::min(entry.offset + entry.numel, offset + numel);
@@ -136,8 +136,8 @@ parameter_layout part_of(const parameter_layout& whole, int64_t offset,
 parameter_layout subset_of(const parameter_layout& whole,
                            const std::vector<size_t>& indices) {
   parameter_layout result;
-  result.unsharded_
-    = std::make_shared<const parameter_layout>(whole.unsharded());
+  result.whole_model_
+    = std::make_shared<const parameter_layout>(whole.whole_model());
   for (auto i : indices) {
     auto& entry = result.entries_.emplace_back(whole.entries().at(i));
     entry.offset = result.numel_;

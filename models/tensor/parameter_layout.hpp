@@ -188,10 +188,10 @@ public:
   /// mismatched models early.
   uint64_t digest() const;
 
-  /// The layout of the entire model: this one, unless it describes a shard or
+  /// The layout of the entire model: this one, unless it describes a slice or
   /// a subset.
-  const parameter_layout& unsharded() const noexcept {
-    return unsharded_ != nullptr ? *unsharded_ : *this;
+  const parameter_layout& whole_model() const noexcept {
+    return whole_model_ != nullptr ? *whole_model_ : *this;
   }
 
 private:
@@ -199,7 +199,7 @@ private:
   friend parameter_layout subset_of(const parameter_layout&,
                                     const std::vector<size_t>&);
 
-  std::shared_ptr<const parameter_layout> unsharded_;
+  std::shared_ptr<const parameter_layout> whole_model_;
   std::vector<parameter_entry> entries_;
   std::vector<buffer_entry> buffers_;
   std::vector<frozen_entry> frozen_;
@@ -209,9 +209,9 @@ private:
   int64_t counter_numel_ = 0;
 };
 
-/// Returns the layout of the shard [offset, offset + numel). A partially
+/// Returns the layout of the slice [offset, offset + numel). A partially
 /// covered parameter becomes a 1-D entry of the same role. Buffers belong to
-/// the shard at offset 0.
+/// the slice at offset 0.
 /// @pre the range is within `whole`
 parameter_layout part_of(const parameter_layout& whole, int64_t offset,
                          int64_t numel);

@@ -50,7 +50,7 @@ private:
     call.define<protocol_wire::list_shards>([&](const auto&) {
       auto last_version = static_cast<uint64_t>(node().steps_total());
       std::vector<protocol_wire::shard> result;
-      for (const auto& shard : servers_.shards())
+      for (const auto& shard : servers_.slices())
         result.push_back(
           {.offset = shard.part.offset,
            .numel = shard.part.numel,
@@ -60,7 +60,7 @@ private:
       return result;
     });
     call.define<protocol_wire::shard_parameters>([&](const auto& request) {
-      auto result = servers_.shards().at(request.shard).parameters;
+      auto result = servers_.slices().at(request.shard).parameters;
       if (!result.defined())
         throw error("a shard has no parameters before the first pull");
       return result;

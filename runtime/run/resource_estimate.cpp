@@ -106,7 +106,7 @@ std::shared_ptr<const parameter_layout>
 miniature_of(const parameter_layout& model) {
   constexpr int64_t extent_max = 16;
   auto result = std::make_shared<parameter_layout>();
-  for (auto entry : model.unsharded().entries()) {
+  for (auto entry : model.whole_model().entries()) {
     for (auto& extent : entry.shape)
       extent = std::min(extent, extent_max);
     auto index = result->add(entry.name, entry.shape, entry.role);

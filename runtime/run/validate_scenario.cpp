@@ -223,7 +223,7 @@ void print_steps(const run_plan& plan) {
 void print_cost(const run_plan& plan) {
   const auto& scenario = plan.scenario;
   const auto& layout = plan.model->layout();
-  const auto& whole = layout.unsharded();
+  const auto& whole = layout.whole_model();
   auto multiply_adds = plan.model->describe().multiply_adds;
   print("# model: {}, {} {}parameters ({}), {} buffers{}\n",
         scenario.model_name(), layout.numel(),
@@ -439,7 +439,7 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     if (streams[i] == 0)
       shards[i]["samples"] = nullptr;
   auto roles = json_object::array();
-  for (const auto& entry : layout.unsharded().entries())
+  for (const auto& entry : layout.whole_model().entries())
     roles.push_back({{"name", entry.name}, {"role", to_text(entry.role)}});
   auto policies = json_object::array();
   for (const auto& entry : list_tensors(layout))
@@ -455,7 +455,7 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     {"parameter_bytes", vector_bytes(plan)},
     {"parameter_roles", roles},
     {"tensors", policies},
-    {"buffers", layout.unsharded().buffer_numel()},
+    {"buffers", layout.whole_model().buffer_numel()},
     {"multiply_adds", plan.model->describe().multiply_adds},
     {"steps", estimated_steps(plan)},
     {"steps_per_epoch", plan.training.steps_per_epoch},
@@ -645,7 +645,7 @@ exit_code validate_scenario(const run_options& options,
   print_cost(plan);
   print_estimate(plan, options, costs);
   print_shards(plan, classes);
-  print_roles(plan.model->layout().unsharded());
+  print_roles(plan.model->layout().whole_model());
   print_policies(plan.model->layout());
   print("\n{}", to_toml(plan.scenario));
   flush_standard_output();

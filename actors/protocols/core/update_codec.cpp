@@ -13,9 +13,9 @@
 namespace caps {
 
 element_range update_codec::part_of_receiver(node_id to) const {
-  auto shard = std::ranges::find(node_.servers(), to, &server_shard::server);
-  if (shard != node_.servers().end())
-    return shard->part;
+  auto slice = std::ranges::find(node_.servers(), to, &server_slice::server);
+  if (slice != node_.servers().end())
+    return slice->part;
   return part_.value_or(element_range{0, node_.parameters().layout().numel()});
 }
 

@@ -186,8 +186,8 @@ void run_actors::spawn_coordination(const actor_services& services,
     actors_.evaluator = actors_.evaluation_queue;
   config.evaluator = actors_.evaluation_queue;
   config.times = training.times;
-  for (const auto& shard : training.servers)
-    config.servers.push_back(shard.server);
+  for (const auto& slice : training.servers)
+    config.servers.push_back(slice.server);
   config.shared_steps = plan_.facts.shares_steps;
   config.has_idle_nodes = training.has_idle_nodes;
   config.observer = &observer;

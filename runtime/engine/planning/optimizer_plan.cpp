@@ -38,7 +38,7 @@ void replace_table(run_plan& plan, const std::string& table,
   choice.reset();
 }
 
-void require_one_shard(const run_plan& plan, const task_optimizer& x,
+void require_one_slice(const run_plan& plan, const task_optimizer& x,
                        const source_map& locations) {
   if (x.couples_tensors && plan.training.servers.size() > 1)
     throw input_error(fmt::format(
@@ -80,7 +80,7 @@ void adopt_inner(run_plan& plan, const task_optimizer& inner,
       "protocol",
       locations.location("task.python"), x.protocol.name()));
   if (!training.protocol->servers().workers_update)
-    require_one_shard(plan, inner, locations);
+    require_one_slice(plan, inner, locations);
   if (inner.couples_tensors && plan.training.describe_model().personal)
     throw input_error(fmt::format(
       "{}: the task's {} computes statistics over all tensors, but personal "
@@ -114,7 +114,7 @@ void adopt_outer(run_plan& plan, const task_optimizer& outer,
     if (key == "protocol.outer" || key.starts_with("protocol.outer_")
         || key == "protocol.slow_lr" || key == "protocol.slow_momentum")
       throw_task_conflict(locations, key, "outer_optimizer");
-  require_one_shard(plan, outer, locations);
+  require_one_slice(plan, outer, locations);
   if (outer.unit && training.times.has_duration()
       && training.protocol->fixed_options().contains("fragments"))
     throw input_error(fmt::format(

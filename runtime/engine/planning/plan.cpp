@@ -7,7 +7,7 @@
 #include "models/kernels/device/device.hpp"
 #include "models/mixing/fastest_mixing.hpp"
 #include "models/tensor/memory.hpp"
-#include "models/tensor/parameter_shards.hpp"
+#include "models/tensor/parameter_slices.hpp"
 #include "models/tensor/threads.hpp"
 #include "models/training/finite.hpp"
 #include "runtime/engine/planning/client_data.hpp"
@@ -64,8 +64,8 @@ std::unique_ptr<optimizer> probe_optimizer(const run_plan& plan,
   });
 }
 
-/// Whether the servers' shards must end at tensor boundaries.
-bool shards_whole_tensors(const run_plan& plan, const source_map& locations) {
+/// Whether the servers' slices must end at tensor boundaries.
+bool slices_whole_tensors(const run_plan& plan, const source_map& locations) {
   auto has_task_optimizer
     = plan.optimizers.outer
       || (plan.optimizers.inner
@@ -77,7 +77,7 @@ bool shards_whole_tensors(const run_plan& plan, const source_map& locations) {
             });
 }
 
-std::vector<server_shard> shard_parameters(const run_plan& plan,
+std::vector<server_slice> slice_parameters(const run_plan& plan,
                                            int64_t servers, bool whole_tensors,
                                            const source_map& locations) {
   if (servers == 0)
@@ -85,9 +85,9 @@ std::vector<server_shard> shard_parameters(const run_plan& plan,
   auto offsets = locations.locate("protocol.servers", [&] {
     if (plan.model == nullptr)
       return std::vector<int64_t>(static_cast<size_t>(servers) + 1, 0);
-    return shard_boundaries(plan.model->layout(), servers, whole_tensors);
+    return slice_boundaries(plan.model->layout(), servers, whole_tensors);
   });
-  std::vector<server_shard> result;
+  std::vector<server_slice> result;
   auto id = static_cast<node_id>(plan.scenario.nodes);
   for (size_t i = 0; i + 1 < offsets.size(); ++i)
     result.push_back({id++, {offsets[i], offsets[i + 1] - offsets[i]}});
@@ -385,7 +385,7 @@ void plan_batches(const run_plan& plan, const source_map& locations,
                        .samples_per_node = x.samples_per_node,
                        .drop_last = x.drop_last,
                        .merge_single_sample
-                       = plan.model->layout().unsharded().buffer_numel() > 0};
+                       = plan.model->layout().whole_model().buffer_numel() > 0};
   training.steps_per_epoch = steps_per_epoch(plan, training.sampling);
   check_step_count(x, training.steps_per_epoch, locations);
   for (const auto& shard : plan.node_shards)
@@ -727,9 +727,9 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.training = plan_training(result, locations);
   result.training.evaluation_intervals = evaluation_intervals(result);
   result.training.evaluates_at_start = x.evaluation_at_start;
-  auto whole_tensors = servers > 0 && shards_whole_tensors(result, locations);
+  auto whole_tensors = servers > 0 && slices_whole_tensors(result, locations);
   result.training.servers
-    = shard_parameters(result, servers, whole_tensors, locations);
+    = slice_parameters(result, servers, whole_tensors, locations);
   plan_target(result, whole_tensors, locations);
   result.training.communication = std::move(communication);
   result.training.averages_buffers

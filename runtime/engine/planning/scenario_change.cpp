@@ -107,7 +107,7 @@ changed_protocol(const scenario& original, const run_plan& plan,
   if (own->servers().servers > 1 && own->needs_whole_tensors()
       && !original.protocol.factory()->needs_whole_tensors())
     throw input_error("protocol: the new compressor or outer optimizer needs "
-                      "whole tensors, but the servers' shards may split them; "
+                      "whole tensors, but the servers' slices may split them; "
                       "set it from the start of a run");
   if (own->forms_ring() != original.protocol.factory()->forms_ring())
     throw input_error("protocol.collective: cannot change during a run");

@@ -4,7 +4,7 @@
 #include "actors/node/payload_tensor.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
 #include "models/compression/selection.hpp"
-#include "models/tensor/parameter_shards.hpp"
+#include "models/tensor/parameter_slices.hpp"
 #include "models/training/timing_task.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/paper_traffic.hpp"
@@ -22,12 +22,12 @@ namespace caps {
 namespace {
 
 std::map<node_id, message_projection::part>
-pair_shards(const run_plan& plan, const target_model& target,
+pair_slices(const run_plan& plan, const target_model& target,
             bool whole_tensors) {
   const auto& servers = plan.training.servers;
   if (servers.empty())
     return {};
-  auto offsets = shard_boundaries(target.layout, std::ssize(servers),
+  auto offsets = slice_boundaries(target.layout, std::ssize(servers),
                                   whole_tensors && target.has_shapes);
   std::map<node_id, message_projection::part> result;
   for (size_t i = 0; i < servers.size(); ++i) {
@@ -160,7 +160,7 @@ void plan_target(run_plan& plan, bool whole_tensors,
     plan.training.projection = std::make_shared<message_projection>(
       plan.model->layout(),
       to_element_type(plan.training.options.dtype().toScalarType()), *target,
-      pair_shards(plan, *target, whole_tensors), std::move(sizes));
+      pair_slices(plan, *target, whole_tensors), std::move(sizes));
     plan.training.target = std::move(target);
   });
   plan.training.is_timing_only = x.target.timing_only;

@@ -10,7 +10,7 @@ void plan_timing_only(run_plan& plan, const source_map& locations);
 
 /// Sets the target and the projection of `plan.training`, if the scenario has a
 /// target.
-/// @param whole_tensors whether the servers' shards end at tensor boundaries
+/// @param whole_tensors whether the servers' slices end at tensor boundaries
 /// @throws input_error if the run cannot be projected
 void plan_target(run_plan& plan, bool whole_tensors,
                  const source_map& locations);

@@ -23,11 +23,11 @@ namespace {
 /// with Adam.
 constexpr double vectors_per_wait = 4;
 
-/// Returns the uncompressed size of the target, or of its largest shard.
+/// Returns the uncompressed size of the target, or of its largest slice.
 double largest_message_bytes(const target_model& target, int64_t servers) {
   auto numel = target.layout.numel();
   if (servers > 1) {
-    int64_t excess = 0; // shards may have to end at tensor boundaries
+    int64_t excess = 0; // slices may have to end at tensor boundaries
     if (target.has_shapes)
       for (const auto& tensor : target.layout.entries())
         excess = std::max(excess, tensor.numel);

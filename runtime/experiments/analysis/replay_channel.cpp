@@ -58,7 +58,7 @@ tensor_file state_dict_of(rerun_states& states, const run_plan& plan,
   }
   auto layout = layout_of(plan, id);
   auto weights = vectors.weights.cpu(), buffers = vectors.buffers.cpu();
-  if (layout.numel() != plan.model->layout().numel()) // a shard
+  if (layout.numel() != plan.model->layout().numel()) // a slice
     return export_weights(layout, weights, buffers);
   auto result = plan.model->state_dict(weights, buffers);
   if (is_idle)

@@ -43,7 +43,7 @@ class Compressor:
     def compress(self, value: torch.Tensor) -> Mapping[str, Value]:
         """Return the tensors and numbers to send for a flat vector, without modifying it.
 
-        `value` is float32 or float64, on the CPU, and of any length: it may be a shard, or a trial
+        `value` is float32 or float64, on the CPU, and of any length: it may be a slice, or a trial
         vector before the run. Each element of a tensor costs the bytes of its dtype, a Python
         number 8, and each part its name and a few more. The generators of torch, NumPy and `random`
         are seeded for each call.

@@ -244,7 +244,7 @@ class Cursor(Generic[_Run]):
         """Return a node's parameters and buffers for `Module.load_state_dict`.
 
         The keys are those of `Run.state_dict`. One of several parameter servers has only its
-        shard, in which a partial parameter is flat. Between its rounds, a federated client has
+        slice, in which a partial parameter is flat. Between its rounds, a federated client has
         only its personal tensors.
         """
         if result := self._read("weights", node).state_dict():

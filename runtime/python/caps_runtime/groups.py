@@ -81,7 +81,7 @@ class Ring(_Collective):
     """
 
 
-class Shard(NamedTuple):
+class ParameterSlice(NamedTuple):
     """What a worker knows about one server's part of the parameters.
 
     Attributes:
@@ -98,7 +98,7 @@ class Shard(NamedTuple):
 
 
 class Servers(_Group):
-    """A worker's view of the servers, each of which holds a shard of the parameters."""
+    """A worker's view of the servers, each of which holds a slice of the parameters."""
 
     def pull(self, *, then: Handler, kept: Values = None) -> None:
         """Replace the node's parameters with those of the servers."""
@@ -133,41 +133,41 @@ class Servers(_Group):
     # -- one server, while training continues ------------------------------------------------------
 
     @property
-    def shards(self) -> list[Shard]:
+    def slices(self) -> list[ParameterSlice]:
         """One per server, by ascending offset."""
         return [
-            Shard(
-                slice(shard.offset, shard.offset + shard.numel),
-                shard.version,
-                shard.is_pending,
-                shard.is_finished,
+            ParameterSlice(
+                slice(entry.offset, entry.offset + entry.numel),
+                entry.version,
+                entry.is_pending,
+                entry.is_finished,
             )
-            for shard in self._role.operate(wire.ListShards()).shards
+            for entry in self._role.operate(wire.ListShards()).shards
         ]
 
-    def parameters(self, shard: int) -> torch.Tensor:
-        """Return the parameters, [S], in the last reply of a shard's server."""
-        return self._link.fetch(wire.ShardParameters(self._index(shard)))
+    def parameters(self, index: int) -> torch.Tensor:
+        """Return the parameters, [S], in the last reply of a slice's server."""
+        return self._link.fetch(wire.ShardParameters(self._index(index)))
 
     def push_to(
-        self, shard: int, values: torch.Tensor, *, then: Handler, kept: Values = None
+        self, index: int, values: torch.Tensor, *, then: Handler, kept: Values = None
     ) -> None:
         """Send `values`, [S], to one server, with the training metrics of the handler's event.
 
-        `then` gets the fields "shard" and "parameters", [S]. Unlike `push`, it neither changes the
+        `then` gets the fields "slice" and "parameters", [S]. Unlike `push`, it neither changes the
         node's parameters nor counts a step, and the node may train meanwhile.
         """
         self._role.operate(
             wire.PushTo(
-                self._index(shard), self._link.put("values", values), self._role.then(then, kept)
+                self._index(index), self._link.put("values", values), self._role.then(then, kept)
             )
         )
 
-    def _index(self, shard: float) -> int:
-        count = len(self.shards)
-        if shard not in range(count):
-            raise ProtocolError(f"there is no shard {shard}; the indices are 0 to {count - 1}")
-        return int(shard)
+    def _index(self, index: float) -> int:
+        count = len(self.slices)
+        if index not in range(count):
+            raise ProtocolError(f"there is no slice {index}; the indices are 0 to {count - 1}")
+        return int(index)
 
 
 class Worker(NamedTuple):
@@ -187,7 +187,7 @@ class Worker(NamedTuple):
 
 
 class Workers(_Group):
-    """A server's view of the workers. ``node.weights`` is its shard, [S], and ``node.step`` the
+    """A server's view of the workers. ``node.weights`` is its slice, [S], and ``node.step`` the
     version. Pulls are answered for it, and a push calls `Protocol.receive_push`."""
 
     @property

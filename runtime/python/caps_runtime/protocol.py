@@ -182,7 +182,7 @@ class Protocol(_Protocol):
 
     Attributes:
         group: The nodes and their edges: peers in ``[topology]``, peers in a ring, workers with
-            sharded parameter servers, or clients with a federated server.
+            several parameter servers, or clients with a federated server.
         state: The state of a peer, worker or client, by name. It gets its initial values before the
             node's first handler; for a client, these are the parameters of its first round.
         server_state: The same for a server.
@@ -216,7 +216,7 @@ class Protocol(_Protocol):
         modes: "neighbors": the communication modes in which the protocol is correct, its default
             first. "async" needs `answer_neighbor`.
         tolerates_drops: "neighbors": see `PeerProtocol.tolerates_drops`.
-        needs_whole_tensors: "servers": whether shards must end at tensor boundaries.
+        needs_whole_tensors: "servers": whether slices must end at tensor boundaries.
         elastic_membership: Whether the protocol stays correct when nodes leave and join. A lost
             process then rejoins by default. The presets have this and the next four too.
         client_privacy: Allows ``privacy.level = "client"``. Each round must be one

@@ -111,7 +111,7 @@ std::optional<int64_t> snapshot_states::last_write(int64_t node,
   return q.next() ? q.integer(0) : std::nullopt;
 }
 
-/// Returns the node's offset in the parameter vector, which is sharded across
+/// Returns the node's offset in the parameter vector, which is split across
 /// the parameter servers in id order.
 int64_t snapshot_states::first_element(int64_t node) {
   if (file_.node(node).role != "parameter_server")

@@ -38,7 +38,7 @@ struct trajectory_choice {
 
 /// Reads trajectories from the parameter snapshots of a recording. The average
 /// uses the points at which all nodes that finished the run have a snapshot.
-/// Parameter servers yield one trajectory of their concatenated shards. Only
+/// Parameter servers yield one trajectory of their concatenated slices. Only
 /// per-node trajectories are named.
 /// @param points_max total number of points, enforced by even subsampling
 /// @throws data_error if the recording is corrupt or belongs to another model

@@ -12,7 +12,7 @@
 namespace caps {
 
 /// A node's final parameters and buffers, as flat CPU tensors. Parameter server
-/// shards are concatenated and attributed to the first server.
+/// slices are concatenated and attributed to the first server.
 struct final_model {
   node_id node = no_node;
   at::Tensor weights;

@@ -43,7 +43,7 @@ at::Tensor flat(const node_state& state, int64_t numel, at::ScalarType type) {
   }
   if (count != numel)
     throw input_error(
-      fmt::format("node {} holds only a shard of the model", state.node));
+      fmt::format("node {} holds only a slice of the model", state.node));
   return result.to(type);
 }
 

@@ -25,7 +25,7 @@ public:
   /// Evaluates the first test samples on which the node is scored. See
   /// ui/src/api.ts for the fields.
   /// @param buffers may be null
-  /// @throws input_error if the node holds only a shard of the model, or has
+  /// @throws input_error if the node holds only a slice of the model, or has
   ///   no test samples
   nlohmann::ordered_json of(recording_file& file, const node_state& weights,
                             const node_state* buffers);

@@ -45,14 +45,14 @@ public:
   node_id nodes() const noexcept override { return nodes_; }
 
   node_role role() const noexcept override {
-    if (shards.empty())
+    if (slices.empty())
       return node_role::peer;
-    return id_ < shards.front().server ? node_role::worker
+    return id_ < slices.front().server ? node_role::worker
                                        : node_role::parameter_server;
   }
 
-  const std::vector<server_shard>& servers() const noexcept override {
-    return shards;
+  const std::vector<server_slice>& servers() const noexcept override {
+    return slices;
   }
 
   std::vector<int64_t> shard_weights() const override { return samples; }
@@ -152,7 +152,7 @@ public:
     parameters_ = parameter_vector{bias_layout(numel), at::kDouble};
   }
 
-  std::vector<server_shard> shards;
+  std::vector<server_slice> slices;
   /// The training samples of each worker or peer.
   std::vector<int64_t> samples;
   std::vector<neighbor> in;
@@ -205,7 +205,7 @@ public:
   }
 
   /// Makes a star. The first nodes become workers with the given numbers of
-  /// samples, and the remaining one or two become servers with equal shards.
+  /// samples, and the remaining one or two become servers with equal slices.
   void connect_to_servers(const std::vector<int64_t>& samples) {
     auto workers = static_cast<node_id>(samples.size());
     auto numel = 2 / (std::ssize(nodes_) - workers);
@@ -215,7 +215,7 @@ public:
       std::erase_if(node->out, is_alike);
       std::erase_if(node->in, [&](neighbor from) { return is_alike(from.id); });
       for (auto id = workers; id < node->nodes(); ++id)
-        node->shards.push_back({id, {(id - workers) * numel, numel}});
+        node->slices.push_back({id, {(id - workers) * numel, numel}});
       node->samples = samples;
       if (is_server)
         node->resize_parameters(numel);

@@ -71,7 +71,7 @@ struct subtractor final : role {
 
 /// Workers 0 and 1 have one and three samples, and take three steps. Servers 2
 /// and 3 have one parameter each.
-struct two_shards {
+struct two_slices {
   void run() {
     network.connect_to_servers({1, 3});
     for (node_id id = 0; id < 4; ++id)
@@ -86,10 +86,10 @@ struct two_shards {
   }
 
   parameter_server_options options{.servers = 2};
-  test::fake_network network{4, std::bind_front(&two_shards::make, this)};
+  test::fake_network network{4, std::bind_front(&two_slices::make, this)};
 };
 
-TEST_CASE_METHOD(two_shards, "workers get the weighted update of each shard",
+TEST_CASE_METHOD(two_slices, "workers get the weighted update of each slice",
                  "[server_group]") {
   options.weighting = GENERATE("samples", "uniform");
   run();
@@ -104,7 +104,7 @@ TEST_CASE_METHOD(two_shards, "workers get the weighted update of each shard",
           {"pull", 4}, {"gradient", 12}, {"parameters", 16}});
 }
 
-TEST_CASE_METHOD(two_shards, "each push counts once despite loss and snapshots",
+TEST_CASE_METHOD(two_slices, "each push counts once despite loss and snapshots",
                  "[server_group]") {
   options.asynchronous = GENERATE(false, true);
   network.restores_after_each_event = GENERATE(false, true);
@@ -117,7 +117,7 @@ TEST_CASE_METHOD(two_shards, "each push counts once despite loss and snapshots",
     CHECK(network[id].failure == "");
 }
 
-TEST_CASE_METHOD(two_shards, "servers need min_workers workers",
+TEST_CASE_METHOD(two_slices, "servers need min_workers workers",
                  "[server_group]") {
   network[1].is_running = false;
   SECTION("by default all") {
@@ -133,7 +133,7 @@ TEST_CASE_METHOD(two_shards, "servers need min_workers workers",
   }
 }
 
-TEST_CASE_METHOD(two_shards, "a worker names the server that it has lost",
+TEST_CASE_METHOD(two_slices, "a worker names the server that it has lost",
                  "[server_group]") {
   network[3].is_running = false;
   run();

@@ -74,7 +74,7 @@ TEST_CASE("muon selects hidden matrices, or by name", "[muon]") {
                     Catch::Contains("no hidden weight matrix"));
 }
 
-TEST_CASE("muon refuses a shard that splits a matrix", "[muon]") {
+TEST_CASE("muon refuses a slice that splits a matrix", "[muon]") {
   auto model = test::make_net("mlp", {{4}, 2});
   CHECK_THROWS_WITH(optimizer_for(part_of(model->layout(), 0, 7), "muon"),
                     Catch::Contains("'fc1.weight' is split"));

@@ -1,7 +1,7 @@
 #include "tests/support/catch.hpp"
 
 #include "models/io/weights.hpp"
-#include "models/tensor/parameter_shards.hpp"
+#include "models/tensor/parameter_slices.hpp"
 #include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "tests/models/nets/support.hpp"
@@ -58,7 +58,7 @@ TEST_CASE_METHOD(text_fixture,
   CHECK(forked.weights == original.weights);
 }
 
-TEST_CASE_METHOD(text_fixture, "muon gives the same weights on sharded servers",
+TEST_CASE_METHOD(text_fixture, "muon gives the same weights on several servers",
                  "[language_model]") {
   auto one = train("one.caps", {"protocol.name=sync_sgd"}).weights;
   auto three
@@ -67,15 +67,15 @@ TEST_CASE_METHOD(text_fixture, "muon gives the same weights on sharded servers",
   CHECK(one.at(2) == three.at(2));
 }
 
-TEST_CASE("shards of whole tensors are balanced and never empty",
+TEST_CASE("slices of whole tensors are balanced and never empty",
           "[language_model]") {
   parameter_layout tensors;
   for (int64_t size : {1, 1, 90, 8})
     tensors.add("", {size}, parameter_role::matrix);
-  CHECK(shard_boundaries(tensors, 2, true) == std::vector<int64_t>{0, 92, 100});
-  CHECK(shard_boundaries(tensors, 4, true)
+  CHECK(slice_boundaries(tensors, 2, true) == std::vector<int64_t>{0, 92, 100});
+  CHECK(slice_boundaries(tensors, 4, true)
         == std::vector<int64_t>{0, 1, 2, 92, 100});
-  CHECK_THROWS_WITH(shard_boundaries(tensors, 5, true),
+  CHECK_THROWS_WITH(slice_boundaries(tensors, 5, true),
                     Catch::Contains("at most 4 servers"));
 }
 

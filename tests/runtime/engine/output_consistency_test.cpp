@@ -165,7 +165,7 @@ void check_protocol(const results& x) {
              && y.at("epoch") == line.at("epoch");
     };
     auto i = std::ranges::find_if(x.metrics, same);
-    // The first server reports once all servers have sent their shards.
+    // The first server reports once all servers have sent their slices.
     if (i == x.metrics.end())
       continue;
     CHECK(i->at("step") == line.at("step"));

@@ -158,7 +158,7 @@ TEST_CASE("sync_sgd with n workers equals SGD with n times the batch size",
   CHECK(result.versions.back() == 25);
 }
 
-TEST_CASE("sharded servers match a single server", "[parameter_server]") {
+TEST_CASE("several servers match a single server", "[parameter_server]") {
   auto servers = GENERATE(2, 3, 7);
   auto setting = fmt::format("protocol.servers={}", servers);
   auto momentum = std::string{"optimizer.momentum=0.5"};
@@ -363,7 +363,7 @@ TEST_CASE("invalid parameter server settings are rejected",
   check_error({"protocol={name=\"sync_sgd\", compensation=0.5}"},
               "unknown key 'protocol.compensation'");
   check_error({"protocol.min_workers=5"}, "only 4 workers");
-  check_error({"protocol.servers=8"}, "cannot shard 7 parameters");
+  check_error({"protocol.servers=8"}, "cannot split 7 parameters");
   check_error({"topology.kind=full"}, "topology.kind: is not used by sync_sgd");
   check_error({"model.shared_init=false"}, "model.shared_init");
   check_error({"nodes.count=3", "data.name=\"synthetic\"",

@@ -145,7 +145,7 @@ TEST_CASE("accumulation equals a larger batch but takes longer",
   CHECK(accumulated.last[0].time == Approx(4 * 5 * 0.01));
 }
 
-TEST_CASE("clipping does not depend on server shards", "[step_count]") {
+TEST_CASE("clipping does not depend on server slices", "[step_count]") {
   list clipped{"protocol.name=sync_sgd", "training.max_grad_norm=0.1"};
   auto whole = train(clipped).weights;
   CHECK(at::allclose(whole, train(clipped + list{"protocol.servers=3"}).weights,

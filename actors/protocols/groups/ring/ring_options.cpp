@@ -3,7 +3,7 @@
 #include "models/compression/error_feedback.hpp"
 #include "models/compression/powersgd.hpp"
 #include "models/compression/stream_size.hpp"
-#include "models/tensor/parameter_shards.hpp"
+#include "models/tensor/parameter_slices.hpp"
 
 #include <fmt/format.h>
 
@@ -99,7 +99,7 @@ std::string factors_quantity(int number, int64_t fragment) {
 
 std::vector<element_range>
 ring_options::fragments_of(const parameter_layout& layout) const {
-  auto ends = shard_boundaries(layout, fragments,
+  auto ends = slice_boundaries(layout, fragments,
                                keeps_tensors_whole
                                  || compression.factory().needs_whole_tensors(),
                                "fragments");

@@ -13,7 +13,7 @@ namespace caps {
 void parameter_server_options::describe(option_visitor& visitor) {
   std::string none = servers_min == 0 ? "; 0: peer-to-peer" : "";
   visitor.integer("servers", servers, {.min = servers_min, .max = 10'000},
-                  "number of parameter servers, each holding one shard; "
+                  "number of parameter servers, each holding one slice; "
                   "their ids follow the workers'"
                     + none);
   visitor.integer(
@@ -66,12 +66,12 @@ void check(const parameter_server_options& options, const node_setting& node,
   if (options.aggregation.needs_center() && options.servers > 1)
     throw input_error(
       fmt::format("{}: {} needs the norm of a whole update, but each server "
-                  "sees only its shard; set servers = 1",
+                  "sees only its slice; set servers = 1",
                   protocol, options.aggregation.name()));
   if (options.max_grad_norm > 0 && options.servers > 1)
     throw input_error(fmt::format(
       "{}: max_grad_norm needs the norm of the whole gradient, but each server "
-      "sees only its shard; set servers = 1, or clip at each worker with "
+      "sees only its slice; set servers = 1, or clip at each worker with "
       "training.max_grad_norm",
       protocol));
   if (options.weights_by_count())
@@ -103,7 +103,7 @@ round_cost parameter_server_cost(const parameter_server_options& options,
                                  const node_setting& node) {
   round_cost result;
   result.messages = static_cast<double>(node.out_neighbors.size());
-  // Each message carries one shard of a gradient or of the parameters.
+  // Each message carries one slice of a gradient or of the parameters.
   result.vectors = result.messages / static_cast<double>(options.servers);
   return result;
 }

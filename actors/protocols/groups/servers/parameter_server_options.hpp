@@ -14,7 +14,7 @@ namespace caps {
 
 /// Options common to all parameter server protocols.
 struct parameter_server_options {
-  /// Number of servers that the parameters are sharded across.
+  /// Number of servers that the parameters are split across.
   int64_t servers = 1;
   /// The run fails if fewer workers remain; 0 requires all of them.
   int64_t min_workers = 0;

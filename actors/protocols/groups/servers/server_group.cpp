@@ -4,7 +4,7 @@
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/core/state_table.hpp"
 #include "models/kernels/linear_sum.hpp"
-#include "models/kernels/vector_shards.hpp"
+#include "models/kernels/vector_slices.hpp"
 
 #include <fmt/format.h>
 
@@ -30,13 +30,13 @@ server_group::server_group(role_base& owner,
   if (owner.node().role() != node_role::worker)
     throw error("only a worker can have a group of servers");
   for (const auto& [server, part] : owner.node().servers())
-    shards_.push_back({server, part});
+    slices_.push_back({server, part});
   if (codecs_.pushed_updates && options_.aggregation.is_mean())
     codecs_.pushed_updates->declare("gradient", pushes);
   owner.declare_message("gradient", {.codec = codecs_.pushes()});
   owner.declare_message("parameters", {.codec = codecs_.pulls.get()});
   owner.on("servers.reply", [this](const event& e) { take_reply(e); });
-  owner.on_message("recover", [this](const event& e) { send_shard(e); });
+  owner.on_message("recover", [this](const event& e) { send_slice(e); });
   owner.on_message("finished", [this](const event& e) { take_end(e.from); });
   owner.declared_state().add_visited(
     "servers", [this](state_visitor& visitor) { visit_state(visitor); });
@@ -44,18 +44,18 @@ server_group::server_group(role_base& owner,
 }
 
 size_t server_group::index_of(node_id server) const {
-  auto i = std::ranges::find(shards_, server, &shard::server);
-  if (i == shards_.end())
+  auto i = std::ranges::find(slices_, server, &slice::server);
+  if (i == slices_.end())
     throw error(fmt::format("node {} is not a server", server));
-  return static_cast<size_t>(i - shards_.begin());
+  return static_cast<size_t>(i - slices_.begin());
 }
 
 // -- requests -----------------------------------------------------------------
 
 void server_group::pull(continuation then) {
   begin_round(round::type::pull, std::move(then), {});
-  for (size_t i = 0; i < shards_.size(); ++i)
-    if (!shards_[i].is_final())
+  for (size_t i = 0; i < slices_.size(); ++i)
+    if (!slices_[i].is_final())
       request(i, "pull", {});
 }
 
@@ -63,9 +63,9 @@ void server_group::push(const at::Tensor& vector, const batch_totals& batches,
                         continuation then, std::string merge) {
   require_like(vector, owner_.weights(), "the vector to push");
   begin_round(round::type::push, std::move(then), std::move(merge));
-  for (size_t i = 0; i < shards_.size(); ++i)
-    if (!shards_[i].is_final())
-      push_to(i, slice_of(vector, shards_[i].part), batches, continuation{});
+  for (size_t i = 0; i < slices_.size(); ++i)
+    if (!slices_[i].is_final())
+      push_to(i, slice_of(vector, slices_[i].part), batches, continuation{});
 }
 
 void server_group::begin_round(round::type kind, continuation then,
@@ -77,12 +77,12 @@ void server_group::begin_round(round::type kind, continuation then,
 
 void server_group::push_to(size_t index, const at::Tensor& values,
                            const batch_totals& batches, continuation then) {
-  if (index >= shards_.size() || !shards_[index].parameters.defined()
-      || shards_[index].is_final())
-    throw error(fmt::format("cannot push to shard {}: it does not exist, was "
+  if (index >= slices_.size() || !slices_[index].parameters.defined()
+      || slices_[index].is_final())
+    throw error(fmt::format("cannot push to slice {}: it does not exist, was "
                             "not pulled, or its server has finished",
                             index));
-  require_like(values, shards_[index].parameters, "the values to push");
+  require_like(values, slices_[index].parameters, "the values to push");
   named_values fields{{"gradient", values},
                       {"steps", static_cast<double>(batches.steps)}};
   batches.add_to(fields);
@@ -90,7 +90,7 @@ void server_group::push_to(size_t index, const at::Tensor& values,
     fields.set({count_field, count_});
   if (has_any(missing_)) {
     const auto& whole = owner_.node().parameters().layout();
-    auto [offset, numel] = shards_[index].part;
+    auto [offset, numel] = slices_[index].part;
     auto missing = mask_of_part(missing_, whole, offset, numel);
     // Codecs and clipping zero these tensors, so the protocol must not have
     // added anything to them.
@@ -119,7 +119,7 @@ void server_group::send_push(size_t index, named_values values) {
 
 void server_group::request(size_t index, std::string kind,
                            named_values values) {
-  auto& to = shards_[index];
+  auto& to = slices_[index];
   if (to.pending != 0)
     throw error(
       fmt::format("server {} has not answered the last request", to.server));
@@ -139,7 +139,7 @@ void server_group::take_reply(const event& reply) {
     return;
   }
   auto index = index_of(reply.from);
-  auto& from = shards_[index];
+  auto& from = slices_[index];
   from.pending = 0;
   auto pushed = std::exchange(links_[index].pushed, {});
   if (reply.values.empty() && !pushed.empty()) { // "resend"
@@ -149,7 +149,7 @@ void server_group::take_reply(const event& reply) {
     return;
   }
   require_like(reply["parameters"], slice_of(owner_.weights(), from.part),
-               "the shard that a server has sent");
+               "the slice that a server has sent");
   from.parameters = reply["parameters"];
   from.version = reply.version;
   auto fields = reply.values;
@@ -164,14 +164,14 @@ void server_group::take_reply(const event& reply) {
 /// The end of a server stands in for its reply.
 void server_group::take_end(node_id server) {
   auto index = index_of(server);
-  auto& from = shards_[index];
+  auto& from = slices_[index];
   from.version = final_version;
   if (!from.parameters.defined())
     from.parameters = slice_of(owner_.weights(), from.part);
   if (from.pending != 0) {
     owner_.cancel(std::exchange(from.pending, 0));
     continue_after(index, {});
-  } else if (std::ranges::all_of(shards_, &shard::is_final)) {
+  } else if (std::ranges::all_of(slices_, &slice::is_final)) {
     owner_.finish();
   }
 }
@@ -180,12 +180,12 @@ void server_group::continue_after(size_t index, named_values fields) {
   if (round_.kind != round::type::none) {
     for (const auto& field : fields.fields())
       round_.fields.set(field);
-    if (std::ranges::none_of(shards_, &shard::pending))
+    if (std::ranges::none_of(slices_, &slice::pending))
       end_round();
     return;
   }
-  const auto& from = shards_[index];
-  fields.set({"shard", static_cast<double>(index)});
+  const auto& from = slices_[index];
+  fields.set({"slice", static_cast<double>(index)});
   fields.set({"parameters", from.parameters});
   owner_.resume(std::exchange(links_[index].then, {}),
                 {{.from = from.server,
@@ -198,11 +198,11 @@ void server_group::end_round() {
   auto done = std::exchange(round_, {});
   waited_ += node.now() - waiting_since_.value_or(node.now());
   waiting_since_.reset();
-  if (options_.shared_steps && !shards_.front().is_final())
-    node.set_global_step(static_cast<int64_t>(shards_.front().version)
-                         / (node.nodes() - std::ssize(shards_)));
-  std::vector<vector_shard> parts;
-  for (const auto& pulled : shards_)
+  if (options_.shared_steps && !slices_.front().is_final())
+    node.set_global_step(static_cast<int64_t>(slices_.front().version)
+                         / (node.nodes() - std::ssize(slices_)));
+  std::vector<vector_slice> parts;
+  for (const auto& pulled : slices_)
     parts.push_back({pulled.part, pulled.parameters});
   if (done.merge.empty()) {
     assemble(parts, node.parameters().weights());
@@ -214,8 +214,8 @@ void server_group::end_round() {
   }
   if (done.kind == round::type::push && !owner_.finish_step())
     return;
-  if (auto ended = std::ranges::count_if(shards_, &shard::is_final)) {
-    if (ended < std::ssize(shards_))
+  if (auto ended = std::ranges::count_if(slices_, &slice::is_final)) {
+    if (ended < std::ssize(slices_))
       owner_.announce_end();
     owner_.finish();
   }
@@ -232,8 +232,8 @@ void server_group::observe(const gradient_ready& batch) {
 
 at::Tensor server_group::unsent_parameters() const {
   auto result = owner_.weights().new_zeros(owner_.weights().sizes());
-  for (size_t i = 0; i < shards_.size(); ++i)
-    if (const auto& to = shards_[i];
+  for (size_t i = 0; i < slices_.size(); ++i)
+    if (const auto& to = slices_[i];
         codecs_.pushed_parameters && links_[i].has_stream && !to.is_final())
       difference(slice_of(owner_.weights(), to.part),
                  codecs_.pushed_parameters->replica_at(to.server),
@@ -244,7 +244,7 @@ at::Tensor server_group::unsent_parameters() const {
 const at::Tensor& server_group::pseudo_gradient() {
   auto& result = owner_.node().parameters().gradient();
   result.renew([this](const at::Tensor& next) {
-    for (const auto& pulled : shards_) {
+    for (const auto& pulled : slices_) {
       if (!pulled.parameters.defined())
         throw error("there is no pseudo-gradient before the first pull");
       difference(pulled.parameters, slice_of(owner_.weights(), pulled.part),
@@ -260,8 +260,8 @@ int64_t server_group::round_length(int64_t steps) const {
   if (!options_.shared_steps)
     return steps;
   auto left
-    = node.steps_total() - static_cast<int64_t>(shards_.front().version);
-  auto share = left / (node.nodes() - std::ssize(shards_));
+    = node.steps_total() - static_cast<int64_t>(slices_.front().version);
+  auto share = left / (node.nodes() - std::ssize(slices_));
   return std::min(steps, std::max<int64_t>(1, share));
 }
 
@@ -276,7 +276,7 @@ bool server_group::finish_step() {
 }
 
 bool server_group::resume_training() {
-  if (std::ranges::all_of(shards_, &shard::is_final))
+  if (std::ranges::all_of(slices_, &slice::is_final))
     owner_.finish();
   if (!owner_.is_finished() && skip_to_ > owner_.step())
     owner_.node().skip_to(skip_to_);
@@ -286,8 +286,8 @@ bool server_group::resume_training() {
 // -- failures -----------------------------------------------------------------
 
 /// Answers a server that has restarted without its state.
-void server_group::send_shard(const event& request) {
-  const auto& known = shards_[index_of(request.from)];
+void server_group::send_slice(const event& request) {
+  const auto& known = slices_[index_of(request.from)];
   named_values fields;
   if (known.parameters.defined())
     fields.set({"parameters", known.parameters});
@@ -298,7 +298,7 @@ void server_group::send_shard(const event& request) {
 bool server_group::lose(node_id peer, const std::string& reason,
                         error_code code) {
   auto& node = owner_.node();
-  if (std::ranges::count(shards_, peer, &shard::server) == 0)
+  if (std::ranges::count(slices_, peer, &slice::server) == 0)
     return false;
   // If only the final reply is missing, the server has probably finished.
   if (node.is_last_step() && round_.kind != round::type::pull)
@@ -317,7 +317,7 @@ bool server_group::lose(node_id peer, const std::string& reason,
 }
 
 void server_group::neighbor_finished(node_id peer) {
-  if (std::ranges::count(shards_, peer, &shard::server) > 0)
+  if (std::ranges::count(slices_, peer, &slice::server) > 0)
     take_end(peer);
 }
 
@@ -328,11 +328,11 @@ void server_group::add_metrics(std::vector<metric_value>& metrics) {
 }
 
 void server_group::visit_state(state_visitor& visitor) {
-  for (size_t i = 0; i < shards_.size(); ++i) {
-    visitor.enter(std::to_string(shards_[i].server));
-    visit_value(visitor, "parameters", shards_[i].parameters);
-    visit_value(visitor, "version", shards_[i].version);
-    visit_value(visitor, "pending", shards_[i].pending);
+  for (size_t i = 0; i < slices_.size(); ++i) {
+    visitor.enter(std::to_string(slices_[i].server));
+    visit_value(visitor, "parameters", slices_[i].parameters);
+    visit_value(visitor, "version", slices_[i].version);
+    visit_value(visitor, "pending", slices_[i].pending);
     visit_nested(visitor, "then", links_[i].then);
     visit_nested(visitor, "pushed", links_[i].pushed);
     visit_value(visitor, "has_stream", links_[i].has_stream);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/protocols/core/role.hpp"
-#include "actors/protocols/groups/servers/shard_codec.hpp"
+#include "actors/protocols/groups/servers/slice_codec.hpp"
 
 #include <functional>
 #include <optional>
@@ -16,14 +16,14 @@ struct pulled_parameters {
 };
 CAPS_MESSAGE(pulled_parameters, parameters)
 
-/// The parameters of one of `server_group::shards`.
-struct pulled_shard {
-  size_t shard = 0;
+/// The parameters of one of `server_group::slices`.
+struct pulled_slice {
+  size_t slice = 0;
   at::Tensor parameters{};
 };
-CAPS_MESSAGE(pulled_shard, shard, parameters)
+CAPS_MESSAGE(pulled_slice, slice, parameters)
 
-/// A worker's view of the parameter servers, each of which holds one shard of
+/// A worker's view of the parameter servers, each of which holds one slice of
 /// the parameters and has a `worker_group`.
 ///
 ///     void start() override { servers_.pull(&worker::compute); }
@@ -39,7 +39,7 @@ CAPS_MESSAGE(pulled_shard, shard, parameters)
 /// "finished".
 class server_group : public role_part {
 public:
-  struct shard {
+  struct slice {
     node_id server = no_node;
     element_range part;
     /// The server's last reply, [part.numel]; undefined before the first.
@@ -58,7 +58,7 @@ public:
                push_content content = push_content::updates);
 
   /// By ascending offset.
-  const std::vector<shard>& shards() const noexcept { return shards_; }
+  const std::vector<slice>& slices() const noexcept { return slices_; }
 
   // -- all servers at once ----------------------------------------------------
   // These throw `error` if a request is pending. `then` gets the message `M`
@@ -97,11 +97,11 @@ public:
 
   // -- one server, while training continues -----------------------------------
 
-  /// Sends `values`, [part.numel], to the server of a shard. The node's
+  /// Sends `values`, [part.numel], to the server of a slice. The node's
   /// parameters stay as they are.
-  /// @throws error if the shard has a pending request
+  /// @throws error if the slice has a pending request
   void push_to(size_t index, const at::Tensor& values,
-               const batch_totals& batches, then_incoming<pulled_shard> then) {
+               const batch_totals& batches, then_incoming<pulled_slice> then) {
     push_to(index, values, batches, owner_.resolve(std::move(then)));
   }
 
@@ -157,13 +157,13 @@ private:
   void continue_after(size_t index, named_values fields);
   void end_round();
   bool resume_training();
-  void send_shard(const event& request);
+  void send_slice(const event& request);
   void visit_state(state_visitor& visitor);
 
   role_base& owner_;
   parameter_server_options options_;
-  shard_codecs codecs_;
-  std::vector<shard> shards_;
+  slice_codecs codecs_;
+  std::vector<slice> slices_;
   std::vector<link> links_;
   round round_;
   /// Of this node's last gradient.

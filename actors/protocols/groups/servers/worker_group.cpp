@@ -333,7 +333,7 @@ void worker_group::recover(const event& replies) {
       phase_ = phase::over;
     } else if (known.version > static_cast<uint64_t>(node.step())) {
       require_like(known["parameters"], owner_.weights(),
-                   "the recovered shard");
+                   "the recovered slice");
       node.recover(static_cast<int64_t>(known.version), known["parameters"]);
     }
   }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/protocols/core/role.hpp"
-#include "actors/protocols/groups/servers/shard_codec.hpp"
+#include "actors/protocols/groups/servers/slice_codec.hpp"
 
 #include <algorithm>
 #include <map>
@@ -25,7 +25,7 @@ CAPS_NAMED_MESSAGE(worker_push, "gradient", gradient, steps, loss, correct,
                    samples)
 
 /// A parameter server's view of the workers, each of which has a
-/// `server_group`. The node's parameters are this server's shard, [S], and its
+/// `server_group`. The node's parameters are this server's slice, [S], and its
 /// step is their version. The group answers pulls; pushes call a handler:
 ///
 ///     void apply(const incoming<worker_push>& push) {
@@ -184,7 +184,7 @@ private:
   parameter_server_options options_;
   handler_id on_push_;
   handler_id on_change_;
-  shard_codecs codecs_;
+  slice_codecs codecs_;
   bool keeps_parameters_ = false;
   std::vector<worker> workers_;
   /// The workers in this node's first view; the default of `min_workers`.

@@ -51,7 +51,7 @@ LONG_CASES = {
     "async_diloco": ROUNDS,
     "easgd": ROUNDS,
     "sync_sgd": [STEPS],
-    "sync_sgd sharded": [STEPS, "protocol.servers=3", ADAMW],
+    "sync_sgd split": [STEPS, "protocol.servers=3", ADAMW],
     "sync_sgd top_k": [STEPS, "protocol.compressor=top_k"],
     "async_sgd": [STEPS],
     "fedavg": CLIENTS,

@@ -35,7 +35,7 @@ OWN_SETTINGS = {
     "choco_sgd": ["protocol.compressor='none'"],
     "allreduce_sgd, int8": ["protocol.allreduce_dtype='int8'", "protocol.buckets=3"],
     "allreduce_sgd, bfloat16": ["protocol.allreduce_dtype='bfloat16'"],
-    "sync_sgd, sharded": ["protocol.servers=3"],
+    "sync_sgd, split": ["protocol.servers=3"],
 }
 
 
@@ -115,7 +115,7 @@ def test_prediction(box, protocol, compressor):
 @pytest.mark.matrix(30)
 @pytest.mark.parametrize(
     "protocol, compressor",
-    [x for x in PAIRS if x[1] == "none" or x[0] in ("dsgd", "allreduce_sgd", "sync_sgd, sharded")],
+    [x for x in PAIRS if x[1] == "none" or x[0] in ("dsgd", "allreduce_sgd", "sync_sgd, split")],
 )
 def test_own_shapes_change_nothing(box, protocol, compressor):
     settings = [*settings_of(protocol), "host=[{nodes=[0, 1]}]", "training.accumulation_steps=3"]
@@ -127,7 +127,7 @@ def test_own_shapes_change_nothing(box, protocol, compressor):
 
 
 @pytest.mark.matrix(3)
-@pytest.mark.parametrize("protocol", ["allreduce_sgd", "dsgd", "sync_sgd, sharded"])
+@pytest.mark.parametrize("protocol", ["allreduce_sgd", "dsgd", "sync_sgd, split"])
 def test_state_transfer(box, protocol):
     """A node that joins late receives the weights and the state of Adam."""
     join = "fault=[{node=3, kind='join', at='1s'}]"
@@ -157,9 +157,9 @@ def test_own_shapes_change_no_copied_state(box, protocol):
     assert events(box, "out") == events(box, "plain")
 
 
-def test_uneven_shards(box):
+def test_uneven_slices(box):
     """Whole tensors give a server 93 % of the target, but only 46 % of the proxy."""
-    settings = *settings_of("sync_sgd, sharded"), "protocol.compressor='powersgd'"
+    settings = *settings_of("sync_sgd, split"), "protocol.compressor='powersgd'"
     assert_predicts(box, *settings, "training.steps=3", "compute.memory_bandwidth='100MB/s'")
 
 
@@ -315,7 +315,7 @@ def test_refusal(box, arguments, message):
 
 
 def test_coarse_proxy(box):
-    """1 % of a shard of 140 parameters is rounded to 1 element."""
+    """1 % of a slice of 140 parameters is rounded to 1 element."""
     protocol = "protocol={name='sync_sgd', servers=64, compressor='top_k'}"
     output = box.command("check", "s.toml", "--set=target.parameters=1e9", f"--set={protocol}")
     assert "projected traffic is off by 29 %" in output

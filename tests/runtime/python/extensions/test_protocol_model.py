@@ -117,7 +117,7 @@ def test_sites_that_relay_give_the_weights_of_fedavg(sandbox):
         assert_allclose(sandbox.weights("out", 4)[name], flat, atol=1e-6)
 
 
-def test_single_shards_give_the_weights_of_streaming_diloco(sandbox):
+def test_single_slices_give_the_weights_of_streaming_diloco(sandbox):
     # A compressor that needs whole tensors gives both the same fragments. This rank loses nothing.
     common = "model.dtype=float64", "protocol={compressor='powersgd', rank=1024}", *JITTER
     built_in = "protocol.name=streaming_diloco", "protocol.local_steps=4", "protocol.fragments=2"

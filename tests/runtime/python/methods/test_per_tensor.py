@@ -1,4 +1,4 @@
-"""Rules that work per tensor follow parameter roles, and do not depend on sharding."""
+"""Rules that work per tensor follow parameter roles, and do not depend on slicing."""
 
 import json
 
@@ -68,7 +68,7 @@ def test_powersgd_sends_factors_to_several_servers(box):
     ],
 )
 @pytest.mark.matrix(3)
-def test_sharding_that_would_change_a_rule_is_refused(box, protocol, message):
+def test_slicing_that_would_change_a_rule_is_refused(box, protocol, message):
     assert message in check(box, f"protocol={{{protocol}}}", code=2)
 
 

@@ -39,7 +39,7 @@ PERSONAL = {
     "ditto_sampled": [*DITTO, SAMPLED],
     "ditto": DITTO,
     "ditto_real": [*DITTO, SAMPLED, "clock.kind=real"],
-    "shards": ["protocol={name='sync_sgd', servers=2}", EPOCHS, HEADS],
+    "slices": ["protocol={name='sync_sgd', servers=2}", EPOCHS, HEADS],
     "asynchronous": ["protocol.name=async_sgd", EPOCHS, HEADS],
     "peers": ["protocol.name=dsgd", EPOCHS, HEADS],
     "fedper_real": ["protocol.name=fedavg", ROUNDS, SAMPLED, HEADS, "clock.kind=real"],

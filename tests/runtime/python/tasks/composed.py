@@ -173,7 +173,7 @@ class Ring(Training):
 
 
 class Servers(Training):
-    """A server sees only its shard, so a worker signs every element, by adding its id."""
+    """A server sees only its slice, so a worker signs every element, by adding its id."""
 
     group = "servers"
     workers_update = True

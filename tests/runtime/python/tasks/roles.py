@@ -182,15 +182,13 @@ class Streaming(SyncSgd):
 
     def synchronize(self, node):
         step, is_blocked = node.step + 1, False
-        for i, shard in enumerate(node.servers.shards):
-            if not shard.is_pending and 0 < node.state["merge_at"][i] <= step:
-                node.weights[shard.part] = (
-                    node.weights[shard.part] + node.servers.parameters(i)
-                ) / 2
+        for i, held in enumerate(node.servers.slices):
+            if not held.is_pending and 0 < node.state["merge_at"][i] <= step:
+                node.weights[held.part] = (node.weights[held.part] + node.servers.parameters(i)) / 2
                 node.state["merge_at"][i] = 0
-            is_free = node.state["merge_at"][i] == 0 and not shard.is_finished
-            if is_free and step >= self.next_push(node, i, shard.version):
-                delta = node.servers.parameters(i) - node.weights[shard.part]
+            is_free = node.state["merge_at"][i] == 0 and not held.is_finished
+            if is_free and step >= self.next_push(node, i, held.version):
+                delta = node.servers.parameters(i) - node.weights[held.part]
                 node.servers.push_to(i, delta, then=self.receive)
                 node.state["merge_at"][i] = min(step + 1, node.steps_total)
             is_blocked |= bool(0 < node.state["merge_at"][i] <= step)

@@ -174,7 +174,7 @@ def test_groups_of_a_built_in_model(sandbox, optimizer):
         (["optimizer.groups=[{parameters=['*'], eps=1}]"], "unknown key 'optimizer.groups[0].eps'"),
         (["optimizer.groups=[{parameters=['*'], lr=-1}]"], "groups[0].lr: -1 (integer) is out"),
         (["optimizer.groups={lr=1}"], "expected an array of tables"),
-        ([SERVER, "protocol.servers=2", "protocol.max_grad_norm=1"], "sees only its shard"),
+        ([SERVER, "protocol.servers=2", "protocol.max_grad_norm=1"], "sees only its slice"),
         ([SERVER, PERSONAL, "protocol.max_grad_norm=1"], "omits the personal tensors"),
         ([RING, PERSONAL, "protocol.max_grad_norm=1"], "omits the personal tensors"),
         ([RING, "protocol.weighting=count", "protocol.aggregation=median"], "its own weight"),

@@ -1,4 +1,4 @@
-#include "models/tensor/parameter_shards.hpp"
+#include "models/tensor/parameter_slices.hpp"
 
 #include "messages/base/errors.hpp"
 
@@ -17,18 +17,18 @@ void align_to_tensors(std::vector<int64_t>& boundaries,
   for (const auto& x : layout.entries())
     if (x.numel > 0)
       starts.push_back(x.offset);
-  auto shards = std::ssize(boundaries) - 1;
-  if (shards > std::ssize(starts))
+  auto slices = std::ssize(boundaries) - 1;
+  if (slices > std::ssize(starts))
     throw input_error(
       fmt::format("protocol.{1}: an optimizer or compressor needs whole "
                   "tensors, so this model allows at most {0} {1}",
                   starts.size(), key));
   auto start = starts.begin();
-  for (int64_t i = 1; i < shards; ++i) {
+  for (int64_t i = 1; i < slices; ++i) {
     auto& boundary = boundaries[static_cast<size_t>(i)];
-    auto later_shards = shards - 1 - i; // each needs a tensor
+    auto later_slices = slices - 1 - i; // each needs a tensor
     start = std::ranges::min_element(
-      start + 1, starts.end() - later_shards, {},
+      start + 1, starts.end() - later_slices, {},
       [&](int64_t x) { return std::abs(x - boundary); });
     boundary = *start;
   }
@@ -36,18 +36,18 @@ void align_to_tensors(std::vector<int64_t>& boundaries,
 
 } // namespace
 
-std::vector<int64_t> shard_boundaries(const parameter_layout& layout,
-                                      int64_t shard_count, bool whole_tensors,
+std::vector<int64_t> slice_boundaries(const parameter_layout& layout,
+                                      int64_t slice_count, bool whole_tensors,
                                       std::string_view key) {
-  if (shard_count == 1) // also without shared parameters
+  if (slice_count == 1) // also without shared parameters
     return {0, layout.numel()};
-  if (shard_count > layout.numel())
+  if (slice_count > layout.numel())
     throw input_error(
-      fmt::format("protocol.{2}: cannot shard {0} parameters across {1} {2}",
-                  layout.numel(), shard_count, key));
+      fmt::format("protocol.{2}: cannot split {0} parameters across {1} {2}",
+                  layout.numel(), slice_count, key));
   std::vector<int64_t> result;
-  for (int64_t i = 0; i <= shard_count; ++i)
-    result.push_back(layout.numel() * i / shard_count);
+  for (int64_t i = 0; i <= slice_count; ++i)
+    result.push_back(layout.numel() * i / slice_count);
   if (whole_tensors)
     align_to_tensors(result, layout, key);
   return result;

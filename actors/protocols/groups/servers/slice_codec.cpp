@@ -1,4 +1,4 @@
-#include "actors/protocols/groups/servers/shard_codec.hpp"
+#include "actors/protocols/groups/servers/slice_codec.hpp"
 
 #include "actors/protocols/core/compression_metrics.hpp"
 #include "models/tensor/state_values.hpp"
@@ -17,10 +17,10 @@ parameter_codec::stream& parameter_codec::stream_to(node_id peer,
   if (result.compressor)
     return result;
   const auto& own = node_.parameters().layout();
-  auto shard = std::ranges::find(node_.servers(), peer, &server_shard::server);
+  auto slice = std::ranges::find(node_.servers(), peer, &server_slice::server);
   result.compressor
-    = factory_.make(shard != node_.servers().end()
-                      ? part_of(own, shard->part.offset, shard->part.numel)
+    = factory_.make(slice != node_.servers().end()
+                      ? part_of(own, slice->part.offset, slice->part.numel)
                       : own,
                     random);
   return result;
@@ -93,7 +93,7 @@ void parameter_codec::visit_state(state_visitor& visitor) {
   });
 }
 
-shard_codecs::shard_codecs(node_context& node,
+slice_codecs::slice_codecs(node_context& node,
                            const parameter_server_options& options,
                            push_content content) {
   if (options.compression.none())
@@ -109,20 +109,20 @@ shard_codecs::shard_codecs(node_context& node,
   pushes_are_deltas = pushed_parameters != nullptr || factory.sums_gradients();
 }
 
-codec* shard_codecs::pushes() const noexcept {
+codec* slice_codecs::pushes() const noexcept {
   if (pushed_updates)
     return pushed_updates.get();
   return pushed_parameters.get();
 }
 
-void shard_codecs::restart_pushes(node_id peer) {
+void slice_codecs::restart_pushes(node_id peer) {
   if (pushed_updates)
     pushed_updates->restart(peer);
   if (pushed_parameters)
     pushed_parameters->restart(peer);
 }
 
-void shard_codecs::visit_state(state_visitor& visitor) {
+void slice_codecs::visit_state(state_visitor& visitor) {
   if (pushes() != nullptr)
     visit_nested(visitor, "pushes", *pushes());
   if (pulls)

@@ -1,10 +1,10 @@
-#include "models/kernels/vector_shards.hpp"
+#include "models/kernels/vector_slices.hpp"
 
 #include <utility>
 
 namespace caps {
 
-void assemble(std::span<const vector_shard> parts, flat_buffer& whole) {
+void assemble(std::span<const vector_slice> parts, flat_buffer& whole) {
   if (parts.size() == 1) {
     whole.adopt(parts.front().values);
     return;

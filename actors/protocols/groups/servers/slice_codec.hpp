@@ -67,9 +67,9 @@ private:
 
 /// The codecs between a worker and the servers, at either end. Each is null if
 /// its messages are not compressed in that way.
-struct shard_codecs {
+struct slice_codecs {
   /// @param options must outlive this object
-  shard_codecs(node_context& node, const parameter_server_options& options,
+  slice_codecs(node_context& node, const parameter_server_options& options,
                push_content content);
 
   /// The codec of pushes; null without a compressor.
