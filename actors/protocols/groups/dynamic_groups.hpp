@@ -11,7 +11,10 @@
 #include <string>
 #include <utility>
 
-// The groups of a `dynamic_role`, which also offer their operations by name.
+// The groups for a `dynamic_role`, such as a protocol written in Python. A C++
+// role passes typed messages and member functions to its groups. These
+// subclasses expose the underlying overloads, which take `named_values` and
+// handler names.
 
 namespace caps {
 

@@ -46,7 +46,8 @@ client_group::client_group(role_base& owner, const federated_options& options)
   if (protects_clients(node_.privacy()))
     privacy_.emplace(*node_.privacy(), hierarchy_of(node_).clients);
   owner.attach(*this);
-  owner.on("clients.take", [this](const event& x) { take_replies(x); });
+  owner.on("clients.take",
+           [this](const event& replies) { take_replies(replies); });
   owner.declared_state().add_visited("gathers", [this](state_visitor& visitor) {
     visit_map(visitor, "pending", pending_, [&](pending_gather& gather) {
       visit_value(visitor, "wait", gather.wait);
@@ -83,7 +84,8 @@ std::span<const neighbor> client_group::neighbors_below() const {
 
 bool client_group::is_available(node_id client) const {
   auto peer = owner_.peers().find(client);
-  // The clients that owe a reply are the secret sample of a private run.
+  // A private run also counts busy clients as available, because leaving them
+  // out would reveal the secret sample.
   return owner_.peers().is_available(client)
          && (is_private() || peer == nullptr || peer->awaited.empty());
 }
@@ -111,6 +113,8 @@ std::vector<node_id> client_group::sample(int64_t count) {
                               count));
     return available();
   }
+  // Look for count + 1 available clients. If there are fewer, take them all.
+  // Otherwise, the random draws below are sure to terminate.
   std::vector<node_id> first;
   for (auto i = all.begin(); i != all.end() && std::ssize(first) <= count; ++i)
     if (is_available(i->id))
@@ -176,6 +180,8 @@ void client_group::gather(std::vector<node_id> clients, std::string handler,
     values.set({"weights", owner_.weights()});
   if (values.contains("weights"))
     add_buffers(node_, values);
+  // Tell each client which of its uploads was last used, so that it can undo
+  // the state of a round that missed its deadline.
   std::vector<addressed_values> group;
   for (auto client : clients) {
     auto last = accepted_.find(client);
@@ -200,6 +206,7 @@ void client_group::cancel() {
 
 void client_group::take_replies(const event& replies) {
   auto result = replies;
+  // Only uploads have "@steps". Accept them, and count their training metrics.
   for (const auto& reply : replies.received) {
     const auto& values = reply.values;
     if (!values.contains("@steps"))
@@ -286,6 +293,7 @@ at::Tensor client_group::mean(std::span<const node_id> clients,
 void client_group::average_buffers(std::span<const message> uploads) {
   if (privacy_) // such a model has none
     return;
+  // Integer counters cannot be averaged, so take those of the lowest id.
   if (auto& vectors = node_.parameters();
       vectors.layout().counter_numel() > 0 && !uploads.empty()) {
     const auto& first = *std::ranges::min_element(uploads, {}, &message::from);
@@ -322,6 +330,7 @@ at::Tensor client_group::combine(const aggregation_rule& rule,
           && first.scalar_type() != at::kDouble))
     throw error(fmt::format("mean needs float32 or float64 values, not {}",
                             describe_tensor(first)));
+  // Normalize the weights over the clients that have uploaded.
   double total = 0;
   std::vector<at::Tensor> flat;
   for (size_t i = 0; i < values.size(); ++i) {
@@ -357,6 +366,7 @@ void client_group::start() {
 
 void client_group::enter_view(const edge_changes&) {
   weights_.clear();
+  // A new view may have brought clients back, so end the pauses early.
   for (auto& [number, pending] : pending_)
     if (pending.is_pause) {
       owner_.cancel(pending.wait);
@@ -406,7 +416,8 @@ bool client_group::regain(node_id client) {
   return true;
 }
 
-/// Includes the model, because a server in a restarted process is a new node.
+/// Visits the state that survives a restart. It includes the server's model,
+/// because a server in a restarted process is a new node.
 void client_group::visit_retained(state_visitor& visitor) {
   visit_value(visitor, "has_started", has_started_);
   visit_value(visitor, "accepted", accepted_);

@@ -14,16 +14,18 @@
 
 namespace caps {
 
-/// The clients of a federated server or of a site aggregator. If the run has
-/// sites, these are the server's clients. A round of FedAvg:
+/// Lets a federated server or a site aggregator sample its clients, call them
+/// and average their uploads. The clients use `client_model`. In a run with
+/// sites, the server's clients are the sites. A round of FedAvg:
 ///
 ///     void start() override {
 ///       clients_.gather(clients_.sample(10), fit{}, &server::aggregate);
 ///     }
 ///     void aggregate(const gathered<change>& all) {
 ///       if (!all.received.empty()) {
-///         set_weights(weights() - clients_.mean(all.received,
-///         &change::delta)); clients_.average_buffers(all.received);
+///         auto delta = clients_.mean(all.received, &change::delta);
+///         set_weights(weights() - delta);
+///         clients_.average_buffers(all.received);
 ///         finish_step(); // the server's steps are the rounds
 ///       }
 ///       start();
@@ -36,9 +38,9 @@ namespace caps {
 /// Under client-level privacy, the role sees neither the sample nor an upload.
 /// `sample` returns all available clients, and `gather` calls a secret Poisson
 /// sample of them. Its continuation always gets one message, from the server
-/// itself, whose field "delta", [P], is the noised mean. Whatever could reveal
-/// more throws `error`: another count or list of clients, a quorum, a second
-/// `gather` in a round, and any other message.
+/// itself, whose field "delta", [P], is the noised mean. Any call that could
+/// reveal more throws `error`: a different number or list of clients, a quorum,
+/// a second `gather` in a round, or any other message.
 class client_group : public role_part {
 public:
   /// The arguments must outlive this object.
@@ -123,7 +125,7 @@ public:
   void add_metrics(std::vector<metric_value>& metrics) override;
 
 protected:
-  // The operations by name; see dynamic_groups.hpp.
+  // Overloads that take a handler's name; see dynamic_groups.hpp.
   void gather(std::vector<node_id> clients, std::string handler,
               named_values values, continuation then, wait_options options = {},
               bool sends_model = true);
@@ -163,7 +165,8 @@ private:
   int64_t uploads_ = 0;
   int64_t late_clients_ = 0;
   std::map<int64_t, pending_gather> pending_;
-  /// For each client, the request that its last upload in time has answered.
+  /// For each client, the number of the last request that it has answered in
+  /// time with an upload.
   std::map<int64_t, int64_t> accepted_;
   /// The last results of `mean`, if the rule needs them.
   named_values centers_;

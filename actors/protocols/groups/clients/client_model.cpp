@@ -50,6 +50,7 @@ event client_model::end_of_round(const batch_totals& batches) const {
 void client_model::begin_round(const event& request, continuation then) {
   if (!request.request || !request.values.contains("@accepted"))
     throw error("begin_round needs the event of a request from the server");
+  // A new request means that the server has stopped waiting for the last one.
   if (progress_.request != 0)
     owner_.abandon({request.from, progress_.request});
   progress_.then = owner_.bind(std::move(then));
@@ -58,6 +59,7 @@ void client_model::begin_round(const event& request, continuation then) {
     load(request.values, request.request, round);
     return;
   }
+  // A running computation still uses the model, so load after it has stopped.
   auto kept = request.values;
   kept.set({"@round", static_cast<double>(round)});
   owner_.interrupt({"model.load", std::move(kept)});

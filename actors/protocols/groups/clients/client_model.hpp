@@ -10,15 +10,18 @@
 
 namespace caps {
 
-/// The counterpart of `client_group` at a client or a site aggregator. The node
-/// has a model only from `begin_round` until it answers; the coordinator stops
-/// it when the server has finished. A client of FedAvg:
+/// Lets a client or a site aggregator take part in the rounds of a
+/// `client_group`. To save memory, the node has a model only from `begin_round`
+/// until it answers. The coordinator stops the node when the server has
+/// finished. A client of FedAvg:
 ///
 ///     void receive(const incoming<fit>& request) {
 ///       model_.begin_round(request, &client::run);
 ///     }
-///     void run() { train(model_.local_steps(), {&client::upload, weights()});
-///     } void upload(const batch_totals& batches, const at::Tensor& start) {
+///     void run() {
+///       train(model_.local_steps(), {&client::upload, weights()});
+///     }
+///     void upload(const batch_totals& batches, const at::Tensor& start) {
 ///       model_.upload(change{start - weights()}, batches);
 ///     }
 class client_model : public role_part {
@@ -45,10 +48,10 @@ public:
   bool was_accepted() const noexcept { return progress_.was_accepted; }
 
   /// Ends the round: answers the request with `content`, the buffers and the
-  /// training metrics, and releases the model. These are of all steps of a
-  /// client's round, or `batches` at a site. `protocol.compressor` applies
-  /// to the fields of shape [P]. Under client-level privacy, the only field is
-  /// "delta", [P].
+  /// training metrics, and releases the model. A client reports the metrics of
+  /// all steps of its round, and a site reports `batches`.
+  /// `protocol.compressor` applies to the fields of shape [P]. Under
+  /// client-level privacy, the only field is "delta", [P].
   /// @throws error if a computation is pending
   template <message_struct M>
   void upload(const M& content, const batch_totals& batches) {
@@ -68,7 +71,7 @@ public:
   void end_event() override;
 
 protected:
-  // The operations by name; see dynamic_groups.hpp.
+  // Overloads that take a handler's name; see dynamic_groups.hpp.
   void begin_round(const event& request, continuation then);
   void upload(const event& done, named_values values);
   void reply(const event& done, named_values values);

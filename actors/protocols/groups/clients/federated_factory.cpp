@@ -51,6 +51,7 @@ round_cost federated_factory::cost(const node_setting& node) const {
   auto sites = static_cast<double>(common_.sites);
   auto calls = static_cast<double>(servers().rounds->uploads_of(clients)
                                    * common_.site_rounds);
+  // Node ids are ordered: the clients, the server, and then the sites.
   if (node.id == clients) {
     auto sent = sites > 0 ? sites : calls;
     return {1, sent, sent * own.broadcast_vectors};

@@ -23,30 +23,38 @@ void federated_options::describe(option_visitor& visitor,
                                  const federated_traits& traits) {
   if (traits.hierarchical) {
     visitor.integer("sites", sites, {.min = 1, .max = 10'000},
-                    "site aggregators, each with a block of consecutive "
-                    "clients; their ids follow the server's");
-    visitor.integer("site_rounds", site_rounds, {.min = 1, .max = 1'000'000},
-                    "rounds of a site with its clients per round of the "
-                    "server; the other keys describe a site's round");
+                    "number of site aggregators between the clients and the "
+                    "server; each serves a block of consecutive clients, and "
+                    "their node ids follow the server's");
+    visitor.integer(
+      "site_rounds", site_rounds, {.min = 1, .max = 1'000'000},
+      "number of rounds that a site runs with its clients before it uploads to "
+      "the server; clients_per_round, deadline, local_epochs and local_steps "
+      "apply to each of these rounds");
   }
   visitor.integer(
     concurrency_key(traits), concurrency, at_least(0),
-    fmt::format("clients that train {}, sampled uniformly "
-                "without replacement; 0: all",
+    fmt::format("number of clients that train {}, which the server samples "
+                "uniformly without replacement; 0 uses all clients",
                 traits.asynchronous ? "at the same time" : "in a round"));
   if (traits.asynchronous)
     visitor.integer("buffer_size", buffer_size, {.min = 1, .max = 1'000'000},
-                    "uploads per server update, which counts as a round");
+                    "number of uploads that the server collects before it "
+                    "updates the global model; each update counts as a round");
   else
-    visitor.time("deadline", deadline,
-                 "time after which a round ends with the uploads that have "
-                 "arrived, or else with the first one; 0: wait for all");
+    visitor.time(
+      "deadline", deadline,
+      "time limit of a round, after which the server aggregates without the "
+      "late clients; it waits longer only until it has one upload, or as many "
+      "as the aggregation rule needs; 0 waits for all");
   visitor.integer("local_epochs", local_epochs,
                   {.min = 1, .max = local_work_max},
-                  "passes of a client over its own shard per round");
-  visitor.integer("local_steps", local_steps, {.min = 0, .max = local_work_max},
-                  "optimizer steps of a client per round, instead of "
-                  "local_epochs; 0: use local_epochs");
+                  "number of passes that a client makes over its own training "
+                  "samples in each round");
+  visitor.integer(
+    "local_steps", local_steps, {.min = 0, .max = local_work_max},
+    "number of optimizer steps that a client takes in each round, regardless "
+    "of how much data it has; 0 uses local_epochs instead");
   if (local_steps > 0)
     visitor.mark_conflicting("local_epochs", "it conflicts with local_steps");
   visitor.choice("weighting", weighting, {"samples", "uniform"},

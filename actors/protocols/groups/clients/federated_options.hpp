@@ -13,8 +13,9 @@ namespace caps {
 
 /// The properties of a federated protocol.
 struct federated_traits {
-  /// Without rounds in lock step: a client that has uploaded is replaced at
-  /// once, and the server aggregates every `protocol.buffer_size` uploads.
+  /// Whether the server runs without waiting for whole rounds. A client that
+  /// has uploaded is then replaced at once, and the server aggregates after
+  /// every `protocol.buffer_size` uploads.
   bool asynchronous = false;
   /// Sizes of the messages in multiples of the parameters, for cost estimates.
   double broadcast_vectors = 1;

@@ -78,12 +78,15 @@ at::Tensor private_aggregator::aggregate(const event& replies, int64_t round,
   auto result = at::zeros_like(weights);
   double votes = 0;
   if (budget_.config().mode == privacy_mode::clients) {
+    // The clients have clipped and noised their uploads, so only sum them.
     for (const auto& upload : replies.received) {
       require_like(upload["delta"], weights, "message field 'delta'");
       result.add_(upload["delta"], 1 / expected_clients_);
       votes += adaptive.quantile > 0 ? upload.values.scalar(vote_field) : 0;
     }
   } else if (auto random = budget_.spend()) {
+    // Clipping bounds each client's influence, which the noise then hides.
+    // Divide by the expected count, because the actual one is secret.
     clipped_sum sum{weights, clip_norm_};
     for (const auto& upload : replies.received) {
       auto delta = only_delta(own_fields(upload.values));
@@ -94,6 +97,8 @@ at::Tensor private_aggregator::aggregate(const event& replies, int64_t round,
                                     expected_clients_, *random);
     votes += adaptive.count_noise * random->normal();
   }
+  // Adaptive clipping: shrink the norm if more than the target quantile of the
+  // updates were within it, and grow it otherwise.
   if (adaptive.quantile > 0 && std::isfinite(votes)) {
     auto excess = votes / expected_clients_ + 0.5 - adaptive.quantile;
     clip_norm_

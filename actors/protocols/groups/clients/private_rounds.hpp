@@ -12,7 +12,8 @@
 
 namespace caps {
 
-/// The server's part.
+/// The server's side of client-level privacy: samples the clients in secret,
+/// and reveals only the noised mean of their updates.
 class private_aggregator {
 public:
   /// @param budget must outlive this object
@@ -24,12 +25,12 @@ public:
   std::vector<node_id> sample(const std::vector<node_id>& available,
                               int64_t round) const;
 
-  /// Adds what `private_uploader` needs.
+  /// Adds the clipping norm to a broadcast, if the clients add the noise.
   void extend(named_values& broadcast) const;
 
-  /// Returns the noised sum of the clipped fields "delta", [P], over the
-  /// expected number of clients; zero once the budget is spent. Adapts the
-  /// clipping norm.
+  /// Returns the noised sum of the clipped fields "delta", [P], divided by the
+  /// expected number of clients. Returns zero once the budget is spent. Also
+  /// adapts the clipping norm.
   /// @param replies may have no uploads
   /// @throws error if an upload has other fields, or is not like `weights`
   at::Tensor aggregate(const event& replies, int64_t round,
@@ -46,9 +47,10 @@ private:
   int64_t aggregated_round_ = -1;
 };
 
-/// A client's part if the clients add the noise. The server sees without noise
-/// whether a client uploads, and after how many steps. So the functions throw
-/// `error` unless each round is the configured steps and then the upload.
+/// Clips and noises a client's upload, for `privacy.noise_at = "clients"`. The
+/// noise does not hide whether a client uploads, or after how many steps, so
+/// neither may depend on its data. The functions therefore throw `error` unless
+/// each round consists of the configured steps and then the upload.
 class private_uploader {
 public:
   /// @param budget must outlive this object

@@ -55,6 +55,8 @@ void average_received(const node_context& context, int64_t step,
   group_mixing_weights of_group{context, step};
   std::vector<at::Tensor> inputs;
   std::vector<double> shares;
+  // Select the vectors that have arrived, and find this node's place among
+  // their senders, for the summation in id order.
   size_t place = 0;
   for (size_t i = 0; i < all.size(); ++i) {
     if (!fresh[i])
@@ -71,6 +73,8 @@ void average_received(const node_context& context, int64_t step,
     shares = of_group.take();
   if (!rule.is_mean())
     return rule.mix(own, inputs, shares, next);
+  // The node takes over the weight of missing neighbors, so that the weights
+  // still sum to 1.
   auto kept = !averages_in_groups && inputs.size() == all.size()
                 ? context.self_weight()
                 : 1 - std::accumulate(shares.begin(), shares.end(), 0.0);

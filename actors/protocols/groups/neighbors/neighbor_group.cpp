@@ -138,7 +138,8 @@ named_values neighbor_group::encode(node_id to, named_values values) {
   return values;
 }
 
-/// The graph is undirected, so in-neighbors are also out-neighbors.
+/// `async` mode: starts the exchanges in which the schedule makes this node the
+/// initiator. The graph is undirected, so in-neighbors are also out-neighbors.
 void neighbor_group::initiate(int64_t schedule_step,
                               const values_for_neighbor& own) {
   const auto& schedule = *node_.communication().schedule;
@@ -155,6 +156,8 @@ void neighbor_group::initiate(int64_t schedule_step,
 }
 
 void neighbor_group::answer(const event& request) {
+  // Answer at once, so that the initiator never waits for this node's step.
+  // Keep the initiator's values for this node's next operation.
   owner_.post({request.from}, options_.kind, request.step,
               encode(request.from, options_.answer(request.from)), true);
   edges_.at(index_of(request.from))
@@ -181,6 +184,7 @@ void neighbor_group::collect(int64_t schedule_step, continuation then) {
   operation_ = operation::exchange;
   schedule_step_ = schedule_step;
   auto mode = node_.communication().mode;
+  // Choose whom to wait for. In overlap mode, no neighbor owes an answer.
   std::vector<node_id> awaited;
   awaited.reserve(edges_.size());
   for (size_t i = 0; i < edges_.size() && !owner_.is_catching_up(); ++i) {
@@ -200,6 +204,8 @@ void neighbor_group::complete(const event& collected) {
   auto mode = node_.communication().mode;
   event result{{}, collected.received, collected.missing};
   auto& received = result.received;
+  // Check and decode the arrivals, and keep those that belong to this
+  // operation.
   if (mode == communication_mode::async)
     add_requests(received);
   if (node_.averages_buffers())
@@ -207,11 +213,13 @@ void neighbor_group::complete(const event& collected) {
   for (auto& arrival : received)
     if (!admit(arrival))
       arrival.values = {};
-  std::erase_if(received, [](const message& x) { return x.values.empty(); });
+  std::erase_if(received,
+                [](const message& arrival) { return arrival.values.empty(); });
   select_by_tag(received);
   tag_ = 0;
   if (owner_.is_finished())
     return;
+  // Exclude failed neighbors, so that updates stop using their last values.
   for (size_t i = 0; i < edges_.size(); ++i) {
     edges_[i].owes_answer = false;
     // In async mode, a node that only answers on an edge has no timeout there.
@@ -220,6 +228,7 @@ void neighbor_group::complete(const event& collected) {
     if (auto peer = owner_.peers().find(node_.in_neighbors()[i].id))
       edges_[i].is_excluded = edges_[i].is_excluded || peer->is_lost;
   }
+  // The model's buffers have traveled along, so the role need not handle them.
   if (options_.mixes_buffers && node_.averages_buffers())
     mix_buffers([&](const auto& own, const auto& theirs, const auto& next) {
       std::vector<double> weights;
@@ -229,6 +238,7 @@ void neighbor_group::complete(const event& collected) {
         own, select_fresh<at::Tensor>(theirs.last, theirs.fresh),
         select_fresh<double>(weights, theirs.fresh), next);
     });
+  // Build the result for the kind of operation that the role has started.
   auto finished = std::exchange(operation_, operation::none);
   if (finished == operation::average)
     result.values.set({"mean", mean_of(std::exchange(own_, {})["weights"],
@@ -277,7 +287,8 @@ void neighbor_group::select_by_tag(std::vector<message>& arrivals) {
                          .detail = arrival.tag,
                          .body = to_body(arrival.values)});
   }
-  std::erase_if(arrivals, [this](const message& x) { return x.tag != tag_; });
+  std::erase_if(arrivals,
+                [this](const message& arrival) { return arrival.tag != tag_; });
   for (size_t i = 0; i < edges_.size(); ++i) {
     auto& postponed = edges_[i].postponed;
     auto due = std::ranges::find(postponed, tag_, &protocol_message::detail);
@@ -299,6 +310,8 @@ bool neighbor_group::admit(message& received) {
     return false; // the current view has no such edge
   auto& from = edges_[index];
   from.silence.record_message();
+  // Drop a message that a newer one has overtaken. With compression, it is a
+  // delta that the replica still needs.
   if (received.step < from.newest && !options_.delivers_overtaken && !codec_)
     return false;
   from.newest = std::max(from.newest, received.step);
@@ -339,7 +352,8 @@ void neighbor_group::unpack(size_t index, message& received) {
     require_like(values["weights"], own_["weights"], "its vector");
 }
 
-/// A short run can end before the timeout.
+/// Reports a neighbor that has never sent anything. A short run would otherwise
+/// end before the timeout notices it.
 void neighbor_group::warn_if_never_heard(size_t index) {
   if (!edges_[index].silence.never_heard())
     return;
@@ -478,7 +492,8 @@ void neighbor_group::add_metrics(std::vector<metric_value>& metrics) {
 }
 
 void neighbor_group::end_run() {
-  // A last step has checked this in its exchange, before neighbors could close.
+  // A node that has taken its last step has already checked this in
+  // `detect_silence`, before its neighbors could finish.
   if (node_.step() < node_.steps_total())
     for (size_t i = 0; i < edges_.size(); ++i)
       warn_if_never_heard(i);

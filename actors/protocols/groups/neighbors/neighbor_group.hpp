@@ -18,8 +18,8 @@ namespace caps {
 /// Returns the values for one neighbor.
 using values_for_neighbor = std::function<named_values(node_id)>;
 
-/// The `M` of a function that returns an `M` or a `std::optional<M>` for a
-/// node.
+/// The message type `M` of a function that takes a node id and returns an `M`
+/// or a `std::optional<M>`.
 template <class F>
 using message_from =
   typename decltype(std::optional{std::declval<F&>()(node_id{})})::value_type;
@@ -37,18 +37,21 @@ values_for_neighbor message_per_neighbor(F content_for) {
   };
 }
 
+/// The settings with which a role creates its `neighbor_group`.
 struct neighbor_options {
   /// Names the messages. Each group of a role needs its own name.
   std::string kind = "parameters";
-  /// Checked on arrival; unset for any shapes. See `field_like`.
+  /// The shapes and dtypes that arriving messages must have; see `field_like`.
+  /// If unset, any are accepted.
   std::optional<std::vector<field_spec>> fields{};
-  /// `protocol_factory::local_steps`. An operation in any step of a round
-  /// follows the schedule of the round's last step, so an incomplete last round
-  /// can end with an exchange too.
+  /// The steps per round; see `protocol_factory::local_steps`. An operation in
+  /// any step of a round follows the exchange schedule of the round's last
+  /// step. A run whose last round is incomplete can thus still end with an
+  /// exchange.
   int64_t local_steps = 1;
-  /// Whether the role's `start` finds its place in a round from the step.
-  /// Otherwise a joining role starts at the round's first step, and its
-  /// operations have no messages while it `is_catching_up`.
+  /// Whether the role's `start` can begin in the middle of a round. If not, a
+  /// joining role starts at the round's first step, and its operations send and
+  /// receive nothing while `role_base::is_catching_up` holds.
   bool starts_in_any_step = false;
   /// Replaces the weighted mean in `average`, also for the model's buffers.
   aggregation_rule aggregation{};
@@ -61,36 +64,41 @@ struct neighbor_options {
   /// Required in `async` mode: the node's current values, for a neighbor that
   /// initiates an exchange. It is called at any time, any number of times.
   values_for_neighbor answer{};
-  /// Whether a gradient changes the buffers between `send` and `collect`, and
-  /// `mix_buffers` takes a weighted mean of the fresh ones. That mean scales
-  /// the change by the self weight, which is corrected where self weights
-  /// differ.
+  /// Set this if the role computes a gradient between `send` and `collect`, and
+  /// `mix_buffers` takes a weighted mean of the fresh buffers. That gradient
+  /// changes the buffers, and the mean would scale the change by the node's own
+  /// mixing weight. Where these weights differ between nodes, the group then
+  /// adds the whole change after mixing.
   bool corrects_buffers = false;
 };
 
-/// A peer's neighbors in [topology]. Its operations send along the edges that
-/// the exchange schedule names for the current step, at most once per step. A
-/// step in which no node starts one has no messages.
+/// Lets a peer exchange and average values with its neighbors in [topology].
+/// Gossip protocols are built on it. An operation sends along the edges that
+/// the exchange schedule names for the current step. A group allows one
+/// operation per step, and sends nothing in a step without one.
 ///
 ///     void synchronize() { neighbors_.average(weights(), &peer::adopt); }
 ///     void adopt(const averaged& result) { set_weights(result.mean); ... }
 ///
-/// Messages are never retransmitted. `communication.mode` decides the waiting:
+/// Messages are never retransmitted. Depending on `communication.mode`, an
+/// operation waits:
 ///
 ///     sync     for the messages that are due, until the timeout
-///     overlap  not at all; an operation delivers what has arrived
+///     overlap  not at all; it delivers the messages that have arrived
 ///     async    for the answers to the exchanges that this node initiates
 ///
-/// A message is delivered only to an operation of the same type and
-/// continuation handler. If it is from another step, it waits for the next such
-/// operation; otherwise the run fails. `async` mode allows only one operation.
+/// A role may exchange different quantities in different steps. To keep them
+/// apart, a message is delivered only to an operation with the same type and
+/// continuation handler as the sender's. A mismatching message from another
+/// step is kept for the next matching operation. A mismatch within the same
+/// step fails the run. `async` mode allows only one kind of operation.
 ///
 /// An `async` node answers at once, even while it waits itself, so waits cannot
 /// form a cycle on any graph.
 ///
 /// A neighbor that is lost, or that a `silence_detector` or `stall_detector`
-/// reports, is excluded until its next message; see `is_active`. Indices refer
-/// to `node_context::in_neighbors`.
+/// reports, is excluded until its next message; see `is_active`. Neighbor
+/// indices refer to `node_context::in_neighbors`.
 class neighbor_group : public collective {
 public:
   /// The latest buffers of each in-neighbor, initially this node's own, and
@@ -118,10 +126,10 @@ public:
 
   using collective::all_gather;
 
-  /// Sends `own`, and continues with the neighbors' messages,
-  /// by ascending sender and step. After timeouts and
-  /// outside `sync` mode, a neighbor may have none or several. An empty message
-  /// only tells a neighbor not to wait, and is not delivered.
+  /// Sends `own`, and continues with the neighbors' messages, by ascending
+  /// sender and step. After timeouts, and outside `sync` mode, there may be no
+  /// message or several from one neighbor. An empty message only tells the
+  /// receiver not to wait, and is not delivered.
   template <class M>
   void exchange(const M& own, then_gathered<M> then) {
     exchange(to_fields(own), owner_.resolve(std::move(then)));
@@ -134,11 +142,13 @@ public:
                   owner_.resolve(std::move(then)));
   }
 
-  /// The two halves of `exchange_each`, so that a gradient can be computed in
-  /// between. No step may be counted between them.
-  /// @param schedule_step the step after which the exchange is due; -1 for one
-  ///   before the first step, in which `send` reaches all neighbors, and
-  ///   `collect` waits unless all nodes have the same initial weights
+  /// `send` and `collect` are the two halves of `exchange_each`, so that a
+  /// gradient can be computed while the messages travel. No step may be counted
+  /// between them.
+  /// @param schedule_step the step after which the exchange is due, or -1 for
+  /// an
+  ///   exchange before the first step. With -1, `send` reaches all neighbors,
+  ///   and `collect` waits unless all nodes have the same initial weights.
   template <message_source F>
   void send(int64_t schedule_step, F own) {
     send(schedule_step, message_per_neighbor(std::ref(own)));
@@ -151,7 +161,8 @@ public:
 
   // -- members ----------------------------------------------------------------
 
-  /// Returns the index of an in-neighbor, or their number for another node.
+  /// Returns the index of `id` among the in-neighbors, or the number of
+  /// in-neighbors if it is none of them.
   size_t index_of(node_id id) const;
 
   /// Whether the neighbor is lost, silent or stalled.
@@ -185,7 +196,7 @@ public:
   void add_metrics(std::vector<metric_value>& metrics) override;
 
 protected:
-  // The operations by name; see dynamic_groups.hpp.
+  // Overloads that take a handler's name; see dynamic_groups.hpp.
   void average(at::Tensor own, continuation then) override;
   void all_gather(named_values own, continuation then) override;
   void exchange(const named_values& own, continuation then);
@@ -250,7 +261,8 @@ private:
   int64_t sent_step_ = -1;
   /// The pending operation.
   operation operation_ = operation::none;
-  /// Of its `collective_id`; 0 in `async` mode, and for `send` and `collect`.
+  /// The `collective_id::tag` of the pending operation; 0 in `async` mode, and
+  /// for `send` and `collect`.
   int64_t tag_ = 0;
   /// The tag of the one operation that the codec or `async` mode serves.
   std::optional<int64_t> only_tag_;

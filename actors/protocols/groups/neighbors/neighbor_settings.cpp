@@ -12,9 +12,11 @@ void neighbor_compression::describe(option_visitor& visitor, bool is_mixed) {
   compressor.describe(visitor);
   if (!is_mixed)
     return;
-  visitor.real("consensus_step_size", consensus_step_size, between(0, 1),
-               "step size gamma of compressed gossip; 0: derived from the "
-               "compressor");
+  visitor.real(
+    "consensus_step_size", consensus_step_size, between(0, 1),
+    "step size gamma with which a node moves toward its neighbors when "
+    "messages are compressed; stronger compression needs a smaller value to "
+    "remain stable; 0 derives it from the compressor");
   if (compressor.none())
     visitor.mark_ineffective("consensus_step_size", "there is no compressor");
 }

@@ -165,11 +165,15 @@ named_values replica_codec::encode(node_id to, named_values values) {
     stream.exact = {};
     return values;
   }
+  // A request displaces a delta, so a full copy must follow it.
   auto kind = next_.at(target);
   next_[target]
     = kind == content::request ? content::full_copy : content::delta;
+  // A shared stream is compressed once per step, for all neighbors.
   if (!is_shared_ || stream.step != node_.step())
     advance(stream, kind, values);
+  // A full copy holds the replica, not the exact values, because the following
+  // deltas refer to the replica.
   if (kind == content::full_copy)
     for (const auto& [name, compressor] : stream.fields)
       values.set({name, compressor->copy().clone()});
@@ -199,6 +203,7 @@ void replica_codec::decode(message& received) {
   auto& from = sources_[index];
   if (!track(index, sequence, kind))
     return;
+  // Apply even a late delta, because the sender's replica includes it.
   if (kind == content::full_copy) {
     for (const auto& [name, value] : values.fields())
       if (is_replicated(name, value))
@@ -208,6 +213,7 @@ void replica_codec::decode(message& received) {
       copy.apply(sequence, values.compressed(name, copy.whole().numel(),
                                              copy.whole().scalar_type()));
   }
+  // Deliver only for the newest message, and only from a valid replica.
   if (sequence + 1 != from.expected || !from.is_valid)
     return;
   // Only mixing can tolerate a replica that lacks a delta.
@@ -250,8 +256,10 @@ bool replica_codec::track(size_t index, int64_t sequence, content kind) {
       kind == content::request && back < next_.size()
       && next_[back] == content::delta)
     next_[back] = content::full_copy;
+  // The last full copy already includes all earlier messages.
   if (sequence < from.base)
     return false;
+  // Note the numbers that this message has skipped. They may still arrive.
   if (from.expected >= 0)
     for (auto k = std::max(from.expected, sequence - reorder_window);
          k < sequence; ++k)
@@ -273,12 +281,15 @@ bool replica_codec::track(size_t index, int64_t sequence, content kind) {
         from.missing.push_back(newest);
       break;
   }
+  // A gap that outlasts the reorder window counts as a loss.
   if (!from.missing.empty()
       && std::ranges::min(from.missing) <= newest - reorder_window)
     recover(index);
   return kind != content::request;
 }
 
+/// Handles a lost delta of in-neighbor `index`: requests a full copy if there
+/// is an edge back, and otherwise reports the loss.
 void replica_codec::recover(size_t index) {
   auto& from = sources_[index];
   auto id = node_.in_neighbors()[index].id;

@@ -12,6 +12,7 @@
 
 namespace caps {
 
+/// The settings of a `replica_codec`.
 struct replica_options {
   /// What a message from neighbor j holds for a compressed field.
   enum class delivery : uint8_t {
@@ -38,13 +39,15 @@ struct replica_options {
   }
 };
 
-/// Sends each field that has the shape and dtype of the parameters as a
-/// compressed delta to the receiver's replica of that field. Other fields are
-/// sent unchanged. An edge starts with a full copy; see `start_from`.
+/// Compresses the parameters that a peer sends to its neighbors. The receiver
+/// keeps a replica of each field that has the shape and dtype of the
+/// parameters, and a message carries only the compressed difference (delta) to
+/// that replica. Other fields are sent unchanged. An edge starts with a full
+/// copy; see `start_from`.
 ///
 /// A replica r_j lags behind its original, so mixing it with a node's exact x_i
 /// would discard progress that has not been sent. By default, a field of
-/// neighbor j is therefore restored as
+/// neighbor j is therefore delivered as
 ///
 ///     x_i + gamma (r_j - r_i)
 ///
@@ -52,11 +55,12 @@ struct replica_options {
 /// j. Mixing then gives x_i + gamma sum_j W_ij (r_j - r_i), the consensus step
 /// of CHOCO-SGD (Koloskova et al. 2019), which preserves the mean.
 ///
-/// A lost delta would leave a replica wrong for good, so messages are numbered.
-/// A receiver that finds a gap stops using the replica and requests a full
-/// copy, repeatedly until one arrives. The request replaces one of its own
-/// deltas, so it sends a full copy afterward. A one-way edge cannot carry a
-/// request: there the loss is only reported.
+/// A lost delta would leave a replica permanently wrong, so messages are
+/// numbered. A receiver that finds a gap stops using the replica and requests a
+/// full copy, repeatedly until one arrives. The request takes the place of one
+/// of the receiver's own deltas, so the receiver also sends a full copy
+/// afterward. A one-way edge cannot carry a request, so there the loss is only
+/// reported.
 class replica_codec final : public codec {
 public:
   /// @param node must outlive this object
@@ -72,9 +76,10 @@ public:
   /// @throws error if there are values, but no field to compress
   named_values encode(node_id to, named_values values) override;
 
-  /// Leaves no values of a message that cannot be used: a request, an overtaken
-  /// one, one that arrives while the replicas are invalid, or one of a former
-  /// neighbor.
+  /// Updates the sender's replicas and restores the fields. It empties a
+  /// message that the role cannot use: a request for a full copy, an overtaken
+  /// message, one that arrives while the replicas are invalid, or one from a
+  /// former neighbor.
   void decode(message& received) override;
 
   /// Whether `encode` finds a field to compress.
@@ -124,22 +129,24 @@ private:
     named_values exact;
   };
 
-  /// The receiving side.
+  /// The receiving side of one in-neighbor's stream.
   struct source {
     std::map<std::string, replica> fields;
     /// Number of the next message in order; negative if unknown.
     int64_t expected = -1;
     /// Number of the last full copy.
     int64_t base = -1;
-    /// Numbers of the deltas that the replicas lack. On a new edge, one is
-    /// overdue, so that anything but a full copy starts a recovery.
+    /// Numbers of the deltas that the replicas lack. A new edge starts with an
+    /// overdue number, so that any first message other than a full copy
+    /// triggers a request for one.
     std::vector<int64_t> missing{-reorder_window};
     bool is_valid = true;
     bool is_loss_reported = false;
   };
 
   bool is_replicated(const std::string& name, const at::Tensor& value) const;
-  /// The index of `id` among the out-neighbors, or their number.
+  /// Returns the index of `id` among the out-neighbors, or the number of
+  /// out-neighbors if it is none of them.
   size_t target_of(node_id id) const;
   /// Null unless messages go to `id`.
   const encoder* encoder_of(node_id id) const;

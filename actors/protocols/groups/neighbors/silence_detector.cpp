@@ -7,7 +7,8 @@
 namespace caps {
 
 void silence_detector::record_message() noexcept {
-  // Taking an outage for the neighbor's pace would hide the next one.
+  // After an outage, only double the expected silence. Adopting the outage's
+  // whole length would hide the next outage.
   longest_
     = knows_pace() && overdue() ? 2 * longest_ : std::max(longest_, silence_);
   silence_ = 0;

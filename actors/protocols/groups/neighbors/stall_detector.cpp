@@ -24,7 +24,8 @@ bool stall_detector::record_message(int64_t step, duration now) noexcept {
   auto pace
     = [this] { return std::max({int64_t{1}, previous_, before_previous_}); };
   if (step != step_) {
-    // Taking a stall for the neighbor's pace would hide the next one.
+    // After a stall, only double the expected messages per step. Adopting the
+    // stall's whole count would hide the next stall.
     auto latest = stalled_ ? 2 * pace() : messages_;
     before_previous_ = std::exchange(previous_, latest);
     messages_ = 0;

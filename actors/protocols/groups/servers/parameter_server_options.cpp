@@ -11,30 +11,36 @@
 namespace caps {
 
 void parameter_server_options::describe(option_visitor& visitor) {
-  std::string none = servers_min == 0 ? "; 0: peer-to-peer" : "";
-  visitor.integer("servers", servers, {.min = servers_min, .max = 10'000},
-                  "number of parameter servers, each holding one slice; "
-                  "their ids follow the workers'"
-                    + none);
+  std::string none = servers_min == 0
+                       ? "; with 0, the nodes train as peers, without servers"
+                       : "";
   visitor.integer(
-    "min_workers", min_workers, at_least(0),
-    "minimum number of live workers required to continue; 0: all");
+    "servers", servers, {.min = servers_min, .max = 10'000},
+    "number of parameter servers, each of which holds one slice of the "
+    "parameters; their node ids follow those of the workers"
+      + none);
+  visitor.integer("min_workers", min_workers, at_least(0),
+                  "fewest live workers with which training continues; the run "
+                  "fails if fewer remain; 0 requires all workers");
   std::vector<std::string_view> weightings{"samples", "uniform"};
   std::string by_count;
   // Counts compare the batches of one step.
   if (!asynchronous && !workers_update) {
     weightings.push_back("count");
-    by_count
-      = ", or proportional to the samples or the Task.count of its batch";
+    by_count = ", or proportional to the size of its current batch (count), "
+               "which is the number of samples or Task.count";
   }
-  visitor.choice("weighting", weighting, weightings,
-                 "weight of a worker at the servers: proportional to its "
-                 "number of training samples, or equal for all workers"
-                   + by_count);
+  visitor.choice(
+    "weighting", weighting, weightings,
+    "weight of each worker's updates at the servers: proportional to its "
+    "number of training samples (samples), or equal for all workers (uniform)"
+      + by_count);
   if (asynchronous)
-    visitor.boolean("shared_steps", shared_steps,
-                    "share one step budget, so that faster workers take more "
-                    "steps; otherwise each worker completes its own epochs");
+    visitor.boolean(
+      "shared_steps", shared_steps,
+      "if true, the workers share the run's total number of steps, so faster "
+      "workers take more of them; if false, each worker completes its own "
+      "epochs; needs a single server");
   else
     aggregation.describe(visitor);
   if (servers > 0 && aggregation.is_order_statistic())
@@ -43,8 +49,10 @@ void parameter_server_options::describe(option_visitor& visitor) {
   if (!supports_compression)
     return;
   compression.describe(visitor);
-  visitor.boolean("compress_pulls", compress_pulls,
-                  "also compress the parameters that servers send");
+  visitor.boolean(
+    "compress_pulls", compress_pulls,
+    "also apply the compressor to the parameters that the servers send to the "
+    "workers; otherwise only the workers' messages are compressed");
   if (servers == 0)
     for (auto key : {"min_workers", "weighting", "compress_pulls"})
       visitor.mark_conflicting(key, "there are no servers");

@@ -92,12 +92,13 @@ void server_group::push_to(size_t index, const at::Tensor& values,
     const auto& whole = owner_.node().parameters().layout();
     auto [offset, numel] = slices_[index].part;
     auto missing = mask_of_part(missing_, whole, offset, numel);
-    // Codecs and clipping zero these tensors, so the protocol must not have
-    // added anything to them.
+    // Codecs and clipping zero the tensors that are marked as missing. So mark
+    // only those to which the protocol has added nothing.
     if (codecs_.pushed_updates || options_.aggregation.needs_center())
       missing = zeros_among(missing, part_of(whole, offset, numel), values);
     set_missing(fields, missing);
   }
+  // Buffers and counters are not split, and go to the first server.
   const auto& buffers = owner_.node().parameters().buffers().read();
   if (index == 0 && buffers.numel() > 0)
     fields.set({buffers_field, buffers});
@@ -142,6 +143,8 @@ void server_group::take_reply(const event& reply) {
   auto& from = slices_[index];
   from.pending = 0;
   auto pushed = std::exchange(links_[index].pushed, {});
+  // The server has lost the pushes on which this delta builds. Start the
+  // compressed stream over, and send the same push again.
   if (reply.values.empty() && !pushed.empty()) { // "resend"
     codecs_.restart_pushes(from.server);
     links_[index].has_stream = false;
@@ -161,7 +164,8 @@ void server_group::take_reply(const event& reply) {
   continue_after(index, std::move(fields));
 }
 
-/// The end of a server stands in for its reply.
+/// Records that a server has finished. A pending request to it completes with
+/// the last known parameters.
 void server_group::take_end(node_id server) {
   auto index = index_of(server);
   auto& from = slices_[index];
@@ -198,9 +202,12 @@ void server_group::end_round() {
   auto done = std::exchange(round_, {});
   waited_ += node.now() - waiting_since_.value_or(node.now());
   waiting_since_.reset();
+  // With a shared budget, this worker's own steps do not measure the run's
+  // progress. The server's version per worker does.
   if (options_.shared_steps && !slices_.front().is_final())
     node.set_global_step(static_cast<int64_t>(slices_.front().version)
                          / (node.nodes() - std::ssize(slices_)));
+  // All servers have replied: join their slices into the next parameters.
   std::vector<vector_slice> parts;
   for (const auto& pulled : slices_)
     parts.push_back({pulled.part, pulled.parameters});
@@ -214,6 +221,8 @@ void server_group::end_round() {
   }
   if (done.kind == round::type::push && !owner_.finish_step())
     return;
+  // Training cannot continue once any server has finished. Tell the others, so
+  // that they do not wait for this worker.
   if (auto ended = std::ranges::count_if(slices_, &slice::is_final)) {
     if (ended < std::ssize(slices_))
       owner_.announce_end();

@@ -61,9 +61,10 @@ public:
   const std::vector<slice>& slices() const noexcept { return slices_; }
 
   // -- all servers at once ----------------------------------------------------
-  // These throw `error` if a request is pending. `then` gets the message `M`
-  // that the servers have passed to `worker_group::reply`. The replies that
-  // their group sends itself have none, so make its fields optional.
+  // `pull` and `push` throw `error` if a request is pending. `then` gets the
+  // message `M` that the servers have passed to `worker_group::reply`. Make its
+  // fields optional, because `worker_group` sends some replies itself, without
+  // them.
 
   /// Replaces the node's parameters with those of the servers.
   template <class M = no_fields>
@@ -120,7 +121,7 @@ public:
   void add_metrics(std::vector<metric_value>& metrics) override;
 
 protected:
-  // The operations by name; see dynamic_groups.hpp.
+  // Overloads that take a handler's name; see dynamic_groups.hpp.
   void pull(continuation then);
   void push(const at::Tensor& vector, const batch_totals& batches,
             continuation then, std::string merge = {});
@@ -130,7 +131,7 @@ protected:
 private:
   /// The requests to one server.
   struct link {
-    /// Of `push_to`.
+    /// The continuation of a pending `push_to`.
     continuation then{};
     /// The pending push, if it may have to be encoded again.
     named_values pushed{};
@@ -166,10 +167,11 @@ private:
   std::vector<slice> slices_;
   std::vector<link> links_;
   round round_;
-  /// Of this node's last gradient.
+  /// The missing tensors and the `gradient_ready::count` of this node's last
+  /// gradient.
   tensor_mask missing_;
   double count_ = 0;
-  /// The next gradient belongs to this step at least.
+  /// The lowest step at which the servers let this worker continue.
   int64_t skip_to_ = 0;
   std::optional<role_base::duration> waiting_since_;
   role_base::duration waited_{0};

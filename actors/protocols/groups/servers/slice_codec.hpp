@@ -17,9 +17,10 @@ enum class push_content : uint8_t {
   parameters,
 };
 
-/// Applies `protocol.compressor` to parameters. The receiver keeps a replica of
-/// one field. The first message sets it, and each later one carries the
-/// compressed difference to it, so every message must arrive, in order.
+/// Applies `protocol.compressor` to parameters that travel between a worker and
+/// a server. The receiver keeps a replica of one field. The first message sets
+/// the replica, and each later one carries the compressed difference to it, so
+/// every message must arrive, in order.
 class parameter_codec final : public codec {
 public:
   /// @param node, factory must outlive this object

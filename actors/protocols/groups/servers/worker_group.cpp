@@ -98,6 +98,7 @@ void worker_group::serve(event request) {
     watch(from);
     return;
   }
+  // Record the worker's progress, and keep the request for `reply`.
   from.request = request.request;
   from.steps = request.step + (is_push ? 1 : 0);
   from.is_done
@@ -106,10 +107,12 @@ void worker_group::serve(event request) {
     skip_missed_steps(from);
   if (!is_push && codecs_.pulls) // the worker may have restarted
     codecs_.pulls->restart(from.id);
+  // A pull, or a push after the end of training, needs no decision of the role.
   if (!is_push || phase_ != phase::training) {
     reply(from.id);
     return;
   }
+  // Check the push, and record the buffers and metrics that came with it.
   auto& node = owner_.node();
   const auto& fields = request.values;
   require_like(fields["gradient"], owner_.weights(), "the pushed vector");
@@ -129,12 +132,14 @@ void worker_group::serve(event request) {
   node.count_gradient(fields.scalar("loss"), fields.count("correct"),
                       fields.count("samples"));
   take_gradient_fields(from, request.values);
+  // The role's handler decides when to update and when to reply.
   auto handler = continuation_of(on_push_);
   handler.request = request.request;
   owner_.resume(std::move(handler), std::move(request));
 }
 
-/// Returns false for a delta to pushes that a restart has lost.
+/// Decompresses a push. Returns false if it is a delta to earlier pushes that
+/// this server has lost in a restart.
 bool worker_group::decode(worker& from, message& push) {
   if (push.values.contains("first")) {
     codecs_.restart_pushes(from.id);
@@ -227,11 +232,13 @@ const at::Tensor& worker_group::aggregate(std::span<const at::Tensor> vectors) {
     average_by_count(vectors);
   else
     options_.aggregation.aggregate(vectors, weights(), result);
+  // The optimizer skips a tensor only if no contributing worker has a gradient
+  // for it.
   tensor_mask missing(layout.entries().size(), true);
   for (size_t i = 0; i < vectors.size(); ++i)
     if (vectors[i].defined())
       intersect(missing, workers_[i].missing);
-  // Centered clipping leaves a part of the previous result in them.
+  // Centered clipping leaves a part of the previous result in those tensors.
   if (options_.aggregation.needs_center() && has_any(missing))
     zero_tensors(missing, layout, result.writable());
   node.optimizer().missing_gradients(std::move(missing));
@@ -263,8 +270,8 @@ bool worker_group::update(optimizer& rule, const at::Tensor& gradient,
 
 bool worker_group::finish_update(int64_t steps) {
   auto& node = owner_.node();
-  // Statistics of normalization layers belong to no gradient: the server's are
-  // the aggregate of the live workers' newest.
+  // Buffers, such as the statistics of normalization layers, have no gradient.
+  // The server instead aggregates the newest buffers of the live workers.
   std::vector<at::Tensor> newest;
   for (const auto& each : workers_)
     newest.push_back(each.is_lost ? at::Tensor{} : each.buffers);
@@ -275,6 +282,8 @@ bool worker_group::finish_update(int64_t steps) {
   });
   if (source != workers_.end())
     node.parameters().set_counters(source->counters);
+  // Advance the version. If messages may be lost, hold back the last step, so
+  // that the server stays up until every worker has learned of the end.
   for (; steps > 0 && phase_ == phase::training; --steps) {
     has_steps_to_count_ = steps > 1;
     if (node.is_last_step() && node.communication().loses_messages)
@@ -299,7 +308,8 @@ void worker_group::finish_if_done() {
     return;
   for (const auto& each : workers_)
     reply(each.id);
-  // Only a reply is sure to arrive, so wait for the busy workers' requests.
+  // On a lossy network, only replies are sure to arrive. So wait for the next
+  // request of each busy worker, and announce the end in the reply.
   if (owner_.node().communication().loses_messages && !owner_.is_finished()
       && std::ranges::any_of(workers_, &worker::is_active))
     return;
@@ -320,6 +330,8 @@ void worker_group::start() {
     watch(each);
   if (!owner_.is_late_joiner() || owner_.node().view().value_or(0) == 0)
     return;
+  // This server has restarted. The workers still have its last replies, so ask
+  // them for the parameters before serving any request.
   phase_ = phase::recovering;
   owner_.gather(owner_.node().out_neighbors(), "recover", {},
                 "workers.recovered");
@@ -343,7 +355,8 @@ void worker_group::recover(const event& replies) {
   finish_if_done();
 }
 
-/// The request of a worker that a view has removed waits for its return.
+/// Serves the requests that arrived during recovery. The request of a worker
+/// outside the membership view waits for that worker's return.
 void worker_group::serve_deferred() {
   for (const auto& each : workers_)
     if (deferred_.contains(each.id) && owner_.peers().is_reachable(each.id))
@@ -355,7 +368,8 @@ void worker_group::watch(const worker& awaited) {
     owner_.expect(awaited.id, "a gradient");
 }
 
-/// The membership layer decides whether enough workers remain in a view.
+/// Excludes the workers that have left, and readmits those that are back. The
+/// membership layer has already checked that enough workers remain.
 void worker_group::enter_view(const edge_changes& changes) {
   const auto& present = owner_.node().in_neighbors();
   for (auto& each : workers_) {
@@ -385,6 +399,8 @@ bool worker_group::lose(node_id peer, const std::string& reason,
     exclude(member(peer), reason);
     return true;
   }
+  // Too few workers remain. If the worker has simply run out of steps, the
+  // cause is a bug in the protocol, so report that instead.
   member(peer).is_lost = true;
   if (!options_.asynchronous && !member(peer).request
       && member(peer).steps >= node.steps_total()) {
@@ -441,7 +457,8 @@ void worker_group::neighbor_finished(node_id peer) {
     report_change();
 }
 
-/// The handler may update, which must not happen while the node enters a view.
+/// Runs the role's `on_change` handler in a later event. The handler may update
+/// the parameters, which must not happen while the node enters a view.
 void worker_group::report_change() {
   owner_.after({}, "workers.changed");
 }

@@ -12,7 +12,8 @@
 
 namespace caps {
 
-/// What a worker has pushed, [S], and the `batch_totals` behind it.
+/// A worker's push: the part of its gradient (or other vector) for this server,
+/// of shape [S], and the `batch_totals` of the batches that produced it.
 struct worker_push {
   at::Tensor gradient{};
   int64_t steps = 0;
@@ -45,13 +46,14 @@ CAPS_NAMED_MESSAGE(worker_push, "gradient", gradient, steps, loss, correct,
 /// without its optimizer state. Requests wait until then.
 class worker_group : public role_part {
 public:
+  /// The server's record of one worker.
   struct worker {
     node_id id = no_node;
-    /// It is silent or outside the view.
+    /// Whether the worker is silent or outside the membership view.
     bool is_lost = false;
-    /// It will push no more.
+    /// Whether the worker has sent its last push.
     bool is_done = false;
-    /// Its steps, including those of its last push.
+    /// The worker's completed steps, including those of its last push.
     int64_t steps = 0;
     /// The step to which it last had to skip, and all steps skipped so far.
     int64_t skip_to = 0;
@@ -60,7 +62,7 @@ public:
     request_id request{};
     /// The time of the last reply.
     role_base::duration replied_at{0};
-    /// With `keep_parameters`, those that it holds since then, [S].
+    /// With `keep_parameters`, the parameters of the last reply, [S].
     at::Tensor parameters{};
     /// The model's averaged buffers and counters in its last push.
     at::Tensor buffers{};
@@ -79,8 +81,9 @@ public:
     int64_t next_step() const noexcept { return std::max(steps, skip_to); }
   };
 
-  /// The role declares both handlers.
-  /// @param on_push its `version` is that of the worker's parameters
+  /// Attaches the group to `owner`, which must `declare` both handlers.
+  /// @param on_push gets each push, whose `version` is that of the parameters
+  ///   on which the worker has computed it
   /// @param on_change runs when the active workers have changed without a push
   worker_group(role& owner, const parameter_server_options& options,
                handler_for<incoming<worker_push>> on_push,
@@ -108,8 +111,9 @@ public:
 
   // -- weighting and aggregation ----------------------------------------------
 
-  /// Unnormalized, by `protocol.weighting`, and indexed by id. Only `aggregate`
-  /// weights by count; these are then the weights by samples.
+  /// Returns the unnormalized weight of each worker by `protocol.weighting`,
+  /// indexed by id. With "count", it returns the weights by samples, because
+  /// only `aggregate` uses the counts.
   std::vector<int64_t> weights() const;
 
   /// Scales a gradient that is applied on its own by the sender's weight,
@@ -145,7 +149,7 @@ public:
   void add_metrics(std::vector<metric_value>& metrics) override;
 
 protected:
-  // The operations by name; see dynamic_groups.hpp.
+  // Overloads that take a handler's name; see dynamic_groups.hpp.
   worker_group(role_base& owner, const parameter_server_options& options,
                std::string on_push, std::string on_change = {},
                push_content content = push_content::updates);
@@ -160,7 +164,8 @@ private:
     over,
   };
 
-  /// A member function has no name yet while the group is constructed.
+  /// A handler's name, or a member function. The latter is resolved on use,
+  /// because the role declares its handlers after it has constructed the group.
   using handler_id = std::variant<std::string, member_continuation>;
 
   continuation continuation_of(const handler_id& handler) const;
