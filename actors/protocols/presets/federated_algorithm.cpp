@@ -35,7 +35,7 @@ double federated_algorithm::server_vectors() const {
   return count_vectors(server_state(), false);
 }
 
-/// The state before the last round is kept for a rollback.
+/// A client's state counts twice, because a copy is kept for a rollback.
 double federated_algorithm::client_vectors() const {
   return 2 * count_vectors(client_state(), false);
 }

@@ -45,9 +45,11 @@ public:
   /// `optimizer_step(gradient())`.
   virtual void local_step(federated_client& client) const;
 
-  /// An algorithm whose local steps have this form returns its terms, which are
-  /// empty for plain steps, instead of overriding `local_step`. The steps of a
-  /// Python task then stay in its worker. They must not change during a round.
+  /// Lets an algorithm describe its local steps as a `step_correction` instead
+  /// of overriding `local_step`. An empty correction means plain optimizer
+  /// steps. This is faster for a Python task, whose executor can then take the
+  /// steps of a round without returning in between. The correction must not
+  /// change during a round.
   virtual std::optional<step_correction>
   correction(const federated_client&) const {
     return std::nullopt;

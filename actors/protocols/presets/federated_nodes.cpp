@@ -17,8 +17,8 @@ void federated_node::optimizer_step(const at::Tensor& direction) {
 
 at::Tensor federated_server::mean(std::string_view field) const {
   std::vector<at::Tensor> values;
-  for (const auto& x : uploads_)
-    values.push_back(x.message[field]);
+  for (const auto& upload : uploads_)
+    values.push_back(upload.message[field]);
   return mean(values);
 }
 

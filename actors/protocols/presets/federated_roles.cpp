@@ -15,7 +15,8 @@ namespace {
 /// The field of a broadcast that counts the resets of the state, if any.
 constexpr const char* resets_field = "state.resets";
 
-/// A synchronous round is one `gather`; if it brings no upload, the server
+/// Runs the server's side of a `federated_algorithm`. A synchronous round is
+/// one `gather` of all sampled clients. If it brings no upload, the server
 /// samples again. An asynchronous algorithm has one `gather` per client, and
 /// keeps a fixed number of them pending.
 class server_role final : public dynamic_role, private federated_server {
@@ -90,6 +91,8 @@ private:
       if (!finish_step())
         return;
     }
+    // A synchronous round must end before the next begins. An asynchronous
+    // server replaces each client as soon as it has answered.
     if (!is_asynchronous_ && training_ > 0)
       return;
     auto wanted = options_.concurrency > 0 ? options_.concurrency : clients();
@@ -129,7 +132,8 @@ private:
       attributed(algorithm_.name(), "upload", [&] {
         check_like_first(own_fields(upload.values), upload_fields_);
       });
-      // A fast attacker could otherwise hold the majority of a buffer.
+      // With a robust rule, keep only each client's newest upload. A fast
+      // attacker could otherwise hold the majority of a buffer.
       if (!options_.aggregation.is_mean())
         std::erase_if(buffered_, [&](const message& earlier) {
           return earlier.from == upload.from;
@@ -143,12 +147,15 @@ private:
     auto count = std::ssize(buffered_);
     if (count == 0 || !is_asynchronous_ || count >= options_.buffer_size)
       return count > 0;
-    // A robust buffer has at most one upload per client.
+    // With a robust rule, the buffer has at most one upload per client. It is
+    // therefore also complete once it has as many uploads as there are live
+    // clients.
     int64_t live = 0;
     return !options_.aggregation.is_mean()
-           && std::ranges::none_of(node().in_neighbors(), [&](const auto& x) {
-                return peers().is_available(x.id) && ++live > count;
-              });
+           && std::ranges::none_of(
+             node().in_neighbors(), [&](const auto& client) {
+               return peers().is_available(client.id) && ++live > count;
+             });
   }
 
   void aggregate() {
@@ -172,6 +179,8 @@ private:
     require_options_used();
     clients_.average_buffers(std::exchange(buffered_, {}));
     uploads_.clear();
+    // The set of clients has changed, so reset the state that depends on it.
+    // The clients do the same when a broadcast shows them the new count.
     if (std::exchange(has_changed_, false)) {
       ++resets_;
       federated_server::state().enter_view(node().parameters());
@@ -215,7 +224,7 @@ private:
   const federated_options& options_;
   bool is_asynchronous_;
   std::unique_ptr<caps::optimizer> optimizer_;
-  /// Centered clipping makes `mean` change it.
+  /// Mutable because `mean` stores the center for centered clipping.
   mutable dynamic_client_group clients_;
   /// Clients that owe an upload.
   int64_t training_ = 0;
@@ -234,9 +243,10 @@ private:
   int64_t late_ = 0;
 };
 
-/// The client keeps its state from before a round until the next broadcast says
-/// whether the server took the upload. The states of server and clients
-/// therefore stay consistent after late uploads.
+/// Runs a client's side of a `federated_algorithm`. The client keeps a copy of
+/// its state from before each round, until the next broadcast says whether the
+/// server used the upload. The states of server and clients therefore stay
+/// consistent after late uploads.
 class client_role final : public dynamic_role, private federated_client {
 public:
   client_role(node_context& node, const federated_algorithm& algorithm)
@@ -269,6 +279,8 @@ private:
     auto resets
       = received_.contains(resets_field) ? received_.count(resets_field) : 0;
     received_.erase(resets_field);
+    // Match the server's state: undo a round that it did not use, and follow
+    // its resets.
     auto& own = federated_client::state();
     if (!model_.was_accepted())
       own = state_before_;

@@ -32,12 +32,12 @@ void flow_repair::record(size_t index, const at::Tensor& own,
 
 std::optional<named_values> flow_repair::repair_message(size_t index,
                                                         bool dropped) {
-  auto& x = edges_[index];
-  if (!x.repairing && !dropped)
+  auto& link = edges_[index];
+  if (!link.repairing && !dropped)
     return std::nullopt;
   named_values result{{repair_field, 1}};
-  if (x.repairing)
-    result.set({"flow", flow_of(x).clone()});
+  if (link.repairing)
+    result.set({"flow", flow_of(link).clone()});
   return result;
 }
 
@@ -60,37 +60,44 @@ bool flow_repair::is_usable(size_t index) const {
 }
 
 void flow_repair::end_update(size_t index, bool dropped, bool was_due) {
-  auto& x = edges_[index];
-  if (dropped || x.received == content::empty) {
-    if (x.flow.defined())
-      shift_(std::exchange(x.flow, {}).neg());
-    x.inconsistent = true;
-    x.repairing = false;
+  auto& link = edges_[index];
+  if (dropped || link.received == content::empty) {
+    // One end has excluded the other. Undo all that the edge has contributed,
+    // so that the remaining corrections sum to zero without it.
+    if (link.flow.defined())
+      shift_(std::exchange(link.flow, {}).neg());
+    link.inconsistent = true;
+    link.repairing = false;
   } else if (was_due) {
-    reconcile(x);
+    reconcile(link);
   }
-  x.remote_flow.reset();
+  link.remote_flow.reset();
 }
 
-void flow_repair::reconcile(edge& x) {
-  auto sent_flow = std::exchange(x.repairing, false);
-  if (x.received_step != node_.step()) {
-    x.inconsistent = true;
-  } else if (x.remote_flow.defined()) {
-    // If both ends sent their flows, each removes half of the error.
-    auto change = flow_of(x).add(x.remote_flow).mul_(sent_flow ? -0.5 : -1.0);
-    x.flow.add_(change);
+void flow_repair::reconcile(edge& link) {
+  auto sent_flow = std::exchange(link.repairing, false);
+  if (link.received_step != node_.step()) {
+    // This step's message is missing, so the ends have added different amounts.
+    link.inconsistent = true;
+  } else if (link.remote_flow.defined()) {
+    // The flows should cancel, so their sum is the error. Remove all of it, or
+    // half if the other end is doing the same.
+    auto change
+      = flow_of(link).add(link.remote_flow).mul_(sent_flow ? -0.5 : -1.0);
+    link.flow.add_(change);
     shift_(change);
-    x.inconsistent = false;
+    link.inconsistent = false;
   } else {
-    x.repairing = std::exchange(x.inconsistent, false);
+    // The edge is on time, so a pending repair can go out with the next
+    // message.
+    link.repairing = std::exchange(link.inconsistent, false);
   }
 }
 
-const at::Tensor& flow_repair::flow_of(edge& x) {
-  if (!x.flow.defined())
-    x.flow = at::zeros_like(node_.parameters().weights().read());
-  return x.flow;
+const at::Tensor& flow_repair::flow_of(edge& link) {
+  if (!link.flow.defined())
+    link.flow = at::zeros_like(node_.parameters().weights().read());
+  return link.flow;
 }
 
 void flow_repair::enter_view(const edge_changes& changes) {
@@ -101,13 +108,13 @@ void flow_repair::enter_view(const edge_changes& changes) {
 
 void flow_repair::visit_state(state_visitor& visitor) {
   for (size_t i = 0; i < edges_.size(); ++i) {
-    auto& x = edges_[i];
+    auto& link = edges_[i];
     visitor.enter(std::to_string(i));
-    visit_value(visitor, "flow", x.flow);
-    visit_value(visitor, "received", x.received);
-    visit_value(visitor, "received_step", x.received_step);
-    visit_value(visitor, "inconsistent", x.inconsistent);
-    visit_value(visitor, "repairing", x.repairing);
+    visit_value(visitor, "flow", link.flow);
+    visit_value(visitor, "received", link.received);
+    visit_value(visitor, "received_step", link.received_step);
+    visit_value(visitor, "inconsistent", link.inconsistent);
+    visit_value(visitor, "repairing", link.repairing);
     visitor.leave();
   }
 }

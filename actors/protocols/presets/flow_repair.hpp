@@ -10,16 +10,18 @@
 
 namespace caps {
 
-/// Protects algorithms that accumulate differences to their neighbors in a
-/// correction term: C-ADMM, D^2, exact diffusion and gradient tracking. They
-/// reach the minimizer only while the corrections of all nodes sum to zero.
+/// Lets C-ADMM, D^2, exact diffusion and gradient tracking survive missed
+/// messages. These algorithms accumulate differences to their neighbors in a
+/// correction term, and reach the minimizer only while the corrections of all
+/// nodes sum to zero. A message that only one end of an edge uses breaks that
+/// sum.
 ///
-/// This class records the flow f_ij that each edge has added to the correction,
-/// one vector of shape [P] per edge, and maintains f_ij = -f_ji as push-flow
-/// does (Gansterer et al. 2013). A repair message replaces the regular one for
-/// this:
+/// For `peer_role`, this class records the total "flow" f_ij that each edge has
+/// added to the correction, one vector of shape [P] per edge. It restores f_ij
+/// = -f_ji as push-flow does (Gansterer et al. 2013), by sending a repair
+/// message in place of the regular one:
 ///
-/// - A node that has dropped a neighbor sends it empty messages, and both ends
+/// - A node that has excluded a neighbor sends it empty messages, and both ends
 ///   take the edge's flow out of their corrections.
 /// - In synchronous mode, a node that missed a message sends its flow once the
 ///   edge is on time again, and the other end adopts the negative. If that
@@ -42,7 +44,8 @@ public:
   /// Notes a neighbor's message. Returns false if it is a regular one.
   bool consume(size_t index, const message& received);
 
-  /// Both ends skip the edge in an update for which either one sent its flow.
+  /// Whether this update may use the edge. Both ends skip it if either has sent
+  /// a repair message.
   bool is_usable(size_t index) const;
 
   /// Called for each edge after an update.
@@ -70,8 +73,8 @@ private:
     bool repairing = false;
   };
 
-  void reconcile(edge& x);
-  const at::Tensor& flow_of(edge& x);
+  void reconcile(edge& link);
+  const at::Tensor& flow_of(edge& link);
 
   node_context& node_;
   std::function<void(const at::Tensor&)> shift_;

@@ -14,6 +14,8 @@ namespace caps {
 
 namespace {
 
+/// The factory behind local_sgd, diloco and slowmo. Most functions distinguish
+/// the three ways to average: parameter servers, a ring, or neighbors.
 class local_rounds_factory final : public protocol_factory {
 public:
   local_rounds_factory(std::string_view name,
@@ -25,7 +27,8 @@ public:
   void describe(option_visitor& visitor) override {
     describe_local_steps(visitor, rounds_.local_steps);
     visitor.boolean("final_sync", rounds_.final_sync,
-                    "peers also synchronize after an incomplete last round");
+                    "if the run ends in the middle of a round, let the peers "
+                    "synchronize once more after the last step");
     allreduce_.describe(visitor, true);
     if (rounds_.follows_inner_rate) {
       shared_.aggregation.describe(visitor);
@@ -33,9 +36,11 @@ public:
     } else {
       shared_.describe(visitor);
     }
-    visitor.real("consensus_step_size", consensus_step_size_, between(0, 1),
-                 "step size gamma of compressed gossip; 0: derived from the "
-                 "compressor");
+    visitor.real(
+      "consensus_step_size", consensus_step_size_, between(0, 1),
+      "step size gamma with which a node moves toward its neighbors when "
+      "messages are compressed; stronger compression needs a smaller value to "
+      "remain stable; 0 derives it from the compressor");
     if (!gossips_compressed())
       visitor.mark_ineffective("consensus_step_size",
                                "no neighbors exchange compressed messages");
@@ -213,7 +218,8 @@ private:
   round_options rounds_;
   allreduce_options allreduce_{.collective = "neighbors"};
   double consensus_step_size_ = 0;
-  /// Zero servers selects peers, which use its compression and aggregation.
+  /// With 0 servers, the peers still take their compression and aggregation
+  /// from these options.
   parameter_server_options shared_{
     .servers = 0, .servers_min = 0, .workers_update = true};
 };
@@ -222,7 +228,9 @@ private:
 
 void describe_local_steps(option_visitor& visitor, int64_t& steps) {
   visitor.integer("local_steps", steps, {.min = 1, .max = 1'000'000},
-                  "local steps H between two synchronizations");
+                  "number H of optimizer steps that each node takes on its own "
+                  "between two synchronizations; a larger value sends less, "
+                  "but lets the models drift further apart");
 }
 
 std::unique_ptr<protocol_factory>

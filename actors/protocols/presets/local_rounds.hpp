@@ -26,8 +26,8 @@ public:
   make(std::shared_ptr<const parameter_layout> layout,
        at::TensorOptions tensor_options) const = 0;
 
-  /// See `round_options`. Servers do not know the inner learning rate, so such
-  /// a protocol has none.
+  /// See `round_options::follows_inner_rate`. Such a protocol cannot use
+  /// parameter servers, because they do not know the inner learning rate.
   virtual bool follows_inner_rate() const { return false; }
 };
 

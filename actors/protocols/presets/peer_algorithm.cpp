@@ -132,6 +132,7 @@ void peer_algorithm::check(const node_setting& node) const {
   validate(node);
 }
 
+/// Refuses the median and the trimmed mean if they would see old messages.
 /// Among older vectors, a node's own update would be trimmed as an outlier.
 void peer_algorithm::check_staleness(const node_setting& node) const {
   const auto& schedule = *node.communication->schedule;

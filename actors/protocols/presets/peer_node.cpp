@@ -38,27 +38,27 @@ optimizer& peer_node::optimizer() {
 
 double peer_node::self_weight() const {
   auto result = context_.self_weight();
-  for (const auto& x : neighbors_)
-    if (!x.active)
-      result += x.weight;
+  for (const auto& peer : neighbors_)
+    if (!peer.active)
+      result += peer.weight;
   return result;
 }
 
 std::vector<at::Tensor> peer_node::received(std::string_view field) const {
   std::vector<at::Tensor> result;
-  for (const auto& x : neighbors_)
-    if (x.active)
-      result.push_back(x.message[field]);
+  for (const auto& peer : neighbors_)
+    if (peer.active)
+      result.push_back(peer.message[field]);
   return result;
 }
 
-void peer_node::record_flow(const peer_neighbor& j, std::string_view field,
+void peer_node::record_flow(const peer_neighbor& from, std::string_view field,
                             const at::Tensor& own, double factor) {
   if (flows_ == nullptr)
     throw error("record_flow requires the trait zero_sum");
-  auto index = std::ranges::find(neighbors_, j.id, &peer_neighbor::id)
+  auto index = std::ranges::find(neighbors_, from.id, &peer_neighbor::id)
                - neighbors_.begin();
-  flows_->record(static_cast<size_t>(index), own, j.message[field], factor);
+  flows_->record(static_cast<size_t>(index), own, from.message[field], factor);
 }
 
 void peer_node::mix(const aggregation_rule& rule, const at::Tensor& own,
@@ -70,8 +70,8 @@ void peer_node::mix(const aggregation_rule& rule, const at::Tensor& own,
                             next.is_alias_of(own) ? own.clone() : own, values,
                             fresh, next, rule);
   std::vector<bool> active;
-  for (const auto& x : neighbors_)
-    active.push_back(x.active && !x.message.empty());
+  for (const auto& peer : neighbors_)
+    active.push_back(peer.active && !peer.message.empty());
   average_active(context_, own, values, active, next, rule);
 }
 
@@ -80,15 +80,15 @@ void peer_node::average_into(const at::Tensor& own, std::string_view field,
   std::vector<at::Tensor> values;
   std::vector<bool> fresh;
   values.reserve(neighbors_.size());
-  for (const auto& x : neighbors_) {
-    const auto& value = x.message.empty() ? own : x.message[field];
+  for (const auto& peer : neighbors_) {
+    const auto& value = peer.message.empty() ? own : peer.message[field];
     if (value.sizes() != own.sizes() || value.dtype() != own.dtype())
       throw error(fmt::format("cannot average {} with message field '{}', "
                               "which is {}",
                               describe_tensor(own), field,
                               describe_tensor(value)));
     values.push_back(own.dim() == 1 ? value : value.reshape(-1));
-    fresh.push_back(x.fresh);
+    fresh.push_back(peer.fresh);
   }
   used_average_ = true;
   if (own.dim() == 1)

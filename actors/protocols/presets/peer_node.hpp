@@ -167,7 +167,7 @@ public:
 
   /// Records that this update adds `factor` (message_j[field] - own) to the
   /// state named by `peer_traits::zero_sum`.
-  void record_flow(const peer_neighbor& j, std::string_view field,
+  void record_flow(const peer_neighbor& from, std::string_view field,
                    const at::Tensor& own, double factor);
 
   /// The scenario's optimizer, for rules that need more than `optimizer_step`.

@@ -60,6 +60,8 @@ peer_role::peer_role(node_context& context, const peer_algorithm& algorithm)
 void peer_role::start() {
   peer_.state().initialize(node().parameters());
   edges_.initialize();
+  // Until a neighbor's first message arrives, assume that it equals this
+  // node's.
   for (auto& from : peer_.neighbors_)
     from.message = message_for(from.id);
   if (group_.codec() != nullptr && node().shared_init()
@@ -67,12 +69,16 @@ void peer_role::start() {
     attributed(protocol_name(), "message", [&] {
       group_.codec()->start_from(peer_.neighbors_.front().message);
     });
+  // The first update needs messages from before the first step. That assumption
+  // supplies them only if all nodes start from the same parameters.
   if (sends_after_update() && (!node().shared_init() || is_late_joiner()))
     send_messages(-1);
   gradient("exchange");
 }
 
 void peer_role::exchange() {
+  // The gradient is ready. Either step and send now, or collect the messages
+  // that were sent after the last update and have traveled meanwhile.
   if (!sends_after_update()) {
     run("local_step", &peer_algorithm::local_step);
     send_messages(step());
@@ -84,6 +90,8 @@ void peer_role::update(const event& exchanged) {
   peer_.schedule_step_ = sends_after_update() ? step() - 1 : step();
   for (const auto& received : exchanged.received)
     receive(received);
+  // The algorithm does not see the model's buffers, so average them here with
+  // the weights that it will use for the parameters.
   if (traits_.only_averages)
     group_.mix_buffers([&](const auto& own, const auto& theirs, auto& next) {
       mark_active();
@@ -95,6 +103,7 @@ void peer_role::update(const event& exchanged) {
   run("update", &peer_algorithm::update);
   if (step() == 0)
     require_settings_used();
+  // The messages are now used. Let `flow_repair` note those that were missing.
   auto was_due = node().communication().mode == communication_mode::sync
                  && (peer_.schedule_step_ >= 0 || !node().shared_init());
   for (size_t i = 0; i < peer_.neighbors_.size(); ++i) {
@@ -111,6 +120,8 @@ void peer_role::run(std::string_view name,
                     void (peer_algorithm::*function)(peer_node&) const) {
   handler_scope scope{node(), name};
   mark_active();
+  // Tensors may be shared with messages and other nodes, so detect any in-place
+  // change by the algorithm.
   guard_.watch(peer_.weights_buffer(), "weights");
   guard_.watch(peer_.state());
   for (const auto& from : peer_.neighbors_) {
@@ -132,7 +143,8 @@ void peer_role::mark_active() {
   }
 }
 
-/// Momentum or a robust rule would otherwise be ignored silently.
+/// Fails if the algorithm has bypassed the optimizer or the aggregation rule. A
+/// scenario's momentum or robust rule would otherwise be ignored silently.
 void peer_role::require_settings_used() const {
   if (!peer_.used_optimizer_ && !node().optimizer().is_plain())
     throw error("it did not call optimizer_step in its first step, so it would "
@@ -201,6 +213,8 @@ void peer_role::enter_view(const edge_changes& changes) {
   peer_.state().enter_view(node().parameters());
   edges_.enter_view(changes);
   list_neighbors();
+  // An edge that continues keeps its last message. A new or reset edge begins
+  // as in `start`.
   const auto& in = node().in_neighbors();
   for (size_t i = 0; i < in.size(); ++i)
     peer_.neighbors_[i].message

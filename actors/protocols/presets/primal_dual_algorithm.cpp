@@ -26,9 +26,10 @@ at::Tensor optimizer_direction(peer_node& node) {
 void primal_dual_algorithm::describe_degree(option_visitor& visitor) {
   visitor.choice(
     "degree", degree_, {"mean", "own"},
-    "the number of neighbors E from which a node derives the weight of its "
-    "duals; mean: that of the topology, so all nodes count equally; own: as "
-    "published, which weights their losses by degree");
+    "number of neighbors E by which a node scales the weight of its dual "
+    "variables; mean: the topology's mean degree, so that the losses of all "
+    "nodes count equally; own: the node's own degree, as published, which "
+    "weights the losses by degree");
 }
 
 peer_traits primal_dual_algorithm::traits() const {
@@ -70,36 +71,41 @@ void primal_dual_algorithm::receive(peer_node& node, peer_neighbor& from,
 }
 
 dual_edge primal_dual_algorithm::edge_to(const peer_node& node,
-                                         peer_neighbor& j) const {
-  auto a = sign(node.id(), j.id);
+                                         peer_neighbor& peer) const {
+  auto a = sign(node.id(), peer.id);
   auto mean
-    = averaging_ ? j.state.buffer("mean_dual").writable() : at::Tensor{};
+    = averaging_ ? peer.state.buffer("mean_dual").writable() : at::Tensor{};
   // Replace a dropped neighbor's dual by z = a w, whose multiplier is zero. The
   // dual prepared from it is neutral too, so the edge restarts smoothly.
   // Removing the edge instead would change the node's degree, by which the
   // published rules weight its loss.
-  if (!j.active) {
-    j.message.set({"dual", node.weights().mul(a)});
+  if (!peer.active) {
+    peer.message.set({"dual", node.weights().mul(a)});
     if (sends_weights())
-      j.message.set({"weights", node.weights()});
+      peer.message.set({"weights", node.weights()});
     if (averaging_)
-      mean.copy_(j.message["dual"]);
+      mean.copy_(peer.message["dual"]);
   }
   return {.sign = a,
-          .received = j.message["dual"],
+          .received = peer.message["dual"],
           .average = mean,
-          .parameters = sends_weights() ? j.message["weights"] : at::Tensor{},
-          .prepared = j.state.buffer("outgoing_dual").target()};
+          .parameters
+          = sends_weights() ? peer.message["weights"] : at::Tensor{},
+          .prepared = peer.state.buffer("outgoing_dual").target()};
 }
 
 void primal_dual_algorithm::update(peer_node& node) const {
+  // Collect the last dual received on each edge. It need not be from this step,
+  // which lets these methods run without waiting.
   auto neighbors = node.all_neighbors();
   std::vector<dual_edge> edges;
-  for (auto& j : neighbors)
-    edges.push_back(edge_to(node, j));
+  for (auto& peer : neighbors)
+    edges.push_back(edge_to(node, peer));
+  // One pass computes the new parameters, and from them each edge's next dual.
   auto gradient = optimizer_direction(node);
   node.weights_buffer().renew(
     [&](const at::Tensor& next) { apply_rule(node, gradient, edges, next); });
+  // Keep those duals for `message`, whenever the edge exchanges next.
   for (size_t i = 0; i < edges.size(); ++i)
     neighbors[i].state.buffer("outgoing_dual").commit(edges[i].prepared);
 }

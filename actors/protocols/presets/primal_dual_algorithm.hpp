@@ -66,7 +66,7 @@ private:
                           std::span<const dual_edge> edges,
                           const at::Tensor& next) const = 0;
 
-  dual_edge edge_to(const peer_node& node, peer_neighbor& j) const;
+  dual_edge edge_to(const peer_node& node, peer_neighbor& peer) const;
 
   bool averaging_;
   std::string degree_ = "mean";

@@ -20,7 +20,8 @@
 
 namespace caps {
 
-/// A protocol's name and options. One object serves all nodes, from several
+/// Base class for the factory of a protocol that consists of roles. It holds
+/// the protocol's name and options. One object serves all nodes, from several
 /// threads, and outlives their roles. `with_roles` implements `make`.
 class role_protocol : public protocol_factory {
 public:
@@ -75,6 +76,7 @@ private:
   std::unique_ptr<update_codec> codec_;
 };
 
+/// The properties of a `peer_protocol`.
 struct peer_protocol_traits {
   /// Whether the peers train without common rounds.
   bool asynchronous = false;
@@ -88,7 +90,8 @@ struct peer_protocol_traits {
   bool uses_optimizer = true;
 };
 
-/// Peers that send their own messages along the edges of [topology].
+/// Base class of protocols whose peers send their own messages along the edges
+/// of [topology].
 class peer_protocol : public messaging_protocol {
 public:
   explicit peer_protocol(std::string name, peer_protocol_traits traits = {})
@@ -102,6 +105,7 @@ private:
   peer_protocol_traits traits_;
 };
 
+/// The properties of a `server_protocol`.
 struct server_protocol_traits {
   /// Whether the server counts a step for each step of any worker, instead of
   /// one for a step of all. The workers then share the server's step budget,
@@ -114,11 +118,12 @@ struct server_protocol_traits {
   bool sends_buffers = false;
   /// Whether [optimizer] and [lr_schedule] have an effect.
   bool uses_optimizer = true;
-  /// Whether the workers apply them, instead of the server.
+  /// Whether the workers apply the optimizer, instead of the server.
   bool workers_update = false;
 };
 
-/// Workers and one server that send their own messages to each other.
+/// Base class of protocols in which workers and one server send their own
+/// messages to each other.
 class server_protocol : public messaging_protocol {
 public:
   explicit server_protocol(std::string name, server_protocol_traits traits = {})
@@ -151,7 +156,7 @@ struct collective_traits {
   bool compressible = false;
 };
 
-/// Peers with a `neighbor_group`.
+/// Base class of protocols whose peers communicate through a `neighbor_group`.
 class neighbor_protocol : public role_protocol {
 public:
   explicit neighbor_protocol(std::string name, collective_traits traits = {})
@@ -173,7 +178,7 @@ private:
   neighbor_compression compression_;
 };
 
-/// Peers with a `ring_group`.
+/// Base class of protocols whose peers communicate through a `ring_group`.
 class ring_protocol : public ring_factory<role_protocol> {
 public:
   explicit ring_protocol(std::string name, collective_traits traits = {})
@@ -189,7 +194,8 @@ private:
   collective_traits traits_;
 };
 
-/// Workers with a `server_group`, and servers with a `worker_group`.
+/// Base class of protocols with parameter servers. The worker role has a
+/// `server_group`, and the server role a `worker_group`.
 class parameter_server_protocol : public role_protocol {
 public:
   explicit parameter_server_protocol(std::string name,
@@ -218,7 +224,8 @@ protected:
   parameter_server_options serving;
 };
 
-/// Clients with a `client_model`, and a server with a `client_group`.
+/// Base class of federated protocols with roles of their own. The client role
+/// has a `client_model`, and the server role a `client_group`.
 class federated_protocol : public federated_factory {
 public:
   explicit federated_protocol(std::string name, federated_traits own = {})

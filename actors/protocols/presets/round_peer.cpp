@@ -21,6 +21,8 @@ round_peer::round_peer(node_context& node, std::string_view protocol_name,
     group_ = std::make_unique<neighbor_group>(
       *this, std::get<neighbor_options>(std::move(group)));
   }
+  // Pseudo-gradients need the round's starting point, which `outer_step` keeps.
+  // SGD with learning rate 1 leaves the plain average.
   if (!outer && averages_updates_)
     outer = std::make_unique<sgd>(sgd_options{.learning_rate = 1});
   if (outer) {
@@ -38,7 +40,9 @@ void round_peer::start() {
 }
 
 at::Tensor round_peer::reported_weights() {
-  // Without `final_sync`, the scenario asks for the replicas in the end.
+  // During the run, report the outer model, from which the round started. At
+  // the end, report the node's own parameters, which without `final_sync`
+  // include an incomplete round.
   return has_outer_model_ && step() < node().steps_total() ? outer_->anchor()
                                                            : at::Tensor{};
 }
@@ -52,6 +56,9 @@ void round_peer::observe(const gradient_ready&) {
     gamma_ = node().optimizer_settings().learning_rate();
 }
 
+/// Starts the average after the local steps. If the ring compresses, rounds or
+/// clips, it gets the round's change, so that its error is relative to that
+/// change instead of the much larger parameters.
 void round_peer::synchronize() {
   auto ends_round = steps_left_in_round() == 1
                     || (options_.final_sync && node().is_last_step());
@@ -66,7 +73,9 @@ void round_peer::synchronize() {
 void round_peer::end_round(const averaged& result) {
   const auto& mean = result.mean;
   set_weights(averages_updates_ ? outer_->anchor().sub(mean) : mean);
-  // At learning rate 0, the parameters did not change.
+  // The outer optimizer steps from the round's start, with start - average as
+  // its gradient. Skip it if the inner learning rate gamma was 0: the
+  // parameters have not changed, and SlowMo would divide by zero.
   if (outer_ && gamma_ != 0) {
     auto& own = node().parameters();
     outer_->rule().learning_rate(outer_rate_ * gamma_);

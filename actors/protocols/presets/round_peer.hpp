@@ -12,6 +12,7 @@
 
 namespace caps {
 
+/// The settings of a `round_peer`.
 struct round_options {
   int64_t local_steps = 10;
   /// Whether the last step of the run also ends a round.

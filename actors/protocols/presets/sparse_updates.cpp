@@ -26,6 +26,8 @@ sparse_message sparse_updates::compress(const at::Tensor& update,
   count_compression(unsent);
   unsent.mul_(options_.error_decay).add_(update, factor);
   auto packed = compressor_.pack(unsent);
+  // Subtract exactly what the receivers will decode, so that the quantization
+  // error is fed back too.
   auto sent = compressor_.unpack(packed);
   unsent.sub_(compressor_.from_chunks(sparse_mean({&sent, 1}, unsent.numel())));
   sparse_message result{packed.indices, packed.values};
@@ -60,15 +62,21 @@ void sparse_updates::visit_state(state_visitor& visitor) {
 
 void sparse_ring_factory::describe(option_visitor& visitor) {
   auto& compression = updates_.compression;
-  visitor.integer("chunk", compression.chunk, {.min = 1, .max = 1024},
-                  "largest side of a chunk; its sides divide those of the "
-                  "parameter tensor");
-  visitor.integer("top_k", compression.top_k, {.min = 1, .max = 1024 * 1024},
-                  compression.same_density
-                    ? "elements sent per chunk x chunk elements"
-                    : "coefficients sent per chunk");
-  visitor.real("error_decay", updates_.error_decay, between(0, 1),
-               "factor of the part that has not been sent, per exchange");
+  visitor.integer(
+    "chunk", compression.chunk, {.min = 1, .max = 1024},
+    "largest side length, in elements, of the chunks in which top_k selects; "
+    "each tensor is cut into chunks whose sides divide its own");
+  visitor.integer(
+    "top_k", compression.top_k, {.min = 1, .max = 1024 * 1024},
+    compression.same_density
+      ? "number of elements that a node sends from a full chunk of chunk x "
+        "chunk elements; smaller chunks send the same fraction"
+      : "number of DCT coefficients that a node sends from each chunk, those "
+        "of the largest magnitude");
+  visitor.real(
+    "error_decay", updates_.error_decay, between(0, 1),
+    "factor by which a node multiplies the unsent remainder of its earlier "
+    "updates before adding a new one; 1 keeps all of it, and 0 discards it");
   updates_.route.describe_edges(visitor);
   updates_.aggregation.describe(visitor);
 }

@@ -13,9 +13,10 @@
 
 namespace caps {
 
+/// The options that DeMo and SparseLoCo have in common.
 struct sparse_update_options {
   chunked_top_k_options compression;
-  /// Factor of the error in each round.
+  /// The factor by which the unsent remainder is multiplied in each round.
   double error_decay = 1;
   aggregation_rule aggregation{};
   /// Only the options of `describe_edges`.
@@ -33,8 +34,9 @@ struct sparse_message {
 };
 CAPS_MESSAGE(sparse_message, indices, values, levels)
 
-/// The messages of DeMo and SparseLoCo: chunked top-k with error feedback. The
-/// error is state of the node, and differs between nodes.
+/// Compresses and decodes the messages of DeMo and SparseLoCo, by chunked top-k
+/// with error feedback. It keeps the error e: the part of this node's updates
+/// that has not been sent yet.
 class sparse_updates {
 public:
   sparse_updates(parameter_vector& parameters,

@@ -10,7 +10,8 @@
 #include <string_view>
 #include <vector>
 
-// Lets a plugin's role declare standard containers of state as state.
+// Overloads of `visit_value` that let a plugin's role pass a vector, deque or
+// map to `role_base::state`, so that snapshots include it.
 
 namespace caps {
 

@@ -13,6 +13,8 @@ namespace caps {
 
 namespace {
 
+/// Takes a round of local steps from the servers' parameters, and pushes the
+/// pseudo-gradient.
 class synchronous_worker final : public role {
 public:
   synchronous_worker(node_context& node, std::string_view protocol_name,
@@ -27,7 +29,8 @@ public:
   void start() override { servers_.pull(&synchronous_worker::begin_round); }
 
 private:
-  /// A worker that has rejoined ends its rounds at the same steps.
+  /// Trains up to the next multiple of `local_steps_`, so that a worker that
+  /// has rejoined ends its rounds together with the others.
   void begin_round() {
     train(local_steps_ - step() % local_steps_, &synchronous_worker::push);
   }
@@ -41,6 +44,8 @@ private:
   server_group servers_;
 };
 
+/// Keeps the workers in lock step by withholding its replies until it has
+/// updated the parameters.
 class synchronous_server final : public role {
 public:
   synchronous_server(node_context& node, std::string_view protocol_name,
@@ -72,6 +77,8 @@ public:
 
 private:
   void collect_push(const incoming<worker_push>& push) {
+    // The update for this push has already happened. Reply at once, so that the
+    // late worker can join the current one.
     if (push.version != static_cast<uint64_t>(step())) {
       ++dropped_;
       workers_.reply(push.from);
@@ -81,7 +88,8 @@ private:
     update_if_complete();
   }
 
-  /// An update needs all workers but the backups, or else all active ones.
+  /// Updates once all workers except the backups have pushed. If fewer than
+  /// that are active, it waits only for the active ones.
   void update_if_complete() {
     const auto& all = workers_.members();
     int64_t active = 0;
@@ -98,6 +106,7 @@ private:
                          workers_.aggregate(pushes_),
                          update_.next_version(step()) - step()))
       return;
+    // Release the waiting workers, all with the same new version.
     for (size_t i = 0; i < all.size(); ++i)
       if (std::exchange(pushes_[i], {}).defined())
         workers_.reply(all[i].id);
