@@ -1,3 +1,6 @@
+// Declares the commands that set up a cluster of hosts, join or leave it, and
+// show its status.
+
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
 #include "runtime/cluster/hosts/cluster_admin.hpp"
@@ -8,6 +11,7 @@ namespace caps {
 
 namespace {
 
+/// The arguments of `cluster`, whose actions manage certificates.
 struct cluster_arguments : common_options {
   std::string action;
   /// A directory (init), a host name (add, revoke) or an address (renew).
@@ -16,12 +20,15 @@ struct cluster_arguments : common_options {
   std::string host_name;
 };
 
+/// The arguments of `leave` and `status`, which contact the head of a run.
 struct head_arguments : common_options {
   std::string head;
   std::filesystem::path identity;
 };
 
 exit_code cluster_command(const cluster_arguments& options) {
+  // The four actions share one set of options, so CLI11 cannot check which
+  // options apply to the chosen action.
   auto is_init = options.action == "init";
   if (is_init && !options.identity.empty())
     throw input_error("--identity does not apply to `cluster init`; pass the "
@@ -78,6 +85,9 @@ void declare_cluster(CLI::App& app, cluster_arguments& options) {
                  "For init: name of this host [system host name]");
 }
 
+/// Adds the options by which a joined host limits what the head may read,
+/// execute and spend of its privacy budget. `--trust` lifts all limits, and
+/// therefore excludes the other options.
 void add_policy_options(CLI::App& app, join_options& options) {
   auto& allowed = options.permissions;
   auto trust = app.add_flag("--trust", options.trust,

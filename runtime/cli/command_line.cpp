@@ -82,8 +82,9 @@ std::string short_help(const CLI::App& app) {
   return text + "\n";
 }
 
-/// Options before a subcommand are those of a plain run; the subcommand would
-/// ignore or overwrite them.
+/// Refuses a command line such as `caps_runtime --seed 1 check FILE`. Options
+/// before the command's name belong to a plain run, so the command would
+/// silently ignore them.
 void reject_options_before_subcommand(const CLI::App& app) {
   for (const auto* subcommand : app.get_subcommands())
     for (const auto* option : app.get_options())
@@ -100,10 +101,12 @@ bool is_python_command(const CLI::App& app, const std::string& name) {
   });
 }
 
-/// Makes "step 5" in `--at step 5` one argument. An option with one or two
-/// values would instead swallow the recording in `--at 5 runs/ring3`.
+/// Joins "step" and "5" in `--at step 5` into one argument, so that users need
+/// no quotes. We cannot declare `--at` with one or two values instead: in `--at
+/// 5 runs/ring3`, it would take the recording as its second value.
 void join_position_words(std::vector<std::string>& arguments) {
-  if (arguments.empty() || arguments.front() == "launch") // may be a script's
+  // The arguments of `launch` may belong to the user's script.
+  if (arguments.empty() || arguments.front() == "launch")
     return;
   for (size_t i = 0; i + 2 < arguments.size(); ++i)
     if ((arguments[i] == "--at" || arguments[i] == "--resume-at")
@@ -140,6 +143,8 @@ void command_line::add_python(const std::string& name,
 }
 
 std::optional<int> command_line::parse(std::vector<std::string> arguments) {
+  // Python parses the arguments of its own commands, including `--help`, so
+  // CLI11 must see only the name of the command.
   if (!arguments.empty() && is_python_command(app_, arguments.front())) {
     forwarded_.assign(arguments.begin() + 1, arguments.end());
     arguments.resize(1);
@@ -149,6 +154,7 @@ std::optional<int> command_line::parse(std::vector<std::string> arguments) {
     std::ranges::reverse(arguments); // CLI11 consumes them from the back
     app_.parse(std::move(arguments));
     reject_options_before_subcommand(app_);
+    // Declaring `--scenario` as required would demand it of every command.
     if (app_.get_subcommands().empty() && app_.count("--scenario") == 0)
       throw CLI::RequiredError("--scenario");
     return std::nullopt;

@@ -16,8 +16,13 @@
 
 namespace caps {
 
-/// The program's commands. Each binds its flags to an options struct, derived
-/// from `common_options`, and passes that to a library function.
+/// Parses the arguments of `caps_runtime` with CLI11, and executes the command
+/// that they select. `run_program` is its main user.
+///
+/// A command consists of an options struct derived from `common_options`, a
+/// `declare` function that binds command-line flags to the struct's fields, and
+/// a handler. The handler is usually a library function, such as `resume_run`,
+/// which receives the filled struct and knows nothing about parsing.
 class command_line {
 public:
   /// Registers all commands.
@@ -28,17 +33,21 @@ public:
   ///   `--version`, a usage error)
   std::optional<int> parse(std::vector<std::string> arguments);
 
-  /// Executes the parsed command.
+  /// Calls the handler of the parsed command, and passes on its exceptions.
+  /// @pre `parse` has returned no exit code
   exit_code execute() const;
 
+  /// Returns all declarations, for generating the man page and completions.
   const CLI::App& parser() const { return app_; }
 
-  /// Sets the `--help` heading for the commands added next.
+  /// Sets the `--help` heading for the commands added next. An empty title
+  /// hides them from the help, the man page and the completions.
   void begin_group(std::string title) { group_ = std::move(title); }
 
   /// Adds a command.
   /// @param declare binds the command's flags to its options
-  /// @param handler takes the options and, optionally, the `components`
+  /// @param handler takes the options and returns an `exit_code`. If it also
+  ///   takes `components`, it gets the built-in ones and those of `--plugin`.
   template <class Options, class Handler>
   void add(const std::string& name, const std::string& description,
            void (*declare)(CLI::App&, Options&), Handler handler) {
@@ -59,6 +68,8 @@ private:
   template <class Options, class Handler>
   void bind(CLI::App& command, void (*declare)(CLI::App&, Options&),
             Handler handler) {
+    // CLI11 keeps references to the fields, so the struct must outlive this
+    // call.
     auto options = std::make_shared<Options>();
     declare(command, *options);
     actions_[&command] = [options, handler] {
@@ -69,16 +80,20 @@ private:
     };
   }
 
+  /// Loads the plugins, and sets the policy that decides whether code named by
+  /// a scenario may run.
   static components load_components(const common_options& options);
 
   CLI::App app_;
   std::string group_;
+  /// The handler of each command, bound to its options.
   std::map<const CLI::App*, std::function<exit_code()>> actions_;
   /// The arguments after the name of a Python command.
   std::vector<std::string> forwarded_;
 };
 
-/// Whether a command leaves all its options, except --help, to Python.
+/// Whether a command was added by `add_python`. Such a command accepts any
+/// arguments, and has only the `--help` option that CLI11 adds by itself.
 inline bool is_forwarded(const CLI::App& command) {
   return command.get_prefix_command() && command.get_options().size() <= 1;
 }

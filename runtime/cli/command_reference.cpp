@@ -23,18 +23,18 @@ std::vector<std::string> choices_in(const std::string& type) {
   return result;
 }
 
-described_option describe(const CLI::Option& x) {
+described_option describe(const CLI::Option& option) {
   described_option result;
-  result.positional = !x.nonpositional();
-  result.name = x.get_name();
-  if (!x.get_lnames().empty())
-    result.name = "--" + x.get_lnames().front();
-  result.doc = x.get_description();
-  result.takes_value = x.get_items_expected_max() > 0;
+  result.positional = !option.nonpositional();
+  result.name = option.get_name();
+  if (!option.get_lnames().empty())
+    result.name = "--" + option.get_lnames().front();
+  result.doc = option.get_description();
+  result.takes_value = option.get_items_expected_max() > 0;
   result.repeatable
-    = x.get_items_expected_max() > 1
-      || x.get_multi_option_policy() == CLI::MultiOptionPolicy::TakeAll;
-  auto type = x.get_type_name();
+    = option.get_items_expected_max() > 1
+      || option.get_multi_option_policy() == CLI::MultiOptionPolicy::TakeAll;
+  auto type = option.get_type_name();
   result.is_path = type.starts_with("PATH");
   result.choices = choices_in(type);
   return result;
@@ -46,9 +46,9 @@ described_command describe_command(const CLI::App& app) {
                            app.get_group(),
                            is_forwarded(app),
                            {}};
-  for (const auto* x : app.get_options({}))
-    if (!x->get_group().empty())
-      result.options.push_back(describe(*x));
+  for (const auto* option : app.get_options({}))
+    if (!option->get_group().empty())
+      result.options.push_back(describe(*option));
   return result;
 }
 
@@ -57,9 +57,9 @@ described_command describe_command(const CLI::App& app) {
 std::vector<described_command> describe_commands(const CLI::App& app) {
   std::vector<described_command> result{describe_command(app)};
   result.front().name.clear();
-  for (const auto* x : app.get_subcommands({}))
-    if (!x->get_group().empty())
-      result.push_back(describe_command(*x));
+  for (const auto* command : app.get_subcommands({}))
+    if (!command->get_group().empty())
+      result.push_back(describe_command(*command));
   return result;
 }
 

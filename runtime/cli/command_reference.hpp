@@ -25,6 +25,8 @@ struct described_option {
   std::vector<std::string> choices;
 };
 
+/// A command and its options, independent of CLI11. The short help, the man
+/// page and the shell completions are generated from these descriptions.
 struct described_command {
   /// For example "check"; empty for the top-level command.
   std::string name;
@@ -37,7 +39,7 @@ struct described_command {
 };
 
 /// Describes the top-level command, followed by its subcommands. Omits hidden
-/// options.
+/// commands and options, which CLI11 marks by an empty group.
 std::vector<described_command> describe_commands(const CLI::App& app);
 
 /// Generates the bash completion script.
@@ -47,7 +49,7 @@ std::string bash_completion(const std::vector<described_command>& commands);
 std::string zsh_completion(const std::vector<described_command>& commands);
 
 /// Generates the man page in man(7) format.
-/// @param footer the text that follows the options in `--help`
+/// @param footer the text that follows the options in `--help-all`
 std::string manual_page(const std::vector<described_command>& commands,
                         const std::string& version, const std::string& footer);
 

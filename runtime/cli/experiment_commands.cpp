@@ -1,3 +1,6 @@
+// Declares the commands for experiments, such as `compare` and `study`, and
+// those that create and test a user's protocol.
+
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
 #include "runtime/experiments/analysis/compare_scenarios.hpp"
@@ -91,6 +94,8 @@ void declare_calibrate(CLI::App& app, calibrate_options& options) {
 }
 
 void declare_test_protocol(CLI::App& app, protocol_test_options& options) {
+  // A positional argument of the form file.py:Class is the protocol itself. Any
+  // other is a plugin, and `--protocol` then names the protocol.
   auto add_sources = [&options](const std::vector<std::string>& sources) {
     for (const auto& source : sources)
       if (entry_point_file(source).empty())

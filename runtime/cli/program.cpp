@@ -19,9 +19,12 @@ void run_program(int argc, char** argv) {
   std::signal(SIGCHLD, SIG_DFL);
   ensure_standard_streams();
   set_external_memory_limit(cgroup_memory_limit());
+  // Help and usage errors end here, before any check of thread limits can fail.
   command_line cli;
   if (auto code = cli.parse({argv + 1, argv + argc}))
     exit_immediately(*code);
+  // From here on, an exception or an oversized file must end in an error
+  // message and an exit code, instead of a fatal signal.
   install_terminate_handler();
   ignore_sigxfsz();
   exit_immediately(run_guarded_main([&cli] {

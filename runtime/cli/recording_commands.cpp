@@ -1,3 +1,5 @@
+// Declares the commands that debug, compare, check or merge recordings.
+
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
 #include "runtime/experiments/analysis/analyze_races.hpp"

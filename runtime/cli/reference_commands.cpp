@@ -1,3 +1,6 @@
+// Declares `list` and `document`, with which the runtime describes its own
+// components, scenario keys and command line.
+
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/command_reference.hpp"
 #include "runtime/cli/shared_flags.hpp"
@@ -28,18 +31,20 @@ exit_code list_command(const list_arguments& options,
   return exit_code::success;
 }
 
-std::string document_text(const std::string& description,
+std::string document_text(const std::string& requested,
                           const components& registry) {
-  if (description == "scenario")
+  if (requested == "scenario")
     return document_scenario(registry);
-  if (description == "objectives")
+  if (requested == "objectives")
     return document_objectives(registry);
+  // The other documents describe the command line. A handler has no access to
+  // the parser that called it, so declare the commands again.
   command_line cli;
   const auto& app = cli.parser();
   auto commands = describe_commands(app);
-  if (description == "bash")
+  if (requested == "bash")
     return bash_completion(commands);
-  if (description == "zsh")
+  if (requested == "zsh")
     return zsh_completion(commands);
   return manual_page(commands, version_text(), app.get_footer());
 }

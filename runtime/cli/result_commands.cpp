@@ -1,3 +1,5 @@
+// Declares the commands that present or evaluate the results of runs.
+
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
 #include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
@@ -38,7 +40,8 @@ void declare_viewer(CLI::App& app, viewer_options& options) {
   app.add_option("--time-limit", options.time_limit,
                  "Time limit per command [1min]");
   add_consent_options(app, options);
-  options.asks_before_code = false; // the user is in the browser
+  // The user looks at the browser, and would miss a question on the terminal.
+  options.asks_before_code = false;
   app
     .add_option("--threads", options.threads,
                 "Compute threads for re-execution in the viewer [one per core]")

@@ -1,3 +1,6 @@
+// Declares the options of a plain run (`caps_runtime --scenario FILE`), and of
+// the commands that prepare, start or continue one run.
+
 #include "models/data/published_data.hpp"
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"
@@ -16,6 +19,7 @@ namespace {
 
 constexpr auto cluster_help_heading = "Cluster options";
 
+/// Refuses a key that is set twice, as in `--seed 1 --set seed=2`.
 void reject_conflicting_shorthands(const run_options& options) {
   if (options.seed)
     reject_settings(options.settings, {"seed"}, "conflicts with --seed");
@@ -26,6 +30,7 @@ void reject_conflicting_shorthands(const run_options& options) {
                     "conflicts with --record");
 }
 
+/// Adds the options that choose the processes and hosts on which the nodes run.
 void add_placement_options(CLI::App& app, placement_options& options) {
   app
     .add_option("--processes", options.processes,
@@ -81,6 +86,8 @@ void add_viewer_option(CLI::App& app, run_options& options) {
     "Serve the browser viewer during and after the run, until Ctrl-C");
 }
 
+/// Runs the scenario. With `--rendezvous`, this process first has to be elected
+/// as the head of the run.
 exit_code run_command(const candidate_options& options,
                       const components& registry) {
   return options.rendezvous.empty() ? run_scenario(options, registry)
@@ -123,7 +130,8 @@ void declare_launch(CLI::App& app, launch_options& options) {
     ->transform(local_or_installed)
     ->required()
     ->type_name("PATH");
-  // A positional option would split an argument such as "[30,60]".
+  // Leave the script and its arguments unparsed. As values of a positional
+  // option, CLI11 would split an argument such as "[30,60]" into a list.
   app.prefix_command();
   app.footer("The options are followed by SCRIPT [ARG...] or -m MODULE "
              "[ARG...], as for torchrun.\nAn ARG may contain {rank}, "

@@ -19,10 +19,10 @@ void add_recording_argument(CLI::App& app, const std::string& name,
   app.add_option(name, result, "Recording (run.caps) or run directory")
     ->required()
     ->type_name("PATH")
-    ->transform([](const std::string& x) {
+    ->transform([](const std::string& given) {
       std::error_code unknown;
-      auto inside = std::filesystem::path{x} / "run.caps";
-      return std::filesystem::exists(inside, unknown) ? inside.string() : x;
+      auto inside = std::filesystem::path{given} / "run.caps";
+      return std::filesystem::exists(inside, unknown) ? inside.string() : given;
     });
 }
 
@@ -40,6 +40,8 @@ CLI::Option* add_position_option(CLI::App& app, const std::string& name,
 
 void add_settings_option(CLI::App& app, std::vector<std::string>& settings,
                          const std::string& text) {
+  // The option may be repeated, but takes one value each time. Otherwise it
+  // would also consume a positional argument that follows it.
   app.add_option("--set", settings, text)
     ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
     ->allow_extra_args(false);

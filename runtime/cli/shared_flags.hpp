@@ -8,6 +8,9 @@
 #include <string>
 #include <vector>
 
+// Options that several commands accept, declared once so that their names,
+// limits and help texts agree.
+
 namespace caps {
 
 /// Returns `path` if it exists, or else the installed example of that name, so
@@ -19,7 +22,8 @@ std::string local_or_installed(const std::string& path);
 void add_recording_argument(CLI::App& app, const std::string& name,
                             std::filesystem::path& result);
 
-/// Adds an option that takes a position in a recording, as `goto` does.
+/// Adds an option that takes a position in a recording, such as "1.5s" or "step
+/// 5", like the debugger's `goto`.
 /// @param purpose the start of the help text
 /// @param fallback the default that the help text names; empty for none
 CLI::Option* add_position_option(CLI::App& app, const std::string& name,
@@ -44,10 +48,12 @@ void add_json_option(CLI::App& app, common_options& options);
 void add_plugin_option(CLI::App& app, common_options& options);
 
 /// Adds `--plugin` and `--trust`, for commands that open a scenario or run
-/// that may be somebody else's.
+/// that may be somebody else's. Without `--trust`, such a command asks before
+/// it runs the plugins or Python code that the scenario names.
 void add_consent_options(CLI::App& app, common_options& options);
 
-/// Adds `--slurm`, `--mpi`, `--cluster` and `--port`.
+/// Adds the options for running under a job scheduler: `--slurm`, `--mpi`,
+/// `--cluster`, `--port` and `--join-timeout`.
 void add_scheduler_options(CLI::App& app, scheduler_options& options);
 
 } // namespace caps
