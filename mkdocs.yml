@@ -61,6 +61,7 @@ nav:
   - Home: README.md
   - Tutorials:
       - Getting started: scenarios/getting_started.md
+      - Installation: scenarios/installation.md
       - Write a scenario: scenarios/README.md
       - Train a PyTorch model: runtime/python/README.md
       - Launch an existing program: runtime/python/launch.md
