@@ -48,7 +48,7 @@ sanitize_thread() {
   build_from_archive caf "$caf" "-fsanitize=thread -O2 -g1"
   configure tsan "$root/build-tsan" "-DCMAKE_PREFIX_PATH=$caf"
   build "$root/build-tsan" "${thread_targets[@]}"
-  # A run survives the loss of a worker, so a test can pass despite a race.
+  # A run survives the loss of a node process, so a test can pass despite a race.
   local reports=$root/build-tsan/reports status=0
   rm -rf "$reports"
   mkdir "$reports"

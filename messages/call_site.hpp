@@ -65,7 +65,7 @@ private:
 /// Appends the event of `site`, such as "event 57, 'token' from node 2".
 void append_event_name(fixed_text& text, const call_site& site) noexcept;
 
-/// Leaves the number out of all later event names. A worker process calls this,
+/// Leaves the number out of all later event names. A node process calls this,
 /// because merging its recording part numbers the events anew.
 void omit_event_numbers() noexcept;
 

@@ -103,10 +103,10 @@ struct link_report {
   uint32_t incarnation = 0;
 };
 
-/// A slice of a serialized run snapshot. Workers send their shares of a
+/// A chunk of a serialized run snapshot. Node processes send their shares of a
 /// snapshot to the head, which sends them back when a run resumes.
 struct snapshot_chunk {
-  /// The worker process that sends or receives the snapshot.
+  /// The node process that sends or receives the snapshot.
   uint32_t process = 0;
   /// A vector of bytes.
   tensor_payload bytes;

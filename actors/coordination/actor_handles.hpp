@@ -14,7 +14,7 @@ struct actor_handles {
   caf::actor coordinator;
   /// Null if membership is static.
   caf::actor membership;
-  /// The `network_injector`, or a worker process's client of it.
+  /// The `network_injector`, or a node process's client of it.
   caf::actor network;
   /// On the real clock, `evaluator` is this actor too.
   caf::actor evaluation_queue{};

@@ -68,7 +68,7 @@ struct hub_state {
   std::map<uint32_t, std::string> snapshots;
 };
 
-/// The actor in the head process that waits for all worker processes to join
+/// The actor in the head process that waits for all node processes to join
 /// and then starts the run:
 ///
 ///   joining ──all process_joined──> wiring ──all process_connected──> running

@@ -35,7 +35,7 @@ struct run_snapshot {
   /// snapshot holds only the metrics since the previous one.
   std::vector<std::string> observed;
 
-  /// What one worker process adds to `run`. Events and times are those of its
+  /// What one node process adds to `run`. Events and times are those of its
   /// recording part.
   struct process_state {
     size_t process = 0;
@@ -49,9 +49,9 @@ struct run_snapshot {
   /// and the head's elapsed time in nanoseconds.
   std::vector<process_state> processes{};
   int64_t elapsed = 0;
-  /// Only in a share, by node id. From a worker: `saved_node::view` of its
-  /// nodes. From the head: the value that its membership state implies; empty
-  /// if membership is fixed.
+  /// Only in a share, by node id. From a node process: `saved_node::view` of
+  /// its nodes. From the head: the value that its membership state implies;
+  /// empty if membership is fixed.
   std::vector<int64_t> views{};
 
   size_t size_bytes() const noexcept {

@@ -190,7 +190,7 @@ void add_cluster_commands(command_line& cli) {
           "Manage a cluster's certificates: init DIR, add HOST, revoke HOST, "
           "renew [HEAD].",
           declare_cluster, cluster_command);
-  cli.add("join", "Join a cluster as a worker host and serve its runs.",
+  cli.add("join", "Join a cluster with this host and serve its runs.",
           declare_join, join_cluster);
   cli.add("leave", "Remove this host from a cluster run; the run continues.",
           declare_leave, leave_command);

@@ -117,7 +117,7 @@ void declare_run(CLI::App& app, candidate_options& options) {
     .add_option("--log-level", options.log_level, "Verbosity of log.txt [info]")
     ->check(CLI::IsMember(
       {"trace", "debug", "info", "warn", "error", "critical", "off"}));
-  // Hidden option, used to launch worker processes.
+  // Hidden option, used to launch node processes.
   app.add_option("--join", options.launch_spec_fd)->group("");
   // Hidden option, used by the callbacks of `caps_runtime.run`.
   app.add_option("--callback", options.callback_fd)->group("");

@@ -45,7 +45,7 @@ caps_sources(cluster GROUP agents
   control/launch_spec.cpp
   control/pinned_files.cpp
   control/part_transfer.cpp
-  control/worker_launcher.cpp
+  control/process_launcher.cpp
   control/remote_network.cpp)
 
 caps_sources(cluster GROUP control
@@ -57,7 +57,7 @@ caps_sources(cluster GROUP control
   control/peer_connections.cpp
   control/placement.cpp
   control/process_admission.cpp
-  control/worker_process.cpp
+  control/node_process.cpp
   control/process_group.cpp
   hosts/cluster_admin.cpp
   hosts/cluster_head.cpp

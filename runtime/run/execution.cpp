@@ -30,9 +30,9 @@ namespace {
 
 /// Entry point of a process created by the fork server, which inherits the
 /// plan.
-exit_code run_forked_worker(const run_plan& plan, const launch_spec& spec,
-                            size_t threads,
-                            const std::filesystem::path& scenario_file) {
+exit_code run_forked_process(const run_plan& plan, const launch_spec& spec,
+                             size_t threads,
+                             const std::filesystem::path& scenario_file) {
   // LibTorch recreates its thread pool after `fork`, which must not happen in
   // two threads at once.
   init_math_threads();
@@ -41,11 +41,11 @@ exit_code run_forked_worker(const run_plan& plan, const launch_spec& spec,
   settings.processes = spec.placement.processes();
   settings.interrupted = &watch_interrupts(false);
   auto parent_heartbeat = start_parent_heartbeat(spec);
-  return run_launched_worker(plan, settings, spec, scenario_file);
+  return run_launched_process(plan, settings, spec, scenario_file);
 }
 
-/// Creates a fork server, so that workers need not reload the dataset. Returns
-/// null if forking is not possible.
+/// Creates a fork server, so that node processes need not reload the dataset.
+/// Returns null if forking is not possible.
 std::shared_ptr<fork_server> make_fork_server(const run_plan& plan) {
   // OpenMP's threads do not survive a fork.
   if (!autograd_is_fork_safe() || !plan.model->describe().is_fork_safe
@@ -53,7 +53,7 @@ std::shared_ptr<fork_server> make_fork_server(const run_plan& plan) {
     return nullptr;
   try {
     return std::make_shared<fork_server>(
-      std::bind_front(run_forked_worker, std::cref(plan)));
+      std::bind_front(run_forked_process, std::cref(plan)));
   } catch (const error&) {
     return nullptr;
   }
@@ -156,10 +156,10 @@ void write_exit_reason(const launch_spec& spec,
   }
 }
 
-exit_code run_launched_worker(const run_plan& plan,
-                              const run_settings& settings,
-                              const launch_spec& spec,
-                              const std::filesystem::path& scenario_file) {
+exit_code run_launched_process(const run_plan& plan,
+                               const run_settings& settings,
+                               const launch_spec& spec,
+                               const std::filesystem::path& scenario_file) {
   auto nodes = spec.placement.nodes_of(spec.process);
   // The head does not know this host's memory.
   if (spec.network && !nodes.empty())
@@ -168,7 +168,7 @@ exit_code run_launched_worker(const run_plan& plan,
   for (const auto& warning : load_node_data(plan, nodes))
     print_diagnostic("process {}: warning: {}\n", spec.process, warning);
   auto recording = make_part_recorder(plan, spec);
-  auto end = run_worker_process(plan, settings, spec, recording.get());
+  auto end = run_node_process(plan, settings, spec, recording.get());
   // The recording goes to the head, so it may get a placeholder for the error.
   // The full text goes to this host's standard error.
   auto is_public

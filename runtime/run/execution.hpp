@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-// The roles that a process takes in a new or resumed run: head, worker process
-// or worker host.
+// The roles that a process takes in a new or resumed run: head, node process
+// or joined host.
 
 namespace caps {
 
@@ -46,29 +46,29 @@ private:
   const run_plan& plan_;
   const run_settings& settings_;
   std::optional<hosts_file> hosts_;
-  /// Null unless local workers can be forked.
+  /// Null unless local node processes can be forked.
   std::shared_ptr<fork_server> forkserver_;
   std::vector<std::string> warnings_;
 };
 
-/// Starts a worker's heartbeat with its parent process over standard input.
-/// This process exits if the parent is lost.
+/// Starts a node process's heartbeat with its parent process over standard
+/// input. This process exits if the parent is lost.
 std::unique_ptr<heartbeat> start_parent_heartbeat(const launch_spec& spec);
 
-/// Runs this process as a worker of the process that launched it.
-exit_code run_launched_worker(const run_plan& plan,
-                              const run_settings& settings,
-                              const launch_spec& spec,
-                              const std::filesystem::path& scenario_file);
+/// Runs this process as a node process of the process that launched it.
+exit_code run_launched_process(const run_plan& plan,
+                               const run_settings& settings,
+                               const launch_spec& spec,
+                               const std::filesystem::path& scenario_file);
 
-/// Writes a worker's error to a file that the host service forwards to the
-/// head. Withholds any text that could quote a file, unless `disclosures`
+/// Writes a node process's error to a file that the host service forwards to
+/// the head. Withholds any text that could quote a file, unless `disclosures`
 /// allows it.
 void write_exit_reason(const launch_spec& spec,
                        const std::filesystem::path& scenario_file,
                        const release_policy& disclosures, const error& reason);
 
-/// Serves one run as a worker host of a scheduler job.
+/// Joins the head of a scheduler job and serves one run.
 exit_code join_head(const job& job, const scheduler_options& options);
 
 } // namespace caps

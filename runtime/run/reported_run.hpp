@@ -68,7 +68,7 @@ recording_part_paths plan_recording_parts(const run_plan& plan,
                                           size_t processes,
                                           const std::filesystem::path& out);
 
-/// Creates a worker process's part recorder. Returns null if the process does
+/// Creates a node process's part recorder. Returns null if the process does
 /// not record.
 std::unique_ptr<recorder> make_part_recorder(const run_plan& plan,
                                              const launch_spec& spec);

@@ -233,7 +233,7 @@ exit_code resume_run(const resume_options& options,
   if (hosts)
     plan = with_data_schema(std::move(plan));
   settings.resumes = true;
-  // Forked workers inherit the plan, so it must be final by now.
+  // Forked node processes inherit the plan, so it must be final by now.
   execution training{plan, settings, options.processes, std::move(hosts)};
   reports.warnings = training.warnings();
   if (differs)

@@ -56,7 +56,7 @@ struct run_options : placement_options {
   /// answers whether to end the run; -1 for none.
   int callback_fd = -1;
 
-  /// In a worker process: the inherited descriptor of its `launch_spec`.
+  /// In a node process: the inherited descriptor of its `launch_spec`.
   int launch_spec_fd = -1;
 
   /// Returns `settings`, followed by `seed`, `clock` and `record`.

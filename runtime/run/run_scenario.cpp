@@ -153,8 +153,8 @@ exit_code run_head_process(const run_options& options,
 /// Selects the code that the scenario may load. A host that does not trust the
 /// head applies its own policy. Any other process loads the same code as the
 /// head.
-components worker_components(components registry, const launch_spec& spec,
-                             const std::filesystem::path& scenario_file) {
+components node_process_components(components registry, const launch_spec& spec,
+                                   const std::filesystem::path& scenario_file) {
   if (spec.policy.is_enforced)
     return with_host_policy(std::move(registry), spec);
   registry.policy = trust_all;
@@ -181,8 +181,8 @@ exit_code run_child_process(const run_options& options,
 
     // Reading a scenario executes its code, so check the files first.
     check_pinned_files(spec.policy);
-    auto loaded
-      = load_run(options, worker_components(registry, spec, options.scenario));
+    auto loaded = load_run(
+      options, node_process_components(registry, spec, options.scenario));
     disclosures = release_policy_of(loaded.scenario);
     check_host_scenario(loaded.scenario, spec);
     // Not earlier: `load_run` may re-execute the program, which then reads the
@@ -194,7 +194,7 @@ exit_code run_child_process(const run_options& options,
     plan.training.disclosures = on_host_of(spec, plan.training.disclosures);
     apply_host_budget(plan, spec);
     setup.end();
-    return run_launched_worker(plan, settings, spec, options.scenario);
+    return run_launched_process(plan, settings, spec, options.scenario);
   } catch (const error& e) {
     write_exit_reason(spec, options.scenario, on_host_of(spec, disclosures), e);
     throw;

@@ -14,7 +14,7 @@ namespace caps {
 ///     options.settings = {"optimizer.lr=0.05"};
 ///     auto code = run_scenario(options, built_in_components());
 ///
-/// Installs signal handlers (see `watch_interrupts`). Worker processes, the
+/// Installs signal handlers (see `watch_interrupts`). Node processes, the
 /// viewer and a change of CPU kernels execute the calling program again.
 /// @returns the outcome of the run, which summary.json also contains
 /// @throws input_error if the scenario or the options are invalid

@@ -3,7 +3,7 @@
 
     tests/bench/detection.py SIGNAL TIMES OUT PROGRAM --scenario FILE --processes N ...
 
-Sends SIGNAL (KILL or STOP) to a random worker process and waits for its nodes to
+Sends SIGNAL (KILL or STOP) to a random node process and waits for its nodes to
 rejoin, TIMES times. Writes the run's results to the new directory OUT. Prints the
 seconds from the signal until the head detects the failure and until a node rejoins.
 """

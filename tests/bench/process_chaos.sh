@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a multi-process scenario and kills a random worker process every
+# Runs a multi-process scenario and kills a random node process every
 # GAP seconds.
 #
 #   tests/bench/process_chaos.sh GAP OUT PROGRAM --scenario FILE --processes N ...

@@ -33,8 +33,8 @@ std::string at_head(size_t process, node_id to, const T& x) {
 
 template <class T>
 std::string at_process(size_t process, node_id from, node_id to, const T& x) {
-  return authorization_error_at_worker(where, process, from, to,
-                                       make_message(x));
+  return authorization_error_at_process(where, process, from, to,
+                                        make_message(x));
 }
 
 } // namespace

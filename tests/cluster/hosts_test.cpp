@@ -153,8 +153,7 @@ TEST_CASE("hosts serve consecutive runs", "[hosts][long]") {
   }
   CHECK(hosts.is_running("b"));
   hosts.leave("b", SIGINT);
-  CHECK_THAT(hosts.output_of("b"),
-             contains("worker process exited with code 0"));
+  CHECK_THAT(hosts.output_of("b"), contains("node process exited with code 0"));
 }
 
 TEST_CASE("the summary lists refused connections", "[hosts][long]") {
@@ -283,7 +282,7 @@ TEST_CASE("a lost host fails the run and is named in the error", "[hosts]") {
   CHECK(got.code == 5);
   CHECK_THAT(got.err, contains("error: host b") && contains("node 1 lost"));
   CHECK(summary_of(hosts)["exit_code"] == 5);
-  CHECK(wait_for_host_log(hosts, "c", "worker process exited"));
+  CHECK(wait_for_host_log(hosts, "c", "node process exited"));
 }
 
 TEST_CASE("a lost host rejoins", "[hosts][long]") {
@@ -302,13 +301,12 @@ TEST_CASE("a lost host rejoins", "[hosts][long]") {
                   << hosts.output_of("c") << log().substr(0, 4000));
     return false;
   };
-  SECTION("only the worker process is killed") {
+  SECTION("only the node process is killed") {
     kill(children_of(hosts.pid_of("b")).front(), SIGKILL);
-    CHECK(
-      wait_for_host_log(hosts, "b", "worker process was killed by signal 9"));
+    CHECK(wait_for_host_log(hosts, "b", "node process was killed by signal 9"));
     REQUIRE(logged("node 1 begins in view"));
   }
-  SECTION("the worker process on the head is killed") {
+  SECTION("the node process on the head is killed") {
     kill(children_of(run->pid()).front(), SIGKILL);
     REQUIRE(logged("node 0 begins in view"));
   }
@@ -325,7 +323,7 @@ TEST_CASE("a lost host rejoins", "[hosts][long]") {
   SECTION("the host is suspended and resumes after its eviction") {
     kill(hosts.pid_of("b"), SIGSTOP);
     REQUIRE(logged("node 1 lost"));
-    // The worker process learns of the eviction and exits.
+    // The node process learns of the eviction and exits.
     CHECK(
       wait_until([&] { return children_of(hosts.pid_of("b")).empty(); }, 20s));
     kill(hosts.pid_of("b"), SIGCONT);
@@ -521,8 +519,7 @@ TEST_CASE("a host can leave gracefully and rejoin", "[hosts]") {
   REQUIRE(wait_for_host_log(hosts, "b", "host b: left the run"));
   REQUIRE(wait_until([&] { return !hosts.is_running("b"); }));
   CHECK(wait_for_log(hosts / "out", "process 1 is draining: node 1 leaving"));
-  CHECK_THAT(hosts.output_of("b"),
-             contains("worker process exited with code 0"));
+  CHECK_THAT(hosts.output_of("b"), contains("node process exited with code 0"));
   auto output_of = [&] { return read_text(hosts / "out" / "log.txt").size(); };
   CHECK(
     wait_until([&, then = output_of()] { return output_of() > then + 2000; }));

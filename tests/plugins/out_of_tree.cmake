@@ -73,7 +73,7 @@ run(out ${caps_runtime} list protocols my_sgd --plugin build/my_sgd.so)
 expect("${out}" "^my_sgd\n    a new peer-to-peer protocol\n    gamma = 1")
 
 # The plugin loads from the scenario, from the resolved scenario in another
-# directory, and in worker processes.
+# directory, and in node processes.
 run(out ${caps_runtime} --scenario scenario.toml --out first --threads 1)
 expect("${out}" "my_sgd: 8 nodes \\(ring\\), my_sgd")
 run(out ${caps_runtime} --scenario first/scenario.toml --out second --threads 2)

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::chrono::milliseconds agent_poll_interval{20};
 
-/// Time for a worker process to notice the loss of the head too, and to save
+/// Time for a node process to notice the loss of the head too, and to save
 /// the state that its nodes retain.
 constexpr std::chrono::seconds cut_off_exit_grace{2};
 
@@ -96,7 +96,7 @@ struct agent_state {
 
   agent_actor::pointer self;
   agent_config config;
-  worker_launcher launcher;
+  process_launcher launcher;
   host_monitor_actor head;
   caf::timespan silent{0};
   std::optional<pending_stop> stop;
@@ -108,7 +108,7 @@ struct agent_state {
 
 agent_actor::behavior_type
 agent(agent_actor::stateful_pointer<agent_state> self, agent_config config) {
-  self->state.launcher = worker_launcher{std::move(config.launcher)};
+  self->state.launcher = process_launcher{std::move(config.launcher)};
   self->state.config = std::move(config);
   if (self->state.config.head_timeout.count() > 0)
     self->state.memory.emplace();

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/cluster/control/control_messages.hpp"
-#include "runtime/cluster/control/worker_launcher.hpp"
+#include "runtime/cluster/control/process_launcher.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -37,7 +37,7 @@ struct agent_config {
   /// Time without a request after which the head is lost; zero for none. A run
   /// with a longer `launch_request::failure_timeout` extends it.
   caf::timespan head_timeout{0};
-  worker_launcher::settings launcher{};
+  process_launcher::settings launcher{};
 };
 
 /// Spawns an agent in a thread of its own. It kills its processes when it

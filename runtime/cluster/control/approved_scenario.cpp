@@ -48,7 +48,7 @@ scenario resolve_for_budget(loaded_scenario loaded) {
           "this key, or the test set in data.path; add the `schema` line that "
           "`check` prints on the head to [data]");
   omit_test_set(own);
-  // Only the worker process selects its kernels.
+  // Only the node process selects its kernels.
   auto kernels = std::exchange(own.cpu_kernels, "native");
   auto result = with_data_schema(make_plan(std::move(loaded))).scenario;
   result.cpu_kernels = kernels;
@@ -249,7 +249,7 @@ void approve_scenario(host_policy& policy, const fs::path& file,
   omit_test_set(resolved);
   policy.scenario = to_toml(resolved);
   approval.derived_keys = derived_keys_of(policy.scenario, loaded.scenario);
-  // Reading the result as a worker process does finds all of its resources.
+  // Reading the result as a node process does finds all of its resources.
   registry.policy = [&](const resource& named) {
     access(named);
     if (!is_dataset_key(named.key))

@@ -152,10 +152,10 @@ std::string authorization_error_at_head(const placement& placement,
                                                 : spoofed_node_error(*node);
 }
 
-std::string authorization_error_at_worker(const placement& placement,
-                                          size_t process, node_id from,
-                                          node_id to,
-                                          const caf::message& content) {
+std::string authorization_error_at_process(const placement& placement,
+                                           size_t process, node_id from,
+                                           node_id to,
+                                           const caf::message& content) {
   auto from_head = process == placement.processes();
   if (to == to_network)
     return from_head && content.match_elements<transfer_due>()
@@ -180,7 +180,7 @@ std::string authorization_error_at_worker(const placement& placement,
                       snapshot_chunk, remote_transfer, transfer_due>(content))
     return "a message that only the head of the run may send";
   if (auto inner = wrapped_message(content))
-    return authorization_error_at_worker(placement, process, from, to, *inner);
+    return authorization_error_at_process(placement, process, from, to, *inner);
   return {};
 }
 

@@ -9,7 +9,8 @@
 namespace caps {
 
 // Authorizes messages between the processes of a run. The head, which hosts the
-// coordinator and evaluator, has the process index after the last worker's.
+// coordinator and evaluator, has the process index after the last node
+// process's.
 
 /// Addresses of the actors that are not nodes.
 enum receiver : node_id {
@@ -18,7 +19,7 @@ enum receiver : node_id {
   to_evaluator = -4,
   to_host = -5,
   to_membership = -6,
-  /// The network server at the head, and the network client in a worker.
+  /// The network server at the head, and the network client in a node process.
   to_network = -7,
 };
 
@@ -28,12 +29,12 @@ std::string authorization_error_at_head(const placement& placement,
                                         size_t process, node_id to,
                                         const caf::message& content);
 
-/// Returns why `process` (a worker or the head) may not send this message to a
-/// worker; empty if it may. Nodes send only to nodes, and only the head sends
-/// control messages.
-std::string authorization_error_at_worker(const placement& placement,
-                                          size_t process, node_id from,
-                                          node_id to,
-                                          const caf::message& content);
+/// Returns why `process` (a node process or the head) may not send this message
+/// to a node process; empty if it may. Nodes send only to nodes, and only the
+/// head sends control messages.
+std::string authorization_error_at_process(const placement& placement,
+                                           size_t process, node_id from,
+                                           node_id to,
+                                           const caf::message& content);
 
 } // namespace caps

@@ -142,9 +142,9 @@ void child_process::finish(std::chrono::milliseconds grace) {
   ended_ = "was killed";
 }
 
-child_process spawn_worker_process(const std::filesystem::path& scenario_file,
-                                   size_t threads, const launch_spec& spec,
-                                   failure_detector detector) {
+child_process spawn_node_process(const std::filesystem::path& scenario_file,
+                                 size_t threads, const launch_spec& spec,
+                                 failure_detector detector) {
   auto file = write_launch_spec(spec);
   auto files = files_of(spec);
   files.push_back(file.get());

@@ -70,13 +70,13 @@ private:
   bool failed_ = false;
 };
 
-/// Starts a worker process, which inherits its launch specification and the
+/// Starts a node process, which inherits its launch specification and the
 /// sockets named in it.
-/// @param scenario_file the scenario for the worker to load
+/// @param scenario_file the scenario for the node process to load
 /// @param detector determines the heartbeat timeout
-child_process spawn_worker_process(const std::filesystem::path& scenario_file,
-                                   size_t threads, const launch_spec& spec,
-                                   failure_detector detector
-                                   = failure_detector{heartbeat::limit});
+child_process spawn_node_process(const std::filesystem::path& scenario_file,
+                                 size_t threads, const launch_spec& spec,
+                                 failure_detector detector
+                                 = failure_detector{heartbeat::limit});
 
 } // namespace caps

@@ -23,7 +23,7 @@ struct heartbeat_request {
   std::string revocations;
 };
 
-/// Starts a worker process.
+/// Starts a node process.
 struct launch_request {
   /// The agent fills in its own descriptors and paths.
   launch_spec spec;
@@ -144,7 +144,7 @@ typename Inspector::result_type inspect(Inspector& f, part_chunk& x) {
 
 // -- interfaces ---------------------------------------------------------------
 
-/// Launches and watches the worker processes of one host. It monitors the
+/// Launches and watches the node processes of one host. It monitors the
 /// sender of the first request, and reports `process_exited` to it.
 using agent_actor
   = caf::typed_actor<caf::replies_to<heartbeat_request>::with<agent_reply>,

@@ -62,10 +62,10 @@ void await_parent(pid_t parent, pid_t between) {
     ::_exit(static_cast<int>(exit_code::lost));
 }
 
-/// Entry point of a forked worker.
-[[noreturn]] void forked_worker_main(const passed_fds& x, pid_t parent,
-                                     pid_t between,
-                                     const fork_server::task& task) {
+/// Entry point of a forked node process.
+[[noreturn]] void forked_process_main(const passed_fds& x, pid_t parent,
+                                      pid_t between,
+                                      const fork_server::task& task) {
   ::setpgid(0, 0);
   set_process_name("caps_runtime");
   exit_immediately(run_guarded_main([&] {
@@ -89,7 +89,7 @@ void await_parent(pid_t parent, pid_t between) {
 }
 
 /// The single-threaded server loop. Double-forks for each request, so that the
-/// worker is reparented to `parent`, which can then wait for it.
+/// node process is reparented to `parent`, which can then wait for it.
 [[noreturn]] void serve(int channel, pid_t parent,
                         const fork_server::task& task) {
   ::setpgid(0, 0);
@@ -105,7 +105,7 @@ void await_parent(pid_t parent, pid_t between) {
       auto copy = ::fork();
       if (copy == 0) {
         ::close(channel);
-        forked_worker_main(*x, parent, own, task);
+        forked_process_main(*x, parent, own, task);
       }
       ::send(channel, &copy, sizeof copy, MSG_NOSIGNAL);
       ::_exit(0);
@@ -158,7 +158,7 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
   if (files.size() > files_max || fork_request.size() > fork_request_bytes_max
       || !send_fds(channel_.get(), fork_request, files)
       || !receive_pid(channel_.get(), pid_, copy))
-    throw error("cannot fork a worker process");
+    throw error("cannot fork a node process");
   detector.expect_fast_start();
   return child_process{copy, here.release(), std::move(detector)};
 }

@@ -18,7 +18,7 @@ public:
   using error::error;
 };
 
-/// Starts worker processes in milliseconds by forking this process as it was at
+/// Starts node processes in milliseconds by forking this process as it was at
 /// construction, so they share its libraries and dataset copy-on-write. A
 /// helper process does the forking, because a multithreaded process cannot fork
 /// safely. Not thread-safe.
@@ -42,7 +42,7 @@ public:
   fork_server(const fork_server&) = delete;
   fork_server& operator=(const fork_server&) = delete;
 
-  /// Like `spawn_worker_process`, but without `exec`.
+  /// Like `spawn_node_process`, but without `exec`.
   /// @throws fork_timeout_error after ten seconds
   /// @throws error if the helper has exited or cannot fork
   child_process start(const std::filesystem::path& scenario_file,

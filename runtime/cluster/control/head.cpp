@@ -28,8 +28,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Time for worker processes to exit on their own after the run.
-constexpr auto worker_exit_grace = 5s;
+/// Time for node processes to exit on their own after the run.
+constexpr auto node_process_exit_grace = 5s;
 
 /// Interval between checks for the end of the run and for interrupts.
 constexpr auto process_poll_interval = 20ms;
@@ -125,9 +125,10 @@ private:
 };
 
 /// Describes how the head's actors reach the nodes.
-remote_actors workers_of(const run_plan& plan, const placement& placement,
-                         data_plane& plane, released_processes& released,
-                         loading_processes& loading) {
+remote_actors node_processes_of(const run_plan& plan,
+                                const placement& placement, data_plane& plane,
+                                released_processes& released,
+                                loading_processes& loading) {
   remote_actors result;
   result.node_proxy = [&plane, &placement](node_id, node_id to) {
     return plane.make_proxy(to_coordinator, to, placement.process_of(to));
@@ -143,8 +144,8 @@ remote_actors workers_of(const run_plan& plan, const placement& placement,
   return result;
 }
 
-/// Spawns the actor through which workers reach the network injector. Returns
-/// null if the simulated network is ideal.
+/// Spawns the actor through which node processes reach the network injector.
+/// Returns null if the simulated network is ideal.
 caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
                          const placement& placement, data_plane& plane,
                          const actor_handles& actors) {
@@ -188,7 +189,8 @@ std::unique_ptr<snapshot_assembler> make_assembler(const placement& placement,
     [&recording](run_snapshot x) { recording.add_run_snapshot(std::move(x)); });
 }
 
-/// Returns a hub configuration that exchanges run snapshots with the workers.
+/// Returns a hub configuration that exchanges run snapshots with the node
+/// processes.
 /// @param assembler, from may be null
 hub_config snapshot_exchange(const placement& placement,
                              snapshot_assembler* assembler,
@@ -312,7 +314,7 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
     data_plane plane{system, head_data_plane_settings(
                                plan, all, std::move(streams), hub, watch)};
     auto owner = process.spawn(
-      workers_of(plan, all.node_placement(), plane, released, loading));
+      node_processes_of(plan, all.node_placement(), plane, released, loading));
     const auto& actors = owner.get();
     {
       std::lock_guard lock{hub->mutex};
@@ -334,7 +336,7 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
       = supervise_run(watch, settings, all, *hub, plane, released, loading);
     caf::anon_send(hub->hub,
                    run_over{static_cast<int32_t>(end.code), end.text});
-    auto grace = worker_exit_grace + transfer_allowance(plan);
+    auto grace = node_process_exit_grace + transfer_allowance(plan);
     stop_processes(all, plane, end.code, watch.started() ? grace : 0ms);
     return end;
   });

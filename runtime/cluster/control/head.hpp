@@ -10,9 +10,9 @@ namespace caps {
 void ensure_head_threads(const run_settings& settings);
 
 /// Runs the head of a multi-process run, which hosts the coordinator and
-/// evaluator and monitors the worker processes. If a worker exits or times out,
-/// the run fails with an error that names it, unless membership is elastic.
-/// Workers exit when they lose the head.
+/// evaluator and monitors the node processes. If a node process exits or times
+/// out, the run fails with an error that names it, unless membership is
+/// elastic. Node processes exit when they lose the head.
 /// @param all a group whose hosts have been added, and that has not started
 run_end run_head(const run_plan& plan, const run_settings& settings,
                  const run_services& services, process_group& all,

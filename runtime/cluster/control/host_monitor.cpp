@@ -1,7 +1,7 @@
 #include "runtime/cluster/control/host_monitor.hpp"
 
 #include "runtime/cluster/control/part_transfer.hpp"
-#include "runtime/cluster/control/worker_launcher.hpp"
+#include "runtime/cluster/control/process_launcher.hpp"
 
 #include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>

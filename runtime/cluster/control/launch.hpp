@@ -7,7 +7,7 @@
 #include <filesystem>
 
 // Entry points for the roles in a multi-process run: the head, which
-// coordinates the run, and a worker process, which hosts nodes. `run_scenario`
+// coordinates the run, and a node process, which hosts nodes. `run_scenario`
 // selects the role.
 
 namespace caps {
@@ -17,9 +17,10 @@ namespace caps {
 /// @throws error if the limit is too low
 void ensure_files_for_launch(size_t processes);
 
-/// Runs a plan on `settings.processes` local worker processes, with this
+/// Runs a plan on `settings.processes` local node processes, with this
 /// process as the head.
-/// @param scenario_file the resolved scenario, loaded by workers that are not
+/// @param scenario_file the resolved scenario, loaded by node processes that
+/// are not
 ///   forked
 /// @param forkserver a fork server that holds this plan; may be null
 run_end run_processes(const run_plan& plan, const run_settings& settings,
@@ -27,10 +28,10 @@ run_end run_processes(const run_plan& plan, const run_settings& settings,
                       std::shared_ptr<fork_server> forkserver,
                       const run_services& services);
 
-/// Runs a worker process: connects to the head and hosts its share of the nodes
+/// Runs a node process: connects to the head and hosts its share of the nodes
 /// until the run ends. Takes ownership of the sockets in `spec`.
 /// @param events receives the events of this process's nodes; may be null
-run_end run_worker_process(const run_plan& plan, const run_settings& settings,
-                           const launch_spec& spec, event_sink* events);
+run_end run_node_process(const run_plan& plan, const run_settings& settings,
+                         const launch_spec& spec, event_sink* events);
 
 } // namespace caps

@@ -65,10 +65,10 @@ struct host_policy {
   std::string ledger_folder{};
 };
 
-/// The configuration that a launcher passes to a worker process, in an
+/// The configuration that a launcher passes to a node process, in an
 /// inherited anonymous file that other processes cannot read.
 struct launch_spec {
-  /// Process index. The head's index follows the last worker's.
+  /// Process index. The head's index follows the last node process's.
   uint32_t process = 0;
   caps::placement placement{{}, 0};
   /// A socket to each process by index, with the head last; -1 for this
@@ -140,8 +140,8 @@ typename Inspector::result_type inspect(Inspector& f, launch_spec& spec) {
            caf::meta::load_callback(load));
 }
 
-/// The file, next to the scenario, in which a worker of a multi-host run leaves
-/// its fatal error for the agent to forward to the head.
+/// The file, next to the scenario, in which a node process of a multi-host run
+/// leaves its fatal error for the agent to forward to the head.
 inline constexpr const char* exit_reason_file = "exit_reason.txt";
 
 /// Returns the file descriptors that the specification refers to.

@@ -14,7 +14,7 @@
 namespace caps {
 
 // Link settings that both ends derive from the run plan. The head has the
-// process index after the last worker's.
+// process index after the last node process's.
 
 /// Returns the limits of each link of `process`, by peer index.
 std::vector<wire_limits> limits_of(const run_plan& plan,

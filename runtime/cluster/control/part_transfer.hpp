@@ -7,7 +7,7 @@
 
 namespace caps {
 
-// Transfers recording parts from hosts to the head. A worker process records
+// Transfers recording parts from hosts to the head. A node process records
 // to its local disk; after it exits, the head requests the file in chunks. The
 // host keeps the part until the transfer is complete. A host that leaves a run
 // keeps it even then, to append to it if it rejoins.

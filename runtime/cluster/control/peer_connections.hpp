@@ -13,9 +13,9 @@
 
 namespace caps {
 
-/// Connects a worker to the processes on other hosts. Each pair of incarnations
-/// has one session, which the head relays whenever it has no working direct
-/// connection (see `session_stream`).
+/// Connects a node process to the processes on other hosts. Each pair of
+/// incarnations has one session, which the head relays whenever it has no
+/// working direct connection (see `session_stream`).
 ///
 /// A session with a neighbor begins when the head announces that process. Any
 /// other begins with the first message in either direction.
@@ -39,8 +39,8 @@ public:
   /// Handles a route message from the head, on the plane's I/O thread.
   void handle(const caf::message& content);
 
-  /// Whether the head has announced this process to the other workers, and
-  /// those to this one. Thread-safe.
+  /// Whether the head has announced this process to the other node processes,
+  /// and those to this one. Thread-safe.
   bool is_ready() const noexcept { return announced_; }
 
 private:

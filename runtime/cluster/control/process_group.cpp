@@ -145,7 +145,7 @@ host_monitor_config process_group::monitor_config(size_t first, size_t count) {
       if (members_[message.process].is_local && message.pid != 0)
         text = fmt::format("(pid {}) {}", message.pid, text);
       else if (!message.failed)
-        text = "(worker process) " + text;
+        text = "(node process) " + text;
       lose({message.process, text, message.silent.count(), message.failed});
     });
   };

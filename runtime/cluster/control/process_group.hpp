@@ -26,7 +26,7 @@ struct host_spec {
   size_t gpus = 0;
 };
 
-/// The worker processes of a run, as the head sees them. It launches them
+/// The node processes of a run, as the head sees them. It launches them
 /// through the agents of their hosts and, in an elastic run, restarts them with
 /// exponential backoff. A run on one host has only the head's own agent.
 ///

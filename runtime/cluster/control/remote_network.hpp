@@ -68,7 +68,7 @@ struct network_client_config {
   caf::actor coordinator;
 };
 
-/// Spawns the actor that takes the place of the `network_injector` in a worker
+/// Spawns the actor that takes the place of the `network_injector` in a node
 /// process. It holds each `transfer` until the head reports it as due. If the
 /// content cannot be serialized, it reports the sending node as failed.
 caf::actor spawn_network_client(caf::actor_system& system,

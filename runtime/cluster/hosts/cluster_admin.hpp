@@ -54,7 +54,7 @@ struct join_options : scheduler_options {
   host_permissions permissions;
 };
 
-/// Connects to a head and serves its runs as a worker host.
+/// Connects to a head and serves its runs as a joined host.
 /// @throws input_error if options conflict
 exit_code join_cluster(const join_options& options);
 

@@ -47,7 +47,7 @@ std::vector<std::string> process_names(const std::vector<host_entry>& all) {
   std::vector<std::string> result;
   for (const auto& x : all)
     result.push_back(x.is_unlisted    ? fmt::format("process {}", result.size())
-                     : x.name.empty() ? "the worker process on the head"
+                     : x.name.empty() ? "the node process on the head"
                                       : "host " + x.name);
   return result;
 }
@@ -102,12 +102,13 @@ public:
     : plan_(plan), hosts_(hosts), identity_(load_head_identity(hosts.identity)),
       head_socket_(listen_on(hosts.listen)),
       head_port_(port_of(head_socket_.get())),
-      worker_socket_(hosts.head ? listen_on({hosts.listen.host, 0}) : -1),
-      group_(plan, settings,
-             {process_names(all_), scenario_file,
-              network_spec{run_, hosts.identity.string(), worker_socket_.get(),
-                           identity_.subject.name, "", head_port_},
-              nullptr, &memory}),
+      node_process_socket_(hosts.head ? listen_on({hosts.listen.host, 0}) : -1),
+      group_(
+        plan, settings,
+        {process_names(all_), scenario_file,
+         network_spec{run_, hosts.identity.string(), node_process_socket_.get(),
+                      identity_.subject.name, "", head_port_},
+         nullptr, &memory}),
       rendezvous_(hosts, run_, group_, std::move(status)),
       listener_({head_socket_.release(),
                  std::make_shared<tls_context>(identity_),
@@ -201,8 +202,8 @@ private:
   ssh_agents ssh_{hosts_};
   unique_fd head_socket_;
   uint16_t head_port_;
-  /// The listener of the worker process on the head's host.
-  unique_fd worker_socket_;
+  /// The listener of the node process on the head's host.
+  unique_fd node_process_socket_;
   process_group group_;
   rendezvous rendezvous_;
   tls_listener listener_;

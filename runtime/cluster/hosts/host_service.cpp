@@ -93,7 +93,7 @@ public:
   }
 
   void on_process_exited(const process_exited& x) override {
-    log("worker process " + x.reason);
+    log("node process " + x.reason);
   }
 
   /// Saves the head's list where this host's processes check their peers.

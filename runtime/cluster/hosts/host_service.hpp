@@ -14,7 +14,7 @@ namespace caps {
 
 class leader_watch;
 
-/// Configuration of the service on a worker host (`caps_runtime join`).
+/// Configuration of the service on a joined host (`caps_runtime join`).
 struct host_service_settings {
   endpoint head;
   /// If not null, the service follows the elected head instead of `head`.
@@ -36,7 +36,7 @@ struct host_service_settings {
   const std::atomic<bool>* interrupted = nullptr;
 };
 
-/// Connects to a head and launches a worker process for each of its runs, until
+/// Connects to a head and launches a node process for each of its runs, until
 /// interrupted. Logs to standard error.
 /// @returns with `once`, the outcome of the run, or `lost` if the head has not
 ///   told it; otherwise, and after leaving a run, success

@@ -37,7 +37,7 @@ struct scheduler_options : common_options {
 std::optional<job> job_of(const scheduler_options& options,
                           bool has_explicit_hosts);
 
-/// Serves runs as a worker host of a job. Fills in the head's address, the
+/// Serves runs as a joined host of a job. Fills in the head's address, the
 /// thread count and a temporary identity in `service_settings`.
 /// @returns the result of `serve_runs`
 exit_code join_job(const job& job, const scheduler_options& options,

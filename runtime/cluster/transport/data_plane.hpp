@@ -23,10 +23,10 @@ namespace caps {
 /// Routes messages between local actors and those in the run's other processes.
 /// One I/O thread serves all links and never runs protocol or model code.
 ///
-/// The head relays the bytes of sessions between workers that have no direct
-/// connection. It stops reading from a sender while the receiver's queue is
-/// full. This cannot deadlock, because workers always read, and the head's own
-/// sends never block.
+/// The head relays the bytes of sessions between node processes that have no
+/// direct connection. It stops reading from a sender while the receiver's queue
+/// is full. This cannot deadlock, because node processes always read, and the
+/// head's own sends never block.
 class data_plane {
 public:
   struct settings {
@@ -49,7 +49,7 @@ public:
     std::function<void(event_severity, const std::string& text)> note;
     /// Index of the head; unset at the head.
     std::optional<size_t> head{};
-    /// Called on a worker's I/O thread with the head's route messages.
+    /// Called on a node process's I/O thread with the head's route messages.
     std::function<void(const caf::message& content)> route{};
   };
 
@@ -76,8 +76,8 @@ public:
   /// running. Thread-safe.
   void end(size_t process);
 
-  /// Stops relaying for a lost process, and tells the workers on other hosts to
-  /// close their routes to it. Thread-safe.
+  /// Stops relaying for a lost process, and tells the node processes on other
+  /// hosts to close their routes to it. Thread-safe.
   void announce(const peer_evicted& message);
 
   /// Replaces the route to a process with a new link. Thread-safe after
@@ -151,7 +151,7 @@ private:
   /// Shared with the proxies, which may outlive this object.
   std::shared_ptr<route_table> routes_;
   std::shared_ptr<link_meter> meter_ = std::make_shared<link_meter>();
-  /// Serializes `make_link`, which a worker calls from any thread.
+  /// Serializes `make_link`, which a node process calls from any thread.
   std::mutex make_link_mutex_;
   std::vector<peer_state> peers_;
   std::shared_ptr<slot_pool> slots_;

@@ -7,34 +7,35 @@
 #include <cstdint>
 #include <string>
 
-// The messages with which workers on different hosts find and reach each other
-// (see `peer_connections`). They all pass through the head.
+// The messages with which node processes on different hosts find and reach each
+// other (see `peer_connections`). They all pass through the head.
 
 namespace caps {
 
-/// A worker listens for its peers. It sends this to the head, which replies
-/// with the entries of all running workers, the sender's last, and passes the
-/// new entry to the others.
+/// A node process listens for its peers. It sends this to the head, which
+/// replies with the entries of all running node processes, the sender's last,
+/// and passes the new entry to the others.
 struct peer_started {
   uint32_t process = 0;
   uint32_t incarnation = 0;
-  /// The head sets these two from the worker's certificate and connection. An
-  /// empty address means the head's host.
+  /// The head sets these two from the node process's certificate and
+  /// connection. An empty address means the head's host.
   std::string host;
   std::string address;
   uint16_t port = 0;
 };
 
-/// Tells a worker that the head has declared a process lost. Sessions between
-/// workers do not expire, so that the head's failure detector alone decides.
+/// Tells a node process that the head has declared a process lost. Sessions
+/// between node processes do not expire, so that the head's failure detector
+/// alone decides.
 struct peer_evicted {
   uint32_t process = 0;
   /// The head accepts only later incarnations from now on.
   uint32_t incarnation = 0;
 };
 
-/// The next bytes of a session between two workers, on their way through the
-/// head.
+/// The next bytes of a session between two node processes, on their way through
+/// the head.
 struct relayed_bytes {
   /// The receiving process. The head replaces it with the sending process.
   uint32_t peer = 0;

@@ -57,7 +57,7 @@ run_end run_real(const run_plan& plan, const run_settings& settings,
   ensure_threads(settings.threads + 1, settings.threads + 4);
   shutdown_watchdog leaving;
   if (settings.setup != nullptr)
-    settings.setup->begin("starting the compute workers");
+    settings.setup->begin("starting the compute threads");
   plan.model->reserve(settings.threads);
   stall_notice notice{plan.training.nodes};
   completion_observer watch{services.observer, &notice};

@@ -51,7 +51,7 @@ struct remote_actors {
   /// Returns the proxy through which node `from` reaches node `to`. `from` is
   /// `no_node` for the head's actors.
   std::function<caf::actor(node_id from, node_id to)> node_proxy{};
-  /// In a worker process: stand-ins for the head's actors; `nodes` is unused.
+  /// In a node process: stand-ins for the head's actors; `nodes` is unused.
   actor_handles head{};
   /// At the head: extends `coordinator_config::stop_timeout`.
   std::chrono::nanoseconds transfer_allowance{0};
@@ -82,7 +82,7 @@ struct actor_services {
 class run_actors {
 public:
   /// Spawns the local actors. If the head is among them, also connects the
-  /// nodes; a worker process sends `peer_tables` once all processes have
+  /// nodes; a node process sends `peer_tables` once all processes have
   /// joined. `plan` must outlive this object, and the services the actors.
   run_actors(caf::actor_system& system, const run_plan& plan,
              const actor_services& services, const local_actors& local,

@@ -138,7 +138,7 @@ run_end run_virtual(const run_plan& plan, const run_settings& settings,
                     const run_services& services, const replay_hooks& hooks) {
   ensure_threads(settings.threads);
   if (settings.setup != nullptr)
-    settings.setup->begin("starting the compute workers");
+    settings.setup->begin("starting the compute threads");
   if (plan.facts.has_model)
     plan.model->reserve(settings.threads);
   virtual_compute compute{settings.threads};

@@ -31,7 +31,7 @@ nlohmann::json ask_accountant(const accountant& settings, const char* method,
     std::map<std::string, nlohmann::json> answers;
   };
   static std::mutex mutex;
-  // A forked worker must not share the connection of its parent.
+  // A forked node process must not share the connection of its parent.
   static std::map<pid_t, session> sessions;
   std::lock_guard lock{mutex};
   auto& [service, answers] = sessions[::getpid()];

@@ -38,7 +38,7 @@ std::vector<std::string> load_all_node_data(const run_plan& plan);
 /// derived from.
 [[nodiscard]] run_plan with_data_schema(run_plan plan);
 
-/// Removes the test set from a worker process's scenario if the plan does not
+/// Removes the test set from a node process's scenario if the plan does not
 /// depend on it. Only the head evaluates.
 void omit_test_set(scenario& scenario);
 

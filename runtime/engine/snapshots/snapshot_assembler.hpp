@@ -22,7 +22,7 @@ std::string serialize_share(const run_snapshot& share);
 /// @throws error if `bytes` is not a result of `serialize_share`
 run_snapshot deserialize_share(const std::string& bytes);
 
-/// Returns the share from which a worker process that hosts `nodes` resumes.
+/// Returns the share from which a node process that hosts `nodes` resumes.
 /// References to events are negated, to tell them from the events of the new
 /// recording part.
 run_snapshot share_to_resume(const run_snapshot& whole,
@@ -32,12 +32,13 @@ run_snapshot share_to_resume(const run_snapshot& whole,
 /// view change has made inconsistent. Thread-safe.
 class snapshot_assembler {
 public:
-  /// @param nodes_by_process the nodes of each worker process
+  /// @param nodes_by_process the nodes of each node process
   /// @param on_complete receives the snapshots in ascending order
   snapshot_assembler(std::vector<std::vector<node_id>> nodes_by_process,
                      std::function<void(run_snapshot)> on_complete);
 
-  /// Adds the share of a process; the head's index follows the last worker's.
+  /// Adds the share of a process; the head's index follows the last node
+  /// process's.
   void add(size_t process, run_snapshot share);
 
 private:

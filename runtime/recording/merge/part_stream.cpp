@@ -56,7 +56,7 @@ recording_metadata merged_metadata(const part_stream_list& parts) {
   result.meta["processes"] = std::to_string(parts.front().part->processes);
   result.meta["placement"] = placement_text(parts);
   result.meta["clock_uncertainty"] = std::to_string(clock_uncertainty(parts));
-  // The head records no events, so use the level of a worker process.
+  // The head records no events, so use the level of a node process.
   auto& first = *parts.front().part;
   result.meta["level"]
     = first.is_head() ? "events" : first.file.meta("level").value_or("events");

@@ -498,7 +498,7 @@ void recorder::close_after_crash(const call_site& site,
   auto last = site.sequence > 0 ? std::min(site.sequence - 1, begun_) : begun_;
   emptied_.wait_for(lock, earlier_events_timeout,
                     [&] { return stopped_ || written_ >= last; });
-  if (options_.nodes.empty()) // the head records the failures of workers
+  if (options_.nodes.empty()) // the head records the failures of node processes
     queue_.emplace_back(
       note_row{written_, last_time_, site.node, true, failed.text});
   lock.unlock();

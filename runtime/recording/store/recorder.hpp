@@ -53,7 +53,7 @@ struct recorder_options {
   bool resumes = false;
   /// The nodes whose events are recorded; empty for all.
   std::vector<node_id> nodes{};
-  /// For a worker's part of a resumed run: the elapsed time of its first
+  /// For a node process's part of a resumed run: the elapsed time of its first
   /// event, in nanoseconds.
   std::optional<int64_t> start_time{};
   /// Whether to request run snapshots. Each is a copy of the run's state in

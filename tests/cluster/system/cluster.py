@@ -21,7 +21,7 @@ HOSTS = [HEAD, *AGENTS]
 HOSTS_FILE = "--hosts=hosts.toml"
 
 # Selects from a service's process tree. The service is the head or the `join` agent.
-ROLES = {"service": slice(1), "worker": slice(1, None), "host": slice(None)}
+ROLES = {"service": slice(1), "node_process": slice(1, None), "host": slice(None)}
 
 # Exit codes after which the head is resumed.
 LOST = 5

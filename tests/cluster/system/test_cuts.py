@@ -111,14 +111,14 @@ def test_flapping_link_moves_the_session_once(tmp_path):
     assert run_unharmed(tmp_path, MEMBERSHIP["fixed"], schedule)[PAIR] == ["cut"]
 
 
-def test_suspended_worker_is_not_reported_as_a_cut(tmp_path):
+def test_suspended_node_process_is_not_reported_as_a_cut(tmp_path):
     settings = [*MEMBERSHIP["fixed"], "training.epochs=4"]
-    assert not run_unharmed(tmp_path, settings, [Pause(0.5, 4, "h3", "worker")])
+    assert not run_unharmed(tmp_path, settings, [Pause(0.5, 4, "h3", "node_process")])
 
 
-def test_worker_restarts_during_a_cut(tmp_path):
+def test_node_process_restarts_during_a_cut(tmp_path):
     settings = MEMBERSHIP["elastic"]
-    outcome = cluster.run(tmp_path, settings, [cut(0, FOREVER), Kill(3, 0, "h3", "worker")])
+    outcome = cluster.run(tmp_path, settings, [cut(0, FOREVER), Kill(3, 0, "h3", "node_process")])
     assert not checks.violations(outcome, cluster.simulate(tmp_path, settings))
     for edge in (3, 4), (4, 3):
         sql = "SELECT max(step) FROM event WHERE source = {} AND destination = {}".format(*edge)

@@ -77,7 +77,7 @@ def test_resets_change_no_bit(tmp_path):
 
 def test_host_reaches_a_peer_that_was_cut_off_while_it_restarted(tmp_path):
     settings = ["membership.failure_timeout=4s", "communication.timeout=2s"]
-    schedule = [Partition(1, 10, ["h2"], ["h1"]), Kill(1.5, 0, "h2", "worker")]
+    schedule = [Partition(1, 10, ["h2"], ["h1"]), Kill(1.5, 0, "h2", "node_process")]
     results = cluster.run(tmp_path, settings, schedule).results
     sql = "SELECT max(step) FROM event WHERE source = 1 AND destination = 2"
     assert checks.query(results, sql)[0][0] > 190

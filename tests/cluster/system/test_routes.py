@@ -87,7 +87,7 @@ def test_relayed_run_resumes_from_a_snapshot(tmp_path):
     assert not list(checks.check_same_weights(outcome.results, undisturbed))
 
 
-@pytest.mark.parametrize("role", ["worker", "host"])
+@pytest.mark.parametrize("role", ["node_process", "host"])
 def test_relayed_host_rejoins(tmp_path, role):
     settings = [*RING, "topology.kind=chain", "training.epochs=20"]
     layout = firewalled({"h2": "drop", "h3": "reject with tcp reset"})

@@ -1,4 +1,4 @@
-// End-to-end tests of restarting lost worker processes.
+// End-to-end tests of restarting lost node processes.
 
 #include "tests/support/catch.hpp"
 
@@ -39,7 +39,7 @@ public:
     return wait_for_log(sandbox_ / "out", text, times);
   }
 
-  /// Returns the worker process IDs in node order; the server's is last.
+  /// Returns the node process IDs in node order; the server's is last.
   std::vector<pid_t> processes() const { return children_of(run_->pid()); }
 
   process_result interrupt() {
@@ -47,8 +47,9 @@ public:
     return run_->wait();
   }
 
-  /// Suspends the head meanwhile, so that it cannot restart a worker early.
-  void kill_all_workers() {
+  /// Suspends the head meanwhile, so that it cannot restart a node process
+  /// early.
+  void kill_node_processes() {
     run_->send_signal(SIGSTOP);
     for (auto pid : processes())
       REQUIRE(kill(pid, SIGKILL) == 0);
@@ -203,7 +204,7 @@ TEST_CASE("fault injection works across processes", "[process_restart]") {
 
 TEST_CASE("losing all processes fails the run", "[process_restart]") {
   endless_run run{{"protocol.name=dsgd"}};
-  run.kill_all_workers();
+  run.kill_node_processes();
   auto got = run.wait();
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 5);

@@ -468,8 +468,8 @@ struct route_config : message_config {
   }
 };
 
-/// Two workers, on hosts "a" and "b", that are connected only to the head.
-/// Worker 1 does not read yet.
+/// Two node processes, on hosts "a" and "b", that are connected only to the
+/// head. Node process 1 does not read yet.
 struct relay_fixture {
   static constexpr size_t head_index = 2;
 
@@ -486,12 +486,12 @@ struct relay_fixture {
         if (x.match_elements<relayed_bytes>())
           caf::anon_send(caf::actor{receiver}, x.get_as<relayed_bytes>(0));
       };
-      workers[i].emplace(system, std::move(own));
+      planes[i].emplace(system, std::move(own));
       send(i, peer_started{i, 0, i == 0 ? "a" : "b", "", 1});
     }
     head.emplace(system, std::move(at_head));
     head->start({});
-    workers[0]->start({});
+    planes[0]->start({});
     REQUIRE(wait_until([&] { return route_messages == 2; }));
   }
 
@@ -510,8 +510,8 @@ struct relay_fixture {
     return x;
   }
 
-  void send(size_t worker, auto message) {
-    workers[worker]->route_sender(head_index)(caf::make_message(message));
+  void send(size_t plane_index, auto message) {
+    planes[plane_index]->route_sender(head_index)(caf::make_message(message));
   }
 
   /// Returns the next relayed message or note.
@@ -528,7 +528,7 @@ struct relay_fixture {
   caf::scoped_actor receiver{system};
   std::atomic<int> route_messages{0};
   std::array<std::atomic<int>, 3> broken{};
-  std::array<std::optional<data_plane>, 2> workers;
+  std::array<std::optional<data_plane>, 2> planes;
   std::optional<data_plane> head;
 };
 
@@ -540,7 +540,7 @@ TEST_CASE_METHOD(relay_fixture, "the head relays in order, with backpressure",
   std::atomic<int64_t> sent{0};
   // Unlike `route_sender`, a proxy blocks while the queue is full.
   std::jthread sender{
-    [&, proxy = workers[0]->make_proxy(no_node, no_node, head_index)] {
+    [&, proxy = planes[0]->make_proxy(no_node, no_node, head_index)] {
       for (; sent < count; ++sent)
         caf::anon_send(
           proxy, relayed_bytes{1, 0, tensor_in(parameters_of(sent, large))});
@@ -550,7 +550,7 @@ TEST_CASE_METHOD(relay_fixture, "the head relays in order, with backpressure",
   std::this_thread::sleep_for(300ms);
   CHECK(sent < 25);
   SECTION("until the receiver reads") {
-    workers[1]->start({});
+    planes[1]->start({});
     for (int64_t i = 0; i < count; ++i) {
       auto message = next<relayed_bytes>();
       REQUIRE(message.peer == 0);
@@ -569,7 +569,7 @@ TEST_CASE_METHOD(relay_fixture, "the head relays in order, with backpressure",
 TEST_CASE_METHOD(relay_fixture, "the head rejects invalid route messages",
                  "[wire_link]") {
   SECTION("a message for a node") {
-    caf::anon_send(workers[0]->make_proxy(0, 1, head_index),
+    caf::anon_send(planes[0]->make_proxy(0, 1, head_index),
                    parameters_of(0, 1));
   }
   SECTION("the announcement of another process") {

@@ -19,8 +19,8 @@ ELASTIC = [
 ]
 
 
-def worker_pids(run):
-    """Polls without sleeping until the three worker processes exist."""
+def node_process_pids(run):
+    """Polls without sleeping until the three node processes exist."""
     children = Path(f"/proc/{run.pid}/task/{run.pid}/children")
     while True:
         assert run.poll() is None, run.stdout.read()
@@ -43,7 +43,7 @@ def kill_before_training(sandbox, arguments, processes):
     before = starts()
     for _ in range(10):
         with running(sandbox, *arguments) as run:
-            pids = worker_pids(run)
+            pids = node_process_pids(run)
             run.send_signal(signal.SIGSTOP)
             if starts() <= before:
                 for process in processes:
@@ -92,7 +92,7 @@ def test_part_that_replaces_a_lost_one_is_merged(sandbox):
         wait_for_snapshots(sandbox, run, 3, count=1)
         for file in (sandbox.path / "out").glob("part-1.caps*"):
             file.unlink()
-        os.kill(worker_pids(run)[1], signal.SIGKILL)
+        os.kill(node_process_pids(run)[1], signal.SIGKILL)
         assert run.wait(120) == 0
         assert "sent by events that are missing" in run.stdout.read()
     assert query(sandbox.path / "out" / "run.caps", "SELECT 1 FROM event WHERE destination = 1")

@@ -13,13 +13,13 @@ import pytest
 
 from faults.test_recovery import (
     in_processes,
+    node_processes_of,
     query,
     results,
     running,
     summary,
     wait_for_events,
     wait_for_snapshots,
-    workers_of,
 )
 
 MORTAL = "task.python=mortal.py:task", "training.accumulation_steps=2", "training.batch_size=2"
@@ -63,9 +63,9 @@ def killed(shared_sandbox):
     with running(shared_sandbox, *in_processes(SLOW)) as run:
         wait_for_snapshots(shared_sandbox, run, 3)
         wait_for_events(shared_sandbox, run)
-        for pid in [run.pid, *(workers := workers_of(run))]:
+        for pid in [run.pid, *(node_pids := node_processes_of(run))]:
             os.kill(pid, signal.SIGSTOP)
-        for pid in workers:
+        for pid in node_pids:
             os.kill(pid, signal.SIGKILL)
     return shared_sandbox
 
@@ -147,9 +147,9 @@ def test_final_means_exclude_the_nodes_of_a_lost_process(sandbox, elastic, code)
     with sandbox.start(*in_processes([*SLOW, f"membership.elastic={elastic}"])) as run:
         try:
             wait_for_snapshots(sandbox, run, 3)
-            *others, _ = workers_of(run)
+            *others, _ = node_processes_of(run)
             while run.poll() is None:  # an elastic run restarts the process
-                for pid in set(workers_of(run)) - set(others):
+                for pid in set(node_processes_of(run)) - set(others):
                     with contextlib.suppress(ProcessLookupError):
                         os.kill(pid, signal.SIGKILL)
                 time.sleep(0.02)

@@ -117,7 +117,7 @@ def wait_for_events(sandbox, run, process=0):
     wait_for(has_events, run)
 
 
-def workers_of(run):
+def node_processes_of(run):
     """Returns the PIDs in the order of their creation, even if they have wrapped around."""
     processes = psutil.process_iter(["ppid", "name"])
     found = [x.pid for x in processes if x.info == {"ppid": run.pid, "name": "caps_runtime"}]
@@ -135,16 +135,16 @@ def has_exited(pid):
 
 @contextlib.contextmanager
 def running(sandbox, *arguments):
-    """Kills the program at the end of the block, and waits for its workers to exit."""
+    """Kills the program at the end of the block, and waits for its node processes to exit."""
     with sandbox.start(*arguments, "--quiet") as run:
         try:
             yield run
         finally:
-            workers = workers_of(run)
+            node_pids = node_processes_of(run)
             run.kill()
             run.communicate()
             deadline = time.monotonic() + 60
-            while not all(map(has_exited, workers)) and time.monotonic() < deadline:
+            while not all(map(has_exited, node_pids)) and time.monotonic() < deadline:
                 time.sleep(0.02)
 
 
@@ -183,11 +183,11 @@ def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbo
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3)
     with running(sandbox, "resume", "out", "--processes=2") as run:
-        # Until then, part-2.caps belongs to a worker of the killed run.
+        # Until then, part-2.caps belongs to a node process of the killed run.
         wait_for(lambda: "from the incomplete recording" in log_of(sandbox), run)
         wait_for_snapshots(sandbox, run, 2)
         # Without elastic membership, the loss of a process fails the run.
-        os.kill(workers_of(run)[-1], signal.SIGKILL)
+        os.kill(node_processes_of(run)[-1], signal.SIGKILL)
         assert run.wait(60) == 5
     assert "from the run snapshot" in sandbox.command("resume", "out", "--processes=4")
     assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
@@ -206,7 +206,7 @@ def test_elastic_run_resumes_from_a_snapshot_after_view_changes(sandbox, name, p
     settings += ["membership.elastic=true", "membership.failure_timeout=30s"]
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
-        os.kill(workers_of(run)[0], signal.SIGKILL)
+        os.kill(node_processes_of(run)[0], signal.SIGKILL)
         wait_for(lambda: log_of(sandbox).count("begins in view") == 2, run)
         wait_for_snapshots(sandbox, run, 3, count=3)
     assert "from the run snapshot" in sandbox.command("resume", "out", f"--processes={processes}")
@@ -239,7 +239,7 @@ def test_killed_process_rejoins_by_default_and_the_run_can_be_forked(sandbox, na
     settings = [*protocol(name), "training.epochs=40", "compute.delay=20ms"]
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
-        os.kill(workers_of(run)[1], signal.SIGKILL)
+        os.kill(node_processes_of(run)[1], signal.SIGKILL)
         assert run.wait(120) == 0
     views = summary(sandbox)["views"]
     assert "killed by signal 9" in views[0]["cause"]
@@ -268,10 +268,10 @@ def test_fork_readmits_the_nodes_of_a_process_that_was_down(sandbox):
     absent = "SELECT sequence FROM snapshot WHERE kind = 'node' AND length(bytes) = 10"
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
-        *others, _ = workers_of(run)
+        *others, _ = node_processes_of(run)
 
         def kill_until_snapshot():
-            for pid in set(workers_of(run)) - set(others):
+            for pid in set(node_processes_of(run)) - set(others):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
             # The second snapshot ensures that events follow the first.
@@ -349,10 +349,10 @@ def test_process_that_pauses_briefly_is_not_evicted_by_default(sandbox):
     sandbox.train("tiny", *settings, out="reference")
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=4)
-        worker = workers_of(run)[1]
-        os.kill(worker, signal.SIGSTOP)
+        node_pid = node_processes_of(run)[1]
+        os.kill(node_pid, signal.SIGSTOP)
         time.sleep(3)
-        os.kill(worker, signal.SIGCONT)
+        os.kill(node_pid, signal.SIGCONT)
         assert run.wait(120) == 0
     assert summary(sandbox)["status"] == "ok"
     assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]

@@ -14,7 +14,7 @@ import pytest
 from safetensors.torch import load_file
 from torch.testing import assert_close
 
-from faults.test_recovery import in_processes, running, wait_for_snapshots, workers_of
+from faults.test_recovery import in_processes, node_processes_of, running, wait_for_snapshots
 from tasks import replicas
 
 ALLREDUCE = "protocol.name=allreduce_sgd"
@@ -313,7 +313,7 @@ def test_a_killed_process_rejoins_the_ring(sandbox):
     settings = [ALLREDUCE, *STATEFUL, "training.epochs=40", "compute.delay=20ms"]
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
-        os.kill(workers_of(run)[1], signal.SIGKILL)
+        os.kill(node_processes_of(run)[1], signal.SIGKILL)
         assert run.wait(120) == 0
     assert "killed by signal 9" in summary(sandbox)["views"][0]["cause"]
     assert_identical(sandbox, range(5))

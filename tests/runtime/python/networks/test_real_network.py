@@ -12,13 +12,13 @@ from faults.test_recovery import (
     FIRST_SNAPSHOT,
     assert_verifies,
     fork,
+    node_processes_of,
     query,
     results,
     running,
     summary,
     wait_for,
     wait_for_snapshots,
-    workers_of,
 )
 
 SCENARIO = """
@@ -193,7 +193,7 @@ def test_restarted_process_ignores_the_tickets_of_its_predecessor(box):
 
     with running(box, *arguments(THREE, *settings)) as run:
         wait_for(has_sent, run)
-        os.kill(workers_of(run)[1], signal.SIGKILL)
+        os.kill(node_processes_of(run)[1], signal.SIGKILL)
         assert run.wait(120) == 0
     assert "rejoining" in summary(box)["views"][-1]["cause"]
     assert summary(box)["lost_nodes"] == []

@@ -75,7 +75,7 @@ def check_peak(box, command, hosts=lambda run: [process_tree(run)]):
     assert summary(box)["peak_memory_bytes"] == pytest.approx(max(measured), rel=0.2)
 
 
-def test_peak_counts_forked_workers_but_their_data_once(box):
+def test_peak_counts_forked_processes_but_their_data_once(box):
     check_peak(box, arguments("--processes=2", *SLOW, LARGE_DATA, "model.hidden=[20000]"))
 
 

@@ -129,7 +129,7 @@ def test_one_command_uses_the_code_of_each_run(box):
         assert f"{float(row['test_loss']):.4f}" in output
 
 
-def test_worker_processes_resume_with_the_copies(sandbox):
+def test_node_processes_resume_with_the_copies(sandbox):
     create_project(sandbox)
     sandbox.train("s", flags=["--processes=2"])
     write(sandbox, dict.fromkeys(FILES, EDITED))

@@ -12,7 +12,7 @@ import torch
 from safetensors.numpy import save_file
 
 from conftest import Sandbox, reserved_address
-from faults.test_recovery import running, wait_for, wait_for_snapshots, workers_of
+from faults.test_recovery import node_processes_of, running, wait_for, wait_for_snapshots
 
 SIZES = [40, 12, 25]
 CLASSES = [[0, 1, 2], [2], [1, 2]]
@@ -220,7 +220,7 @@ def test_restarted_process_reloads_its_own_data(silos):
     views = silos.head.path / "out" / "views.csv"
     with silos.joined() as agents, silos.running(*settings) as run:
         wait_for_snapshots(silos.head, run, 3)
-        os.kill(workers_of(agents["c"])[0], signal.SIGKILL)
+        os.kill(node_processes_of(agents["c"])[0], signal.SIGKILL)
         wait_for(lambda: "node 1 rejoining" in views.read_text(), run)
         wait_for_snapshots(silos.head, run, 3)
         run.send_signal(signal.SIGINT)

@@ -54,7 +54,7 @@ def wide():
 
 
 def only_at_head():
-    """Fails to load in worker processes."""
+    """Fails to load in node processes."""
     head = Path("head")
     client = Path(f"/proc/{os.getppid()}/comm").read_text()  # "caps:PID"
     if not head.exists():

@@ -11,7 +11,14 @@ import pytest
 from safetensors.torch import load_file
 from torch.testing import assert_close
 
-from faults.test_recovery import log_of, query, running, wait_for, wait_for_snapshots, workers_of
+from faults.test_recovery import (
+    log_of,
+    node_processes_of,
+    query,
+    running,
+    wait_for,
+    wait_for_snapshots,
+)
 from tasks import loaders
 
 FEDAVG = "protocol={name='fedavg', local_steps=3, clients_per_round=2}"
@@ -154,7 +161,7 @@ def test_a_restarted_process_does_not_repeat_its_stream(sandbox):
     (sandbox.path / "seen").touch()
     with running(sandbox, *flags, *(f"--set={x}" for x in settings)) as run:
         wait_for(lambda: len(seen_by_node_1(sandbox)) > 40, run)
-        os.kill(workers_of(run)[1], signal.SIGKILL)
+        os.kill(node_processes_of(run)[1], signal.SIGKILL)
         wait_for(lambda: "node 1 begins in view" in log_of(sandbox), run)
         count = len(seen_by_node_1(sandbox))
         wait_for(lambda: len(seen_by_node_1(sandbox)) > count + 40, run)
@@ -171,7 +178,7 @@ def test_a_snapshot_of_a_lost_or_restarted_node_keeps_its_stream_position(sandbo
     flags = ["--scenario=ring.toml", "--out=out", "--processes=3", "--threads=1"]
     with running(sandbox, *flags, *(f"--set={x}" for x in settings)) as run:
         wait_for(lambda: "view 1" in log_of(sandbox), run)
-        os.kill(workers_of(run)[1], signal.SIGKILL)
+        os.kill(node_processes_of(run)[1], signal.SIGKILL)
         wait_for_snapshots(sandbox, run, 3, count=100)
     sandbox.command("merge", *sorted(sandbox.path.glob("out/part-*.caps")), "--out=out/run.caps")
     recording = sandbox.path / "out/run.caps"

@@ -119,7 +119,7 @@ std::chrono::nanoseconds shortest_failure_timeout(const run_plan& plan) {
            : plan.membership->deadline;
 }
 
-/// Waits until the other workers can reach this one, or the run is over.
+/// Waits until the other node processes can reach this one, or the run is over.
 /// @param peers null if all processes are local
 void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
                      std::shared_ptr<const peer_connections> peers,
@@ -137,9 +137,9 @@ void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
 }
 
 data_plane::settings
-worker_data_plane_settings(const run_plan& plan, const launch_spec& spec,
-                           const std::shared_ptr<peer_connections>& peers,
-                           const std::shared_ptr<run_outcome_latch>& over) {
+node_data_plane_settings(const run_plan& plan, const launch_spec& spec,
+                         const std::shared_ptr<peer_connections>& peers,
+                         const std::shared_ptr<run_outcome_latch>& over) {
   auto head = spec.placement.processes();
   data_plane::settings result;
   for (auto socket : spec.sockets)
@@ -152,11 +152,11 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& spec,
   }
   result.head = head;
   result.limits = limits_of(plan, spec.placement, spec.process);
-  result.authorize
-    = [where = spec.placement](size_t process, node_id from, node_id to,
-                               const caf::message& content) {
-        return authorization_error_at_worker(where, process, from, to, content);
-      };
+  result.authorize = [where = spec.placement](size_t process, node_id from,
+                                              node_id to,
+                                              const caf::message& content) {
+    return authorization_error_at_process(where, process, from, to, content);
+  };
   result.broken = [over, head](size_t process, const std::string& text) {
     auto peer_name = process == head ? std::string{"the head of the run"}
                                      : fmt::format("process {}", process);
@@ -164,7 +164,7 @@ worker_data_plane_settings(const run_plan& plan, const launch_spec& spec,
                fmt::format("{}: {}", peer_name, text)});
   };
   result.closed = [over, head](size_t process) {
-    // The head detects the loss of other workers.
+    // The head detects the loss of other node processes.
     if (process == head)
       over->set({static_cast<int32_t>(exit_code::lost),
                  "lost the connection to the head of the run"});
@@ -305,8 +305,8 @@ void fail_run_after_crash(const caf::actor& head,
 
 } // namespace
 
-run_end run_worker_process(const run_plan& plan, const run_settings& settings,
-                           const launch_spec& spec, event_sink* events) {
+run_end run_node_process(const run_plan& plan, const run_settings& settings,
+                         const launch_spec& spec, event_sink* events) {
   auto process = spec.process;
   auto head = spec.placement.processes();
   // Actors, network and clocks need threads in addition to the compute threads.
@@ -333,7 +333,7 @@ run_end run_worker_process(const run_plan& plan, const run_settings& settings,
         spec, neighbors_of(plan, spec.placement, process),
         shortest_failure_timeout(plan));
     auto plane = std::make_shared<data_plane>(
-      system, worker_data_plane_settings(plan, spec, peers, over));
+      system, node_data_plane_settings(plan, spec, peers, over));
     auto actors = here.spawn(peers_of(system, plan, spec, plane));
     const auto& nodes = actors.local_nodes();
     if (spec.incarnation > 0)

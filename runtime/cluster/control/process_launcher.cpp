@@ -1,4 +1,4 @@
-#include "runtime/cluster/control/worker_launcher.hpp"
+#include "runtime/cluster/control/process_launcher.hpp"
 
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
@@ -21,7 +21,7 @@ failure_detector make_failure_detector(caf::timespan timeout) {
   return timeout.count() > 0 ? failure_detector{timeout} : failure_detector{};
 }
 
-unique_fd worker_launcher::connect(const launch_spec& spec, uint32_t peer) {
+unique_fd process_launcher::connect(const launch_spec& spec, uint32_t peer) {
   if (spec.incarnation == 0 && peer < spec.process)
     return std::move(reserved_[{spec.process, peer}]);
   auto pair = make_socket_pair(SOCK_STREAM, socket_purpose);
@@ -29,16 +29,16 @@ unique_fd worker_launcher::connect(const launch_spec& spec, uint32_t peer) {
     reserved_[{peer, spec.process}] = std::move(pair.remote);
     return std::move(pair.local);
   }
-  auto i = workers_.find(peer);
+  auto i = launched_.find(peer);
   auto sent
-    = i != workers_.end()
+    = i != launched_.end()
       && send_fd(i->second.streams.get(), pair.remote.get(), spec.process);
   return sent ? std::move(pair.local) : unique_fd{};
 }
 
 child_process
-worker_launcher::start(const launch_request& request,
-                       const std::filesystem::path& scenario_file) {
+process_launcher::start(const launch_request& request,
+                        const std::filesystem::path& scenario_file) {
   auto detector = make_failure_detector(request.failure_timeout);
   if (settings_.forkserver)
     try {
@@ -50,14 +50,14 @@ worker_launcher::start(const launch_request& request,
     } catch (const error&) {
       settings_.forkserver.reset();
     }
-  return spawn_worker_process(scenario_file, request.threads, request.spec,
-                              detector);
+  return spawn_node_process(scenario_file, request.threads, request.spec,
+                            detector);
 }
 
-void worker_launcher::launch(launch_request request,
-                             const std::filesystem::path& scenario_file) {
+void process_launcher::launch(launch_request request,
+                              const std::filesystem::path& scenario_file) {
   auto& spec = request.spec;
-  workers_.erase(spec.process);
+  launched_.erase(spec.process);
   std::vector<unique_fd> sockets(spec.placement.processes());
   unix_socket_pair streams;
   if (!spec.network) {
@@ -74,28 +74,29 @@ void worker_launcher::launch(launch_request request,
   spec.sockets.clear();
   for (const auto& socket : sockets)
     spec.sockets.push_back(socket.get());
-  workers_.emplace(spec.process,
-                   worker{start(request, scenario_file), spec.incarnation,
-                          std::move(streams.local),
-                          scenario_file.parent_path() / exit_reason_file});
+  launched_.emplace(
+    spec.process,
+    launched_process{start(request, scenario_file), spec.incarnation,
+                     std::move(streams.local),
+                     scenario_file.parent_path() / exit_reason_file});
   if (head.local)
     settings_.attach(spec.process,
                      std::make_unique<plain_stream>(head.local.release()));
 }
 
-void worker_launcher::kill(uint32_t process) {
-  if (auto i = workers_.find(process); i != workers_.end())
+void process_launcher::kill(uint32_t process) {
+  if (auto i = launched_.find(process); i != launched_.end())
     i->second.child.finish({});
 }
 
-void worker_launcher::kill_all(std::chrono::milliseconds grace) {
-  for (auto& [process, x] : workers_)
+void process_launcher::kill_all(std::chrono::milliseconds grace) {
+  for (auto& [process, x] : launched_)
     x.child.finish(grace);
 }
 
-std::vector<process_exited> worker_launcher::take_exited() {
+std::vector<process_exited> process_launcher::take_exited() {
   std::vector<process_exited> result;
-  for (auto& [process, x] : workers_) {
+  for (auto& [process, x] : launched_) {
     auto reason = x.child.loss();
     if (!reason)
       continue;
@@ -107,7 +108,7 @@ std::vector<process_exited> worker_launcher::take_exited() {
                       x.child.failed(), x.child.silent_for()});
   }
   for (const auto& x : result)
-    workers_.erase(x.process);
+    launched_.erase(x.process);
   return result;
 }
 

@@ -17,12 +17,12 @@ namespace caps {
 /// Returns the detector for a heartbeat timeout; zero selects an adaptive one.
 failure_detector make_failure_detector(caf::timespan timeout);
 
-/// Starts the worker processes of one host and kills them on destruction.
+/// Starts the node processes of one host and kills them on destruction.
 ///
 /// If all processes of the run are on this host, it connects them in a full
 /// mesh of unnamed Unix sockets, so no other process can connect or eavesdrop.
 /// The kernel kills the processes when the thread that started them exits.
-class worker_launcher {
+class process_launcher {
 public:
   struct settings {
     /// For fast startup; may be null.
@@ -32,7 +32,7 @@ public:
     std::function<void(size_t process, std::unique_ptr<byte_stream>)> attach;
   };
 
-  explicit worker_launcher(settings all = {}) : settings_(std::move(all)) {}
+  explicit process_launcher(settings all = {}) : settings_(std::move(all)) {}
 
   /// Starts a process, replacing its earlier incarnation. The first
   /// incarnations must be launched in ascending order.
@@ -49,10 +49,10 @@ public:
   /// Returns each process that has exited or timed out, once.
   std::vector<process_exited> take_exited();
 
-  bool empty() const noexcept { return workers_.empty(); }
+  bool empty() const noexcept { return launched_.empty(); }
 
 private:
-  struct worker {
+  struct launched_process {
     child_process child;
     uint32_t incarnation;
     /// The other end of `launch_spec::streams`.
@@ -67,7 +67,7 @@ private:
                       const std::filesystem::path& scenario_file);
 
   settings settings_;
-  std::map<uint32_t, worker> workers_;
+  std::map<uint32_t, launched_process> launched_;
   /// Sockets for processes that are not launched yet, by process and peer.
   std::map<std::pair<uint32_t, uint32_t>, unique_fd> reserved_;
 };
