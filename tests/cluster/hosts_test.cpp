@@ -95,11 +95,11 @@ std::vector<std::string> with_private_mount(const host_cluster& hosts,
                                             const std::string& mount) {
   std::vector<std::string> result{
     "/usr/bin/unshare", "--mount", "sh", "-c", mount + " && exec \"$@\"", "sh"};
-  auto trial = result;
-  trial.push_back("true");
+  auto dry_run = result;
+  dry_run.push_back("true");
   process_options here;
   here.folder = hosts / "";
-  if (process{trial, here}.wait().code == 0)
+  if (process{dry_run, here}.wait().code == 0)
     return result;
   report_skip("no permission to create a mount namespace");
   return {};

@@ -136,9 +136,9 @@ TEST_CASE("pods of a StatefulSet wait for runs", "[jobs][long]") {
     "sh"};
   process_options here;
   here.folder = all.sandbox.path();
-  auto trial = in_pod;
-  trial.push_back("true");
-  if (process{trial, here}.wait().code != 0) {
+  auto dry_run = in_pod;
+  dry_run.push_back("true");
+  if (process{dry_run, here}.wait().code != 0) {
     report_skip("no permission to create a mount namespace");
     return;
   }

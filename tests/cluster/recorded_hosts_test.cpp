@@ -74,9 +74,9 @@ TEST_CASE("clock offsets between hosts are corrected",
   const host_cluster::place an_hour_ahead{"/usr/bin/unshare", "--fork",
                                           "--time", "--monotonic", "3600"};
   host_cluster hosts;
-  auto trial = an_hour_ahead;
-  trial.push_back("true");
-  if (process{trial, {}}.wait().code != 0) {
+  auto dry_run = an_hour_ahead;
+  dry_run.push_back("true");
+  if (process{dry_run, {}}.wait().code != 0) {
     report_skip("no permission to create a time namespace");
     return;
   }

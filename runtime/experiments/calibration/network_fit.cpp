@@ -274,7 +274,7 @@ private:
 
   /// Returns the best of a few faster and slower links for each host that has
   /// the shared capacities.
-  /// @param reference the seconds per byte that the trials are multiples of
+  /// @param reference the seconds per byte that the candidates are multiples of
   candidate vary_hosts(const parameter_list& start, double reference) const {
     candidate result{start, unlimited};
     auto up = start.size(), down = up + 1;

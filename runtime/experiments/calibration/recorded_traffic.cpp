@@ -19,7 +19,7 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-/// Every trial of the fit replays all messages.
+/// Every evaluation of the fit replays all messages.
 constexpr size_t scored_messages_max = 600;
 constexpr size_t replayed_messages_max = 20'000;
 

@@ -67,10 +67,10 @@ const std::vector<variant> variants{
   {"gradient_tracking", true},
 };
 
-class trial final : public run_observer {
+class observed_run final : public run_observer {
 public:
   /// By default, inexact protocols get shards with a common minimizer.
-  trial(const variant& x, strings settings, bool non_iid = false) {
+  observed_run(const variant& x, strings settings, bool non_iid = false) {
     settings.push_back("protocol.name=" + x.protocol);
     settings.insert(settings.end(), x.settings.begin(), x.settings.end());
     if (x.protocol == "dsgd") // needs lr L < 1 + the lowest eigenvalue of W
@@ -141,7 +141,7 @@ TEST_CASE("survivors reach the minimizer of their data", "[dropped_neighbor]") {
   for (const auto& x : matrix_cases(3, variants)) {
     CAPTURE(x.protocol, x.settings);
     // With jitter, timeouts also spread to the edges between survivors.
-    trial got{x, {crash, "link.latency=2ms", "link.jitter=1ms"}};
+    observed_run got{x, {crash, "link.latency=2ms", "link.jitter=1ms"}};
     CHECK(got.error({0, 1, 3}) < 1e-4);
   }
 }
@@ -169,7 +169,7 @@ TEST_CASE("a crash is detected without a barrier", "[dropped_neighbor]") {
   std::string mode = GENERATE("async", "overlap");
   for (const auto& x : matrix_cases(5, variants_in(mode))) {
     CAPTURE(x.protocol, x.settings);
-    trial got{x, {crash}};
+    observed_run got{x, {crash}};
     CHECK_THAT(got.log, contains("node 3 stops waiting for node 2"));
     CHECK(got.error({0, 1, 3}) < 1e-4);
   }
@@ -177,26 +177,26 @@ TEST_CASE("a crash is detected without a barrier", "[dropped_neighbor]") {
 
 TEST_CASE("a neighbor that never sends is dropped before the timeout",
           "[dropped_neighbor]") {
-  trial got{{"dsgd"},
-            {"communication.mode=overlap", "communication.timeout=100s",
-             "fault=[{node=2, at='5ms'}]", "training.epochs=400"}};
+  observed_run got{{"dsgd"},
+                   {"communication.mode=overlap", "communication.timeout=100s",
+                    "fault=[{node=2, at='5ms'}]", "training.epochs=400"}};
   CHECK(got.error({0, 1, 3}) < 1e-4);
 }
 
 TEST_CASE("a short run in which no message arrives is degraded",
           "[dropped_neighbor]") {
-  trial got{{"dsgd"},
-            {"communication.mode=overlap", "communication.timeout=100s",
-             "link.message_loss=1", "training.epochs=30"}};
+  observed_run got{{"dsgd"},
+                   {"communication.mode=overlap", "communication.timeout=100s",
+                    "link.message_loss=1", "training.epochs=30"}};
   CHECK_THAT(got.log,
              contains("node 3 finishes without any message from node 2"));
   CHECK(got.severity == event_severity::degraded);
 }
 
 TEST_CASE("a responder detects a crashed initiator", "[dropped_neighbor]") {
-  trial got{{"dsgd"},
-            {crash, "communication={mode='async', kind='round'}",
-             "communication.positions=[0,1,0, 1,2,0, 2,3,0, 3,0,0]"}};
+  observed_run got{{"dsgd"},
+                   {crash, "communication={mode='async', kind='round'}",
+                    "communication.positions=[0,1,0, 1,2,0, 2,3,0, 3,0,0]"}};
   CHECK_THAT(got.log, contains("node 3 stops waiting for node 2: no message"));
   CHECK(got.error({0, 1, 3}) < 1e-4);
 }
@@ -207,7 +207,7 @@ TEST_CASE("duals recover from a partition without a barrier",
     if (!x.exact)
       continue;
     CAPTURE(x.protocol, x.settings);
-    trial got{
+    observed_run got{
       x,
       {"fault=[{kind='partition', nodes=[2], at='45ms', duration='600ms'}]",
        "membership.failure_timeout=1000s"}};
@@ -218,14 +218,15 @@ TEST_CASE("duals recover from a partition without a barrier",
 TEST_CASE("a dropped neighbor counts again after it returns",
           "[dropped_neighbor]") {
   for (const auto& x : matrix_cases(6, variants)) {
-    auto undisturbed = x.exact ? 0 : trial{x, {}, true}.error({0, 1, 2, 3});
+    auto undisturbed
+      = x.exact ? 0 : observed_run{x, {}, true}.error({0, 1, 2, 3});
     for (std::string kind : {"pause", "partition"}) {
       CAPTURE(kind, x.protocol, x.settings);
-      trial got{x,
-                {"fault=[{kind='" + kind
-                   + "', nodes=[2], at='45ms', duration='600ms'}]",
-                 "membership.failure_timeout=1000s"},
-                true};
+      observed_run got{x,
+                       {"fault=[{kind='" + kind
+                          + "', nodes=[2], at='45ms', duration='600ms'}]",
+                        "membership.failure_timeout=1000s"},
+                       true};
       if (kind == "pause")
         CHECK_THAT(got.log, contains("node 2 is responding again"));
       CHECK(got.error({0, 1, 2, 3}) < 1.5 * undisturbed + 1e-4);
@@ -240,7 +241,7 @@ TEST_CASE("lost messages leave no lasting error", "[dropped_neighbor]") {
     if (x.protocol == "push_sum") // The published step needs reliable links.
       x.settings.push_back("protocol.step_on=ratio");
     CAPTURE(loss, x.protocol, x.settings);
-    trial got{
+    observed_run got{
       x, {"edge=[{from=1, to=2, " + loss + "}]", "communication.max_missed=5"}};
     CHECK(got.error({0, 1, 2, 3}) < 1e-4);
   }
@@ -251,8 +252,9 @@ TEST_CASE("slow and finished neighbors are not dropped", "[dropped_neighbor]") {
   std::string delay
     = GENERATE("node=[{id=2, slowdown=40}]", "link.latency=500ms");
   CAPTURE(mode, delay);
-  CHECK(trial{{"dsgd"},
-              {"communication.mode=" + mode, "communication.timeout=2s", delay}}
+  CHECK(observed_run{
+          {"dsgd"},
+          {"communication.mode=" + mode, "communication.timeout=2s", delay}}
           .log
         == "");
 }
@@ -260,7 +262,7 @@ TEST_CASE("slow and finished neighbors are not dropped", "[dropped_neighbor]") {
 TEST_CASE("a late neighbor degrades a run only if it is given up",
           "[dropped_neighbor]") {
   auto pause_with = [](const std::string& timeout) {
-    return trial{
+    return observed_run{
       {"dsgd"},
       {"communication.mode=overlap", "communication.timeout=" + timeout,
        "fault=[{kind='pause', nodes=[2], at='45ms', duration='600ms'}]",

@@ -51,7 +51,7 @@ def protocols():
     return sorted({*(entry["name"] for entry in listed), *SETTINGS} - PROGRAMS)
 
 
-class Trial:
+class Experiment:
     """Trains one protocol for 40 steps or 4 rounds."""
 
     def __init__(self, sandbox, protocol):
@@ -87,59 +87,61 @@ def are_equal(a, b):
     return bool(a) and a.keys() == b.keys() and all(np.array_equal(a[key], b[key]) for key in a)
 
 
-def compression(trial, **options):
+def compression(experiment, **options):
     large = ["model.hidden=[64]"]
-    if trial.protocol == "noloco":  # the first message to each partner is not compressed
+    if experiment.protocol == "noloco":  # the first message to each partner is not compressed
         large.append("protocol.local_steps=2")
-    if trial.train(*large, "protocol.compressor='top_k'", "protocol.ratio=0.05", **options):
-        trial.train(*large, "protocol.compressor='none'", out="plain")
-        assert trial.bytes_sent("out") < 0.9 * trial.bytes_sent("plain")
+    if experiment.train(*large, "protocol.compressor='top_k'", "protocol.ratio=0.05", **options):
+        experiment.train(*large, "protocol.compressor='none'", out="plain")
+        assert experiment.bytes_sent("out") < 0.9 * experiment.bytes_sent("plain")
 
 
-def robust_aggregation(trial, **options):
-    if robust := trial.train("protocol.aggregation='median'", **options):
-        assert not are_equal(robust, trial.train(out="plain"))
+def robust_aggregation(experiment, **options):
+    if robust := experiment.train("protocol.aggregation='median'", **options):
+        assert not are_equal(robust, experiment.train(out="plain"))
 
 
-def buffers(trial):
-    weights = trial.train("model.batch_norm=true")
+def buffers(experiment):
+    weights = experiment.train("model.batch_norm=true")
     means = [tensor for (_, key), tensor in weights.items() if "running_mean" in key]
     assert means
     assert all(abs(mean).sum() > 0 for mean in means)
 
 
-def personal_layers(trial):
+def personal_layers(experiment):
     """Each node trains and saves a head of its own, and sends less."""
     model = "model={name='mlp', hidden=[6], batch_norm=true}"
-    weights = trial.train(model, "model.tensors={'fc2.*'='personal', 'role:norm*'='personal'}")
+    weights = experiment.train(model, "model.tensors={'fc2.*'='personal', 'role:norm*'='personal'}")
     for name in "fc2.weight", "bn1.weight", "bn1.running_mean":
         assert len({weights[f"{node}.safetensors", name].tobytes() for node in range(6)}) == 6
-    trial.train(model, out="plain")
-    assert trial.bytes_sent("out") < trial.bytes_sent("plain")
+    experiment.train(model, out="plain")
+    assert experiment.bytes_sent("out") < experiment.bytes_sent("plain")
 
 
-def message_loss(trial):
-    lossy = trial.train("link.message_loss=0.1")
+def message_loss(experiment):
+    lossy = experiment.train("link.message_loss=0.1")
     assert lossy
-    if trial.protocol in LOSSLESS:
-        assert are_equal(lossy, trial.train(out="plain"))
+    if experiment.protocol in LOSSLESS:
+        assert are_equal(lossy, experiment.train(out="plain"))
 
 
-def restart(trial):
-    minimum = ["protocol.min_workers=1"] if "min_workers" in options_of(trial.protocol) else []
-    assert trial.train("fault=[{kind='restart', node=1, at='55ms', duration='40ms'}]", *minimum)
-    trial.sandbox.command("replay", "out/run.caps", "--verify")
+def restart(experiment):
+    minimum = ["protocol.min_workers=1"] if "min_workers" in options_of(experiment.protocol) else []
+    assert experiment.train(
+        "fault=[{kind='restart', node=1, at='55ms', duration='40ms'}]", *minimum
+    )
+    experiment.sandbox.command("replay", "out/run.caps", "--verify")
 
 
-def fork(trial):
-    whole = trial.train("recording.snapshot_every=1")
-    trial.sandbox.command("fork", "out/run.caps", "--at=60", "--out=fork")
-    assert are_equal(trial.weights("fork"), whole)
+def fork(experiment):
+    whole = experiment.train("recording.snapshot_every=1")
+    experiment.sandbox.command("fork", "out/run.caps", "--at=60", "--out=fork")
+    assert are_equal(experiment.weights("fork"), whole)
 
 
-def processes(trial):
-    assert trial.train(flags=["--processes=2"])
-    trial.sandbox.command("replay", "out/run.caps", "--verify")
+def processes(experiment):
+    assert experiment.train(flags=["--processes=2"])
+    experiment.sandbox.command("replay", "out/run.caps", "--verify")
 
 
 FEATURES = [
@@ -223,9 +225,9 @@ def test_the_published_table_is_current():
 @pytest.mark.parametrize("protocol", protocols())
 def test_pair(sandbox, protocol, feature):
     if footnote(protocol, feature):
-        feature(Trial(sandbox, protocol), code=2)
+        feature(Experiment(sandbox, protocol), code=2)
     else:
-        feature(Trial(sandbox, protocol))
+        feature(Experiment(sandbox, protocol))
 
 
 if __name__ == "__main__":

@@ -201,7 +201,7 @@ def declared_weights(protocol, case):
     return weights / weights.sum()
 
 
-class Trial:
+class Experiment:
     """Runs a case, and measures the largest error of a node's weight in the mean model."""
 
     def __init__(self, sandbox, protocol, case):
@@ -236,17 +236,17 @@ class Trial:
 
 
 def check(sandbox, protocol, case):
-    trial = Trial(sandbox, protocol, case)
-    if trial.is_refused:
-        assert case, trial.output
-    elif trial.warns:
-        assert max(trial.error, trial.buffer_error) > TOLERANCE / 10, trial.output
-        if f"{WARNING} of the averaged buffers" in trial.output:
-            assert trial.error < TOLERANCE
+    experiment = Experiment(sandbox, protocol, case)
+    if experiment.is_refused:
+        assert case, experiment.output
+    elif experiment.warns:
+        assert max(experiment.error, experiment.buffer_error) > TOLERANCE / 10, experiment.output
+        if f"{WARNING} of the averaged buffers" in experiment.output:
+            assert experiment.error < TOLERANCE
     else:
-        assert trial.error < TOLERANCE
-        assert trial.buffer_error < TOLERANCE
-        assert trial.spread < 0.6  # without communication, it is 0.8
+        assert experiment.error < TOLERANCE
+        assert experiment.buffer_error < TOLERANCE
+        assert experiment.spread < 0.6  # without communication, it is 0.8
 
 
 def test_every_protocol_is_in_the_published_table():
@@ -281,9 +281,9 @@ def test_options_and_conditions(sandbox, protocol, case):
     ids=to_toml,
 )
 def test_a_remedy_removes_the_bias_and_the_warning(sandbox, protocol, case, remedy):
-    biased = Trial(sandbox, protocol, case)
+    biased = Experiment(sandbox, protocol, case)
     assert biased.warns
     assert biased.error > TOLERANCE
-    repaired = Trial(sandbox, protocol, case | remedy)
+    repaired = Experiment(sandbox, protocol, case | remedy)
     assert not repaired.warns
     assert max(repaired.error, repaired.buffer_error) < TOLERANCE

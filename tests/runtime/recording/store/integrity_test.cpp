@@ -149,7 +149,7 @@ TEST_CASE("a recording with a modified schema is rejected", "[integrity]") {
 }
 
 TEST_CASE("bit flips and truncation are detected or harmless", "[integrity]") {
-  // Set CAPS_FLIPS=10000 for more trials.
+  // Set CAPS_FLIPS=10000 for more flips.
   auto wanted = std::getenv("CAPS_FLIPS");
   auto flips = wanted != nullptr ? std::atoi(wanted) : 500;
   cli_sandbox folder;
