@@ -43,9 +43,10 @@ constexpr Word ordered(Word bits) {
   return bits ^ (sign_mask(bits) | sign_bit<Word>);
 }
 
+/// The inverse of `ordered`.
 template <class Word>
-constexpr Word unordered(Word x) {
-  return x ^ (~sign_mask(x) | sign_bit<Word>);
+constexpr Word unordered(Word rank) {
+  return rank ^ (~sign_mask(rank) | sign_bit<Word>);
 }
 
 /// Maps small differences of either sign to small unsigned integers.
@@ -55,9 +56,9 @@ constexpr Word zigzag_encode(Word difference) {
 }
 
 template <class Word>
-constexpr Word zigzag_decode(Word x) {
-  auto sign = (x & 1) != 0 ? ~Word{0} : Word{0};
-  return (x >> 1) ^ sign;
+constexpr Word zigzag_decode(Word code) {
+  auto sign = (code & 1) != 0 ? ~Word{0} : Word{0};
+  return (code >> 1) ^ sign;
 }
 
 template <class Word>
@@ -142,18 +143,22 @@ void append_planes(std::span<const std::byte> bytes,
   frame.append(bytes.subspan(words * sizeof(Word)));
 }
 
+/// Reverses `append_planes`, and returns the original bytes.
 template <class Word>
 std::string from_planes(const std::string& planes,
                         std::span<const std::byte> base) {
   auto words = planes.size() / sizeof(Word);
+  // Starting from a copy keeps a trailing partial word, which was not encoded.
   std::string result = planes;
   for (size_t i = 0; i < words; ++i) {
-    Word x = 0;
+    Word word = 0;
     for (size_t k = 0; k < sizeof(Word); ++k)
-      x |= static_cast<Word>(static_cast<unsigned char>(planes[k * words + i]))
+      word
+        |= static_cast<Word>(static_cast<unsigned char>(planes[k * words + i]))
            << (8 * k);
-    x = unordered<Word>(ordered(word_at<Word>(base, i)) + zigzag_decode(x));
-    std::memcpy(result.data() + i * sizeof(Word), &x, sizeof(Word));
+    word
+      = unordered<Word>(ordered(word_at<Word>(base, i)) + zigzag_decode(word));
+    std::memcpy(result.data() + i * sizeof(Word), &word, sizeof(Word));
   }
   return result;
 }
@@ -186,6 +191,8 @@ std::string delta_encode(std::span<const std::byte> bytes,
 std::string delta_decode(std::span<const std::byte> packed,
                          std::span<const std::byte> base, word_size word,
                          size_t bytes_max) {
+  // The frame comes from an untrusted file, so check its size before allocating
+  // that much memory.
   auto size = ZSTD_getFrameContentSize(packed.data(), packed.size());
   if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN)
     throw data_error("not a zstd frame with a known content size");

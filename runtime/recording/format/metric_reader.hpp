@@ -35,7 +35,8 @@ public:
   explicit metric_reader(recording_file& file);
 
   /// Reads only the metric `name`, for a curve. A value that combines several
-  /// nodes gets the time of its cut.
+  /// nodes, such as the consensus distance, gets the time at which the last of
+  /// them reached the evaluation (see `cut_times`).
   metric_reader(recording_file& file, const std::string& name);
 
   /// Returns `nullopt` after the last value.

@@ -81,7 +81,8 @@ struct state_curve {
 
 /// The protocol's own state at all nodes throughout a run.
 struct state_history {
-  /// A node with more events is sampled at every n-th, and at its last.
+  /// Limits the size of a curve. If a node has more events, its state is
+  /// sampled at every n-th event and at its last event.
   static constexpr int64_t points_per_node = 2000;
 
   std::map<std::string, state_curve> fields{};
@@ -108,8 +109,9 @@ struct expected_message {
   int64_t since = 0;
 };
 
-/// Interface for looking up node states in a recorded run. Implementations read
-/// snapshots or re-execute the recording.
+/// Gives the debugger and the viewer the state of a node at any event of a
+/// recorded run. `snapshot_states` reads stored snapshots, which is fast but
+/// finds only the states that were saved. `rerun_states` re-executes the run.
 class node_states {
 public:
   virtual ~node_states() = default;

@@ -12,6 +12,7 @@ namespace caps {
 
 namespace {
 
+/// The values that one SQL aggregate has collected for one group of rows.
 struct quantile_accumulator {
   std::vector<double> values;
   double percent = 50;
@@ -23,8 +24,8 @@ quantile_accumulator** slot_of(sqlite3_context* context, bool create) {
     context, create ? static_cast<int>(sizeof(quantile_accumulator*)) : 0));
 }
 
-bool is_number(sqlite3_value* x) {
-  auto type = sqlite3_value_type(x);
+bool is_number(sqlite3_value* value) {
+  auto type = sqlite3_value_type(value);
   return type == SQLITE_INTEGER || type == SQLITE_FLOAT;
 }
 
@@ -32,6 +33,7 @@ void fail(sqlite3_context* context, const char* description) {
   sqlite3_result_error(context, description, -1);
 }
 
+/// Called by SQLite for each row. No exception may pass through its C code.
 void step(sqlite3_context* context, int count, sqlite3_value** arguments) {
   auto slot = slot_of(context, true);
   if (slot == nullptr)
@@ -39,27 +41,29 @@ void step(sqlite3_context* context, int count, sqlite3_value** arguments) {
   try {
     if (*slot == nullptr)
       *slot = new quantile_accumulator;
-    auto& x = **slot;
+    auto& accumulator = **slot;
     if (count == 2) {
       auto percent = sqlite3_value_double(arguments[1]);
       if (!is_number(arguments[1]) || !(percent >= 0 && percent <= 100))
         return fail(context, "percentile(x, p) requires p between 0 and 100");
-      if (!x.values.empty() && percent != x.percent)
+      if (!accumulator.values.empty() && percent != accumulator.percent)
         return fail(context,
                     "percentile(x, p) requires the same p for all events");
-      x.percent = percent;
+      accumulator.percent = percent;
     }
     if (sqlite3_value_type(arguments[0]) == SQLITE_NULL)
       return;
     if (!is_number(arguments[0]))
       return fail(context, "median and percentile require numeric values");
-    x.values.push_back(sqlite3_value_double(arguments[0]));
+    accumulator.values.push_back(sqlite3_value_double(arguments[0]));
   } catch (const std::bad_alloc&) {
     sqlite3_result_error_nomem(context);
   }
 }
 
+/// Returns a percentile of `values`, which it reorders. They must not be empty.
 double quantile(std::vector<double>& values, double percent) {
+  // Only the two values around the position matter, so no full sort is needed.
   auto position = percent / 100 * static_cast<double>(values.size() - 1);
   auto whole = static_cast<std::ptrdiff_t>(position);
   auto at = values.begin() + whole;
@@ -71,15 +75,17 @@ double quantile(std::vector<double>& values, double percent) {
   return *at + fraction * (next - *at);
 }
 
+/// Called by SQLite once per group. Sets the result and frees the accumulator.
 void finish(sqlite3_context* context) {
   auto slot = slot_of(context, false);
   if (slot == nullptr || *slot == nullptr)
     return sqlite3_result_null(context);
-  std::unique_ptr<quantile_accumulator> x{*slot};
+  std::unique_ptr<quantile_accumulator> accumulator{*slot};
   *slot = nullptr;
-  if (x->values.empty())
+  if (accumulator->values.empty())
     return sqlite3_result_null(context);
-  sqlite3_result_double(context, quantile(x->values, x->percent));
+  sqlite3_result_double(context,
+                        quantile(accumulator->values, accumulator->percent));
 }
 
 } // namespace

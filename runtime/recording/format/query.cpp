@@ -7,8 +7,8 @@
 
 namespace caps {
 
-void query::closer::operator()(sqlite3_stmt* x) const {
-  sqlite3_finalize(x);
+void query::closer::operator()(sqlite3_stmt* statement) const {
+  sqlite3_finalize(statement);
 }
 
 void query::check(int code) const {
@@ -23,14 +23,14 @@ query::query(recording_file& file, const std::string& sql) : file_(file) {
   statement_.reset(statement);
 }
 
-query& query::bind(int64_t x) {
-  check(sqlite3_bind_int64(statement_.get(), ++bound_, x));
+query& query::bind(int64_t value) {
+  check(sqlite3_bind_int64(statement_.get(), ++bound_, value));
   return *this;
 }
 
-query& query::bind(const std::string& x) {
-  check(sqlite3_bind_text(statement_.get(), ++bound_, x.c_str(),
-                          static_cast<int>(x.size()), SQLITE_TRANSIENT));
+query& query::bind(const std::string& value) {
+  check(sqlite3_bind_text(statement_.get(), ++bound_, value.c_str(),
+                          static_cast<int>(value.size()), SQLITE_TRANSIENT));
   return *this;
 }
 

@@ -19,8 +19,8 @@ public:
   query(recording_file& file, const std::string& sql);
 
   /// Binds the next `?` parameter.
-  query& bind(int64_t x);
-  query& bind(const std::string& x);
+  query& bind(int64_t value);
+  query& bind(const std::string& value);
 
   /// Advances to the next row. Returns false at the end.
   bool next();
@@ -44,7 +44,7 @@ public:
 
 private:
   struct closer {
-    void operator()(sqlite3_stmt* x) const;
+    void operator()(sqlite3_stmt* statement) const;
   };
 
   /// Calls `recording_file::fail` unless `code` is `SQLITE_OK`.

@@ -105,6 +105,7 @@ recording_file::recording_file(std::filesystem::path path)
 }
 
 void recording_file::read() {
+  // The authorizer denies pragmas, so it comes after the calls that need them.
   guard_.prepare();
   read_header();
   check_schema();
@@ -126,11 +127,13 @@ bool recording_file::refresh() {
 }
 
 void recording_file::fail(const SQLite::Exception& e) const {
+  // If the guard aborted the query, report the cancellation or the timeout.
   guard_.check();
   auto code = e.getErrorCode() & 0xff;
   if (code == SQLITE_BUSY || code == SQLITE_LOCKED)
     throw error(fmt::format("{}: in use by another program: {}", path_.string(),
                             e.what()));
+  // These codes point to the SQL statement, which the user may have written.
   if (code == SQLITE_ERROR || code == SQLITE_AUTH || code == SQLITE_MISMATCH
       || code == SQLITE_RANGE || code == SQLITE_TOOBIG)
     throw input_error(e.what());
@@ -156,6 +159,8 @@ void recording_file::check_schema() {
     return data_error(
       fmt::format("{}: not a recording: {}", path_.string(), description));
   };
+  // Accept only the known tables and SQLite's automatic indexes. A view or a
+  // trigger could run SQL that the file's author chose.
   std::map<std::string, std::string, std::less<>> found;
   SQLite::Statement schema_objects{connection_,
                                    "SELECT type, name, sql FROM sqlite_master"};
@@ -191,9 +196,9 @@ void recording_file::check_version() {
 
 progress_unit recording_file::unit() {
   auto name = meta("progress_unit");
-  for (auto x : {progress_unit::step, progress_unit::round})
-    if (name == unit_name(x))
-      return x;
+  for (auto candidate : {progress_unit::step, progress_unit::round})
+    if (name == unit_name(candidate))
+      return candidate;
   return progress_unit::epoch;
 }
 
@@ -202,21 +207,21 @@ progress_unit recording_file::report_unit() {
 }
 
 std::optional<std::string> recording_file::meta(std::string_view key) {
-  query q{*this, "SELECT value FROM meta WHERE key = ?"};
-  q.bind(std::string{key});
-  if (!q.next() || q.is_null(0))
+  query row{*this, "SELECT value FROM meta WHERE key = ?"};
+  row.bind(std::string{key});
+  if (!row.next() || row.is_null(0))
     return std::nullopt;
-  return q.text(0);
+  return row.text(0);
 }
 
 void recording_file::read_nodes() {
-  query q{*this, "SELECT id, role, name, neighbours FROM node ORDER BY id"};
-  while (q.next()) {
-    recorded_node x;
-    x.id = q.integer(0).value_or(-1);
-    x.role = q.text(1);
-    x.name = q.text(2);
-    auto list = q.text(3);
+  query rows{*this, "SELECT id, role, name, neighbours FROM node ORDER BY id"};
+  while (rows.next()) {
+    recorded_node entry;
+    entry.id = rows.integer(0).value_or(-1);
+    entry.role = rows.text(1);
+    entry.name = rows.text(2);
+    auto list = rows.text(3);
     auto json = nlohmann::json::parse(list, nullptr, false);
     auto good = json.is_array()
                 && std::ranges::all_of(json, [](const nlohmann::json& id) {
@@ -225,10 +230,10 @@ void recording_file::read_nodes() {
     if (!good)
       throw data_error(fmt::format(
         "{}: corrupt: the neighbors of node {} are not a list of node ids",
-        path_.string(), x.id));
+        path_.string(), entry.id));
     for (const auto& id : json)
-      x.neighbors.push_back(id.get<int64_t>());
-    nodes_.push_back(std::move(x));
+      entry.neighbors.push_back(id.get<int64_t>());
+    nodes_.push_back(std::move(entry));
   }
 }
 
@@ -257,30 +262,31 @@ void recording_file::check_range() {
   if (first_ < 0 || last_ < first_ || last_ > number_max)
     fail();
   auto stride = std::max<int64_t>(1, (last_ - first_) / probes);
-  int64_t there = 0;
+  int64_t present = 0;
   int64_t missing = 0;
-  for (auto x = first_; x <= last_; x += stride) {
+  for (auto sequence = first_; sequence <= last_; sequence += stride) {
     query one{*this, "SELECT 1 FROM event WHERE sequence = ?1"};
-    one.bind(x);
-    ++(one.next() ? there : missing);
+    one.bind(sequence);
+    ++(one.next() ? present : missing);
   }
-  if (missing > there)
+  if (missing > present)
     fail();
 }
 
-void recording_file::end_at(const readable_rows& x) {
-  readable_ = x;
-  last_ = std::min(last_, std::max(x.events, first_ - 1));
+void recording_file::end_at(const readable_rows& rows) {
+  readable_ = rows;
+  last_ = std::min(last_, std::max(rows.events, first_ - 1));
   events_ = last_ - first_ + 1;
 }
 
 void recording_file::read_metrics() {
-  // The names per edge or layer have a dot, and must not displace the others.
-  query q{
+  // Metrics per edge or layer have a dot in their names, and can be numerous.
+  // Read them last, so that the limit on names drops them first.
+  query rows{
     *this,
     "SELECT DISTINCT name FROM metric ORDER BY instr(name, '.') > 0, name"};
-  while (metrics_.size() < metric_names_max && q.next())
-    metrics_.push_back(q.text(0));
+  while (metrics_.size() < metric_names_max && rows.next())
+    metrics_.push_back(rows.text(0));
   std::ranges::sort(metrics_);
 }
 

@@ -26,8 +26,8 @@ struct recorded_node {
   std::vector<int64_t> neighbors;
 };
 
-/// The last usable row id of each table. A resumed run copies no rows beyond
-/// these.
+/// The id of the last intact row of each table in a damaged recording. A
+/// resumed run copies no rows beyond these.
 struct readable_rows {
   int64_t events = INT64_MAX;
   int64_t metrics = INT64_MAX;
@@ -80,9 +80,9 @@ public:
   /// whether they changed.
   bool refresh();
 
-  /// Treats all rows after `x` as corrupt: `events` and `last` exclude them,
+  /// Treats all rows after `rows` as corrupt: `events` and `last` exclude them,
   /// and no run resumes from them.
-  void end_at(const readable_rows& x);
+  void end_at(const readable_rows& rows);
   const readable_rows& readable() const noexcept { return readable_; }
 
   /// Names of all metrics, in alphabetical order.

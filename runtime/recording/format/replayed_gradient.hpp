@@ -19,16 +19,19 @@ struct batch_result {
 
 /// How the gradient that a node used differs from the gradient of its batch.
 struct gradient_mismatch {
-  /// Of the used gradient's norm to the correct one's.
+  /// The norm of the gradient that was used, divided by the correct norm.
   double norm_ratio = 0;
   double cosine = 0;
   /// The layer with the largest difference.
   std::string layer;
 };
 
-/// A recorded gradient computation, recovered by re-execution. It holds the
-/// parameters at which the gradient was computed, and is valid as long as the
-/// `node_states` that returned it. Errors of the task propagate.
+/// Lets the debugger and the diagnosis examine one gradient computation of a
+/// recorded run, for example sample by sample. Re-execution recovers the batch
+/// and the parameters at which the gradient was computed.
+///
+/// The object is valid as long as the `node_states` that returned it.
+/// Exceptions from the task's code propagate to the caller.
 class replayed_gradient {
 public:
   virtual ~replayed_gradient() = default;

@@ -15,7 +15,8 @@
 namespace caps {
 
 /// Computes the chained checksum of a recording row from its columns and the
-/// previous row's checksum.
+/// previous row's checksum. The writer stores it with each row, so that readers
+/// can detect rows that were changed, removed or reordered.
 class row_digest {
 public:
   explicit row_digest(uint64_t before) { end_ = put_words(end_, before); }

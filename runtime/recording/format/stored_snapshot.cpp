@@ -74,6 +74,7 @@ private:
                   stored_snapshot& snapshot) {
     std::string base;
     if (encoding.base != 0) {
+      // A corrupt file must not cause a cycle or a deep recursion.
       if (encoding.base >= id)
         throw data_error(fmt::format("delta base {} is not an earlier snapshot",
                                      encoding.base));

@@ -22,8 +22,8 @@ prefetcher::~prefetcher() {
 void prefetcher::read(recording_file& file) {
   try {
     event_reader rows{file};
-    event_row x;
-    while (rows.next(x) && rows_.put(std::move(x))) {}
+    event_row event;
+    while (rows.next(event) && rows_.put(std::move(event))) {}
   } catch (...) {
     failure_ = std::current_exception();
   }
@@ -64,8 +64,8 @@ void async_writer::write(recording_writer& writer) {
   }
 }
 
-void async_writer::add(event_row x) {
-  if (!rows_.put(std::move(x)))
+void async_writer::add(event_row event) {
+  if (!rows_.put(std::move(event)))
     finish();
 }
 

@@ -23,8 +23,8 @@ template <class Row>
 class row_queue {
 public:
   /// Enqueues a row. Returns false if the consumer has canceled.
-  bool put(Row x) {
-    producer_batch_.push_back(std::move(x));
+  bool put(Row row) {
+    producer_batch_.push_back(std::move(row));
     return producer_batch_.size() < rows_in_batch || publish_batch();
   }
 
@@ -38,10 +38,10 @@ public:
   }
 
   /// Dequeues the next row. Returns false at the end of the stream.
-  bool take(Row& x) {
+  bool take(Row& row) {
     if (next_ == consumer_batch_.size() && !take_batch())
       return false;
-    x = std::move(consumer_batch_[next_++]);
+    row = std::move(consumer_batch_[next_++]);
     return true;
   }
 

@@ -35,13 +35,14 @@ struct offset_sample {
 };
 
 /// Returns the offset of clock b from the reference, given the offset `offset`
-/// of b from a and the offset `y` of a from the reference.
-clock_offset chained(const clock_offset& offset, const clock_offset& y) {
+/// of b from a and the offset `base` of a from the reference.
+clock_offset chained(const clock_offset& offset, const clock_offset& base) {
   auto result = offset;
   auto time_of_a = static_cast<double>(offset.at) - offset.offset;
-  result.offset += y.offset + y.drift * (time_of_a - static_cast<double>(y.at));
-  result.drift += y.drift;
-  result.uncertainty += y.uncertainty;
+  result.offset
+    += base.offset + base.drift * (time_of_a - static_cast<double>(base.at));
+  result.drift += base.drift;
+  result.uncertainty += base.uncertainty;
   return result;
 }
 
@@ -103,7 +104,8 @@ std::vector<int64_t> times_of(recording_part& part) {
 }
 
 /// Feeds all messages between different hosts into a `clock_alignment`.
-clock_alignment compare(const recording_part_list& parts, const part_hosts& all,
+clock_alignment compare(const recording_part_list& parts,
+                        const part_hosts& hosts,
                         const std::vector<std::vector<int64_t>>& times) {
   std::map<node_id, size_t> part_by_node;
   for (size_t i = 0; i < parts.size(); ++i)
@@ -118,10 +120,10 @@ clock_alignment compare(const recording_part_list& parts, const part_hosts& all,
       auto home = part_by_node.find(
         static_cast<node_id>(rows.integer(0).value_or(no_node)));
       auto cause = rows.integer(1).value_or(0);
-      if (home == part_by_node.end() || all.of(home->second) == all.of(to)
+      if (home == part_by_node.end() || hosts.of(home->second) == hosts.of(to)
           || cause < 1 || cause > std::ssize(times[home->second]))
         continue;
-      result.add(all.of(home->second), all.of(to),
+      result.add(hosts.of(home->second), hosts.of(to),
                  times[home->second][static_cast<size_t>(cause - 1)],
                  rows.integer(2).value_or(0));
     }
@@ -131,11 +133,11 @@ clock_alignment compare(const recording_part_list& parts, const part_hosts& all,
 
 /// Returns the time of each host's first event.
 std::vector<std::optional<int64_t>>
-first_times(const part_hosts& all,
+first_times(const part_hosts& hosts,
             const std::vector<std::vector<int64_t>>& times) {
-  std::vector<std::optional<int64_t>> result(all.count());
+  std::vector<std::optional<int64_t>> result(hosts.count());
   for (size_t i = 0; i < times.size(); ++i)
-    if (auto& first = result[all.of(i)]; !times[i].empty())
+    if (auto& first = result[hosts.of(i)]; !times[i].empty())
       first = std::min(first.value_or(times[i].front()), times[i].front());
   return result;
 }
@@ -178,22 +180,27 @@ void clock_alignment::add(size_t from, size_t to, int64_t sent,
 }
 
 std::optional<clock_offset> clock_alignment::fit(const delays_by_second& all) {
-  std::vector<offset_sample> seen;
+  // A measured delay is the latency plus the offset in one direction, and the
+  // latency minus the offset in the other. With equal latencies, half their
+  // difference is the offset, and their sum is the round-trip time.
+  std::vector<offset_sample> samples;
   min_delays over_all;
-  auto take = [](std::optional<int64_t>& to, std::optional<int64_t> x) {
-    if (x)
-      to = std::min(to.value_or(*x), *x);
+  auto take = [](std::optional<int64_t>& to, std::optional<int64_t> delay) {
+    if (delay)
+      to = std::min(to.value_or(*delay), *delay);
   };
-  for (const auto& [number, x] : all) {
-    take(over_all.outbound, x.outbound);
-    take(over_all.inbound, x.inbound);
-    if (x.outbound && x.inbound)
-      seen.push_back({number * one_second + one_second / 2,
-                      static_cast<double>(*x.outbound - *x.inbound) / 2,
-                      static_cast<double>(*x.outbound + *x.inbound)});
+  for (const auto& [number, delays] : all) {
+    take(over_all.outbound, delays.outbound);
+    take(over_all.inbound, delays.inbound);
+    if (delays.outbound && delays.inbound)
+      samples.push_back(
+        {number * one_second + one_second / 2,
+         static_cast<double>(*delays.outbound - *delays.inbound) / 2,
+         static_cast<double>(*delays.outbound + *delays.inbound)});
   }
   if (!over_all.outbound || !over_all.inbound)
     return std::nullopt;
+  // Start with a constant offset, from the fastest messages of the whole run.
   clock_offset result;
   auto middle = (all.begin()->first + all.rbegin()->first) / 2 * one_second;
   result.offset
@@ -201,27 +208,29 @@ std::optional<clock_offset> clock_alignment::fit(const delays_by_second& all) {
   result.uncertainty = std::max(
     0., static_cast<double>(*over_all.outbound + *over_all.inbound) / 2);
   result.at = middle + std::llround(result.offset);
-  if (seen.empty())
+  if (samples.empty())
     return result;
-  auto shortest = std::ranges::min(seen, {}, &offset_sample::round_trip);
-  std::erase_if(seen, [&](const offset_sample& x) {
-    return x.round_trip
+  // A slow round trip bounds the offset only loosely, so discard those samples.
+  auto shortest = std::ranges::min(samples, {}, &offset_sample::round_trip);
+  std::erase_if(samples, [&](const offset_sample& sample) {
+    return sample.round_trip
            > round_trip_factor_max * std::max(shortest.round_trip, 0.);
   });
-  if (seen.size() < fit_samples_min
-      || seen.back().at - seen.front().at < fit_duration_min)
+  if (samples.size() < fit_samples_min
+      || samples.back().at - samples.front().at < fit_duration_min)
     return result;
+  // Fit a least-squares line through the offsets. Its slope is the drift.
   double mean_at = 0, mean_offset = 0;
-  for (const auto& x : seen) {
-    mean_at += static_cast<double>(x.at - middle);
-    mean_offset += x.offset;
+  for (const auto& sample : samples) {
+    mean_at += static_cast<double>(sample.at - middle);
+    mean_offset += sample.offset;
   }
-  mean_at /= static_cast<double>(seen.size());
-  mean_offset /= static_cast<double>(seen.size());
+  mean_at /= static_cast<double>(samples.size());
+  mean_offset /= static_cast<double>(samples.size());
   double products = 0, squares = 0;
-  for (const auto& x : seen) {
-    auto time = static_cast<double>(x.at - middle) - mean_at;
-    products += time * (x.offset - mean_offset);
+  for (const auto& sample : samples) {
+    auto time = static_cast<double>(sample.at - middle) - mean_at;
+    products += time * (sample.offset - mean_offset);
     squares += time * time;
   }
   result.drift = std::clamp(products / squares, -drift_max, drift_max);
@@ -237,22 +246,24 @@ clock_alignment::offsets(size_t clocks) const {
   if (clocks == 0)
     return result;
   result[0] = clock_offset{};
+  // Not all hosts exchange messages with the reference host. Estimate each
+  // pair, then chain the pairs as in Dijkstra's shortest-path algorithm.
   std::map<std::pair<size_t, size_t>, clock_offset> offsets;
   for (const auto& [pair, all] : pairs_)
-    if (auto x = fit(all)) {
-      offsets[{pair.first, pair.second}] = *x;
-      offsets[{pair.second, pair.first}] = reversed(*x);
+    if (auto estimate = fit(all)) {
+      offsets[{pair.first, pair.second}] = *estimate;
+      offsets[{pair.second, pair.first}] = reversed(*estimate);
     }
   for (;;) {
     // Find the lowest-uncertainty edge from an aligned clock to an unaligned
     // one.
     std::optional<size_t> next;
     std::optional<clock_offset> best;
-    for (const auto& [pair, x] : offsets) {
+    for (const auto& [pair, edge] : offsets) {
       auto [from, to] = pair;
       if (from >= clocks || to >= clocks || !result[from] || result[to])
         continue;
-      auto candidate = chained(x, *result[from]);
+      auto candidate = chained(edge, *result[from]);
       if (!best || candidate.uncertainty < best->uncertainty) {
         best = candidate;
         next = to;
@@ -268,21 +279,21 @@ std::vector<clock_offset>
 part_clock_offsets(const recording_part_list& parts,
                    std::vector<std::string>& remarks) {
   std::vector<clock_offset> result(parts.size());
-  part_hosts all{parts};
-  if (all.count() < 2)
+  part_hosts hosts{parts};
+  if (hosts.count() < 2)
     return result;
   std::vector<std::vector<int64_t>> times;
-  for (const auto& x : parts)
-    times.push_back(times_of(*x));
-  auto found = compare(parts, all, times).offsets(all.count());
-  auto first = first_times(all, times);
-  for (size_t i = 1; i < all.count(); ++i) {
+  for (const auto& recording : parts)
+    times.push_back(times_of(*recording));
+  auto found = compare(parts, hosts, times).offsets(hosts.count());
+  auto first = first_times(hosts, times);
+  for (size_t i = 1; i < hosts.count(); ++i) {
     if (!first[i])
       continue; // the host has no events
     if (found[i]) {
       if (found[i]->drift != 0 && parts.front()->file.meta("duration"))
         leave_drift_uncorrected(*found[i], *first[i]);
-      remarks.push_back(describe_offset(*found[i], all.name(i)));
+      remarks.push_back(describe_offset(*found[i], hosts.name(i)));
       continue;
     }
     found[i] = clock_offset{};
@@ -291,10 +302,10 @@ part_clock_offsets(const recording_part_list& parts,
     remarks.push_back(
       fmt::format("cannot estimate the clock offset of {} without messages in "
                   "both directions; aligned its first event with that of {}",
-                  all.name(i), all.name(0)));
+                  hosts.name(i), hosts.name(0)));
   }
   for (size_t i = 0; i < parts.size(); ++i)
-    result[i] = found[all.of(i)].value_or(clock_offset{});
+    result[i] = found[hosts.of(i)].value_or(clock_offset{});
   return result;
 }
 

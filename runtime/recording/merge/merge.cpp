@@ -28,7 +28,9 @@ namespace {
 /// Commit interval.
 constexpr size_t merged_bytes_per_commit = size_t{8} << 20;
 
-/// Performs a single merge.
+/// Implements `merge_recordings`. Events are merged first, because this assigns
+/// the new event numbers to which all other tables refer. In the names below, a
+/// "state" is a run snapshot.
 class merger {
 public:
   merger(const std::vector<std::filesystem::path>& files,
@@ -74,32 +76,33 @@ public:
 
 private:
   void report_missing_data() {
-    std::set<size_t> there;
+    std::set<size_t> present;
     for (const auto& stream : streams_) {
-      auto& x = *stream.part;
-      there.insert(x.process);
-      report_.parts += x.is_head() ? 0 : 1;
-      if (auto count = x.file.meta("snapshots_left_out"))
+      auto& recording = *stream.part;
+      present.insert(recording.process);
+      report_.parts += recording.is_head() ? 0 : 1;
+      if (auto count = recording.file.meta("snapshots_left_out"))
         report_.snapshots_left_out += std::strtoll(count->c_str(), nullptr, 10);
-      if (!x.ended)
+      if (!recording.ended)
         report_.remarks.push_back(
           fmt::format("{}: recording part is truncated after event {}",
-                      x.name(), x.file.last()));
+                      recording.name(), recording.file.last()));
     }
     auto all = streams_.front().part->processes;
     for (size_t i = 0; i < all; ++i)
-      if (!there.contains(i))
+      if (!present.contains(i))
         report_.remarks.push_back(
           fmt::format("process {} of {}: recording part is missing", i, all));
-    if (!there.contains(all))
+    if (!present.contains(all))
       report_.remarks.emplace_back("the head process: recording part is "
                                    "missing, so the recording has no metrics");
   }
 
   // -- events -----------------------------------------------------------------
 
-  /// Returns the part under `key`, unless it starts after the elapsed `time`.
-  /// It then replaces a part that was lost along with its host.
+  /// Returns the stream under `key`, or null if there is none for the elapsed
+  /// `time`. A process that lost its file along with its host starts a new
+  /// file, which holds nothing from before the restart.
   template <class Key>
   part_stream* find_stream(const std::map<Key, part_stream*>& all, Key key,
                            int64_t time) const {
@@ -118,9 +121,9 @@ private:
     return event < 0 ? head_ : find_stream(stream_by_node_, node, time);
   }
 
-  /// Returns the part of a run snapshot that holds the last event of `stream`
-  /// before it; null if its process was down, or was recording to another
-  /// part.
+  /// Returns where a run snapshot cuts `stream`: the entry of its process, with
+  /// the last event before the snapshot. Null if the process was down at that
+  /// time, or was recording to another file.
   const run_snapshot::process_state*
   cut_of(const part_stream& stream, const run_snapshot& snapshot) const {
     auto process = stream.part->process;
@@ -134,11 +137,12 @@ private:
 
   /// Returns the part that holds the cause of the next event of `stream`.
   part_stream* stream_of_cause(part_stream& stream) {
-    const auto& x = *stream.next;
+    const auto& event = *stream.next;
     if (&stream == head_)
       return head_;
-    return stream_of_event(x.source == no_node ? x.destination : x.source,
-                           *x.cause, x.time - origin_);
+    return stream_of_event(event.source == no_node ? event.destination
+                                                   : event.source,
+                           *event.cause, event.time - origin_);
   }
 
   /// Whether the cause of the next event of `stream` is already merged or is in
@@ -148,9 +152,9 @@ private:
     if (!cause)
       return true;
     auto home = stream_of_cause(stream);
-    auto comes
+    auto is_recorded
       = home != nullptr && *cause >= 1 && *cause <= home->part->file.last();
-    return !comes || home->number_of(*cause);
+    return !is_recorded || home->number_of(*cause);
   }
 
   /// Returns the run snapshot that the merge reaches next, or null.
@@ -177,6 +181,8 @@ private:
   /// the next run snapshot is ready. Run snapshots act as barriers: an event
   /// that follows a snapshot in its part also follows it in the output.
   part_stream* next_stream() {
+    // The head has events only in a resumed run. They are the copy of the
+    // earlier recording, so they come first.
     if (head_ != nullptr && head_->next)
       return head_;
     if (!has_events_before_state())
@@ -202,10 +208,14 @@ private:
               });
   }
 
-  /// Places the next run snapshot, unless it is not a consistent cut.
-  void pass_state(async_writer& whole) {
+  /// Gives the next run snapshot its position in the merged recording. If an
+  /// event before the snapshot depends on a later event, the snapshot is not a
+  /// consistent cut. Its position then stays 0, and `add_states` skips it.
+  void pass_state(async_writer& output) {
     auto& state = *next_state();
     if (!has_events_before_state()) {
+      // Mark lost events, so that a replay knows that it cannot compute this
+      // snapshot from the events before it.
       if (std::exchange(has_lost_part_, false) || !has_events_of(state)) {
         event_row gap;
         gap.time
@@ -213,7 +223,7 @@ private:
         gap.kind = event_kind::gap;
         gap.source = no_node;
         gap.destination = 0;
-        append(std::move(gap), whole);
+        append(std::move(gap), output);
       }
       if (std::ssize(times_) > last_state_position_)
         state.position = last_state_position_ = std::ssize(times_);
@@ -224,9 +234,10 @@ private:
   /// Returns the time of the earliest event on the reference host's clock.
   int64_t origin() const {
     std::optional<int64_t> result;
-    for (const auto& x : streams_)
-      if (x.next)
-        result = std::min(result.value_or(x.next->time), x.next->time);
+    for (const auto& stream : streams_)
+      if (stream.next)
+        result
+          = std::min(result.value_or(stream.next->time), stream.next->time);
     return result.value_or(0);
   }
 
@@ -235,38 +246,39 @@ private:
   }
 
   /// Numbers and writes an event.
-  int64_t append(event_row event, async_writer& whole) {
+  int64_t append(event_row event, async_writer& output) {
     event.sequence = std::ssize(times_) + 1;
     latest_.push_back(
       std::max(event.time, times_.empty() ? 0 : latest_.back()));
     times_.push_back(event.time);
     if (event.kind == event_kind::start)
       starts_.try_emplace(event.destination, event.time);
-    whole.add(std::move(event));
+    output.add(std::move(event));
     return std::ssize(times_);
   }
 
-  void add_next_event(part_stream& from, async_writer& whole) {
-    auto x = *from.next;
+  void add_next_event(part_stream& from, async_writer& output) {
+    auto event = *from.next;
     // Node behavior depends on event times, so out-of-order times are
     // preserved.
-    x.time -= origin_;
+    event.time -= origin_;
     if (&from == head_)
-      earlier_wall_ = std::max(earlier_wall_, x.wall);
-    else if (!is_incomplete(x))
-      x.wall += earlier_wall_ + from.created() - *wall_origin_;
-    if (x.cause) {
+      earlier_wall_ = std::max(earlier_wall_, event.wall);
+    else if (!is_incomplete(event))
+      event.wall += earlier_wall_ + from.created() - *wall_origin_;
+    // The cause is a number in the sender's file, and must be translated.
+    if (event.cause) {
       auto home = stream_of_cause(from);
       has_lost_part_ |= home == nullptr;
-      x.cause
-        = home != nullptr ? home->number_of(std::abs(*x.cause)) : std::nullopt;
-      x.sent.reset();
-      if (x.cause)
-        x.sent = time_of(*x.cause);
+      event.cause = home != nullptr ? home->number_of(std::abs(*event.cause))
+                                    : std::nullopt;
+      event.sent.reset();
+      if (event.cause)
+        event.sent = time_of(*event.cause);
       else
         ++lost_causes_;
     }
-    from.merged.push_back(append(std::move(x), whole));
+    from.merged.push_back(append(std::move(event), output));
     from.advance();
   }
 
@@ -293,25 +305,28 @@ private:
         wall_origin_ = input.created();
     }
     origin_ = is_resumed ? 0 : origin();
-    for (const auto& x : streams_)
-      if (x.part->file.meta("late"))
-        late_starts_[&x] = x.next ? x.next->time - origin_ : INT64_MAX;
-    async_writer whole{writer_};
+    for (const auto& stream : streams_)
+      if (stream.part->file.meta("late"))
+        late_starts_[&stream]
+          = stream.next ? stream.next->time - origin_ : INT64_MAX;
+    async_writer output{writer_};
+    // A k-way merge by time. Clock alignment is inexact, so an event also waits
+    // until its cause has been merged.
     for (;;) {
       auto from = next_stream();
       if (from != nullptr && depends_on_crash(*from))
         skip_remaining_events();
       else if (from != nullptr)
-        add_next_event(*from, whole);
+        add_next_event(*from, output);
       else if (next_state() != nullptr)
-        pass_state(whole);
+        pass_state(output);
       else
         break;
     }
     if (has_events_before_state())
       throw data_error(
         "inconsistent parts: their events have a cyclic dependency");
-    whole.finish();
+    output.finish();
     report_.events = std::ssize(times_);
     if (lost_causes_ > 0)
       report_.remarks.push_back(fmt::format(
@@ -350,10 +365,11 @@ private:
       = rows_by_event("SELECT id, sequence FROM snapshot WHERE kind IN "
                       "('parameters', 'buffers') OR epoch = 0 ORDER BY id");
     for (auto [number, file, id] : rows) {
-      auto x = read_snapshot(*file, id);
+      auto snapshot = read_snapshot(*file, id);
       writer_.add(recording_writer::snapshot_row{
-        number, static_cast<node_id>(x.node), x.step, x.position, x.kind,
-        x.content, std::as_bytes(std::span{x.bytes})});
+        number, static_cast<node_id>(snapshot.node), snapshot.step,
+        snapshot.position, snapshot.kind, snapshot.content,
+        std::as_bytes(std::span{snapshot.bytes})});
       commit_if_large();
     }
   }
@@ -369,7 +385,7 @@ private:
                     : part_mapping::place{};
     };
     auto home = find_stream(stream_by_process_, cut.process, snapshot.elapsed);
-    // Without events, only the cut relates the two clocks.
+    // If the process has no events, take its time in the snapshot to be `now`.
     if (home == nullptr || home->merged.empty())
       return {[shift = now - cut.time](int64_t time) { return time + shift; },
               find};
@@ -381,23 +397,24 @@ private:
 
   void add_states() {
     int64_t before = 0;
-    for (const auto& x : states_) {
-      if (x.position == 0)
+    for (const auto& snapshot : states_) {
+      if (snapshot.position == 0)
         continue;
-      auto now = latest_.begin()[x.position - 1];
-      std::map<size_t, part_mapping> counts;
-      for (const auto& cut : x.processes)
-        counts[cut.process] = mapping_of(x, cut, now);
+      auto now = latest_.begin()[snapshot.position - 1];
+      std::map<size_t, part_mapping> mappings;
+      for (const auto& cut : snapshot.processes)
+        mappings[cut.process] = mapping_of(snapshot, cut, now);
       run_snapshot state;
       try {
-        state = translate_snapshot(x, head_->part->file, counts, now, before);
+        state = translate_snapshot(snapshot, head_->part->file, mappings, now,
+                                   before);
       } catch (const std::exception& e) {
-        report_.remarks.push_back(
-          fmt::format("skipped run snapshot {}: {}", x.number, e.what()));
+        report_.remarks.push_back(fmt::format("skipped run snapshot {}: {}",
+                                              snapshot.number, e.what()));
         continue;
       }
-      before = x.number;
-      if (!x.run.empty()) { // from the snapshot file
+      before = snapshot.number;
+      if (!snapshot.run.empty()) { // from the snapshot file
         add_snapshot_reference(writer_, state, report_.snapshots_left_out);
         latest_snapshot_ = std::move(state);
       } else {
@@ -441,35 +458,36 @@ private:
                  "SELECT sequence, time, node, kind, text FROM note "
                  "ORDER BY id"};
       while (rows.next()) {
-        note_row y{0, rows.integer(1).value_or(0),
-                   static_cast<node_id>(rows.integer(2).value_or(no_node)),
-                   rows.text(3) == "failure", rows.text(4)};
+        note_row note{0, rows.integer(1).value_or(0),
+                      static_cast<node_id>(rows.integer(2).value_or(no_node)),
+                      rows.text(3) == "failure", rows.text(4)};
         // The head's part duplicates most notes.
-        if (!seen_notes.insert({y.node, y.text}).second
+        if (!seen_notes.insert({note.node, note.text}).second
             && input.part->is_head())
           continue;
         if (auto number = input.number_of(rows.integer(0).value_or(0))) {
-          y.sequence = *number;
-          y.time = time_of(*number);
+          note.sequence = *number;
+          note.time = time_of(*number);
         } else {
-          y.sequence = events_until(y.node, y.time);
+          note.sequence = events_until(note.node, note.time);
         }
-        result.push_back(std::move(y));
+        result.push_back(std::move(note));
       }
     }
     std::ranges::stable_sort(result, {}, &note_row::sequence);
-    for (const auto& x : result)
-      writer_.add(x);
+    for (const auto& row : result)
+      writer_.add(row);
     writer_.commit();
   }
 
   /// Returns, for each evaluation, the event at which the last peer finished
-  /// it. The position's metrics are not reported earlier.
+  /// it. All metrics of the evaluation are attached to that event. Empty unless
+  /// all nodes are peers.
   std::map<int64_t, int64_t> last_events_by_position() {
     std::map<int64_t, int64_t> result;
     auto& head = streams_.back().part->file;
-    if (std::ranges::any_of(head.nodes(), [](const recorded_node& x) {
-          return x.role != "peer";
+    if (std::ranges::any_of(head.nodes(), [](const recorded_node& member) {
+          return member.role != "peer";
         }))
       return result;
     query rows{head,
@@ -491,22 +509,24 @@ private:
                  "SELECT time, node, epoch, step, name, value FROM "
                  "metric ORDER BY id"};
       while (rows.next()) {
-        metric_row y{0,
-                     rows.integer(0).value_or(0),
-                     static_cast<node_id>(rows.integer(1).value_or(no_node)),
-                     rows.integer(2),
-                     rows.integer(3),
-                     rows.text(4),
-                     rows.real(5)};
-        auto end = ends.find(y.position.value_or(0));
-        y.sequence
-          = end != ends.end() ? end->second : events_until(y.node, y.time);
-        result.push_back(std::move(y));
+        metric_row metric{
+          0,
+          rows.integer(0).value_or(0),
+          static_cast<node_id>(rows.integer(1).value_or(no_node)),
+          rows.integer(2),
+          rows.integer(3),
+          rows.text(4),
+          rows.real(5)};
+        auto end = ends.find(metric.position.value_or(0));
+        metric.sequence = end != ends.end()
+                            ? end->second
+                            : events_until(metric.node, metric.time);
+        result.push_back(std::move(metric));
       }
     }
     std::ranges::stable_sort(result, {}, &metric_row::sequence);
-    for (const auto& x : result)
-      writer_.add(x);
+    for (const auto& row : result)
+      writer_.add(row);
     writer_.commit();
   }
 
@@ -553,6 +573,7 @@ merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
                                     "part; choose another output file",
                                     to.string()));
   }
+  // Write to a temporary file, so that a failed merge leaves `to` unchanged.
   auto temporary_path = to;
   temporary_path += ".unfinished";
   std::error_code unknown;

@@ -15,16 +15,16 @@ namespace {
 
 std::string placement_text(const part_stream_list& parts) {
   auto result = nlohmann::json::array();
-  for (const auto& x : parts)
-    if (!x.part->is_head())
-      result.push_back(x.part->nodes);
+  for (const auto& stream : parts)
+    if (!stream.part->is_head())
+      result.push_back(stream.part->nodes);
   return result.dump();
 }
 
 int64_t clock_uncertainty(const part_stream_list& parts) {
   double result = 0;
-  for (const auto& x : parts)
-    result = std::max(result, x.clock.uncertainty);
+  for (const auto& stream : parts)
+    result = std::max(result, stream.clock.uncertainty);
   return std::llround(result);
 }
 
@@ -34,6 +34,7 @@ part_stream_list
 open_part_streams(const std::vector<std::filesystem::path>& files,
                   merge_report& report) {
   auto parts = open_parts(files, report.remarks);
+  // The processes of a resumed run record elapsed times instead of host times.
   auto clocks = parts.front()->file.meta("resumed")
                   ? std::vector<clock_offset>(parts.size())
                   : part_clock_offsets(parts, report.clocks);
@@ -45,8 +46,8 @@ open_part_streams(const std::vector<std::filesystem::path>& files,
 
 recording_metadata merged_metadata(const part_stream_list& parts) {
   recording_metadata result;
-  auto& whole = parts.back().part->file;
-  query meta{whole, "SELECT key, value FROM meta"};
+  auto& source_file = parts.back().part->file;
+  query meta{source_file, "SELECT key, value FROM meta"};
   while (meta.next())
     result.meta[meta.text(0)] = meta.text(1);
   for (auto key : {"ended", "events", "chain"})
@@ -60,7 +61,8 @@ recording_metadata merged_metadata(const part_stream_list& parts) {
   auto& first = *parts.front().part;
   result.meta["level"]
     = first.is_head() ? "events" : first.file.meta("level").value_or("events");
-  query nodes{whole, "SELECT id, role, name, neighbours FROM node ORDER BY id"};
+  query nodes{source_file,
+              "SELECT id, role, name, neighbours FROM node ORDER BY id"};
   while (nodes.next())
     result.nodes.push_back(
       {static_cast<node_id>(nodes.integer(0).value_or(no_node)), nodes.text(1),

@@ -20,8 +20,10 @@ namespace caps {
 /// Streams the events of one recording part into a merge and tracks their new
 /// sequence numbers.
 struct part_stream {
-  part_stream(std::unique_ptr<recording_part> x, const clock_offset& off)
-    : part(std::move(x)), clock(off), has_crashed(ends_in_crash(part->file)) {}
+  part_stream(std::unique_ptr<recording_part> recording,
+              const clock_offset& off)
+    : part(std::move(recording)), clock(off),
+      has_crashed(ends_in_crash(part->file)) {}
 
   /// Loads the first event into `next`. The stream needs exclusive use of the
   /// file until it is exhausted.

@@ -24,15 +24,15 @@ namespace caps {
 
 namespace {
 
-int64_t integer_in(const named_tensor& x) {
-  if (x.value.scalar_type() != at::kLong || x.value.numel() != 1)
+int64_t integer_in(const named_tensor& field) {
+  if (field.value.scalar_type() != at::kLong || field.value.numel() != 1)
     throw data_error(
-      fmt::format("snapshot field '{}' is not an integer", x.name));
-  return *x.value.data_ptr<int64_t>();
+      fmt::format("snapshot field '{}' is not an integer", field.name));
+  return *field.value.data_ptr<int64_t>();
 }
 
-void set(named_tensor& x, int64_t value) {
-  x.value = at::full({}, value, at::kLong);
+void set(named_tensor& field, int64_t value) {
+  field.value = at::full({}, value, at::kLong);
 }
 
 /// Returns the sender of an in-flight message, given its serialized stamp.
@@ -48,16 +48,16 @@ node_id source_in(const at::Tensor& stamp) {
 /// Translates the event numbers and times in a node's state to those of the
 /// merged recording.
 std::string remap_node_state(const std::string& bytes, node_id id,
-                             const part_mapping& count) {
+                             const part_mapping& mapping) {
   auto file
     = from_safetensors(bytes, fmt::format("the snapshot of node {}", id));
   part_mapping::place cause;
-  for (const auto& x : file.tensors)
-    if (x.name == "pending.cause")
-      cause = count.find(id, integer_in(x));
+  for (const auto& field : file.tensors)
+    if (field.name == "pending.cause")
+      cause = mapping.find(id, integer_in(field));
   for (auto& tensor : file.tensors)
     if (tensor.name == "started" || tensor.name == "event_time")
-      set(tensor, count.time(integer_in(tensor)));
+      set(tensor, mapping.time(integer_in(tensor)));
     else if (tensor.name == "pending.cause")
       set(tensor, cause.event);
     else if (tensor.name == "pending.sent")
@@ -82,8 +82,10 @@ class run_state_merger {
 public:
   explicit run_state_merger(int64_t now) : now_(now) {}
 
-  void add(tensor_file file, const part_mapping& count) {
-    auto causes = causes_in(file, count);
+  void add(tensor_file file, const part_mapping& mapping) {
+    auto causes = causes_in(file, mapping);
+    // Each process numbers its pending deliveries ("due.<number>.<field>") from
+    // 0. Append them to one list; `result` writes its size and the time.
     auto begin = due_;
     for (auto& tensor : file.tensors) {
       std::string_view name = tensor.name;
@@ -94,7 +96,7 @@ public:
         continue;
       }
       if (name.starts_with("due."))
-        remap(tensor, begin, causes, count);
+        remap(tensor, begin, causes, mapping);
       merged_.tensors.push_back(std::move(tensor));
     }
     for (auto& [key, value] : file.metadata) {
@@ -113,11 +115,11 @@ public:
 private:
   /// A parsed name of the form "due.<number>.<field>".
   struct due_name {
-    explicit due_name(std::string_view x) {
+    explicit due_name(std::string_view text) {
       constexpr size_t prefix = 4;
-      auto dot = x.find('.', prefix);
-      number = std::stoll(std::string{x.substr(prefix, dot - prefix)});
-      field = x.substr(dot + 1);
+      auto dot = text.find('.', prefix);
+      number = std::stoll(std::string{text.substr(prefix, dot - prefix)});
+      field = text.substr(dot + 1);
     }
 
     int64_t number;
@@ -127,7 +129,7 @@ private:
   /// Returns the sending event of each in-flight message, keyed by delivery
   /// number.
   static std::map<int64_t, part_mapping::place>
-  causes_in(const tensor_file& file, const part_mapping& count) {
+  causes_in(const tensor_file& file, const part_mapping& mapping) {
     std::map<int64_t, node_id> sources;
     std::map<int64_t, int64_t> events;
     for (const auto& tensor : file.tensors)
@@ -138,18 +140,18 @@ private:
         events[due_name{tensor.name}.number] = integer_in(tensor);
     std::map<int64_t, part_mapping::place> result;
     for (auto [number, source] : sources)
-      result[number] = count.find(source, events[number]);
+      result[number] = mapping.find(source, events[number]);
     return result;
   }
 
   void remap(named_tensor& tensor, int64_t begin,
              const std::map<int64_t, part_mapping::place>& causes,
-             const part_mapping& count) const {
+             const part_mapping& mapping) const {
     due_name name{tensor.name};
     if (name.field == "time")
       set(tensor, virtual_start.count()
-                    + std::max(now_, count.time(integer_in(tensor)
-                                                - virtual_start.count())));
+                    + std::max(now_, mapping.time(integer_in(tensor)
+                                                  - virtual_start.count())));
     else if (name.field == "sent")
       set(tensor, causes.at(name.number).time);
     else if (name.field == "cause")
@@ -207,27 +209,29 @@ find_head_snapshots(recording_file& head, std::optional<run_snapshot> latest) {
 
 run_snapshot translate_snapshot(const run_snapshot& snapshot,
                                 recording_file& head,
-                                const std::map<size_t, part_mapping>& counts,
+                                const std::map<size_t, part_mapping>& mappings,
                                 int64_t now, int64_t after) {
   auto shares = read_shares(snapshot, head, after);
   run_snapshot result;
   result.position = snapshot.position;
   result.observed = std::move(shares.observed);
+  // Combine the run-level state of the head and of all processes.
   run_state_merger run{now};
   run.add(from_safetensors(shares.run, "the run snapshot"), {});
-  std::map<int64_t, const part_mapping*> count_by_node;
+  std::map<int64_t, const part_mapping*> mapping_by_node;
   for (const auto& process : shares.processes) {
-    const auto& count = counts.at(process.process);
+    const auto& mapping = mappings.at(process.process);
     auto file = from_safetensors(process.run, "the run snapshot");
     for (auto id : take_hosted_nodes(file))
-      count_by_node[id] = &count;
-    run.add(std::move(file), count);
+      mapping_by_node[id] = &mapping;
+    run.add(std::move(file), mapping);
   }
   result.run = std::move(run).result();
+  // Translate each node's state with the mapping of the process that hosted it.
   result.nodes = std::move(shares.nodes);
   for (node_id id = 0; auto& state : result.nodes) {
-    if (auto i = count_by_node.find(id); state != absent_node_state) {
-      if (i == count_by_node.end())
+    if (auto i = mapping_by_node.find(id); state != absent_node_state) {
+      if (i == mapping_by_node.end())
         throw data_error(fmt::format("{}: corrupt: no process hosts node {}",
                                      head.path().string(), id));
       state = remap_node_state(state, id, *i->second);

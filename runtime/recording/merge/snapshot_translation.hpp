@@ -12,8 +12,9 @@
 namespace caps {
 
 /// Returns the complete run snapshots that the head has taken, oldest first.
-/// Those in the part's rows lack their states, which `translate_snapshot`
-/// reads. Each `position` is 0, for the caller to set.
+/// Snapshots that are stored as rows are returned without their states, which
+/// `translate_snapshot` reads later. Each `position` is 0, for the caller to
+/// set.
 /// @param latest the content of the part's snapshot file, if it is among them
 std::vector<run_snapshot>
 find_head_snapshots(recording_file& head, std::optional<run_snapshot> latest);
@@ -33,14 +34,16 @@ struct part_mapping {
   std::function<place(node_id node, int64_t event)> find;
 };
 
-/// Reads a run snapshot and translates it to the merged recording.
-/// @param counts one mapping for each process in `snapshot.processes`
+/// Reads a run snapshot and translates it to the merged recording. The result
+/// has the form of a single-process snapshot, with the merged event numbers and
+/// times.
+/// @param mappings one mapping for each process in `snapshot.processes`
 /// @param now elapsed time in nanoseconds at the snapshot's position
 /// @param after number of the previous run snapshot, or 0; the result includes
 ///   all observations since then
 run_snapshot translate_snapshot(const run_snapshot& snapshot,
                                 recording_file& head,
-                                const std::map<size_t, part_mapping>& counts,
+                                const std::map<size_t, part_mapping>& mappings,
                                 int64_t now, int64_t after);
 
 } // namespace caps

@@ -6,8 +6,8 @@
 
 namespace caps {
 
-void insert_statement::closer::operator()(sqlite3_stmt* x) const {
-  sqlite3_finalize(x);
+void insert_statement::closer::operator()(sqlite3_stmt* statement) const {
+  sqlite3_finalize(statement);
 }
 
 insert_statement::insert_statement(const SQLite::Database& database,
@@ -29,25 +29,26 @@ insert_statement& insert_statement::check(int code) {
   return *this;
 }
 
-insert_statement& insert_statement::operator<<(int64_t x) {
-  return check(sqlite3_bind_int64(statement_.get(), ++column_, x));
+insert_statement& insert_statement::operator<<(int64_t value) {
+  return check(sqlite3_bind_int64(statement_.get(), ++column_, value));
 }
 
-insert_statement& insert_statement::operator<<(double x) {
-  return check(sqlite3_bind_double(statement_.get(), ++column_, x));
+insert_statement& insert_statement::operator<<(double value) {
+  return check(sqlite3_bind_double(statement_.get(), ++column_, value));
 }
 
-insert_statement& insert_statement::operator<<(const std::string& x) {
-  return check(sqlite3_bind_text(statement_.get(), ++column_, x.c_str(),
-                                 static_cast<int>(x.size()), SQLITE_STATIC));
+insert_statement& insert_statement::operator<<(const std::string& text) {
+  return check(sqlite3_bind_text(statement_.get(), ++column_, text.c_str(),
+                                 static_cast<int>(text.size()), SQLITE_STATIC));
 }
 
-insert_statement& insert_statement::operator<<(std::span<const std::byte> x) {
+insert_statement&
+insert_statement::operator<<(std::span<const std::byte> blob) {
   // A null pointer would bind NULL instead of an empty blob.
   return check(
     sqlite3_bind_blob(statement_.get(), ++column_,
-                      x.empty() ? "" : static_cast<const void*>(x.data()),
-                      static_cast<int>(x.size()), SQLITE_STATIC));
+                      blob.empty() ? "" : static_cast<const void*>(blob.data()),
+                      static_cast<int>(blob.size()), SQLITE_STATIC));
 }
 
 insert_statement& insert_statement::null() {

@@ -25,23 +25,25 @@ class insert_statement {
 public:
   insert_statement(const SQLite::Database& database, const std::string& sql);
 
-  insert_statement& operator<<(int32_t x) { return *this << int64_t{x}; }
-  insert_statement& operator<<(int64_t x);
-  insert_statement& operator<<(double x);
-  insert_statement& operator<<(const std::string& x);
-  insert_statement& operator<<(std::span<const std::byte> x);
+  insert_statement& operator<<(int32_t value) {
+    return *this << int64_t{value};
+  }
+  insert_statement& operator<<(int64_t value);
+  insert_statement& operator<<(double value);
+  insert_statement& operator<<(const std::string& text);
+  insert_statement& operator<<(std::span<const std::byte> blob);
 
   /// Binds NULL for `nullopt`.
   template <class T>
-  insert_statement& operator<<(const std::optional<T>& x) {
-    return x ? *this << *x : null();
+  insert_statement& operator<<(const std::optional<T>& value) {
+    return value ? *this << *value : null();
   }
 
   void put();
 
 private:
   struct closer {
-    void operator()(sqlite3_stmt* x) const;
+    void operator()(sqlite3_stmt* statement) const;
   };
 
   insert_statement& null();

@@ -30,26 +30,26 @@ public:
     : row_(row), path_(path), table_(table) {}
 
   int64_t integer() {
-    auto x = row_.integer(next_);
-    if (!x)
+    auto value = row_.integer(next_);
+    if (!value)
       fail();
     ++next_;
-    return *x;
+    return *value;
   }
 
   node_id node() {
-    auto x = integer();
-    if (x < no_node || x > std::numeric_limits<node_id>::max())
+    auto id = integer();
+    if (id < no_node || id > std::numeric_limits<node_id>::max())
       fail();
-    return static_cast<node_id>(x);
+    return static_cast<node_id>(id);
   }
 
   std::optional<int64_t> integer_or_null() {
-    auto x = row_.integer(next_);
-    if (!x && !row_.is_null(next_))
+    auto value = row_.integer(next_);
+    if (!value && !row_.is_null(next_))
       fail();
     ++next_;
-    return x;
+    return value;
   }
 
   std::optional<double> real_or_null() {
@@ -121,6 +121,7 @@ public:
     if (seals_.empty())
       throw data_error(corruption_);
     check_prefix_metadata();
+    // Check every table even after a failure, to learn how far each is intact.
     for (auto check :
          {&integrity_checker::check_events, &integrity_checker::check_metrics,
           &integrity_checker::check_notes, &integrity_checker::check_snapshots,
@@ -131,6 +132,7 @@ public:
     // Even an empty prefix of a table is unreadable if its first page is.
     for (auto table : {"metric", "note", "snapshot", "payload"})
       query{file_, fmt::format("SELECT 1 FROM {} LIMIT 1", table)}.next();
+    // The prefix ends at the last transaction that is intact in all tables.
     auto metrics = rows_at_seals(chains_[0], &seal_row::metrics);
     auto notes = rows_at_seals(chains_[1], &seal_row::notes);
     auto snapshots = rows_at_seals(chains_[2], &seal_row::snapshots);
@@ -208,20 +210,20 @@ private:
     while (rows.next()) {
       typed_columns row{rows, path_, "seal"};
       auto id = row.integer();
-      seal_row x;
+      seal_row seal;
       row_digest digest{before};
-      for (auto field :
-           {&x.events, &x.chain, &x.metrics, &x.notes, &x.snapshots,
-            &x.payloads, &x.rows, &x.walls, &x.facts}) {
+      for (auto field : {&seal.events, &seal.chain, &seal.metrics, &seal.notes,
+                         &seal.snapshots, &seal.payloads, &seal.rows,
+                         &seal.walls, &seal.facts}) {
         *field = row.integer();
         digest.add(*field);
       }
       before = digest.result();
       auto good = id == static_cast<int64_t>(seals_.size()) + 1
                   && row.integer() == signed_bits(before);
-      if (!good || (!seals_.empty() && x.events < seals_.back().events))
+      if (!good || (!seals_.empty() && seal.events < seals_.back().events))
         fail("seal {}: checksum mismatch", seals_.size() + 1);
-      seals_.push_back(x);
+      seals_.push_back(seal);
     }
     if (seals_.empty())
       fail("the seal table is empty");
@@ -271,6 +273,8 @@ private:
     auto seal = seals_.begin();
     uint64_t chain_before = 0;
     uint64_t walls = 0;
+    // Checks the seals that end at the current event. There can be several,
+    // because a transaction need not contain an event.
     auto close = [&] {
       for (; seal != seals_.end() && seal->events == result_.events; ++seal) {
         if (seal->chain != signed_bits(chain_before))
@@ -334,15 +338,15 @@ private:
                 "chain FROM metric ORDER BY id",
                 true, result_.metrics, seals_.back().metrics,
                 [](int64_t, typed_columns& row, uint64_t before) {
-                  metric_row x;
-                  x.sequence = row.integer();
-                  x.time = row.integer();
-                  x.node = row.node();
-                  x.position = row.integer_or_null();
-                  x.step = row.integer_or_null();
-                  x.name = row.text();
-                  x.value = row.real_or_null();
-                  return chain(x, before);
+                  metric_row metric;
+                  metric.sequence = row.integer();
+                  metric.time = row.integer();
+                  metric.node = row.node();
+                  metric.position = row.integer_or_null();
+                  metric.step = row.integer_or_null();
+                  metric.name = row.text();
+                  metric.value = row.real_or_null();
+                  return chain(metric, before);
                 });
   }
 
@@ -352,16 +356,16 @@ private:
                 "ORDER BY id",
                 true, result_.notes, seals_.back().notes,
                 [&](int64_t id, typed_columns& row, uint64_t before) {
-                  note_row x;
-                  x.sequence = row.integer();
-                  x.time = row.integer();
-                  x.node = row.node();
+                  note_row note;
+                  note.sequence = row.integer();
+                  note.time = row.integer();
+                  note.node = row.node();
                   auto kind = row.text();
-                  x.failure = kind == "failure";
-                  if (!x.failure && kind != "note")
+                  note.failure = kind == "failure";
+                  if (!note.failure && kind != "note")
                     fail("note {}: unknown kind '{}'", id, kind);
-                  x.text = row.text();
-                  return chain(x, before);
+                  note.text = row.text();
+                  return chain(note, before);
                 });
   }
 

@@ -116,18 +116,19 @@ void add_snapshot_reference(recording_writer& to, const run_snapshot& snapshot,
 }
 
 void save_latest_snapshot(const std::filesystem::path& recording,
-                          const run_snapshot& x) {
-  auto contents = to_tensor_file(x);
-  contents.metadata[snapshot_digest_key] = reference_to(x).digest;
+                          const run_snapshot& snapshot) {
+  auto contents = to_tensor_file(snapshot);
+  contents.metadata[snapshot_digest_key] = reference_to(snapshot).digest;
   sync_committed_rows(recording);
   write_safetensors(recording.string() + latest_snapshot_suffix, contents);
 }
 
-void carry_over_latest_snapshot(recording_file& original, const run_snapshot& x,
+void carry_over_latest_snapshot(recording_file& original,
+                                const run_snapshot& snapshot,
                                 const std::filesystem::path& recording) {
-  if (find_reference(original, reference_to(x).digest, x.position + 1,
-                     x.position - 1))
-    save_latest_snapshot(recording, x);
+  if (find_reference(original, reference_to(snapshot).digest,
+                     snapshot.position + 1, snapshot.position - 1))
+    save_latest_snapshot(recording, snapshot);
 }
 
 std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
@@ -135,6 +136,8 @@ std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
   auto path = file.path().string() + latest_snapshot_suffix;
   if (!std::filesystem::is_regular_file(path))
     return std::nullopt;
+  // The header alone tells whether this is the requested snapshot. Check that
+  // before reading the states, which can be large.
   auto header = unless_corrupt(
     path, [&] { return read_safetensors_header(path, checksums::required); });
   if (!header)

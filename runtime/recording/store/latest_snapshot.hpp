@@ -9,11 +9,14 @@
 #include <optional>
 #include <string>
 
-// A recording is append-only, so run snapshots that exceed its budget go to a
-// safetensors file next to it (see `to_tensor_file`), where each one replaces
-// the previous. The recording keeps each snapshot's observations and a
-// reference row with the size and digest of its states. The file's metadata
-// repeats the digest.
+// Keeps a run resumable after its run snapshots have outgrown the recording's
+// budget. A recording is append-only, so further run snapshots go to a
+// safetensors file next to it (see `to_tensor_file`), where each replaces the
+// previous one.
+//
+// The recording still stores each snapshot's observations (the metrics
+// history), and a reference row with the size and digest of its states. The
+// file's metadata repeats the digest, which links the file to that row.
 
 namespace caps {
 
@@ -21,7 +24,8 @@ namespace caps {
 inline constexpr auto latest_snapshot_suffix = "-snapshot";
 
 /// Adds the observations of `snapshot` and its reference row to a recording.
-/// Commit them before `save_latest_snapshot`, so that the file is never ahead.
+/// Commit them before `save_latest_snapshot`: after a crash, a snapshot file
+/// without its reference row would be unusable.
 /// @param left_out number of node snapshots skipped so far
 void add_snapshot_reference(recording_writer& to, const run_snapshot& snapshot,
                             int64_t left_out);
@@ -29,12 +33,14 @@ void add_snapshot_reference(recording_writer& to, const run_snapshot& snapshot,
 /// Atomically replaces the snapshot file of `recording`.
 /// @throws error if writing fails; the previous file remains
 void save_latest_snapshot(const std::filesystem::path& recording,
-                          const run_snapshot& x);
+                          const run_snapshot& snapshot);
 
-/// Gives `recording`, which continues `original` from `x`, its own copy of the
-/// snapshot file. Does nothing if `x` is stored in `original` itself.
+/// Gives `recording`, which continues `original` from `snapshot`, its own copy
+/// of the snapshot file. Does nothing if `snapshot` is stored in `original`
+/// itself.
 /// @throws error if writing fails
-void carry_over_latest_snapshot(recording_file& original, const run_snapshot& x,
+void carry_over_latest_snapshot(recording_file& original,
+                                const run_snapshot& snapshot,
                                 const std::filesystem::path& recording);
 
 /// Reads the snapshot file of a recording, without `run_snapshot::observed`.

@@ -63,29 +63,33 @@ copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
   }
   copy_metrics(original, last, copy);
   copy_notes(original, last, copy);
+  // While copying the snapshots, recover the counters that the recorder needs
+  // to continue with the same budget. Rows with the same event number belong to
+  // one run snapshot.
   int64_t newest_state = 0;
   query snapshots{original,
                   "SELECT id FROM snapshot WHERE sequence <= ? AND id <= ? "
                   "ORDER BY id"};
   snapshots.bind(last).bind(original.readable().snapshots);
   while (snapshots.next()) {
-    auto x = read_snapshot(original, integer(snapshots, 0));
-    auto node = static_cast<node_id>(x.node);
-    copy.add(recording_writer::snapshot_row{x.sequence, node, x.step,
-                                            x.position, x.kind, x.content,
-                                            bytes_of(x.bytes)});
-    auto is_reference = x.kind == run_state_kind::reference;
-    if (is_reference || x.content == run_state_encoding) {
-      auto size = is_reference ? referenced_bytes(x.bytes) : x.bytes.size();
+    auto snapshot = read_snapshot(original, integer(snapshots, 0));
+    auto node = static_cast<node_id>(snapshot.node);
+    copy.add(recording_writer::snapshot_row{
+      snapshot.sequence, node, snapshot.step, snapshot.position, snapshot.kind,
+      snapshot.content, bytes_of(snapshot.bytes)});
+    auto is_reference = snapshot.kind == run_state_kind::reference;
+    if (is_reference || snapshot.content == run_state_encoding) {
+      auto size = is_reference ? referenced_bytes(snapshot.bytes)
+                               : snapshot.bytes.size();
       result.state_bytes += size;
-      if (newest_state != x.sequence)
+      if (newest_state != snapshot.sequence)
         result.last_state_bytes = 0;
-      if (is_reference || x.kind == run_state_kind::run)
-        result.snapshots_left_out = x.step;
-      newest_state = x.sequence;
+      if (is_reference || snapshot.kind == run_state_kind::run)
+        result.snapshots_left_out = snapshot.step;
+      newest_state = snapshot.sequence;
       result.last_state_bytes += size;
     } else {
-      result.last_steps[node] = x.step;
+      result.last_steps[node] = snapshot.step;
     }
     if (copy.uncommitted_bytes() > copied_bytes_per_commit)
       pause();

@@ -22,7 +22,8 @@ struct copied_prefix {
   std::map<node_id, int64_t> last_steps;
 };
 
-/// Copies all rows of a recording up to event `last` into an empty recording.
+/// Copies all rows of a recording up to event `last` into an empty recording. A
+/// fork or a resumed run starts its own recording this way.
 /// @param pause called periodically so that the caller can commit
 /// @throws data_error if `original` is corrupt
 /// @throws error if writing fails

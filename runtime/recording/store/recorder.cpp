@@ -31,8 +31,8 @@ namespace caps {
 
 namespace {
 
-size_t size_of(const model_snapshot& x) {
-  return x.weights.size_bytes() + x.buffers.size_bytes();
+size_t size_of(const model_snapshot& snapshot) {
+  return snapshot.weights.size_bytes() + snapshot.buffers.size_bytes();
 }
 
 /// Serializes a message for the `payload` table. Returns no bytes for a
@@ -45,13 +45,14 @@ std::vector<char> bytes_of(const caf::message& message) {
   return result;
 }
 
-/// Counts the nodes in `some` (all nodes if empty) whose parameters are
-/// snapshotted.
+/// Counts the nodes in `recorded_nodes` (all nodes if empty) whose parameters
+/// are snapshotted.
 int64_t count_snapshot_nodes(const recording_metadata& metadata,
-                             const std::vector<node_id>& some) {
-  return std::ranges::count_if(metadata.nodes, [&](const node_row& x) {
-    return x.role != "worker"
-           && (some.empty() || std::ranges::count(some, x.id) > 0);
+                             const std::vector<node_id>& recorded_nodes) {
+  return std::ranges::count_if(metadata.nodes, [&](const node_row& node) {
+    return node.role != "worker"
+           && (recorded_nodes.empty()
+               || std::ranges::count(recorded_nodes, node.id) > 0);
   });
 }
 
@@ -70,7 +71,8 @@ void require_free_bytes(const std::filesystem::path& file, size_t bytes) {
                   file.string(), space.available / 1024));
 }
 
-/// Replaces the snapshot file of a recording, which continues if that fails.
+/// Replaces the snapshot file of a recording. A failure only prints a warning,
+/// and recording continues.
 void try_to_save(const std::filesystem::path& file,
                  const run_snapshot& snapshot) {
   try {
@@ -102,6 +104,8 @@ recorder::recorder(recorder_options options, recording_metadata metadata)
   last_time_ = options_.start_time.value_or(0);
   needs_time_rebase_ = options_.start_time.has_value();
   auto on_real_clock = metadata.meta["clock"] == "real";
+  // A restarted process appends to its earlier file. If that file is gone,
+  // "late" tells the merge that the new file lacks the earlier events.
   try {
     if (options_.resumes && part_exists(options_.file)) {
       reopen_part();
@@ -129,6 +133,8 @@ void recorder::copy_prefix(bool on_real_clock) {
                                         commit();
                                         require_space(transaction_bytes_max);
                                       });
+  // Continue the numbering, the clocks and the snapshot budget where the
+  // original run was at that event.
   created_ -= std::chrono::nanoseconds{copied.last.wall};
   begun_ = options_.after;
   first_time_ = virtual_start.count();
@@ -196,6 +202,7 @@ int64_t recorder::written() const {
 
 event_ticket recorder::begin(const event_begin& event) {
   std::lock_guard lock{mutex_};
+  // The first event sets the origin, so that times count from the run's start.
   if ((begun_ == 0 && options_.part.empty())
       || std::exchange(needs_time_rebase_, false))
     first_time_ = event.time - last_time_;
@@ -257,10 +264,10 @@ void recorder::end(const event_end& event) {
 
 void recorder::note(node_id node, const event_ticket& event, bool failure,
                     const std::string& text) {
-  note_row x{event.sequence, event.time, node, failure, text};
+  note_row row{event.sequence, event.time, node, failure, text};
   if (wal_)
-    wal_->add(x);
-  push(std::move(x), sizeof(note_row) + text.size());
+    wal_->add(row);
+  push(std::move(row), sizeof(note_row) + text.size());
 }
 
 std::optional<snapshot_frequency> recorder::snapshots() const {
@@ -293,6 +300,7 @@ void recorder::count_run_snapshot(size_t bytes) {
 
 bool recorder::reserve_queue_space(std::unique_lock<std::mutex>& lock,
                                    size_t bytes) {
+  // An empty queue accepts any size, or a large snapshot would block forever.
   emptied_.wait(lock, [&] {
     return stopped_ || queue_.empty()
            || queue_bytes_ + bytes <= queued_bytes_max;
@@ -305,10 +313,10 @@ bool recorder::reserve_queue_space(std::unique_lock<std::mutex>& lock,
   return true;
 }
 
-void recorder::push(item x, size_t bytes) {
+void recorder::push(item entry, size_t bytes) {
   std::unique_lock lock{mutex_};
   if (reserve_queue_space(lock, bytes))
-    queue_.emplace_back(std::move(x));
+    queue_.emplace_back(std::move(entry));
 }
 
 void recorder::work() {
@@ -317,6 +325,7 @@ void recorder::work() {
     filled_.wait_for(lock, commit_interval, [this] {
       return closing_ || queue_bytes_ > transaction_bytes_max;
     });
+    // Take the whole queue and unlock, so that nodes continue during the write.
     auto last = closing_;
     auto batch = std::exchange(queue_, {});
     auto bytes = std::exchange(queue_bytes_, 0);
@@ -379,43 +388,47 @@ void recorder::commit() {
 }
 
 void recorder::write(row_list<item> batch) {
-  // Of the run snapshots beyond the budget, only the last is worth saving.
+  // Run snapshots beyond the budget replace each other in the snapshot file, so
+  // save only the last of this batch.
   std::optional<run_snapshot> latest;
-  batch.consume_all([&](item& x) {
+  batch.consume_all([&](item& entry) {
     if (writer_->uncommitted_bytes() > transaction_bytes_max) {
       commit();
       require_space(transaction_bytes_max);
     }
-    write(x);
-    if (auto state = std::get_if<run_snapshot>(&x);
+    write(entry);
+    if (auto state = std::get_if<run_snapshot>(&entry);
         state != nullptr && !budget_.admit_run_snapshots(0))
       latest = std::move(*state);
   });
   if (!latest)
     return;
+  // The reference row must be committed before the file is replaced.
   commit();
   try_to_save(options_.file, *latest);
 }
 
-void recorder::write(item& x) {
-  if (auto event = std::get_if<full_event>(&x))
+void recorder::write(item& entry) {
+  if (auto event = std::get_if<full_event>(&entry))
     write_in_order(*event);
-  else if (auto metric = std::get_if<metric_row>(&x))
+  else if (auto metric = std::get_if<metric_row>(&entry))
     writer_->add(*metric);
-  else if (auto note = std::get_if<note_row>(&x))
+  else if (auto note = std::get_if<note_row>(&entry))
     writer_->add(*note);
   else
-    write(std::get<run_snapshot>(x));
+    write(std::get<run_snapshot>(entry));
 }
 
-void recorder::write(const run_snapshot& x) {
-  if (budget_.admit_run_snapshots(x.size_bytes()))
-    write_run_snapshot(*writer_, x, budget_.skipped_snapshots());
+void recorder::write(const run_snapshot& snapshot) {
+  if (budget_.admit_run_snapshots(snapshot.size_bytes()))
+    write_run_snapshot(*writer_, snapshot, budget_.skipped_snapshots());
   else
-    add_snapshot_reference(*writer_, x, budget_.skipped_snapshots());
+    add_snapshot_reference(*writer_, snapshot, budget_.skipped_snapshots());
 }
 
 void recorder::write_in_order(full_event& event) {
+  // Nodes on different threads finish their events out of order, but the
+  // checksum chain needs the rows in sequence order.
   if (event.row.sequence != writer_->events() + 1) {
     reorder_buffer_.emplace(event.row.sequence, std::move(event));
     return;
@@ -516,22 +529,24 @@ void recorder::put(const std::string& name, std::optional<double> value,
     put_metric({0, nanoseconds(seconds), node, position, step, name, value});
 }
 
-bool recorder::is_copied(const metric_row& x) const {
-  // Asynchronous views have no step that would tell them apart.
-  return copied_ && x.name != "members"
-           ? copied_->contains({x.name, x.node, x.position, x.step})
+bool recorder::is_copied(const metric_row& metric) const {
+  // Membership views of an asynchronous run have no step, so their "members"
+  // rows cannot be looked up by key.
+  return copied_ && metric.name != "members"
+           ? copied_->contains(
+               {metric.name, metric.node, metric.position, metric.step})
            : in_copied_prefix_;
 }
 
-void recorder::put_metric(metric_row x) {
+void recorder::put_metric(metric_row metric) {
   {
     std::lock_guard lock{mutex_};
-    if (is_copied(x))
+    if (is_copied(metric))
       return;
-    x.sequence = begun_;
+    metric.sequence = begun_;
   }
-  auto bytes = sizeof x + x.name.size();
-  push(std::move(x), bytes);
+  auto bytes = sizeof metric + metric.name.size();
+  push(std::move(metric), bytes);
 }
 
 void recorder::notify(const run_event& event) {
@@ -549,30 +564,30 @@ void recorder::notify(const run_event& event) {
     [&](const run_end& x) { close(&x); });
 }
 
-void recorder::record_row(const metrics_row& x) {
-  row_seconds_ = x.time;
+void recorder::record_row(const metrics_row& row) {
+  row_seconds_ = row.time;
   auto add = [&](const std::string& name, std::optional<double> value) {
-    put(name, value, x.node, x.time, x.position, x.step);
+    put(name, value, row.node, row.time, row.position, row.step);
   };
-  for (const auto& [column, value] : metric_columns(x))
+  for (const auto& [column, value] : metric_columns(row))
     add(column, value);
-  add("train_samples", static_cast<double>(x.train_samples));
-  add("consensus_distance", x.consensus_distance);
-  add("lr", x.learning_rate);
-  add("bytes_sent", static_cast<double>(x.bytes_sent));
-  add("messages_sent", static_cast<double>(x.messages_sent));
+  add("train_samples", static_cast<double>(row.train_samples));
+  add("consensus_distance", row.consensus_distance);
+  add("lr", row.learning_rate);
+  add("bytes_sent", static_cast<double>(row.bytes_sent));
+  add("messages_sent", static_cast<double>(row.messages_sent));
 }
 
-void recorder::record_edge(const edge_row& x) {
+void recorder::record_edge(const edge_row& edge) {
   auto add = [&](const char* name, std::optional<double> value) {
-    put(fmt::format("edge.{}.{}", name, x.to), value, x.from, row_seconds_,
-        x.position, std::nullopt);
+    put(fmt::format("edge.{}.{}", name, edge.to), value, edge.from,
+        row_seconds_, edge.position, std::nullopt);
   };
-  add("distance", x.distance);
-  add("bytes_sent", static_cast<double>(x.bytes_sent));
-  add("messages_sent", static_cast<double>(x.messages_sent));
-  add("missed", static_cast<double>(x.missed));
-  auto [sent, received] = links_.of(x.from, x.to);
+  add("distance", edge.distance);
+  add("bytes_sent", static_cast<double>(edge.bytes_sent));
+  add("messages_sent", static_cast<double>(edge.messages_sent));
+  add("missed", static_cast<double>(edge.missed));
+  auto [sent, received] = links_.of(edge.from, edge.to);
   if (sent) {
     add("waiting", static_cast<double>(sent->waiting));
     add("replaced", static_cast<double>(sent->replaced));
@@ -584,20 +599,20 @@ void recorder::record_edge(const edge_row& x) {
   }
 }
 
-void recorder::record_round(const round_row& x) {
-  put("consensus_distance", x.consensus_distance, no_node, x.time, std::nullopt,
-      x.step);
+void recorder::record_round(const round_row& round) {
+  put("consensus_distance", round.consensus_distance, no_node, round.time,
+      std::nullopt, round.step);
 }
 
-void recorder::record_view(const view_row& x) {
-  put("members", static_cast<double>(x.live_nodes.size()), no_node,
-      to_seconds(x.time), std::nullopt, x.from_step);
+void recorder::record_view(const view_row& view) {
+  put("members", static_cast<double>(view.live_nodes.size()), no_node,
+      to_seconds(view.time), std::nullopt, view.from_step);
   if (!wants_events())
     return;
-  note_row view_note{0, x.time.count(), no_node, false,
-                     fmt::format("view {} from step {}: nodes {}; {}", x.number,
-                                 x.from_step, fmt::join(x.live_nodes, " "),
-                                 x.cause)};
+  note_row view_note{0, view.time.count(), no_node, false,
+                     fmt::format("view {} from step {}: nodes {}; {}",
+                                 view.number, view.from_step,
+                                 fmt::join(view.live_nodes, " "), view.cause)};
   {
     std::lock_guard lock{mutex_};
     if (in_copied_prefix_)
@@ -616,19 +631,19 @@ void recorder::record_note(const node_event& event, bool failure) {
          sizeof(note_row) + event.text.size());
 }
 
-void recorder::record_metrics(const node_metrics& x) {
-  for (const auto& y : x.values) {
-    auto name = y.name;
-    if (!y.subject.empty())
-      name += "." + y.subject;
+void recorder::record_metrics(const node_metrics& report) {
+  for (const auto& metric : report.values) {
+    auto name = metric.name;
+    if (!metric.subject.empty())
+      name += "." + metric.subject;
     auto in_histogram
-      = std::ranges::any_of(x.values, [&](const metric_value& z) {
-          return z.name == y.name && z.bin != 0;
+      = std::ranges::any_of(report.values, [&](const metric_value& other) {
+          return other.name == metric.name && other.bin != 0;
         });
     if (in_histogram)
-      name += fmt::format(".{}", y.bin);
-    put_metric(
-      {0, x.time, x.stamp.source, x.position, x.stamp.step, name, y.value});
+      name += fmt::format(".{}", metric.bin);
+    put_metric({0, report.time, report.stamp.source, report.position,
+                report.stamp.step, name, metric.value});
   }
 }
 

@@ -31,6 +31,7 @@ namespace caps {
 
 class recording_file;
 
+/// Tells a `recorder` what to record, and where.
 struct recorder_options {
   std::filesystem::path file;
   recording_level level = recording_level::events;
@@ -149,18 +150,18 @@ private:
 
   void copy_prefix(bool on_real_clock);
   void reopen_part();
-  bool is_copied(const metric_row& x) const;
+  bool is_copied(const metric_row& metric) const;
   void log_event_begin(const event_begin& event, const event_ticket& ticket);
   /// Blocks until the queue has space for `bytes`, then reserves it. Returns
   /// false if recording has stopped.
   bool reserve_queue_space(std::unique_lock<std::mutex>& lock, size_t bytes);
-  void push(item x, size_t bytes);
-  void put_metric(metric_row x);
-  void record_row(const metrics_row& x);
-  void record_edge(const edge_row& x);
-  void record_round(const round_row& x);
-  void record_view(const view_row& x);
-  void record_metrics(const node_metrics& x);
+  void push(item entry, size_t bytes);
+  void put_metric(metric_row metric);
+  void record_row(const metrics_row& row);
+  void record_edge(const edge_row& edge);
+  void record_round(const round_row& round);
+  void record_view(const view_row& view);
+  void record_metrics(const node_metrics& report);
   void record_note(const node_event& event, bool failure);
   void put(const std::string& name, std::optional<double> value, node_id node,
            double seconds, std::optional<int64_t> position,
@@ -170,10 +171,10 @@ private:
   void finish(const run_end& end);
   void require_space(size_t bytes) const;
   void write(row_list<item> batch);
-  void write(item& x);
+  void write(item& entry);
   void write_in_order(full_event& event);
   void write(const full_event& event);
-  void write(const run_snapshot& x);
+  void write(const run_snapshot& snapshot);
   void write(const event_row& row, const model_snapshot& snapshot);
   void give_up(const std::string& reason);
   void close(const run_end* end);

@@ -38,6 +38,7 @@ void recording_budget::use(size_t bytes) {
 bool recording_budget::admit_snapshot(node_id node, int64_t step, int64_t round,
                                       snapshot_reason reason, size_t bytes) {
   auto keeps = used_ + bytes <= bytes_ && bytes <= snapshot_bytes_max();
+  // Only periodic snapshots are thinned out. The others just have to fit.
   if (reason == snapshot_reason::epoch) {
     auto last = last_.find(node);
     keeps = keeps && remaining_bytes_ > 0 && round % every_ == 0
@@ -50,10 +51,10 @@ bool recording_budget::admit_snapshot(node_id node, int64_t step, int64_t round,
   return keeps;
 }
 
-void run_snapshot_policy::resume_from(const copied_prefix& x) {
-  message_bytes_ = x.message_bytes;
-  state_bytes_ = x.state_bytes;
-  next_state_bytes_ = x.last_state_bytes;
+void run_snapshot_policy::resume_from(const copied_prefix& prefix) {
+  message_bytes_ = prefix.message_bytes;
+  state_bytes_ = prefix.state_bytes;
+  next_state_bytes_ = prefix.last_state_bytes;
 }
 
 void run_snapshot_policy::count_node_snapshot(snapshot_reason reason,

@@ -23,8 +23,8 @@ public:
   recording_budget(size_t bytes, int64_t steps_between)
     : bytes_(bytes), remaining_bytes_(bytes), steps_between_(steps_between) {}
 
-  /// The size of the largest node snapshot that is stored. A single one would
-  /// otherwise use up the budget, and writing it takes twice its size in
+  /// The size in bytes above which a node snapshot is not stored. A single such
+  /// snapshot could use up the budget, and writing it takes twice its size in
   /// memory.
   size_t snapshot_bytes_max() const noexcept;
 
@@ -37,8 +37,10 @@ public:
   bool admit_snapshot(node_id node, int64_t step, int64_t round,
                       snapshot_reason reason, size_t bytes);
 
-  /// Counts run snapshots of total size `bytes`. Returns whether all so far fit
-  /// into a quarter of the budget, and each into a row.
+  /// Adds `bytes` to the total size of the run snapshots. Returns whether they
+  /// may still be stored in the recording: the total must fit into a quarter of
+  /// the budget, and each snapshot into an SQLite row. Once false, the result
+  /// stays false. Pass 0 to ask without adding.
   bool admit_run_snapshots(size_t bytes);
 
   /// Registers that a snapshot of `node` was stored at `step`.
@@ -55,6 +57,7 @@ private:
   /// Bytes used, and the bytes that remained when `every_` was last doubled.
   size_t used_ = 0;
   size_t remaining_bytes_;
+  /// Snapshots are stored in every n-th of the epochs that offer them.
   int64_t every_ = 1;
   int64_t steps_between_;
   /// Step of each node's last stored snapshot.
@@ -84,7 +87,7 @@ public:
     : snapshot_nodes_(snapshot_nodes), is_required_(is_required) {}
 
   /// Restores the counters from a copied recording prefix.
-  void resume_from(const copied_prefix& x);
+  void resume_from(const copied_prefix& prefix);
 
   void count_message(size_t bytes) { message_bytes_ += bytes; }
 

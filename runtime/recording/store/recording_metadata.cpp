@@ -51,15 +51,15 @@ std::string_view role_text(node_role role) {
 recording_metadata recording_metadata_of(const run_plan& plan) {
   recording_metadata result;
   auto& meta = result.meta;
-  const auto& x = plan.scenario;
+  const auto& settings = plan.scenario;
   meta["schema"] = std::to_string(recording_version);
   meta["version"] = version_text();
   meta["arithmetic"] = current_cpu_kernels().json();
   meta["numerics"] = numerics_revision;
   meta["scenario"] = to_toml(plan.scenario);
-  meta["scenario_name"] = x.name;
-  meta["seed"] = std::to_string(x.seed);
-  meta["clock"] = x.clock;
+  meta["scenario_name"] = settings.name;
+  meta["seed"] = std::to_string(settings.seed);
+  meta["clock"] = settings.clock;
   meta["progress_unit"] = unit_name(plan.training.unit);
   if (plan.training.times.has_duration())
     meta["duration"] = std::to_string(plan.training.times.duration.count());

@@ -64,12 +64,12 @@ recording_part::recording_part(const std::filesystem::path& path) : file(path) {
                   path.string()));
   ended = check_integrity(file).ended;
   try {
-    auto x = nlohmann::json::parse(*text);
-    run = x.at("run");
-    process = x.at("process");
-    processes = x.at("processes");
-    clock = x.at("clock");
-    nodes = x.at("nodes").get<std::vector<node_id>>();
+    auto fields = nlohmann::json::parse(*text);
+    run = fields.at("run");
+    process = fields.at("process");
+    processes = fields.at("processes");
+    clock = fields.at("clock");
+    nodes = fields.at("nodes").get<std::vector<node_id>>();
     created = std::stoll(*created_text);
   } catch (const std::exception&) {
     throw data_error(
@@ -87,6 +87,7 @@ open_parts(const std::vector<std::filesystem::path>& files,
            std::vector<std::string>& remarks) {
   if (files.empty())
     throw input_error("no parts to merge");
+  // A killed process leaves its latest events in its write-ahead log.
   for (const auto& file : files) {
     try {
       recover_recording(file);
@@ -105,6 +106,7 @@ open_parts(const std::vector<std::filesystem::path>& files,
     try {
       result.push_back(opened[i].get());
     } catch (const data_error& e) {
+      // An incomplete copy counts as a missing file. Other damage is an error.
       if (!is_cut_off(files[i]))
         throw data_error(fmt::format(
           "{}; the other parts can be used without this file", e.what()));
@@ -121,15 +123,15 @@ open_parts(const std::vector<std::filesystem::path>& files,
   std::ranges::sort(result, {}, [](const auto& x) { return x->process; });
   for (size_t i = 1; i < result.size(); ++i) {
     const auto& first = *result[0];
-    const auto& x = *result[i];
-    if (x.run != first.run || x.processes != first.processes)
+    const auto& other = *result[i];
+    if (other.run != first.run || other.processes != first.processes)
       throw input_error(fmt::format("{} and {} belong to different runs",
                                     first.file.path().string(),
-                                    x.file.path().string()));
-    if (x.process == result[i - 1]->process)
+                                    other.file.path().string()));
+    if (other.process == result[i - 1]->process)
       throw input_error(fmt::format("{} and {} are both parts of {}",
                                     result[i - 1]->file.path().string(),
-                                    x.file.path().string(), x.name()));
+                                    other.file.path().string(), other.name()));
   }
   return result;
 }

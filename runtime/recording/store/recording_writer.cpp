@@ -110,6 +110,7 @@ void recording_writer::open() {
 
 void recording_writer::read_metadata() {
   open_transaction();
+  // Remove the keys that mark a finished run. `finish` writes them again.
   for (auto key : {"ended", "events", "chain", "snapshots_left_out"})
     (insert_statement{*database_, "DELETE FROM meta WHERE key = ?"}
      << std::string{key})
@@ -182,8 +183,8 @@ void recording_writer::put_metadata(
 
 void recording_writer::put_nodes() {
   insert_statement put{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
-  for (const auto& x : metadata_.nodes)
-    (put << int64_t{x.id} << x.role << x.name << x.neighbors).put();
+  for (const auto& node : metadata_.nodes)
+    (put << int64_t{node.id} << node.role << node.name << node.neighbors).put();
 }
 
 void recording_writer::open_transaction() {
@@ -206,46 +207,49 @@ void recording_writer::add(const event_row& event) {
   ++events_;
 }
 
-void recording_writer::add(const metric_row& x) {
+void recording_writer::add(const metric_row& metric) {
   guarded([&] {
     open_transaction();
-    metric_chain_ = chain(x, metric_chain_);
-    (*put_metric_ << x.sequence << x.time << int64_t{x.node} << x.position
-                  << x.step << x.name << x.value << signed_bits(metric_chain_))
+    metric_chain_ = chain(metric, metric_chain_);
+    (*put_metric_ << metric.sequence << metric.time << int64_t{metric.node}
+                  << metric.position << metric.step << metric.name
+                  << metric.value << signed_bits(metric_chain_))
       .put();
   });
-  bytes_ += metric_bytes + x.name.size();
+  bytes_ += metric_bytes + metric.name.size();
   ++rows_;
 }
 
-void recording_writer::add(const note_row& x) {
+void recording_writer::add(const note_row& note) {
   guarded([&] {
     open_transaction();
-    note_chain_ = chain(x, note_chain_);
-    (*put_note_ << x.sequence << x.time << int64_t{x.node}
-                << std::string{x.failure ? "failure" : "note"} << x.text
+    note_chain_ = chain(note, note_chain_);
+    (*put_note_ << note.sequence << note.time << int64_t{note.node}
+                << std::string{note.failure ? "failure" : "note"} << note.text
                 << signed_bits(note_chain_))
       .put();
   });
-  bytes_ += metric_bytes + x.text.size();
+  bytes_ += metric_bytes + note.text.size();
   ++rows_;
 }
 
-void recording_writer::add(const snapshot_row& x) {
-  auto packed = packer_.delta_encode(++snapshots_, x.node, x.kind, x.content,
-                                     x.bytes, x.owner);
+void recording_writer::add(const snapshot_row& snapshot) {
+  auto packed
+    = packer_.delta_encode(++snapshots_, snapshot.node, snapshot.kind,
+                           snapshot.content, snapshot.bytes, snapshot.owner);
   auto bytes = std::as_bytes(std::span{packed.bytes});
   guarded([&] {
     open_transaction();
     // As a temporary, the digest frees its copy before SQLite makes one.
-    snapshot_chain_ = row_digest{snapshot_chain_}
-                        .add(x.sequence, int64_t{x.node}, x.step, x.position,
-                             std::string_view{x.kind},
-                             std::string_view{packed.encoding}, bytes)
-                        .result();
-    (*put_snapshot_ << x.sequence << int64_t{x.node} << x.step << x.position
-                    << x.kind << packed.encoding << bytes
-                    << signed_bits(snapshot_chain_))
+    snapshot_chain_
+      = row_digest{snapshot_chain_}
+          .add(snapshot.sequence, int64_t{snapshot.node}, snapshot.step,
+               snapshot.position, std::string_view{snapshot.kind},
+               std::string_view{packed.encoding}, bytes)
+          .result();
+    (*put_snapshot_ << snapshot.sequence << int64_t{snapshot.node}
+                    << snapshot.step << snapshot.position << snapshot.kind
+                    << packed.encoding << bytes << signed_bits(snapshot_chain_))
       .put();
   });
   uncommitted_bytes_ += bytes.size();
@@ -269,11 +273,13 @@ void recording_writer::add_payload(int64_t sequence, node_id node,
   ++rows_;
 }
 
+/// Ends the transaction with a row that holds the last checksum of each table.
+/// The checksum chains alone would not reveal rows missing at a table's end.
 void recording_writer::seal() {
   auto metadata = caps::metadata_digest(metadata_.meta, metadata_.nodes);
   row_digest digest{seal_chain_};
-  auto number = [&](auto x) {
-    auto value = static_cast<int64_t>(x);
+  auto number = [&](auto column) {
+    auto value = static_cast<int64_t>(column);
     digest.add(value);
     return value;
   };
@@ -298,6 +304,8 @@ void recording_writer::commit() {
 
 void recording_writer::finish(const std::map<std::string, std::string>& meta) {
   guarded([&] {
+    // A disposable recording was written without syncing, so sync it at the
+    // end.
     if (!uses_wal_) {
       commit();
       database_->exec("PRAGMA synchronous = NORMAL");
@@ -334,9 +342,10 @@ uint64_t metadata_digest(const std::map<std::string, std::string>& meta,
   row_digest digest{0};
   for (const auto& [key, value] : meta)
     digest.add(std::string_view{key}).add(std::string_view{value});
-  for (const auto& x : nodes) {
-    digest.add(int64_t{x.id}).add(std::string_view{x.role});
-    digest.add(std::string_view{x.name}).add(std::string_view{x.neighbors});
+  for (const auto& node : nodes) {
+    digest.add(int64_t{node.id}).add(std::string_view{node.role});
+    digest.add(std::string_view{node.name})
+      .add(std::string_view{node.neighbors});
   }
   return digest.result();
 }

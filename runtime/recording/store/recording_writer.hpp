@@ -62,9 +62,9 @@ public:
   /// Appends an event. Events must be added in sequence order.
   void add(const event_row& event);
 
-  void add(const metric_row& x);
+  void add(const metric_row& metric);
 
-  void add(const note_row& x);
+  void add(const note_row& note);
 
   /// A row of the `snapshot` table before compression.
   struct snapshot_row {
@@ -80,7 +80,7 @@ public:
     std::shared_ptr<const void> owner{};
   };
 
-  void add(const snapshot_row& x);
+  void add(const snapshot_row& snapshot);
 
   void add_payload(int64_t sequence, node_id node,
                    std::span<const std::byte> bytes);

@@ -30,8 +30,8 @@ public:
   template <class F>
   void consume_all(F f) {
     for (auto& block : std::exchange(blocks_, {}))
-      for (auto& x : std::exchange(block, {}))
-        f(x);
+      for (auto& row : std::exchange(block, {}))
+        f(row);
   }
 
 private:

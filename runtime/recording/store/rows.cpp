@@ -26,18 +26,21 @@ uint64_t chain(const event_row& event, uint64_t before) {
   return digest.result();
 }
 
-uint64_t chain(const metric_row& x, uint64_t before) {
+uint64_t chain(const metric_row& metric, uint64_t before) {
   row_digest digest{before};
-  digest.add(x.sequence).add(x.time).add(int64_t{x.node});
-  digest.add(x.position).add(x.step).add(std::string_view{x.name}).add(x.value);
+  digest.add(metric.sequence).add(metric.time).add(int64_t{metric.node});
+  digest.add(metric.position)
+    .add(metric.step)
+    .add(std::string_view{metric.name})
+    .add(metric.value);
   return digest.result();
 }
 
-uint64_t chain(const note_row& x, uint64_t before) {
+uint64_t chain(const note_row& note, uint64_t before) {
   row_digest digest{before};
-  digest.add(x.sequence).add(x.time).add(int64_t{x.node});
-  digest.add(std::string_view{x.failure ? "failure" : "note"});
-  digest.add(std::string_view{x.text});
+  digest.add(note.sequence).add(note.time).add(int64_t{note.node});
+  digest.add(std::string_view{note.failure ? "failure" : "note"});
+  digest.add(std::string_view{note.text});
   return digest.result();
 }
 

@@ -48,16 +48,17 @@ constexpr std::string_view event_columns
 
 /// Calls `f` with all columns of an event, in their order in the table.
 template <class Row, class F>
-auto with_columns(Row& x, F f) {
-  return f(x.sequence, x.time, x.wall, x.kind, x.source, x.destination,
-           x.message, x.step, x.version, x.staleness, x.bytes, x.digest,
-           x.state, x.node_step, x.loss, x.norm, x.cause, x.sent);
+auto with_columns(Row& event, F f) {
+  return f(event.sequence, event.time, event.wall, event.kind, event.source,
+           event.destination, event.message, event.step, event.version,
+           event.staleness, event.bytes, event.digest, event.state,
+           event.node_step, event.loss, event.norm, event.cause, event.sent);
 }
 
 /// Whether the process was killed while handling the event, so that its outcome
 /// is unknown.
-inline bool is_incomplete(const event_row& x) {
-  return x.wall == 0;
+inline bool is_incomplete(const event_row& event) {
+  return event.wall == 0;
 }
 
 /// A row of the table `metric`.
@@ -83,8 +84,8 @@ struct note_row {
 /// Returns the chained checksum of a row, computed from its columns and the
 /// previous row's checksum `before`.
 uint64_t chain(const event_row& event, uint64_t before);
-uint64_t chain(const metric_row& x, uint64_t before);
-uint64_t chain(const note_row& x, uint64_t before);
+uint64_t chain(const metric_row& metric, uint64_t before);
+uint64_t chain(const note_row& note, uint64_t before);
 
 /// Converts a completed event to a row of the `event` table.
 /// @param wall wall-clock nanoseconds since the recording began

@@ -46,8 +46,9 @@ void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
   add(snapshot.position, none,
       snapshot.number > 0 ? snapshot.elapsed : left_out, run_state_kind::run,
       snapshot.run);
-  for (const auto& y : snapshot.processes)
-    add(y.position, y.process, y.time, run_state_kind::process, y.run);
+  for (const auto& process : snapshot.processes)
+    add(process.position, process.process, process.time,
+        run_state_kind::process, process.run);
   for (const auto& bytes : snapshot.observed)
     add(snapshot.position, none, 0, run_state_kind::observed, bytes);
   for (size_t i = 0; i < snapshot.nodes.size(); ++i)
@@ -71,6 +72,7 @@ void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to) {
 
 std::optional<run_snapshot> run_states_before(recording_file& file,
                                               int64_t event, int64_t after) {
+  // Use the snapshot file only if it is newer than the last stored snapshot.
   auto stored = last_stored_position(file, event, after);
   auto result = read_latest_snapshot(file, event, stored.value_or(after));
   if (!result && stored)

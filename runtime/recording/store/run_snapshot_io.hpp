@@ -33,7 +33,8 @@ inline constexpr std::string_view run_state_encoding = "safetensors";
 void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
                         int64_t left_out);
 
-/// Adds rows that `write_run_snapshot` has written to a snapshot.
+/// Reads rows that `write_run_snapshot` has written, and adds their contents to
+/// the snapshot `to`.
 /// @param ids yields the row ids in ascending order
 /// @throws data_error if a row is corrupt
 void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to);
@@ -43,7 +44,8 @@ void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to);
 std::optional<run_snapshot>
 run_snapshot_before(recording_file& file, int64_t event, int64_t after = 0);
 
-/// The same without `run_snapshot::observed`, which grows with the run.
+/// Like `run_snapshot_before`, but leaves out `run_snapshot::observed`, which
+/// grows with the run.
 std::optional<run_snapshot> run_states_before(recording_file& file,
                                               int64_t event, int64_t after = 0);
 

@@ -24,6 +24,8 @@ snapshot_encoder::result snapshot_encoder::delta_encode(
     return {encoding.text(),
             {reinterpret_cast<const char*>(bytes.data()), bytes.size()}};
   encoding.packed = true;
+  // Choose the base from a sample of the words, so that the snapshot is
+  // compressed only once.
   auto& own = own_[{kind, node}];
   auto& common = common_[kind];
   base_ptr nearest;
@@ -32,9 +34,9 @@ snapshot_encoder::result snapshot_encoder::delta_encode(
     if (candidate == nullptr || candidate->depth >= snapshot_depth_max
         || candidate->bytes.size() != bytes.size())
       continue;
-    if (auto x = distance(bytes, candidate->bytes, encoding.word());
-        x < least) {
-      least = x;
+    if (auto delta_size = distance(bytes, candidate->bytes, encoding.word());
+        delta_size < least) {
+      least = delta_size;
       nearest = candidate;
     }
   }
@@ -53,6 +55,8 @@ snapshot_encoder::result snapshot_encoder::delta_encode(
     retain_base(own, nearest);
     return encoded;
   }
+  // Keep this snapshot as a base for later ones. Without an owner, its bytes
+  // are valid only during this call, and must be copied.
   auto is_common
     = added->depth <= common_depth_max && retain_base(common, added);
   auto is_own = retain_base(own, added);

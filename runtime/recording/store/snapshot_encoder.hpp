@@ -51,6 +51,7 @@ private:
   /// Stores `added` in `place` if it fits, and returns whether it does.
   bool retain_base(base_ptr& place, const base_ptr& added);
 
+  /// Each node's previous snapshot, keyed by snapshot kind and node.
   std::map<std::pair<std::string, node_id>, base_ptr> own_;
   /// The base shared by all nodes, keyed by snapshot kind.
   std::map<std::string, base_ptr> common_;

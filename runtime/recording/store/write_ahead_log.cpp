@@ -39,6 +39,7 @@ uint64_t digest_of(std::string_view bytes) {
   return checksum(std::as_bytes(std::span{bytes}));
 }
 
+/// Encodes one record of the log. `done` fills in the header.
 class record_writer {
 public:
   explicit record_writer(record_kind kind) {
@@ -100,10 +101,10 @@ public:
 
   template <class T>
   record_reader& operator>>(std::optional<T>& x) {
-    bool there = false;
+    bool has_value = false;
     T value{};
-    *this >> there >> value;
-    x = there ? std::optional{value} : std::nullopt;
+    *this >> has_value >> value;
+    x = has_value ? std::optional{value} : std::nullopt;
     return *this;
   }
 
@@ -148,17 +149,20 @@ struct recovered_rows {
         entry = std::move(event);
     } else if (kind == record_kind::payload) {
       int64_t sequence = 0;
-      payload x;
-      in >> sequence >> x.node >> x.bytes;
-      payloads[sequence] = std::move(x);
+      payload stored;
+      in >> sequence >> stored.node >> stored.bytes;
+      payloads[sequence] = std::move(stored);
     } else if (kind == record_kind::note) {
-      note_row x;
-      in >> x.sequence >> x.time >> x.node >> x.failure >> x.text;
-      notes.push_back(std::move(x));
+      note_row note;
+      in >> note.sequence >> note.time >> note.node >> note.failure
+        >> note.text;
+      notes.push_back(std::move(note));
     }
   }
 };
 
+/// Reads one log file up to its first incomplete or corrupt record. The process
+/// may have been killed in the middle of a write.
 void read_records(std::string_view rest, recovered_rows& to) {
   wal_record_header head;
   while (rest.size() > sizeof head) {
@@ -175,20 +179,23 @@ void read_records(std::string_view rest, recovered_rows& to) {
   }
 }
 
-void add_to(recording_writer& whole, const recovered_rows& x) {
-  auto before = whole.events();
-  for (auto next = x.events.find(before + 1);
-       next != x.events.end() && next->first == whole.events() + 1; ++next) {
-    whole.add(next->second);
-    if (auto content = x.payloads.find(next->first);
-        content != x.payloads.end())
-      whole.add_payload(next->first, content->second.node,
-                        std::as_bytes(std::span{content->second.bytes}));
+/// Appends the recovered events that the recording lacks, with their payloads
+/// and notes. Stops at the first gap in the event numbers.
+void add_to(recording_writer& writer, const recovered_rows& recovered) {
+  auto before = writer.events();
+  for (auto next = recovered.events.find(before + 1);
+       next != recovered.events.end() && next->first == writer.events() + 1;
+       ++next) {
+    writer.add(next->second);
+    if (auto content = recovered.payloads.find(next->first);
+        content != recovered.payloads.end())
+      writer.add_payload(next->first, content->second.node,
+                         std::as_bytes(std::span{content->second.bytes}));
   }
-  for (const auto& note : x.notes)
-    if (note.sequence > before && note.sequence <= whole.events())
-      whole.add(note);
-  whole.commit();
+  for (const auto& note : recovered.notes)
+    if (note.sequence > before && note.sequence <= writer.events())
+      writer.add(note);
+  writer.commit();
 }
 
 fs::path wal_segment_path(const fs::path& recording, const char* ending) {
@@ -201,9 +208,9 @@ fs::path wal_segment_path(const fs::path& recording, const char* ending) {
 
 write_ahead_log::write_ahead_log(const fs::path& recording) {
   for (size_t i = 0; i < segments_.size(); ++i) {
-    auto& x = segments_[i];
-    x.path = wal_segment_path(recording, write_ahead_log_suffixes[i]);
-    x.file = create_file(x.path, O_APPEND);
+    auto& segment = segments_[i];
+    segment.path = wal_segment_path(recording, write_ahead_log_suffixes[i]);
+    segment.file = create_file(segment.path, O_APPEND);
   }
   if (segments_[0].file < 0 || segments_[1].file < 0)
     give_up();
@@ -213,10 +220,11 @@ write_ahead_log::~write_ahead_log() {
   give_up();
 }
 
-void write_ahead_log::add(const event_row& x) {
+void write_ahead_log::add(const event_row& event) {
   record_writer record{record_kind::event};
-  with_columns(x, [&](const auto&... column) { (record << ... << column); });
-  put(record.done(), x.sequence);
+  with_columns(event,
+               [&](const auto&... column) { (record << ... << column); });
+  put(record.done(), event.sequence);
 }
 
 void write_ahead_log::add_payload(int64_t sequence, node_id node,
@@ -226,34 +234,37 @@ void write_ahead_log::add_payload(int64_t sequence, node_id node,
   put(record.done(), sequence);
 }
 
-void write_ahead_log::add(const note_row& x) {
+void write_ahead_log::add(const note_row& note) {
   record_writer record{record_kind::note};
-  record << x.sequence << x.time << x.node << x.failure << x.text;
-  put(record.done(), x.sequence);
+  record << note.sequence << note.time << note.node << note.failure
+         << note.text;
+  put(record.done(), note.sequence);
 }
 
 void write_ahead_log::put(const std::string& record, int64_t sequence) {
   std::lock_guard lock{mutex_};
-  auto& x = segments_[current_];
-  if (x.file < 0)
+  auto& segment = segments_[current_];
+  if (segment.file < 0)
     return;
-  x.last = std::max(x.last, sequence);
-  if (::write(x.file, record.data(), record.size())
+  segment.last = std::max(segment.last, sequence);
+  if (::write(segment.file, record.data(), record.size())
       != static_cast<ssize_t>(record.size()))
     give_up();
 }
 
 void write_ahead_log::forget(int64_t sequence) {
   std::lock_guard lock{mutex_};
+  // The active file may hold uncommitted events. Once all events in the other
+  // file are committed, empty that file and switch to it.
   auto other = 1 - current_;
-  auto& x = segments_[other];
-  if (x.file < 0 || x.last > sequence)
+  auto& segment = segments_[other];
+  if (segment.file < 0 || segment.last > sequence)
     return;
-  if (::ftruncate(x.file, 0) != 0) {
+  if (::ftruncate(segment.file, 0) != 0) {
     give_up();
     return;
   }
-  x.last = 0;
+  segment.last = 0;
   current_ = other;
 }
 
@@ -284,10 +295,10 @@ void recover_recording(const fs::path& recording) {
   if (read.empty())
     return;
   recording_file{recording}; // validates the untrusted file
-  recording_writer whole{recording};
-  add_to(whole, all);
-  for (const auto& x : read)
-    fs::remove(x);
+  recording_writer writer{recording};
+  add_to(writer, all);
+  for (const auto& log_file : read)
+    fs::remove(log_file);
 }
 
 } // namespace caps

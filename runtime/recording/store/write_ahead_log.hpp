@@ -40,7 +40,7 @@ public:
   /// Logs the serialized message of an event, for the `payload` table.
   void add_payload(int64_t sequence, node_id node, std::span<const char> bytes);
 
-  void add(const note_row& x);
+  void add(const note_row& note);
 
   /// Allows events up to `sequence` to be discarded because the recording has
   /// committed them.

@@ -66,39 +66,40 @@ bool event_index::read_until(recording_file& file,
     return i == positions_.end() ? -1 : i->second;
   };
   auto latest = this->end();
-  query q{file, index_columns};
-  q.bind(number_of(events_.size()));
+  query rows{file, index_columns};
+  rows.bind(number_of(events_.size()));
   while (number_of(events_.size()) <= file.last()) {
     if (events_.size() % events_per_deadline_check
           == events_per_deadline_check - 1
         && std::chrono::steady_clock::now() > end)
       return true;
     auto expected = number_of(events_.size());
-    if (!q.next() || q.integer(0) != expected)
+    if (!rows.next() || rows.integer(0) != expected)
       throw data_error(fmt::format("event {} is missing", expected));
     if (static_cast<int64_t>(events_.size()) == indexed_max)
       throw data_error(fmt::format("only the first {} of {} events are loaded",
                                    indexed_max, file.events()));
     indexed_event event;
-    latest = std::max(latest, q.integer(1).value_or(0));
+    // Keep the times sorted, because `count_until` uses a binary search.
+    latest = std::max(latest, rows.integer(1).value_or(0));
     event.time = latest;
-    if (auto cause = q.integer(2); cause && *cause >= first_) {
+    if (auto cause = rows.integer(2); cause && *cause >= first_) {
       if (*cause >= expected)
         throw data_error(fmt::format(
           "event {} has a cause that does not precede it", expected));
       event.cause = static_cast<uint32_t>(*cause - first_);
     }
-    event.source = place(q.integer(3));
-    event.node = place(q.integer(4));
-    event.step = narrowed<int32_t>(q.integer(5).value_or(0));
-    if (auto staleness = q.integer(6))
+    event.source = place(rows.integer(3));
+    event.node = place(rows.integer(4));
+    event.step = narrowed<int32_t>(rows.integer(5).value_or(0));
+    if (auto staleness = rows.integer(6))
       event.staleness = narrowed<int32_t>(*staleness);
-    event.bytes
-      = static_cast<uint64_t>(std::max<int64_t>(0, q.integer(7).value_or(0)));
-    event.loss = float_or_nan(q.real(8));
-    event.norm = float_or_nan(q.real(9));
-    event.kind = kind_of(q.text(10));
-    event.digest = static_cast<uint32_t>(q.integer(11).value_or(0));
+    event.bytes = static_cast<uint64_t>(
+      std::max<int64_t>(0, rows.integer(7).value_or(0)));
+    event.loss = float_or_nan(rows.real(8));
+    event.norm = float_or_nan(rows.real(9));
+    event.kind = kind_of(rows.text(10));
+    event.digest = static_cast<uint32_t>(rows.integer(11).value_or(0));
     add(event);
   }
   return false;
@@ -133,9 +134,9 @@ uint32_t event_index::place_of(int64_t number) const {
     std::min<int64_t>(number - first_, static_cast<int64_t>(size()) - 1));
 }
 
-bool event_index::is_computation(const indexed_event& x) const {
-  return kinds_[x.kind] == event_kind::gradient_ready
-         && x.cause != indexed_event::no_event;
+bool event_index::is_computation(const indexed_event& event) const {
+  return kinds_[event.kind] == event_kind::gradient_ready
+         && event.cause != indexed_event::no_event;
 }
 
 uint32_t event_index::trigger_of(uint32_t event, uint32_t since) const {
@@ -148,13 +149,16 @@ uint32_t event_index::trigger_of(uint32_t event, uint32_t since) const {
 
 size_t event_index::common_prefix_length(const event_index& other) const {
   auto bits = [](float x) { return std::bit_cast<uint32_t>(x); };
-  auto same = [&](const indexed_event& event, const indexed_event& y) {
-    return event.time == y.time && event.cause == y.cause
-           && event.source == y.source && event.node == y.node
-           && event.step == y.step && event.staleness == y.staleness
-           && event.bytes == y.bytes && bits(event.loss) == bits(y.loss)
-           && bits(event.norm) == bits(y.norm)
-           && kinds_[event.kind] == other.kinds_[y.kind];
+  auto same = [&](const indexed_event& event,
+                  const indexed_event& counterpart) {
+    return event.time == counterpart.time && event.cause == counterpart.cause
+           && event.source == counterpart.source
+           && event.node == counterpart.node && event.step == counterpart.step
+           && event.staleness == counterpart.staleness
+           && event.bytes == counterpart.bytes
+           && bits(event.loss) == bits(counterpart.loss)
+           && bits(event.norm) == bits(counterpart.norm)
+           && kinds_[event.kind] == other.kinds_[counterpart.kind];
   };
   auto first_difference = std::ranges::mismatch(events_, other.events_, same);
   return static_cast<size_t>(first_difference.in1 - events_.begin());

@@ -85,16 +85,19 @@ public:
 
   /// Returns when the message was sent or the computation started; the event's
   /// own time if it has no cause.
-  int64_t begin_of(const indexed_event& x) const {
-    return x.cause == indexed_event::no_event ? x.time : events_[x.cause].time;
+  int64_t begin_of(const indexed_event& event) const {
+    return event.cause == indexed_event::no_event ? event.time
+                                                  : events_[event.cause].time;
   }
 
-  /// Whether `x` ends a computation whose start is known.
-  bool is_computation(const indexed_event& x) const;
+  /// Whether `event` ends a computation whose start is known.
+  bool is_computation(const indexed_event& event) const;
 
-  /// Returns `event`, or if it is a timer, the first of its causes that is not.
-  /// A launched program, for example, resumes by a timer after a message. The
-  /// search covers only the events after `since`.
+  /// Returns the event that led to `event`, looking through timers: if `event`
+  /// is a timer, follows its causes back to the first event that is not a
+  /// timer. A launched program, for example, resumes by a timer after a
+  /// message, and has really waited for that message. Only causes after `since`
+  /// are followed.
   uint32_t trigger_of(uint32_t event, uint32_t since) const;
 
   const std::vector<std::string>& kinds() const noexcept { return kinds_; }

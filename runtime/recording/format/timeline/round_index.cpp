@@ -16,6 +16,7 @@ round_index::round_index(recording_file& file, const event_index& events)
         parameter_servers_.insert(i);
     return;
   }
+  // The ids after the clients belong to aggregators, starting with the server.
   std::map<int64_t, size_t> aggregator_by_id;
   for (size_t i = 0; i < nodes.size(); ++i) {
     if (nodes[i].id < roles.training_nodes)
@@ -43,11 +44,14 @@ void round_index::add(uint32_t event) {
   };
   const auto& current = events_[event];
   auto node = static_cast<size_t>(current.node);
+  // A step of the server completes a round.
   if (node == server_ && current.step > server_step_) {
     server_step_ = current.step;
     round_ends_.push_back(current.time);
     wait_ends_.insert(event);
   }
+  // The recording does not mark the start of a round. Infer it from a message
+  // that made a client compute, or that passed between two aggregators.
   if (is_aggregator(node)) {
     if (is_from_aggregator(current))
       wait_ends_.insert(current.cause);

@@ -10,8 +10,11 @@
 
 namespace caps {
 
-/// The rounds of a federated run, derived from the declared roles and the
-/// causes of events. An aggregator is the server or a site. Other runs have no
+/// Finds the rounds of a federated run, so that the timeline can tell a waiting
+/// client from a client that was not sampled. Rounds are derived from the
+/// nodes' roles and the causes of events.
+///
+/// An aggregator is the server or a site. Runs that are not federated have no
 /// aggregators and no rounds. Nodes and events are indices, as in
 /// `event_index`.
 class round_index {
@@ -48,7 +51,7 @@ private:
   const event_index& events_;
   std::optional<size_t> server_;
   std::set<size_t> parameter_servers_;
-  /// By client.
+  /// The aggregator of each client.
   std::map<size_t, size_t> aggregators_;
   /// By aggregator: the events whose messages made clients compute.
   std::map<size_t, std::set<uint32_t>> dispatches_;

@@ -24,10 +24,12 @@ void node_spans::wait_until(uint32_t event) {
   const auto& events = *events_;
   auto trigger = events.trigger_of(event, last_);
   const auto& message = events[trigger];
+  // A client that sat out a round was idle until its next request was sent.
   if (auto sent = events.begin_of(message);
       message.has_route() && message.cause > last_
       && rounds_->has_round_between(node_, last_computation_, sent))
     add(sent, message.cause, node_activity::idle);
+  // Attribute the wait to the sender of the message that ended it.
   auto end = events[event].time;
   if (message.travels())
     add(message.time, message.time == end ? event : trigger,
@@ -45,6 +47,7 @@ void node_spans::add_event(uint32_t event) {
   auto takes_step = std::exchange(step_, current.step) < current.step;
   if (takes_step)
     last_step_ = event;
+  // Any other event after a crash shows that the node has restarted.
   if (std::exchange(is_down_, false))
     add(current.time, event, node_activity::down);
   if (kind == event_kind::crash || kind == event_kind::down) {
@@ -52,6 +55,7 @@ void node_spans::add_event(uint32_t event) {
     is_down_ = true;
     last_crash_ = event;
   } else if (events_->is_computation(current)) {
+    // The node waited until the event that started this computation.
     wait_until(current.cause);
     compute_time_ += current.time - end_;
     ++computations_;
@@ -75,6 +79,7 @@ void node_spans::follow() {
     end_ = events[own.front()].time;
     last_ = own.front();
   }
+  // Drop the provisional spans of the previous call.
   all_.resize(closed_);
   for (; seen_ < own.size(); ++seen_)
     add_event(own[seen_]);
@@ -107,16 +112,17 @@ std::string summarize_spans(const std::vector<timeline_span>& all, int64_t from,
                             int64_t to, size_t columns) {
   std::string result;
   auto width = static_cast<double>(to - from) / static_cast<double>(columns);
-  auto x = first_after(all, from);
+  auto span = first_after(all, from);
   for (size_t i = 0; i < columns; ++i) {
     auto begin = static_cast<double>(from) + width * static_cast<double>(i);
     auto end = begin + width;
     std::array<double, 4> time{};
-    for (; x != all.end() && static_cast<double>(x->begin) < end; ++x) {
-      time[static_cast<size_t>(x->activity)]
-        += std::max(0.0, std::min(end, static_cast<double>(x->end))
-                           - std::max(begin, static_cast<double>(x->begin)));
-      if (static_cast<double>(x->end) > end)
+    for (; span != all.end() && static_cast<double>(span->begin) < end;
+         ++span) {
+      time[static_cast<size_t>(span->activity)]
+        += std::max(0.0, std::min(end, static_cast<double>(span->end))
+                           - std::max(begin, static_cast<double>(span->begin)));
+      if (static_cast<double>(span->end) > end)
         break; // continues in the next column
     }
     auto [idle, computing, waiting, down] = time;
