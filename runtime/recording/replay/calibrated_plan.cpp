@@ -40,8 +40,8 @@ std::string write_trace(const fs::path& folder, const std::string& name,
 template <class Map>
 time_samples pooled(const Map& all) {
   time_samples result;
-  for (const auto& [key, x] : all)
-    result.insert(result.end(), x.begin(), x.end());
+  for (const auto& [key, samples] : all)
+    result.insert(result.end(), samples.begin(), samples.end());
   return result;
 }
 
@@ -62,7 +62,8 @@ link_model link_with_trace(link_model link, const std::string& trace) {
   return link;
 }
 
-/// The measurements include the delays that the scenario injected, so these are
+/// Returns `run` on the virtual clock, with the measured times as traces. The
+/// measurements include the delays that the scenario injected, so these are
 /// removed. Drop, duplication and reordering settings are preserved.
 scenario with_traces(scenario run, const run_timings& measured,
                      const fs::path& traces) {

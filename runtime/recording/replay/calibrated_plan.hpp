@@ -7,8 +7,9 @@
 namespace caps {
 
 /// Builds a virtual-clock plan with the step times and latencies of a recorded
-/// run. Latencies are pooled over all edges. Propagates errors from
-/// `calibrate_scenario` and `make_plan`.
+/// run, so that a real-clock run can continue as a simulation. Latencies are
+/// pooled over all edges. Propagates errors from `require_gradients` and
+/// `make_plan`.
 /// @param times the directory to write the timing traces to
 run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               const std::filesystem::path& times,

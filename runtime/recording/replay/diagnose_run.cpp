@@ -9,7 +9,8 @@ namespace caps {
 diagnosis diagnose_run(const std::filesystem::path& recording,
                        const reexecution_options& options) {
   recording_file file{recording};
-  // With its own connection, the time limit ends only the re-execution.
+  // Re-execution gets its own connection to the file. When its time limit
+  // expires, the diagnosis can still read `file` and report what it has found.
   std::optional<recording_file> limited;
   std::optional<run_plan> plan;
   std::optional<rerun_states> states;

@@ -13,18 +13,18 @@ namespace caps {
 namespace {
 
 template <class T>
-std::string value_text(const T& x) {
+std::string value_text(const T& value) {
   if constexpr (std::is_same_v<T, std::string>)
-    return x;
+    return value;
   else if constexpr (std::is_same_v<T, double>)
-    return to_text(x);
+    return to_text(value);
   else
-    return std::to_string(x);
+    return std::to_string(value);
 }
 
 template <class T>
-std::string value_text(const std::optional<T>& x) {
-  return x ? value_text(*x) : "none";
+std::string value_text(const std::optional<T>& value) {
+  return value ? value_text(*value) : "none";
 }
 
 } // namespace
@@ -35,9 +35,9 @@ std::string divergence::text() const {
 }
 
 error divergence_error(const std::filesystem::path& recording,
-                       const divergence& x) {
+                       const divergence& mismatch) {
   return error(fmt::format("{}: replay diverges from the recording at {}",
-                           recording.string(), x.text()));
+                           recording.string(), mismatch.text()));
 }
 
 std::vector<std::string> differences(const event_row& recorded,

@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// A mismatch between a recorded event and its replay.
+/// A mismatch between a recorded event and its replay. This is unrelated to the
+/// divergence of training.
 struct divergence {
   event_row recorded;
   /// The replayed event; `nullopt` if it could not be delivered.
@@ -24,7 +25,7 @@ struct divergence {
 
 /// Returns the error for a replay of `recording` that must not diverge.
 error divergence_error(const std::filesystem::path& recording,
-                       const divergence& x);
+                       const divergence& mismatch);
 
 /// Compares a replayed event with the recorded one and returns each differing
 /// column as "name: recorded, replayed". Ignores `wall`, which always differs,

@@ -48,7 +48,8 @@ replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
                       const run_snapshot* from) {
   auto prefix = replay_prefix_length(file);
   auto on_real_clock = file.meta("clock") == "real";
-  // The membership actor follows only the events that the clock orders.
+  // The membership actor cannot follow events that are delivered in recorded
+  // order, so let the virtual clock order as many as possible.
   if (!on_real_clock && plan.membership != nullptr && after > prefix)
     return {.compare_until = after, .order_until = prefix};
   auto needs_recorded_order
@@ -64,7 +65,8 @@ int64_t last_before_stop(recording_file& file) {
   stop.bind(file.last());
   stop.next();
   auto first = stop.integer(0).value_or(file.last() + 1);
-  // The request crashes the nodes that are offline, and may reach them first.
+  // A stop request crashes the nodes that are offline, and may reach them
+  // first. So also exclude the crashes at the time of the first stop.
   query crash{
     file,
     "SELECT min(sequence) FROM event WHERE kind = 'crash' AND "
@@ -125,6 +127,8 @@ std::optional<int64_t> first_membership_change(recording_file& file,
 fork_point find_fork_point(recording_file& file, const run_plan& plan,
                            int64_t at, bool from_start) {
   check_fork(file, at);
+  // A membership change cannot be replayed in recorded order. Move the fork
+  // before it, and check again: an earlier run snapshot may now apply.
   for (auto after = at;;) {
     auto from = from_start ? std::nullopt : run_snapshot_before(file, after);
     auto begin = from ? from->position : 0;
@@ -148,18 +152,21 @@ fork_point find_fork_point(recording_file& file, const run_plan& plan,
 int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
                                  int64_t at,
                                  const std::vector<std::string>& settings) {
-  const auto& e = plan.training;
+  const auto& training = plan.training;
   if (!plan.facts.is_ring
       || std::ranges::none_of(settings, changes_update_rule))
     return at;
+  // Find the step of the latest all-reduce that any node has reached.
   query furthest{file, "SELECT max(node_step) FROM event WHERE sequence <= ?"};
   furthest.bind(at);
   auto step = furthest.next() ? furthest.integer(0).value_or(0) : 0;
   // A node may apply the last all-reduce long before it counts that step.
-  auto last = e.steps_total() - 1;
+  auto last = training.steps_total() - 1;
   auto is_ending = step >= last;
   auto boundary
     = is_ending ? last : step - step % plan.facts.outline.local_steps;
+  // If all nodes have reached that step, `at` is safe. Otherwise, go back to
+  // just before the first node reached it.
   query reached{file, "SELECT min(first), max(first) FROM (SELECT "
                       "min(sequence) AS first FROM event WHERE node_step >= ? "
                       "GROUP BY destination)"};

@@ -9,9 +9,9 @@
 
 namespace caps {
 
-/// Describes a run that shares the events up to `after` with a recording and
-/// then continues on its own. The recording orders the shared events if the
-/// virtual clock cannot reproduce them.
+/// Returns how a fork follows its recording. The fork shares the events up to
+/// `after`, and then continues on its own. If the virtual clock cannot
+/// reproduce the shared events, they are delivered in the recorded order.
 /// @param from the run snapshot to resume from; null for the start
 replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
                       const run_snapshot* from);
@@ -25,8 +25,8 @@ int64_t last_before_stop(recording_file& file);
 int64_t last_before_failure(recording_file& file,
                             const std::string& error_text);
 
-/// Returns the last event that stands for the events of a missing recording
-/// part.
+/// Returns the last "gap" event, if any. A merge inserts such an event where
+/// the events of a recording part are missing.
 std::optional<int64_t> last_gap(recording_file& file);
 
 /// Checks that a recording can be forked after event `after`.
@@ -54,9 +54,10 @@ struct fork_point {
 fork_point find_fork_point(recording_file& file, const run_plan& plan,
                            int64_t at, bool from_start);
 
-/// Returns the last event up to `at` after which `settings` reach all replicas
-/// of a ring in the same step. It is earlier than `at` only if they change the
-/// update rule while some nodes have applied an all-reduce and others have not.
+/// Moves a fork point so that the replicas of a ring all-reduce stay equal. If
+/// `settings` changed the update rule when only some nodes have applied an
+/// all-reduce, the others would apply it differently. Returns the last event
+/// before that situation, or `at` if it does not arise.
 int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
                                  int64_t at,
                                  const std::vector<std::string>& settings);

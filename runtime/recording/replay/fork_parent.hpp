@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// Where a fork left its parent.
+/// Identifies the run from which a fork was branched, and the event at which
+/// the two part.
 struct fork_parent {
   /// The last shared event, and its time in nanoseconds.
   int64_t event = 0;
@@ -29,10 +30,12 @@ std::string describe_parent(recording_file& parent, int64_t after,
                             const std::filesystem::path& out,
                             const std::vector<std::string>& settings = {});
 
-/// Returns `nullopt` if `fork` is not a fork, or its metadata is malformed.
+/// Looks up the parent of a fork. Returns `nullopt` if `fork` is not a fork, or
+/// if its metadata is malformed.
 ///
-/// The recorded path is untrusted. It counts only if it leads to a recording
-/// with the recorded fingerprint, which takes access to that file to compute.
+/// The recorded path is untrusted, and could point to any of the user's files.
+/// It is accepted only if it leads to a recording with the recorded
+/// fingerprint, which nobody can compute without access to that recording.
 std::optional<fork_parent> find_parent(recording_file& fork);
 
 } // namespace caps

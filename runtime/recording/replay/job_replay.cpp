@@ -19,18 +19,19 @@ namespace {
 /// Recomputed gradients differ by less than this fraction of their norm.
 constexpr double recomputation_tolerance = 0.01;
 
-at::Tensor in_double_precision(const at::Tensor& x) {
-  return x.cpu().to(at::kDouble);
+at::Tensor in_double_precision(const at::Tensor& tensor) {
+  return tensor.cpu().to(at::kDouble);
 }
 
-double finite_or_infinity(double x) {
-  return std::isfinite(x) ? x : std::numeric_limits<double>::infinity();
+double finite_or_infinity(double value) {
+  return std::isfinite(value) ? value : std::numeric_limits<double>::infinity();
 }
 
-double length_of(const at::Tensor& x) {
-  return finite_or_infinity(in_double_precision(x).norm().item<double>());
+double length_of(const at::Tensor& tensor) {
+  return finite_or_infinity(in_double_precision(tensor).norm().item<double>());
 }
 
+/// Implements `replayed_gradient` by running new jobs on the copied inputs.
 class job_replay final : public replayed_gradient {
 public:
   job_replay(const gradient_job& job, const at::Tensor& buffers)
@@ -58,9 +59,9 @@ public:
 
   std::string describe(int64_t sample) const override {
     try {
-      auto x = environment_->train->gather({&sample, 1}, at::kDouble);
-      auto input = in_double_precision(x.input).flatten();
-      auto target = in_double_precision(x.target).flatten();
+      auto batch = environment_->train->gather({&sample, 1}, at::kDouble);
+      auto input = in_double_precision(batch.input).flatten();
+      auto target = in_double_precision(batch.target).flatten();
       auto index = input.abs().argmax().item<int64_t>();
       return fmt::format("input {:.3g} at index {}, target {:.3g}",
                          input[index].item<double>(), index,
@@ -125,11 +126,11 @@ private:
   std::string largest_layer(const at::Tensor& flat) const {
     std::string result;
     double largest = -1;
-    for (const auto& x : environment_->model->layout().entries())
-      if (auto norm = length_of(flat.narrow(0, x.offset, x.numel));
+    for (const auto& entry : environment_->model->layout().entries())
+      if (auto norm = length_of(flat.narrow(0, entry.offset, entry.numel));
           norm > largest) {
         largest = norm;
-        result = x.name;
+        result = entry.name;
       }
     return result;
   }

@@ -10,10 +10,10 @@
 
 namespace caps {
 
-void select_kernels_for(const scenario& x) {
-  auto kernels = x.cpu_kernels == "portable" ? portable_cpu_kernels()
-                                             : current_cpu_kernels();
-  kernels.intra_op_threads = static_cast<int>(x.intra_op_threads);
+void select_kernels_for(const scenario& settings) {
+  auto kernels = settings.cpu_kernels == "portable" ? portable_cpu_kernels()
+                                                    : current_cpu_kernels();
+  kernels.intra_op_threads = static_cast<int>(settings.intra_op_threads);
   select_cpu_kernels(kernels); // `make_plan` reports the error if this fails
 }
 

@@ -16,7 +16,7 @@ namespace caps {
 
 /// Applies the scenario's `cpu_kernels` and `intra_op_threads`. If the kernels
 /// are unavailable, `make_plan` fails later.
-void select_kernels_for(const scenario& x);
+void select_kernels_for(const scenario& settings);
 
 /// Selects the kernels for several scenarios that run in one process.
 class shared_kernels {

@@ -91,8 +91,9 @@ std::string deliver_control_event(const event_row& event,
 
 } // namespace
 
-in_flight_key key_of(const event_row& x) {
-  return in_flight_key_of(x.destination, x.kind, x.source, x.message);
+in_flight_key key_of(const event_row& event) {
+  return in_flight_key_of(event.destination, event.kind, event.source,
+                          event.message);
 }
 
 int64_t pending_deliveries::copies_of(const in_flight_key& key) const {
@@ -103,33 +104,34 @@ int64_t pending_deliveries::copies_of(const in_flight_key& key) const {
   return i == inputs_.counts->end() ? 0 : i->second;
 }
 
-void pending_deliveries::take(node_id to, const observed_message& x,
+void pending_deliveries::take(node_id to, const observed_message& message,
                               std::chrono::nanoseconds delay) {
-  auto key = in_flight_key_of(to, x.origin);
+  auto key = in_flight_key_of(to, message.origin);
   if (auto copies = copies_of(key); copies > 0)
-    messages[key] = {x, delay, copies};
+    messages[key] = {message, delay, copies};
 }
 
-bool pending_deliveries::restore(const due_delivery& x) {
-  if (!x.has_message() && x.what != due_delivery::kind::computation)
+bool pending_deliveries::restore(const due_delivery& delivery) {
+  if (!delivery.has_message()
+      && delivery.what != due_delivery::kind::computation)
     return false;
-  auto due = x.time - virtual_start;
-  if (x.what == due_delivery::kind::computation) {
-    computations[x.to] = {due.count()};
+  auto due = delivery.time - virtual_start;
+  if (delivery.what == due_delivery::kind::computation) {
+    computations[delivery.to] = {due.count()};
     return true;
   }
-  auto key = in_flight_key_of(x.to, x.msg.origin);
-  auto delay = due - std::chrono::nanoseconds{x.msg.origin.sent};
+  auto key = in_flight_key_of(delivery.to, delivery.msg.origin);
+  auto delay = due - std::chrono::nanoseconds{delivery.msg.origin.sent};
   if (copies_of(key) > 0)
-    ++messages.try_emplace(key, in_flight{x.msg, delay, 0})
+    ++messages.try_emplace(key, in_flight{delivery.msg, delay, 0})
         .first->second.deliveries_left;
   return true;
 }
 
 void pending_deliveries::forget(node_id id) {
   computations.erase(id);
-  std::erase_if(messages, [id](const auto& x) {
-    const auto& [destination, kind, source, number] = x.first;
+  std::erase_if(messages, [id](const auto& entry) {
+    const auto& [destination, kind, source, number] = entry.first;
     return destination == id && source == id;
   });
 }
@@ -139,6 +141,8 @@ std::string pending_deliveries::deliver(const event_row& event,
   if (event.destination < 0
       || static_cast<size_t>(event.destination) >= nodes.size())
     return fmt::format("node {} does not exist", event.destination);
+  // A replay may lack the sender of a control message, so rebuild the message
+  // from the event. Any other message must have been sent by a replayed node.
   if (event.source == no_node)
     return deliver_control_event(event, inputs_, nodes);
   const auto& to = nodes[static_cast<size_t>(event.destination)];

@@ -38,7 +38,7 @@ struct rerun_inputs {
 
 /// Returns the key of the message, timer or computation that a recorded event
 /// handled.
-in_flight_key key_of(const event_row& x);
+in_flight_key key_of(const event_row& event);
 
 /// Holds messages, timers and computations during a replay until their recorded
 /// events deliver them.
@@ -59,7 +59,7 @@ public:
 
   /// Buffers a message or computation from a run snapshot. Returns false for a
   /// scheduled crash, which is not buffered.
-  bool restore(const due_delivery& x);
+  bool restore(const due_delivery& delivery);
 
   /// Discards the timers and the computation of a terminated node.
   void forget(node_id id);

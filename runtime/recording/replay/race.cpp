@@ -23,9 +23,10 @@ namespace {
 using pair_of_events = std::array<event_row, 2>;
 
 /// Whether the event handles a neighbor's message or the node's own gradient.
-bool can_race(const event_row& x) {
-  return x.source != no_node
-         && (x.source != x.destination || x.kind == event_kind::gradient_ready);
+bool can_race(const event_row& event) {
+  return event.source != no_node
+         && (event.source != event.destination
+             || event.kind == event_kind::gradient_ready);
 }
 
 bool is_race(const event_row& first, const event_row& second) {
@@ -73,13 +74,14 @@ struct after_race {
 };
 
 /// Executes both events. Returns `nullopt` if this order is impossible.
-std::optional<after_race> handle(rerun& again, const pair_of_events& events) {
-  for (const auto& x : events)
-    if (auto found = again.handle(x); found && !found->now)
+std::optional<after_race> handle(rerun& replay, const pair_of_events& events) {
+  for (const auto& event : events)
+    if (auto found = replay.handle(event); found && !found->now)
       return std::nullopt;
   auto node = events.back().destination;
   return after_race{
-    again.save(), again.at(node).training().vectors().weights().read().clone()};
+    replay.save(),
+    replay.at(node).training().vectors().weights().read().clone()};
 }
 
 /// Executes both orders and stores the comparison in `race`. Returns false if
@@ -89,8 +91,8 @@ bool compare_orders(race& race, const rerun::snapshot& before,
                     const rerun_inputs& inputs) {
   std::array<std::optional<after_race>, 2> ends;
   for (size_t i = 0; i < ends.size(); ++i) {
-    rerun again{plan, threads, inputs, before};
-    ends[i] = handle(again, ordered_race_events(race, i == 1));
+    rerun replay{plan, threads, inputs, before};
+    ends[i] = handle(replay, ordered_race_events(race, i == 1));
     if (!ends[i])
       return false;
   }
@@ -109,13 +111,14 @@ std::vector<double> losses_after(recording_file& file, const run_plan& plan,
   replay_spec spec{.order_until = race.first.sequence - 1,
                    .extra_events = {events.begin(), events.end()}};
   std::vector<double> losses;
-  resimulation{file, plan, settings, spec}.run_until([&](const event_end& y) {
-    if (y.node == race.first.destination
-        && y.ticket.sequence > events.back().sequence
-        && y.origin.kind == event_kind::gradient_ready && y.loss)
-      losses.push_back(*y.loss);
-    return std::ssize(losses) == gradients;
-  });
+  resimulation{file, plan, settings, spec}.run_until(
+    [&](const event_end& event) {
+      if (event.node == race.first.destination
+          && event.ticket.sequence > events.back().sequence
+          && event.origin.kind == event_kind::gradient_ready && event.loss)
+        losses.push_back(*event.loss);
+      return std::ssize(losses) == gradients;
+    });
   return losses;
 }
 
@@ -130,16 +133,18 @@ std::vector<race> find_races(recording_file& file, const run_plan& plan,
     return result;
   auto inputs = load_rerun_inputs(file, plan);
   auto state = run_snapshot_before(file, found.front().first.sequence);
-  auto again
+  auto replay
     = state ? std::make_unique<rerun>(plan, settings.threads, inputs, *state)
             : std::make_unique<rerun>(plan, settings.threads, inputs);
-  for (auto& x : found) {
-    again->advance(file, x.first.sequence - 1, [&](const event_row&) {
+  // One rerun follows the recording. Before each race, it saves a snapshot from
+  // which both orders start.
+  for (auto& candidate : found) {
+    replay->advance(file, candidate.first.sequence - 1, [&](const event_row&) {
       throw_if_interrupted(settings.interrupted);
     });
-    auto before = again->save();
-    if (compare_orders(x, *before, plan, settings.threads, inputs))
-      result.push_back(std::move(x));
+    auto before = replay->save();
+    if (compare_orders(candidate, *before, plan, settings.threads, inputs))
+      result.push_back(std::move(candidate));
   }
   return result;
 }

@@ -90,7 +90,8 @@ run_plan plan_without_events_of(recording_file& file,
     throw input_error(fmt::format("{}: the model built from the scenario does "
                                   "not match the recorded parameter layout",
                                   path));
-  // The original warnings point into the user's scenario file.
+  // Prefer the recorded warnings, whose locations refer to the user's scenario
+  // file instead of the copy in the recording.
   auto warnings
     = nlohmann::json::parse(file.meta("warnings").value_or(""), nullptr, false);
   if (warnings.is_array()

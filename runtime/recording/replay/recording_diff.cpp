@@ -72,19 +72,19 @@ void add_curve(recording_diff& to, recording_file& a, recording_file& b,
   }
 }
 
-std::string number(const std::optional<double>& x) {
-  return x ? fmt::format("{:.6g}", *x) : "-";
+std::string number(const std::optional<double>& value) {
+  return value ? fmt::format("{:.6g}", *value) : "-";
 }
 
-nlohmann::ordered_json to_json(const std::optional<event_row>& x) {
-  if (!x)
+nlohmann::ordered_json to_json(const std::optional<event_row>& event) {
+  if (!event)
     return nullptr;
-  return {{"sequence", x->sequence},
-          {"time", x->time},
-          {"kind", x->kind},
-          {"source", x->source},
-          {"destination", x->destination},
-          {"step", x->step}};
+  return {{"sequence", event->sequence},
+          {"time", event->time},
+          {"kind", event->kind},
+          {"source", event->source},
+          {"destination", event->destination},
+          {"step", event->step}};
 }
 
 } // namespace
@@ -96,12 +96,12 @@ recording_diff diff(recording_file& a, recording_file& b) {
     result.kernels = {parse_cpu_kernels(*of_a), parse_cpu_kernels(*of_b)};
   event_reader rows_a{a};
   event_reader rows_b{b};
-  event_row event, y;
+  event_row event, counterpart;
   for (;;) {
     auto more_a = rows_a.next(event);
-    auto more_b = rows_b.next(y);
+    auto more_b = rows_b.next(counterpart);
     if (more_a && more_b) {
-      result.differences = differences(event, y);
+      result.differences = differences(event, counterpart);
       if (result.differences.empty()) {
         ++result.equal;
         continue;
@@ -110,7 +110,7 @@ recording_diff diff(recording_file& a, recording_file& b) {
     if (more_a)
       result.a = event;
     if (more_b)
-      result.b = y;
+      result.b = counterpart;
     break;
   }
   result.unit = a.report_unit();
@@ -132,8 +132,8 @@ std::string recording_diff::text() const {
     result
       += fmt::format("; the next event differs (first, second):\n  {}\n  {}\n",
                      event_text(*a), event_text(*b));
-    for (const auto& x : differences)
-      result += fmt::format("    {}\n", x);
+    for (const auto& difference : differences)
+      result += fmt::format("    {}\n", difference);
   }
   if (kernels)
     result += fmt::format(
@@ -158,8 +158,8 @@ std::string recording_diff::json() const {
                                 {"differences", differences}};
   auto& kernels_json = result["arithmetic"] = nullptr;
   if (kernels)
-    for (const auto* x : {&kernels->first, &kernels->second})
-      kernels_json.push_back(x->text());
+    for (const auto* used : {&kernels->first, &kernels->second})
+      kernels_json.push_back(used->text());
   auto& curves_json = result["metrics"] = nlohmann::ordered_json::object();
   auto value = [](const std::optional<double>& x) {
     return x ? nlohmann::ordered_json(*x) : nlohmann::ordered_json(nullptr);

@@ -89,6 +89,7 @@ private:
   stored_snapshot recorded_;
 };
 
+/// Simulates the run again from its scenario, and compares each event.
 replay_report check_by_simulation(recording_file& file, const run_plan& plan,
                                   const run_settings& settings) {
   replay_report result;
@@ -100,6 +101,8 @@ replay_report check_by_simulation(recording_file& file, const run_plan& plan,
     const auto& first = replay.first_divergence();
     if (!first)
       return replay.matched() == spec.compare_until;
+    // Events hold only digests. To name the tensor that differs, continue past
+    // the divergence to the node's next snapshot.
     if (event.ticket.sequence == first->now->sequence)
       search.begin(first->recorded);
     if (search.wants(event.ticket.sequence) && event.snapshot)
@@ -124,8 +127,9 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
                                  *state);
 }
 
-/// Returns the run snapshot at the last gap that a missing part has left in
-/// the recording, if events follow it, or else the one that has replaced it.
+/// Returns the run snapshot from which checking resumes after the last gap in
+/// the recording. If the snapshot at the gap has been replaced, returns the
+/// latest one. Returns `nullopt` if there is no gap, or no event after it.
 std::optional<run_snapshot> snapshot_at_last_gap(recording_file& file) {
   auto gap = last_gap(file);
   if (!gap || *gap >= file.last())
@@ -154,8 +158,8 @@ std::string early_end_of(recording_file& file) {
          + printable(text.substr(0, text.find('\n')));
 }
 
-/// Returns the events in which a node failed for a reason that a replay need
-/// not meet, such as a lost Python worker or a lack of memory.
+/// Returns the events in which a node failed for a reason that need not recur
+/// in a replay, such as a lost Python executor or a lack of memory.
 std::set<int64_t> failed_events_of(recording_file& file) {
   std::set<int64_t> result;
   if (auto end = recorded_end(file); end.is_object()
@@ -209,6 +213,7 @@ private:
   std::set<node_id> nodes_;
 };
 
+/// Delivers the events in their recorded order, and compares each result.
 replay_report check_in_recorded_order(recording_file& file,
                                       const run_plan& plan,
                                       const run_settings& settings,
@@ -218,21 +223,23 @@ replay_report check_in_recorded_order(recording_file& file,
   auto failed = failed_events_of(file);
   auto after_gap = snapshot_at_last_gap(file);
   undetermined_nodes undetermined{file};
-  auto again = std::make_unique<rerun>(plan, settings.threads,
-                                       load_rerun_inputs(file, plan));
+  auto replay = std::make_unique<rerun>(plan, settings.threads,
+                                        load_rerun_inputs(file, plan));
   event_reader rows{file};
   for (event_row event; rows.next(event);) {
     throw_if_interrupted(settings.interrupted);
+    // After the last gap, a run snapshot makes all nodes known again.
     if (after_gap && event.sequence == after_gap->position + 1) {
-      again.reset();
-      again = std::make_unique<rerun>(
+      replay.reset();
+      replay = std::make_unique<rerun>(
         plan, settings.threads, load_rerun_inputs(file, plan), *after_gap);
       undetermined.clear();
     }
     if (failed.contains(event.sequence))
       event.wall = 0; // see `is_incomplete`
+    // An event that depends on missing events is skipped, and is no divergence.
     auto is_skipped = undetermined.precludes(event);
-    auto found = is_skipped ? std::nullopt : again->handle(event);
+    auto found = is_skipped ? std::nullopt : replay->handle(event);
     if (is_skipped || (found && undetermined.explains(*found))) {
       if (result.first)
         break;
@@ -247,20 +254,22 @@ replay_report check_in_recorded_order(recording_file& file,
       continue;
     }
     if (event.sequence == resume_at && !found)
-      again = resumed(file, plan, settings.threads, std::move(again));
+      replay = resumed(file, plan, settings.threads, std::move(replay));
     if (!found && !result.first) {
       ++result.events;
       continue;
     }
+    // After the first divergence, continue only to the node's next snapshot,
+    // which shows the tensor that differs.
     if (!result.first) {
       result.first = std::move(found);
       search.begin(event);
     }
-    if (again->position() < event.sequence)
+    if (replay->position() < event.sequence)
       break; // the event could not be delivered
     if (search.wants(event.sequence))
       result.differing_tensor = search.compare(
-        again->at(event.destination).training().vectors().weights().read());
+        replay->at(event.destination).training().vectors().weights().read());
     if (search.over(event.sequence))
       break;
   }
@@ -279,14 +288,16 @@ bool is_simulation(recording_file& file, const run_plan& plan) {
   // Only the nodes can follow the real-clock prefix of a fork.
   auto has_real_membership
     = plan.membership != nullptr && replay_prefix_length(file) > 0;
-  // The simulator runs a little past the last event, and so into a crash.
+  // The simulator runs a little past the last event, so it would repeat the
+  // crash of a plugin that ended the recording.
   return plan.scenario.clock == "virtual" && !ends_in_crash(file)
          && !has_real_membership && !was_interrupted(file, plan.training.times)
          && !last_gap(file) && failed_events_of(file).empty();
 }
 
-/// Checks that a run continues from its run snapshots as recorded. Comparing
-/// them with newly saved states would not reveal what both omit.
+/// Checks that a run continues from its run snapshots as recorded. Comparing a
+/// stored snapshot with a new one would not be enough: state that a protocol
+/// fails to declare is missing from both.
 class run_snapshot_check {
 public:
   run_snapshot_check(recording_file& file, const run_plan& plan,
@@ -295,7 +306,8 @@ public:
       is_simulated_(is_simulation(file, plan)),
       failed_(failed_events_of(file)) {}
 
-  /// @param report of a replay from the start that has not diverged
+  /// Checks the run snapshots, newest first, and adds the result to `report`.
+  /// @param report the result of a replay from the start that has not diverged
   void add_to(replay_report& report) {
     auto until
       = report.first_skipped ? *report.first_skipped - 1 : file_.last();
@@ -334,7 +346,8 @@ private:
     }
   }
 
-  /// Also covers the clock, the network and the membership service.
+  /// Unlike `in_recorded_order`, this also checks the saved state of the clock,
+  /// the network and the membership service.
   std::optional<divergence> by_simulation(const run_snapshot& from,
                                           int64_t until) {
     auto settings = settings_;
@@ -350,13 +363,13 @@ private:
                                               int64_t until) {
     if (!inputs_)
       inputs_ = load_rerun_inputs(file_, plan_);
-    rerun again{plan_, settings_.threads, *inputs_, from};
+    rerun replay{plan_, settings_.threads, *inputs_, from};
     event_reader rows{file_, from.position + 1};
-    for (event_row event; again.position() < until && rows.next(event);) {
+    for (event_row event; replay.position() < until && rows.next(event);) {
       throw_if_interrupted(settings_.interrupted);
       if (failed_.contains(event.sequence))
         event.wall = 0; // see `is_incomplete`
-      if (auto found = again.handle(event))
+      if (auto found = replay.handle(event))
         return found;
     }
     return std::nullopt;
@@ -378,10 +391,10 @@ void reject_part(recording_file& file) {
                   file.path().string()));
 }
 
-replay_report with_early_end(replay_report x, recording_file& file) {
+replay_report with_early_end(replay_report report, recording_file& file) {
   if (auto text = early_end_of(file); !text.empty())
-    x.remarks.push_back(std::move(text));
-  return x;
+    report.remarks.push_back(std::move(text));
+  return report;
 }
 
 } // namespace
@@ -392,8 +405,8 @@ std::string replay_report::text() const {
     if (skipped > 0)
       lines
         += fmt::format("; skipped {} that depend on missing events", skipped);
-    for (const auto& x : remarks)
-      lines += "\n" + x;
+    for (const auto& remark : remarks)
+      lines += "\n" + remark;
     return lines + "\n";
   }
   if (faulty_snapshot)
@@ -406,8 +419,8 @@ std::string replay_report::text() const {
   auto result = fmt::format(
     "{} events as recorded, then {} at step {} differs (recorded, replayed):\n",
     events, event_text(first->recorded), first->recorded.node_step);
-  for (const auto& x : first->differences)
-    result += fmt::format("  {}\n", x);
+  for (const auto& difference : first->differences)
+    result += fmt::format("  {}\n", difference);
   if (!has_model)
     result += "a launched program cannot be replayed if it uses the system's "
               "entropy, as secure aggregation does, or reads files that have "

@@ -53,14 +53,14 @@ struct replay_report {
 /// event order and times. For a real-clock or interrupted run, messages are
 /// delivered in the recorded order (see `rerun`).
 ///
-/// A recording that ends early is checked as far as it determines the run. The
-/// outcome of an event in which a node failed is not compared, because the
-/// cause may lie outside the run. If a part lacks events, a node is skipped
-/// from the first message that depends on them until the run snapshot at the
-/// last gap.
+/// A recording that ends early is checked up to its last event. The outcome of
+/// an event in which a node failed is not compared, because the cause may lie
+/// outside the run. If a recording part lacks events, a node is skipped from
+/// the first message that depends on them. Checking resumes at the run snapshot
+/// after the last gap.
 ///
-/// Then each run snapshot is restored, and must reproduce the events up to the
-/// next one. This leaves out those that lack a node or follow a skipped event.
+/// Each run snapshot is then restored, and must reproduce the events up to the
+/// next one. Snapshots that lack a node or follow a skipped event are left out.
 /// @param plan the plan of the recorded run
 /// @throws error with `exit_code::interrupted` if canceled
 /// @throws error if a run snapshot cannot be restored

@@ -35,6 +35,8 @@ replay_driver::execute(const event_row& recorded,
                        const std::vector<caf::actor>& nodes) {
   if (auto problem = held_->deliver(recorded, nodes); !problem.empty())
     return divergence{recorded, std::nullopt, {problem}};
+  // `end` clears `expected_`. If it is still set after the scheduler has run,
+  // the node has not handled the message.
   expected_ = recorded;
   virtual_scheduler::of(nodes.front().home_system())->run_ready();
   if (std::exchange(expected_, std::nullopt))
@@ -55,8 +57,8 @@ event_ticket replay_driver::next_ticket(int64_t time) {
   return {position_ + 1, time - time_origin_};
 }
 
-event_ticket replay_driver::begin(const event_begin& x) {
-  auto event = x;
+event_ticket replay_driver::begin(const event_begin& reported) {
+  auto event = reported;
   if (expected_)
     event.time = virtual_start.count() + expected_->time;
   auto ticket = options_.recorder != nullptr ? options_.recorder->begin(event)
@@ -92,14 +94,14 @@ bool replay_driver::wants_run_snapshot() const {
          && options_.recorder->wants_run_snapshot();
 }
 
-void replay_driver::add_run_snapshot(run_snapshot x) {
-  options_.recorder->add_run_snapshot(std::move(x));
+void replay_driver::add_run_snapshot(run_snapshot snapshot) {
+  options_.recorder->add_run_snapshot(std::move(snapshot));
 }
 
-bool replay_driver::take(node_id to, const observed_message& x,
+bool replay_driver::take(node_id to, const observed_message& message,
                          std::chrono::nanoseconds delay) {
   if (held_)
-    held_->take(to, x, delay);
+    held_->take(to, message, delay);
   return held_.has_value();
 }
 
@@ -107,6 +109,8 @@ compute_service::completion replay_driver::begin(caf::scheduled_actor* self,
                                                  const cost& step_cost) {
   if (!held_)
     return compute_->begin(self, step_cost);
+  // The gradient is delivered by its recorded event. The modeled end time
+  // matters only if it is still pending at `release`.
   auto started = expected_ ? expected_->time : 0;
   held_->computations[dynamic_cast<node&>(*self).id()]
     = {started + (step_cost.step_time + step_cost.delay).count()};

@@ -22,16 +22,17 @@ int64_t replay_prefix_length(recording_file& file) {
 
 replay_prefix::replay_prefix(recording_file& file, replay_driver& driver,
                              rerun_inputs inputs, int64_t until,
-                             std::vector<event_row> then)
+                             std::vector<event_row> extra_events)
   : file_(file), driver_(driver), position_(driver.position()),
-    rows_(file, position_ + 1), until_(until), extra_events_(std::move(then)) {
+    rows_(file, position_ + 1), until_(until),
+    extra_events_(std::move(extra_events)) {
   driver_.hold(std::move(inputs));
 }
 
 std::optional<event_row> replay_prefix::next_prefix_event() {
-  if (event_row x; position_ < until_ && rows_.next(x)) {
-    position_ = x.sequence;
-    return x;
+  if (event_row event; position_ < until_ && rows_.next(event)) {
+    position_ = event.sequence;
+    return event;
   }
   if (next_extra_ < extra_events_.size())
     return extra_events_[next_extra_++];
@@ -55,14 +56,15 @@ bool replay_prefix::dispatch_next(const actor_handles& actors,
   return true;
 }
 
+/// Ends the prefix by scheduling all held deliveries on the virtual clock.
 void replay_prefix::schedule_pending(const actor_handles& actors,
                                      virtual_clock& clock) {
   auto known = recorded_times();
   auto pending = driver_.release();
-  auto deliver = [&](const in_flight_key& key, int64_t otherwise,
+  auto deliver = [&](const in_flight_key& key, int64_t default_time,
                      caf::message content) {
     auto& all = known[key];
-    auto time = all.empty() ? otherwise : all.front();
+    auto time = all.empty() ? default_time : all.front();
     if (!all.empty())
       all.erase(all.begin());
     schedule_on_clock(clock,
@@ -71,21 +73,21 @@ void replay_prefix::schedule_pending(const actor_handles& actors,
                       actors.nodes[static_cast<size_t>(std::get<0>(key))],
                       std::move(content));
   };
-  for (const auto& [key, x] : pending.messages)
-    for (auto i = x.deliveries_left; i > 0; --i)
-      deliver(key, x.msg.origin.sent + x.delay.count(),
-              caf::make_message(x.msg));
-  for (const auto& [id, x] : pending.computations)
-    deliver({id, in_flight_kind::computation, id, 0}, x.due,
+  for (const auto& [key, message] : pending.messages)
+    for (auto i = message.deliveries_left; i > 0; --i)
+      deliver(key, message.msg.origin.sent + message.delay.count(),
+              caf::make_message(message.msg));
+  for (const auto& [id, computation] : pending.computations)
+    deliver({id, in_flight_kind::computation, id, 0}, computation.due,
             computed_message());
 }
 
 std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {
   std::map<in_flight_key, times> result;
   const auto& pending = driver_.held();
-  for (const auto& [key, x] : pending.messages)
+  for (const auto& [key, message] : pending.messages)
     result[key];
-  for (const auto& [id, x] : pending.computations)
+  for (const auto& [id, computation] : pending.computations)
     result[{id, in_flight_kind::computation, id, 0}];
   event_reader later{file_, until_ + 1};
   for (event_row event; later.next(event);) {

@@ -26,17 +26,18 @@ class replay_prefix final : public event_sequencer {
 public:
   /// Starts after the current position of `driver`.
   /// @param until the last event to replay as recorded
-  /// @param then extra events to replay after `until`, numbered consecutively
+  /// @param extra_events extra events to replay after `until`, numbered
+  /// consecutively
   replay_prefix(recording_file& file, replay_driver& driver,
                 rerun_inputs inputs, int64_t until,
-                std::vector<event_row> then);
+                std::vector<event_row> extra_events);
 
   compute_service& wrap_compute(compute_service& clock) override {
     return driver_.wrap_compute(clock);
   }
 
-  bool take_over(const due_delivery& x) override {
-    return driver_.held().restore(x);
+  bool take_over(const due_delivery& delivery) override {
+    return driver_.held().restore(delivery);
   }
 
   bool dispatch_next(const actor_handles& actors,

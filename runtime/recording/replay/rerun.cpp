@@ -42,8 +42,8 @@ caf::actor_system_config& configured(caf::actor_system_config& config,
 }
 
 /// Returns a deep copy.
-tensor_file copy_of(const tensor_file& x) {
-  auto result = x;
+tensor_file copy_of(const tensor_file& original) {
+  auto result = original;
   for (auto& tensor : result.tensors)
     tensor.value = tensor.value.clone();
   return result;
@@ -77,8 +77,8 @@ public:
   }
 
   ~impl() {
-    for (const auto& x : nodes_)
-      caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
+    for (const auto& running : nodes_)
+      caf::anon_send_exit(running, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(discard_, caf::exit_reason::user_shutdown);
     scheduler_.run_ready();
   }
@@ -101,8 +101,8 @@ public:
       if (const auto& bytes = from.nodes[static_cast<size_t>(id)];
           bytes != absent_node_state)
         restore(id, from_safetensors(bytes, snapshot_name(id)));
-    for (const auto& x : deliveries_of(from, system_))
-      driver_.held().restore(x);
+    for (const auto& delivery : deliveries_of(from, system_))
+      driver_.held().restore(delivery);
     driver_.seek(from.position);
   }
 
@@ -112,7 +112,7 @@ public:
                         "a launched program cannot be saved");
     auto result = std::make_shared<snapshot>();
     result->position = driver_.position();
-    for (const auto& [id, x] : driver_.held().computations) {
+    for (const auto& [id, computation] : driver_.held().computations) {
       if (at(id).has_failed_computation())
         throw error("cannot save a node whose computation has failed");
       result->computing.push_back(id);
@@ -146,11 +146,11 @@ public:
 
   std::vector<pending> inbox(node_id id) {
     std::vector<pending> result;
-    for (const auto& [key, x] : driver_.held().messages) {
+    for (const auto& [key, message] : driver_.held().messages) {
       const auto& [destination, what, source, number] = key;
       if (destination != id)
         continue;
-      const auto& origin = x.msg.origin;
+      const auto& origin = message.msg.origin;
       result.push_back(
         {std::string{origin.kind}, source, number, origin.stamp.step,
          static_cast<int64_t>(origin.stamp.version),
@@ -279,7 +279,7 @@ size_t rerun::size_bytes(const snapshot& snapshot) {
   return result;
 }
 
-bool rerun::is_same(const snapshot& x, const snapshot& y) {
+bool rerun::is_same(const snapshot& left, const snapshot& right) {
   // Cause numbers are bookkeeping, not state, so ignore them.
   auto same_tensor = [](const named_tensor& a, const named_tensor& b) {
     return a.name == b.name
@@ -296,13 +296,13 @@ bool rerun::is_same(const snapshot& x, const snapshot& y) {
            && a.second.deliveries_left == b.second.deliveries_left
            && a.second.msg.origin.digest == b.second.msg.origin.digest;
   };
-  return x.computing == y.computing
-         && std::ranges::equal(x.nodes, y.nodes, same_node)
-         && std::ranges::equal(x.waiting, y.waiting, same_message);
+  return left.computing == right.computing
+         && std::ranges::equal(left.nodes, right.nodes, same_node)
+         && std::ranges::equal(left.waiting, right.waiting, same_message);
 }
 
-int64_t rerun::position(const snapshot& x) {
-  return x.position;
+int64_t rerun::position(const snapshot& saved) {
+  return saved.position;
 }
 
 std::optional<divergence> rerun::handle(const event_row& next) {
@@ -313,12 +313,12 @@ void rerun::advance(recording_file& file, int64_t until,
                     const std::function<void(const event_row&)>& on_event,
                     const std::function<void(const event_row&)>& before_event) {
   event_reader rows{file, position() + 1};
-  for (event_row x; position() < until && rows.next(x);) {
+  for (event_row event; position() < until && rows.next(event);) {
     if (before_event)
-      before_event(x);
-    if (auto found = handle(x))
+      before_event(event);
+    if (auto found = handle(event))
       throw divergence_error(file.path(), *found);
-    on_event(x);
+    on_event(event);
   }
 }
 

@@ -22,8 +22,8 @@ namespace caps {
 
 namespace {
 
-std::vector<double> tensor_elements(const at::Tensor& x) {
-  auto host = x.cpu().to(at::kDouble).contiguous();
+std::vector<double> tensor_elements(const at::Tensor& tensor) {
+  auto host = tensor.cpu().to(at::kDouble).contiguous();
   auto data = host.data_ptr<double>();
   return {data, data + host.numel()};
 }
@@ -154,7 +154,7 @@ std::shared_ptr<run_forks> rerun_states::forks() {
   return simulate_forks(file_, plan_, options_.threads);
 }
 
-/// Any event may change it, so it is not cached.
+/// Any event may change the protocol's state, so this does not use the cache.
 node_state rerun_states::declared_state(node_id id, int64_t position) {
   auto& node = node_at(id, position);
   auto fields = own_protocol_state(node);
@@ -169,6 +169,7 @@ node_state rerun_states::declared_state(node_id id, int64_t position) {
 std::shared_ptr<const state_history> rerun_states::history() {
   if (history_)
     return history_;
+  // Count each node's events first, to derive its sampling stride.
   std::map<int64_t, int64_t> totals;
   query q{
     file_,
@@ -268,14 +269,16 @@ int64_t rerun_states::last_gradient_event(node_id id, int64_t position) const {
   return last.next() ? last.integer(0).value_or(0) : 0;
 }
 
-const rerun_states::memory* rerun_states::find_gradient(node_id id,
-                                                        int64_t position) {
+const rerun_states::cached_state*
+rerun_states::find_gradient(node_id id, int64_t position) {
   auto event = last_gradient_event(id, position);
   if (event < 1)
     return nullptr;
-  auto cached = [&]() -> const memory* {
-    auto x = find_cached(state_kind::gradient, id, event);
-    return x && x->sequence == event && !x->gradient.empty() ? x : nullptr;
+  auto cached = [&]() -> const cached_state* {
+    auto entry = find_cached(state_kind::gradient, id, event);
+    return entry && entry->sequence == event && !entry->gradient.empty()
+             ? entry
+             : nullptr;
   };
   if (cached() == nullptr) {
     go_to(event - 1);
@@ -292,9 +295,10 @@ std::vector<named_tensor> rerun_states::pending_gradient(node_id id) {
     return {};
   std::vector<named_tensor> result;
   auto add = [&](const parameter_layout& layout, const at::Tensor& flat) {
-    for (const auto& x : layout.entries())
+    for (const auto& entry : layout.entries())
       result.push_back(
-        {x.name, flat.narrow(0, x.offset, x.numel).view(x.shape)});
+        {entry.name,
+         flat.narrow(0, entry.offset, entry.numel).view(entry.shape)});
   };
   add(plan_.model->layout(), job->tensors.gradient);
   if (job->personal_gradient.defined())
@@ -309,6 +313,8 @@ std::vector<rerun::pending> rerun_states::inbox(int64_t node,
 }
 
 void rerun_states::go_to(int64_t position) {
+  // Start from the latest of three states that are not past `position`: the
+  // current rerun, a snapshot in memory, and a run snapshot in the recording.
   auto next = restart_points_.upper_bound(position);
   const restart_point* nearest
     = next == restart_points_.begin() ? nullptr : &std::prev(next)->second;
@@ -333,15 +339,15 @@ void rerun_states::restart(const restart_point* from) {
       from->newest);
 }
 
-bool rerun_states::restart_from_file(int64_t position, int64_t than) {
+bool rerun_states::restart_from_file(int64_t position, int64_t after) {
   if (!uses_stored_)
     return false;
-  auto state = run_snapshot_before(file_, position + 1, than);
+  auto state = run_snapshot_before(file_, position + 1, after);
   if (!state)
     return false;
-  std::unique_ptr<rerun> again;
+  std::unique_ptr<rerun> replay;
   try {
-    again = std::make_unique<rerun>(plan_, options_.threads, inputs_, *state);
+    replay = std::make_unique<rerun>(plan_, options_.threads, inputs_, *state);
   } catch (const input_error&) {
     uses_stored_ = false; // written by another program version
     return false;
@@ -354,15 +360,15 @@ bool rerun_states::restart_from_file(int64_t position, int64_t than) {
     last.bind(state->position).bind(static_cast<int64_t>(id));
     newest.push_back(last.next() ? last.integer(0).value_or(0) : 0);
   }
-  adopt_rerun(std::move(again), newest);
+  adopt_rerun(std::move(replay), newest);
   return true;
 }
 
-void rerun_states::adopt_rerun(std::unique_ptr<rerun> again,
+void rerun_states::adopt_rerun(std::unique_ptr<rerun> replay,
                                const std::vector<int64_t>& newest) {
   caches_.clear();
   bytes_ = 0;
-  rerun_ = std::move(again);
+  rerun_ = std::move(replay);
   cached_since_ = rerun_->position();
   caches_.resize(static_cast<size_t>(rerun_->nodes()));
   for (node_id id = 0; id < rerun_->nodes(); ++id)
@@ -380,6 +386,8 @@ void rerun_states::advance(
   };
   auto on_event = [&](const event_row& event) {
     auto id = event.destination;
+    // Cache a state only if the event changed it. The event's row does not show
+    // a change of the buffers, so compare them.
     if (event.state || event.kind == event_kind::gradient_ready
         || !rerun_->at(id).training().vectors().all_buffers().equal(
           caches_[static_cast<size_t>(id)].states.back().buffers))
@@ -409,8 +417,8 @@ void rerun_states::take_snapshot() {
   takes_snapshots_ = added.state != nullptr;
   if (!takes_snapshots_)
     return;
-  for (const auto& x : caches_)
-    added.newest.push_back(x.states.back().sequence);
+  for (const auto& cache : caches_)
+    added.newest.push_back(cache.states.back().sequence);
   restart_point_bytes_ += rerun::size_bytes(*added.state);
   restart_points_.emplace(rerun_->position(), std::move(added));
   if (restart_point_bytes_ <= options_.snapshot_memory)
@@ -431,22 +439,22 @@ void rerun_states::cache_state(node_id id, int64_t sequence,
                                std::vector<named_tensor> gradient) {
   auto& training = rerun_->at(id).training();
   auto& vectors = training.vectors();
-  memory x;
-  x.sequence = sequence;
-  x.step = training.step();
-  x.weights = vectors.weights().read();
-  x.gradient = std::move(gradient);
-  x.buffers = vectors.all_buffers();
+  cached_state entry;
+  entry.sequence = sequence;
+  entry.step = training.step();
+  entry.weights = vectors.weights().read();
+  entry.gradient = std::move(gradient);
+  entry.buffers = vectors.all_buffers();
   state_inspector inspector;
   training.optimizer().visit_state(inspector);
-  x.optimizer = copy_numbers(inspector.fields());
-  bytes_ += x.bytes();
-  caches_[static_cast<size_t>(id)].states.push_back(std::move(x));
+  entry.optimizer = copy_numbers(inspector.fields());
+  bytes_ += entry.bytes();
+  caches_[static_cast<size_t>(id)].states.push_back(std::move(entry));
   while (bytes_ > options_.memory && evict_one())
     ;
 }
 
-size_t rerun_states::memory::bytes() const {
+size_t rerun_states::cached_state::bytes() const {
   auto result = weights.nbytes();
   if (buffers.defined())
     result += buffers.nbytes();
@@ -460,23 +468,24 @@ bool rerun_states::evict_one() {
   // Keep each node's newest state intact. Reduce the other entries to their
   // parameters, oldest first, before evicting any.
   auto oldest_full
-    = std::ranges::min_element(caches_, {}, [](const node_cache& x) {
-        return x.weights_only + 1 < x.states.size()
-                 ? x.states[x.weights_only].sequence
+    = std::ranges::min_element(caches_, {}, [](const node_cache& cache) {
+        return cache.weights_only + 1 < cache.states.size()
+                 ? cache.states[cache.weights_only].sequence
                  : INT64_MAX;
       });
   if (oldest_full->weights_only + 1 < oldest_full->states.size()) {
-    auto& x = oldest_full->states[oldest_full->weights_only++];
-    bytes_ -= x.bytes();
-    x.gradient.clear();
-    x.buffers = at::Tensor{};
-    x.optimizer.clear();
-    bytes_ += x.bytes();
+    auto& entry = oldest_full->states[oldest_full->weights_only++];
+    bytes_ -= entry.bytes();
+    entry.gradient.clear();
+    entry.buffers = at::Tensor{};
+    entry.optimizer.clear();
+    bytes_ += entry.bytes();
     return true;
   }
-  auto oldest = std::ranges::min_element(caches_, {}, [](const node_cache& x) {
-    return x.weights_only > 0 ? x.states.front().sequence : INT64_MAX;
-  });
+  auto oldest = std::ranges::min_element(
+    caches_, {}, [](const node_cache& cache) {
+      return cache.weights_only > 0 ? cache.states.front().sequence : INT64_MAX;
+    });
   if (oldest->weights_only == 0)
     return false;
   bytes_ -= oldest->states.front().bytes();
@@ -485,13 +494,13 @@ bool rerun_states::evict_one() {
   return true;
 }
 
-const rerun_states::memory*
+const rerun_states::cached_state*
 rerun_states::find_cached(state_kind kind, node_id id, int64_t position) const {
   if (position > rerun_->position())
     return nullptr;
   const auto& cache = caches_[static_cast<size_t>(id)];
-  auto next
-    = std::ranges::upper_bound(cache.states, position, {}, &memory::sequence);
+  auto next = std::ranges::upper_bound(cache.states, position, {},
+                                       &cached_state::sequence);
   if (next == cache.states.begin())
     return nullptr;
   auto index = static_cast<size_t>(next - cache.states.begin()) - 1;
@@ -501,17 +510,17 @@ rerun_states::find_cached(state_kind kind, node_id id, int64_t position) const {
 }
 
 std::vector<state_tensor> rerun_states::parts(state_kind kind, node_id id,
-                                              const memory& x) const {
+                                              const cached_state& entry) const {
   auto layout = layout_of(plan_, id);
   switch (kind) {
     case state_kind::weights:
-      return cut(x.weights, layout.entries());
+      return cut(entry.weights, layout.entries());
     case state_kind::gradient:
-      return widen_parts(x.gradient);
+      return widen_parts(entry.gradient);
     case state_kind::buffers:
-      return cut(x.buffers, layout.buffers());
+      return cut(entry.buffers, layout.buffers());
     default:
-      return widen_parts(x.optimizer);
+      return widen_parts(entry.optimizer);
   }
 }
 

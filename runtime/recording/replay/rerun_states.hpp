@@ -16,7 +16,8 @@
 
 namespace caps {
 
-/// Returns `state_list::inspect_own` of a node's role; empty if it has none.
+/// Returns the state that a node's protocol declares, without the runtime's
+/// bookkeeping (see `state_list::inspect_own`). Empty if the node runs no role.
 std::vector<state_inspector::field> own_protocol_state(node& owner);
 
 /// Provides the exact state of any node at any event by re-executing the
@@ -82,7 +83,7 @@ public:
 private:
   /// The cached state of a node after an event, valid until the next event that
   /// changes it.
-  struct memory {
+  struct cached_state {
     int64_t sequence = 0;
     int64_t step = 0;
     at::Tensor weights;
@@ -97,7 +98,7 @@ private:
   /// The cached states of a node in sequence order. The first `weights_only`
   /// entries hold only parameters.
   struct node_cache {
-    std::deque<memory> states;
+    std::deque<cached_state> states;
     size_t weights_only = 0;
   };
 
@@ -113,31 +114,31 @@ private:
   node_state declared_state(node_id id, int64_t position);
   /// Resets the rerun to `from`, or to the start if `from` is null.
   void restart(const restart_point* from);
-  /// Restores the last recorded run snapshot in (`than`, `position`]. Returns
+  /// Restores the last recorded run snapshot in (`after`, `position`]. Returns
   /// false if there is no usable one.
-  bool restart_from_file(int64_t position, int64_t than);
+  bool restart_from_file(int64_t position, int64_t after);
   /// Replaces the current rerun and resets the cache.
   /// @param newest for each node, the last event that changed it
-  void adopt_rerun(std::unique_ptr<rerun> again,
+  void adopt_rerun(std::unique_ptr<rerun> replay,
                    const std::vector<int64_t>& newest);
   void advance(int64_t position,
                const std::function<void(const event_row&)>& after_event = {});
   void take_snapshot();
   void cache_state(node_id id, int64_t sequence,
                    std::vector<named_tensor> gradient = {});
-  /// Shares the result of a node's computation before the node receives it.
-  /// Otherwise, the next computation would overwrite it.
+  /// Returns the gradient that a node has computed, but not yet received.
+  /// Holding a reference to it keeps the next computation from overwriting it.
   std::vector<named_tensor> pending_gradient(node_id id);
   /// Returns the state after a node's last `gradient_ready`; null if it has no
   /// gradient.
-  const memory* find_gradient(node_id id, int64_t position);
+  const cached_state* find_gradient(node_id id, int64_t position);
   /// Shrinks or evicts one cache entry. Returns false if only the newest state
   /// of each node is left.
   bool evict_one();
-  const memory* find_cached(state_kind kind, node_id id,
-                            int64_t position) const;
+  const cached_state* find_cached(state_kind kind, node_id id,
+                                  int64_t position) const;
   std::vector<state_tensor> parts(state_kind kind, node_id id,
-                                  const memory& x) const;
+                                  const cached_state& entry) const;
 
   recording_file& file_;
   const run_plan& plan_;

@@ -18,8 +18,9 @@ namespace caps {
 
 namespace {
 
-/// Whether a longer run repeats the rates that the task's schedulers gave the
-/// shorter one. They are told the length, so they need not.
+/// Whether the task's schedulers give the longer run the same learning rates as
+/// the shorter one, up to its end. They receive the run's length, so the rates
+/// may differ, as with cosine decay.
 bool keeps_task_schedules(const run_plan& shorter, const run_plan& longer) {
   auto agree = [](const schedule& a, const schedule& b, int64_t length) {
     for (int64_t i = 0; i < length; ++i)
@@ -48,19 +49,21 @@ bool varies_with_duration(const std::optional<schedule>& rates) {
   return false;
 }
 
-/// Names what may give the longer run other learning rates; empty if nothing.
+/// Returns why the longer run may have had other learning rates in the recorded
+/// steps, which forbids the extension. Empty if the rates are the same.
 std::string_view schedule_obstacle(recording_file& file,
                                    const run_plan& shorter,
                                    const run_plan& longer) {
-  const auto& e = shorter.training;
-  if (!e.times.has_duration())
+  const auto& training = shorter.training;
+  if (!training.times.has_duration())
     return keeps_task_schedules(shorter, longer)
              ? ""
              : "the task's scheduler depends on the length of the run";
-  if (e.times.duration == longer.training.times.duration)
+  if (training.times.duration == longer.training.times.duration)
     return "";
-  if (varies_with_duration(e.rates)
-      || (e.outer_optimizer && varies_with_duration(e.outer_optimizer->rates)))
+  if (varies_with_duration(training.rates)
+      || (training.outer_optimizer
+          && varies_with_duration(training.outer_optimizer->rates)))
     return "its learning rate follows the fraction of the duration";
   for (const auto& change : changes_of(file))
     for (const auto& setting : change.settings)
@@ -70,27 +73,30 @@ std::string_view schedule_obstacle(recording_file& file,
 }
 
 /// Returns the key of [training] that sets the length.
-std::string_view length_key_of(const scenario& x) {
-  if (x.duration.count() > 0)
+std::string_view length_key_of(const scenario& settings) {
+  if (settings.duration.count() > 0)
     return "duration";
-  return x.rounds > 0 ? "rounds" : x.steps > 0 ? "steps" : "epochs";
+  return settings.rounds > 0  ? "rounds"
+         : settings.steps > 0 ? "steps"
+                              : "epochs";
 }
 
 } // namespace
 
 int64_t last_before_final_rounds(recording_file& file, const run_plan& plan) {
-  const auto& e = plan.training;
-  if (e.times.has_duration())
+  const auto& training = plan.training;
+  if (training.times.has_duration())
     return last_before_stop(file);
   // Local-update protocols shorten or merge their last two rounds. Peers that
   // do not wait suspend failure detection for the last eight.
-  auto rounds = e.communication.mode == communication_mode::sync ? 3 : 9;
-  auto step = e.steps_total() - rounds * e.communication.schedule->round();
+  auto rounds = training.communication.mode == communication_mode::sync ? 3 : 9;
+  auto step = training.steps_total()
+              - rounds * training.communication.schedule->round();
   query first{file, "SELECT min(sequence) FROM event WHERE node_step >= CASE "
                     "WHEN destination < ? THEN ? ELSE ? END"};
   first.bind(plan.scenario.nodes);
   // The local steps of federated clients say nothing about the round.
-  first.bind(e.unit == progress_unit::round
+  first.bind(training.unit == progress_unit::round
                ? std::numeric_limits<int64_t>::max()
                : step);
   first.bind(step * plan.nodes.back().updates_per_step); // servers come last

@@ -9,13 +9,15 @@
 
 namespace caps {
 
+// Lets `resume` and `fork` make a recorded run longer.
+//
 // Runs that differ only in `training.steps` have the same events until shortly
 // before the shorter one ends. A resumed or forked run with a new length is
-// therefore recorded as if it had been started with that length. The same
-// holds for `training.rounds` in a federated run, and for `training.duration`.
+// therefore recorded as if it had been started with that length. The same holds
+// for `training.rounds` in a federated run, and for `training.duration`.
 
-/// Removes the assignments of these keys from `settings` ("key=value")
-/// and returns them.
+/// Removes the assignments of `training.steps`, `training.rounds` and
+/// `training.duration` from `settings` ("key=value"), and returns them.
 std::vector<std::string>
 take_length_settings(std::vector<std::string>& settings);
 

@@ -47,6 +47,8 @@ struct run_timings {
 /// Propagates read errors.
 run_timings measure_run(recording_file& file);
 
+/// Checks that there are step times to calibrate a simulation with.
+///
 /// @throws input_error if the run computed no gradient
 void require_gradients(const run_timings& measured);
 

@@ -24,13 +24,15 @@ constexpr double standard_momentum = 0.9;
 
 constexpr int64_t standard_local_steps = 10;
 
-/// The doubt about settings that compete with other suspects, but are never a
-/// cause.
+/// The `doubt` of settings that are never named as the cause. They are still
+/// tested, because if changing them helps too, no other suspect is certain.
 constexpr auto valid_choice
   = "it is a valid choice, which may only expose a fault";
 
 // -- options ------------------------------------------------------------------
 
+/// Returns the resolved options of one table of the scenario.
+///
 /// @param table "optimizer" or "protocol", here and below
 toml::table options_in(const scenario& run, const std::string& table) {
   auto resolved = parse_toml(to_toml(run), "scenario");
@@ -38,7 +40,8 @@ toml::table options_in(const scenario& run, const std::string& table) {
   return resolved.contains(table) ? *resolved[table].as_table() : toml::table{};
 }
 
-/// Ignores the options that the others make obsolete, and parameter groups.
+/// Returns `run` with new options for `table`. Ignores parameter groups, and
+/// options that no longer apply, such as those of a removed compressor.
 scenario with_options(scenario run, const std::string& table,
                       const toml::table& options) {
   source_files::parse_scope sources{run.sources};
@@ -55,7 +58,8 @@ scenario with_options(scenario run, const std::string& table,
   return run;
 }
 
-/// Returns the options with the default for `key`; without it if it has none.
+/// Returns the options of `table` with `key` reset to its default. If `key` has
+/// no default, it is left out.
 toml::table with_default(const scenario& run, const std::string& table,
                          const std::string& key) {
   auto options = options_in(run, table);
@@ -67,6 +71,7 @@ toml::table with_default(const scenario& run, const std::string& table,
   }
 }
 
+/// Returns a function that sets `table.key` to `value` in a plan.
 template <class T>
 std::function<void(run_plan&)> option_setter(std::string table, std::string key,
                                              T value) {
@@ -81,7 +86,7 @@ std::function<void(run_plan&)> option_setter(std::string table, std::string key,
   };
 }
 
-/// Adds the option if it is a `T`, and not at its usual value.
+/// Adds the option as a suspect if it has type `T` and an unusual value.
 template <class T>
 void add_option(const scenario& run, const std::string& table,
                 const std::string& key, const toml::node& option,
@@ -108,7 +113,8 @@ void add_option(const scenario& run, const std::string& table,
        option_setter(table, key, usual)});
 }
 
-/// The options of a compressor count as a part of it.
+/// Adds the unusual options of `table` as suspects. The compressor with its
+/// options, and the learning rate, are left out: they have forks of their own.
 void add_options(const scenario& run, const std::string& table,
                  setting_list& to) {
   const std::set<std::string> skipped{"name", "python", "digest", "compressor"};
@@ -138,6 +144,7 @@ void add_compressor(const scenario& run, setting_list& to) {
 
 // -- differences between nodes ------------------------------------------------
 
+/// Makes the nodes' data IID, keeping the number of samples of each node.
 void shuffle_shards(run_plan& plan) {
   std::vector<int64_t> all;
   for (const auto& node : plan.nodes)
@@ -172,9 +179,9 @@ void add_node_differences(const scenario& run, setting_list& to) {
       || std::ranges::any_of(run.link_overrides,
                              [](const auto& x) { return x.weight >= 0; }))
     add("the mixing matrix", "with the default mixing matrix",
-        replanned([](scenario& x) {
-          x.mixing = "metropolis_hastings";
-          for (auto& edge : x.link_overrides)
+        replanned([](scenario& edited) {
+          edited.mixing = "metropolis_hastings";
+          for (auto& edge : edited.link_overrides)
             edge.weight = -1;
         }));
   if (run.partition.name() != "iid" || !run.node_path.empty())
@@ -191,11 +198,11 @@ void remove_faults(run_plan& plan, bool partitions) {
   if (!plan.membership)
     return;
   auto rules = std::make_shared<membership_rules>(*plan.membership);
-  std::erase_if(rules->faults, [&](const fault& x) {
-    return partitions
-             ? x.kind == fault_kind::partition
-             : x.kind == fault_kind::crash || x.kind == fault_kind::restart
-                 || x.kind == fault_kind::pause;
+  std::erase_if(rules->faults, [&](const fault& entry) {
+    return partitions ? entry.kind == fault_kind::partition
+                      : entry.kind == fault_kind::crash
+                          || entry.kind == fault_kind::restart
+                          || entry.kind == fault_kind::pause;
   });
   plan.membership = std::move(rules);
 }
@@ -252,8 +259,9 @@ std::vector<removable_setting> removable_settings(const run_plan& plan) {
 }
 
 double default_learning_rate(const run_plan& plan) {
-  // A task's optimizer declares none, so it gets that of the built-in SGD. This
-  // is high for most others, and errs toward blaming no rate.
+  // A task's own optimizer declares no default, so it gets that of the built-in
+  // SGD. That rate is high for most other optimizers, which makes the diagnosis
+  // less likely to blame the learning rate.
   return with_default(plan.scenario, "optimizer", "lr")["lr"].value_or(0.0);
 }
 
@@ -274,6 +282,8 @@ void replace_samples(run_plan& plan, const std::set<int64_t>& dropped) {
     return samples;
   };
   auto replace = [&](std::vector<int64_t>& shard) {
+    // Use the node's other samples as replacements or, if it has none left,
+    // those of another node.
     auto kept = kept_of(shard);
     for (size_t i = 0; kept.empty() && i < plan.nodes.size(); ++i)
       kept = kept_of(plan.nodes[i].shard);

@@ -5,25 +5,32 @@
 
 #include <functional>
 
-// The changes that the forks of a diagnosis make to a copy of the run's plan.
+// The diagnosis tests a suspected cause by repeating the run without it. These
+// functions make such changes to a copy of the run's plan.
 
 namespace caps {
 
+/// A suspected setting, with the function that removes it from a plan.
 struct removable_setting : suspect_setting {
   /// Throws `input_error` if the other settings depend on this one.
   std::function<void(run_plan&)> remove;
 };
 
-/// Returns the compressor, the options of the protocol and the optimizer that
-/// differ from their defaults, what makes the nodes differ, and the faults. Of
-/// a recorded fork, returns only its changes, which would overwrite all others.
-/// Several must be removed in this order, because the first ones plan anew.
+/// Returns the settings that could have caused a failure: the compressor,
+/// protocol and optimizer options that differ from their defaults, settings
+/// that make the nodes differ, and injected faults.
+///
+/// If the run is itself a fork with changed settings, returns only that change,
+/// because applying it would overwrite any other edit.
+///
+/// To remove several settings, keep the returned order. The first ones rebuild
+/// the plan, which would undo the later ones.
 std::vector<removable_setting> removable_settings(const run_plan& plan);
 
 /// Returns the default learning rate of the run's optimizer.
 double default_learning_rate(const run_plan& plan);
 
-/// Multiplies the scheduled learning rate by `factor`, and limits it.
+/// Multiplies the scheduled learning rate by `factor`, and caps it at `limit`.
 void change_learning_rate(run_plan& plan, double factor, double limit);
 
 /// Puts other samples in the place of `dropped`, so that the rest of each batch

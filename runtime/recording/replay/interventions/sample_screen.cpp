@@ -16,14 +16,18 @@ constexpr size_t typical_samples = 48;
 /// error grows with the square of the gradient.
 constexpr batch_result extreme_sample_factors{100, 10, 10};
 
-/// It also exceeds the largest result below that bound by these factors. The
-/// tail of clean data may reach the bound, but leaves no such gap.
+/// An extreme sample must also exceed, by these factors, the largest result
+/// below the bound of `extreme_sample_factors`. The tail of clean data may
+/// reach that bound, but leaves no such gap.
 constexpr batch_result tail_gap_factors{16, 4, 4};
 
-/// A huge input that happens to be classified correctly has no gradient.
+/// A huge input that happens to be classified correctly has almost no gradient.
+/// Below this fraction of the typical norm, a probe is inconclusive.
 constexpr double saturated_norm = 1e-2;
 
-/// Samples are examined singly if their group exceeds a typical sample.
+/// To save time, samples are evaluated in groups of this size. They are
+/// examined one by one only if their group exceeds a typical sample by the
+/// factor below.
 constexpr size_t screened_together = 8;
 constexpr double suspect_group_factor = 1.5;
 
@@ -42,7 +46,8 @@ sample_screen::sample_screen(const run_plan& plan, const read_guard& guard)
                    .sign_();
     auto weights = initial.mul(signs.to(initial.options()));
     add_probe(weights.clone());
-    // With the last matrix negated, no sample is classified correctly by both.
+    // Add a second probe with the last weight matrix negated, so that a sample
+    // that the first probe classifies correctly is wrong at the second.
     weights.narrow(0, output.offset, output.numel).neg_();
     add_probe(std::move(weights));
   }
@@ -60,9 +65,9 @@ void sample_screen::add_probe(at::Tensor weights) {
     typical.*field = results.at((results.size() - 1) / 2).*field;
     auto bound = typical.*field * extreme_sample_factors.*field;
     limit.*field = bound;
-    for (const auto& x : results)
-      if (x.*field <= bound)
-        limit.*field = std::max(bound, x.*field * tail_gap_factors.*field);
+    for (const auto& result : results)
+      if (result.*field <= bound)
+        limit.*field = std::max(bound, result.*field * tail_gap_factors.*field);
   }
   if (std::isfinite(typical.loss + typical.norm + typical.buffers))
     probes_.push_back({std::move(weights), typical, limit});
@@ -77,6 +82,8 @@ batch_result sample_screen::evaluate(const at::Tensor& weights, node_id node,
 }
 
 double sample_screen::excess_of(node_id node, int64_t sample) {
+  // A sample is extreme if it exceeds the limit at `probe_pairs` probes or
+  // more, and looks ordinary at no more than one.
   size_t high = 0, ordinary = 0;
   double largest = 0;
   for (const auto& [weights, typical, limit] : probes_) {

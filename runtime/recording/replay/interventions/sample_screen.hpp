@@ -6,19 +6,21 @@
 
 namespace caps {
 
-/// Finds training samples whose loss, gradient or effect on the buffers is
-/// extreme at the initial weights with random signs.
+/// Finds corrupt training samples for the diagnosis: samples whose loss,
+/// gradient or effect on the buffers is extreme. Once a model has diverged, any
+/// sample may look extreme. Samples are therefore evaluated at untrained
+/// weights, namely the initial weights with random signs.
 class sample_screen {
 public:
   /// The arguments must outlive this object.
   sample_screen(const run_plan& plan, const read_guard& guard);
 
-  /// Returns the extreme ones among samples of `node`.
+  /// Returns those of `samples` that are extreme. They belong to `node`.
   sample_excesses find(node_id node, std::span<const int64_t> samples);
 
 private:
-  /// Weights [P], the median result of a sample at them, and the limit for
-  /// normal samples.
+  /// One set of untrained weights, of shape [P], with the median result of a
+  /// sample at these weights, and the largest result that counts as normal.
   struct probe {
     at::Tensor weights;
     batch_result typical;

@@ -18,7 +18,8 @@ namespace {
 /// The scale of a node's data is measured on this many samples.
 constexpr size_t scale_samples = 64;
 
-/// Simulates a plan once, and collects what a recording would hold of it.
+/// Runs one fork on the virtual clock. It takes the recorder's place, and
+/// collects the losses and gradient norms in memory.
 class fork_execution final : private event_sink {
 public:
   fork_execution(const run_plan& plan, const read_guard& guard,
@@ -84,7 +85,8 @@ private:
                                  event.node, event.origin.stamp.step + 1});
   }
 
-  /// An exception must not pass through the node.
+  /// Whether the time limit has passed or the user has canceled. This runs
+  /// inside a node's handler, so it must not throw; `run` throws afterward.
   bool is_out_of_time() const {
     try {
       guard_.check();
@@ -104,6 +106,7 @@ private:
   std::atomic<bool> stop_ = false;
 };
 
+/// Implements `run_forks` by editing a copy of the plan and simulating it.
 class simulated_forks final : public run_forks {
 public:
   simulated_forks(recording_file& file, const run_plan& plan, size_t threads)
@@ -122,16 +125,18 @@ public:
                  .has_rounds = static_cast<bool>(plan.facts.rounds),
                  .can_drop_protocol
                  = !model.has_custom_step && !model.personal && !plan.changes};
-    for (const auto& x : plan.scenario.faults)
-      if (x.is_byzantine())
+    for (const auto& entry : plan.scenario.faults)
+      if (entry.is_byzantine())
         suspects_.attacks.push_back(
-          x.nodes.empty() ? std::set{x.node}
-                          : std::set(x.nodes.begin(), x.nodes.end()));
+          entry.nodes.empty()
+            ? std::set{entry.node}
+            : std::set(entry.nodes.begin(), entry.nodes.end()));
   }
 
   const run_suspects& suspects() const override { return suspects_; }
 
   fork_result run(const intervention& change, size_t gradients) override {
+    // Settings come first, because removing one may rebuild the whole plan.
     auto plan = plan_;
     for (auto i : change.dropped_settings)
       settings_.at(i).remove(plan);
@@ -146,6 +151,7 @@ public:
       return train_single_model(plan, *change.single, gradients);
     if (plan.scenario.clock == "real")
       adopt_measured_times(file_, plan);
+    // A fork is judged by its training alone, so it needs no held-out data.
     plan.result.validation = plan.result.test = {};
     return fork_execution{plan, file_.guard(), change, gradients}.run(threads_);
   }
@@ -160,10 +166,10 @@ public:
       auto samples = std::span{node.shard}.first(
         std::min(node.shard.size(), scale_samples));
       auto batch = plan_.training.train->gather(samples, at::kDouble);
-      for (const auto& x : {batch.input, batch.target})
-        if (x.is_floating_point())
-          result = std::max(result,
-                            largest_magnitude(std::get<0>(x.abs().median(0))));
+      for (const auto& values : {batch.input, batch.target})
+        if (values.is_floating_point())
+          result = std::max(
+            result, largest_magnitude(std::get<0>(values.abs().median(0))));
     }
     return result;
   }
@@ -194,7 +200,9 @@ private:
       how, std::min(gradients, per_step * steps), per_step);
   }
 
-  /// A step of a federated run is a round, whose size only the recording tells.
+  /// Returns the number of gradients that all nodes compute per step. In a
+  /// federated run, a step is a round, whose mean size comes from the
+  /// recording.
   size_t gradients_per_step() const {
     auto nodes = plan_.facts.outline.roles.training_nodes;
     if (!plan_.facts.rounds)

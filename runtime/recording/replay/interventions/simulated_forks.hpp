@@ -9,8 +9,9 @@ class recording_file;
 class run_forks;
 struct run_plan;
 
-/// Returns the forks of a recorded run. Those of a real-clock run use its
-/// recorded step times. `file` and `plan` must outlive the result.
+/// Returns the object with which the diagnosis simulates variants of a recorded
+/// run. Forks of a real-clock run use its recorded step times. `file` and
+/// `plan` must outlive the result.
 /// @throws input_error if the run has no model, or withholds its losses
 std::shared_ptr<run_forks> simulate_forks(recording_file& file,
                                           const run_plan& plan, size_t threads);

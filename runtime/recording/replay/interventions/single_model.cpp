@@ -102,6 +102,7 @@ fork_result single_model::train(const single_training& how, size_t gradients,
                       last_update, job.batches.front().node, job.step + 1});
     if (std::isinf(record.loss + record.norm))
       break;
+    // Average a group of gradients per update, as synchronous nodes would.
     const auto& gradient = job.tensors.gradient;
     sum = sum.defined() ? sum.add(gradient) : gradient.clone();
     job.commit(state_.vectors(), true);
@@ -110,6 +111,7 @@ fork_result single_model::train(const single_training& how, size_t gradients,
       continue;
     pending.push_back(std::exchange(sum, {}).div_(
       static_cast<double>(std::exchange(summed, 0))));
+    // Hold back `how.delay` updates, to imitate stale gradients at a server.
     if (!is_first && pending.size() <= how.delay)
       continue;
     update(state_.optimizer(), state_.vectors().weights(), pending.front());

@@ -6,7 +6,9 @@
 
 namespace caps {
 
-/// A run's initial model, optimizer and batches, without nodes or a protocol.
+/// Trains one model with a run's initial weights, optimizer and batches, but
+/// without nodes or a protocol. The diagnosis uses it as a control: if this
+/// model fails too, the protocol is not the cause.
 class single_model {
 public:
   /// The mini-batches of one gradient.
@@ -20,7 +22,8 @@ public:
   /// Returns the batches of the first `count` gradients; the nodes take turns.
   std::vector<step_batches> first_batches(size_t count) const;
 
-  /// Returns the unclipped result of a batch at other weights, [P].
+  /// Returns the loss and the unclipped gradient norm of `batch` at `weights`,
+  /// which have shape [P].
   batch_result evaluate(const at::Tensor& weights, const mini_batch& batch);
 
   /// Trains for at most `gradients` gradients.

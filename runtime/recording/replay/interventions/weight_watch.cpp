@@ -12,8 +12,8 @@ namespace {
 /// A jump exceeds the earlier changes by this factor.
 constexpr double jump_factor = 4;
 
-/// It is also at least this part of the weights' norm; more before a handler
-/// has made a few changes.
+/// A jump is also at least this fraction of the weights' norm. The larger
+/// fraction applies until a handler has made `early_changes` changes.
 constexpr double jump_share = 0.02;
 constexpr double early_jump_share = 0.25;
 constexpr size_t early_changes = 4;
@@ -78,7 +78,8 @@ bool weight_watch::is_abnormal(double change, double norm) {
   if (const auto& earlier = handlers_[running_.back()];
       earlier.count >= early_changes)
     return change > std::max(jump_factor * earlier.largest, jump_share * norm);
-  // A first synchronization may span all local steps so far.
+  // The handler has too few earlier changes to compare with. A first
+  // synchronization may span all local steps so far, so compare with their sum.
   return trusted_changes_ == 0 && plan_.training.shared_init && norm > 0
          && change
               > std::max(2 * std::ranges::max(paths_), early_jump_share * norm);

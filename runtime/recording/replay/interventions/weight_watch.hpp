@@ -8,8 +8,10 @@
 
 namespace caps {
 
-/// Measures how far each handler of a simulation moves the weights, and finds
-/// the changes that are far larger than that handler's earlier ones.
+/// Lets the diagnosis name the protocol handler in which the weights first went
+/// wrong. It measures how far each handler call moves the weights in a
+/// simulation, and reports the first jump: a change far larger than that
+/// handler's earlier ones.
 class weight_watch final : public handler_observer {
 public:
   /// @param has_normal_start see `intervention`
@@ -18,9 +20,11 @@ public:
   void enter(node_context& node, std::string_view handler) override;
   void leave(node_context& node) override;
 
-  /// Lacks the event and its position.
+  /// The first jump, if any. The caller must fill in its `event` and
+  /// `position`.
   const std::optional<weight_jump>& first_jump() const { return first_jump_; }
 
+  /// The highest learning rate that any node has had.
   double rate_max() const { return rate_max_; }
 
 private:
@@ -36,11 +40,13 @@ private:
   const run_plan& plan_;
   /// The number of further changes that are known to be normal.
   size_t trusted_changes_;
+  /// The names of the nested handlers that are running, outermost first.
   std::vector<std::string> running_;
   /// The weights and the step at the last call.
   at::Tensor before_;
   int64_t step_ = 0;
-  /// What federated clients hold between their rounds.
+  /// The weights that federated clients hold between their rounds. A change
+  /// from or to these weights is not training, and is ignored.
   at::Tensor placeholder_;
   std::map<std::string, handler_changes> handlers_;
   /// The sum of the normal changes of each node.
