@@ -27,29 +27,31 @@ constexpr size_t messages_per_sender = 2;
 /// Smaller fractions of a change come from rounding errors in the parameters.
 constexpr double rounding = 1e-3;
 
-/// A larger fraction of a change that the fit misses is shown as such.
+/// If the fit misses more than this fraction of a change, the residual is
+/// reported as "unexplained".
 constexpr double residual_max = 0.05;
 
 at::Tensor tensor_of(const std::vector<double>& values) {
   return at::tensor(at::ArrayRef<double>{values}, at::kDouble);
 }
 
-/// Concatenates the tensors of `x` that `layout` has too, with zeros for
-/// others.
+/// Returns `state` as a flat vector in the order of `layout`. Tensors that
+/// `state` lacks are filled with zeros.
 at::Tensor flattened(const node_state& layout,
-                     const std::optional<node_state>& x) {
+                     const std::optional<node_state>& state) {
   std::vector<at::Tensor> parts;
   for (const auto& part : layout.parts) {
     parts.push_back(at::zeros({std::ssize(part.values)}, at::kDouble));
-    for (size_t i = 0; x && i < x->parts.size(); ++i)
-      if (x->parts[i].name == part.name && x->parts[i].shape == part.shape)
-        parts.back() = tensor_of(x->parts[i].values);
+    for (size_t i = 0; state && i < state->parts.size(); ++i)
+      if (state->parts[i].name == part.name
+          && state->parts[i].shape == part.shape)
+        parts.back() = tensor_of(state->parts[i].values);
   }
   return at::cat(parts);
 }
 
-bool is_all_finite(const at::Tensor& x) {
-  return x.isfinite().all().item<bool>();
+bool is_all_finite(const at::Tensor& values) {
+  return values.isfinite().all().item<bool>();
 }
 
 } // namespace
@@ -90,9 +92,9 @@ change_attribution::received_directions(const node_state& own) {
   std::vector<direction> result;
   auto weights = flattened(own, own);
   auto add_vector = [&](state_kind kind, int64_t sender, int64_t position) {
-    auto x = flattened(own, states_.find(kind, sender, position));
+    auto values = flattened(own, states_.find(kind, sender, position));
     result.push_back({fmt::format("node {}", sender),
-                      kind == state_kind::weights ? x - weights : x});
+                      kind == state_kind::weights ? values - weights : values});
   };
   if (is_in_ring_) { // a chunk sums what all nodes had after their last
                      // gradient
@@ -140,11 +142,13 @@ change_attribution::split(const std::string& layer) {
   if (!is_all_finite(tensor_of(part.values)))
     return {};
   int64_t offset = 0;
-  for (const auto* x = before.parts.data(); x != &part; ++x)
-    offset += std::ssize(x->values);
+  for (const auto* earlier = before.parts.data(); earlier != &part; ++earlier)
+    offset += std::ssize(earlier->values);
 
   std::map<std::string, at::Tensor> shares;
   auto own = is_peer_ ? "own gradient" : "optimizer";
+  // No fit is needed if only one source is possible. A non-finite change cannot
+  // be fitted, and is assigned to the first non-finite input.
   if (sent_at_.empty()) {
     shares[source_of(event_)] = change;
   } else if (!is_peer_ && sent_at_.size() == 1) {
@@ -154,10 +158,13 @@ change_attribution::split(const std::string& layer) {
       = std::ranges::find_if_not(all, is_all_finite, &direction::vector);
     shares[first != all.end() ? first->source : own] = change;
   } else {
+    // Fit the change of the whole model to the normalized directions. They may
+    // be linearly dependent, hence the pseudoinverse.
     std::ranges::move(own_directions(before), std::back_inserter(all));
     std::vector<at::Tensor> rows;
-    for (const auto& x : all)
-      rows.push_back((x.vector / x.vector.norm()).nan_to_num(0, 0, 0));
+    for (const auto& candidate : all)
+      rows.push_back(
+        (candidate.vector / candidate.vector.norm()).nan_to_num(0, 0, 0));
     auto basis = at::stack(rows);
     auto factors
       = at::linalg_pinv(basis.mm(basis.t()), 1e-12).mv(basis.mv(change));
@@ -171,6 +178,8 @@ change_attribution::split(const std::string& layer) {
     shares[own] = is_explained ? change : change - residual;
     if (!is_explained)
       shares["unexplained"] = residual;
+    // Move each sender's share out of the node's own, so that the shares always
+    // add up to the change.
     for (size_t i = 0; i < all.size() && !all[i].source.empty(); ++i) {
       auto factor = factors[static_cast<int64_t>(i)].item<double>();
       if (std::abs(factor) <= rounding * change.norm().item<double>())

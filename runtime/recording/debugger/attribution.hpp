@@ -11,10 +11,12 @@
 
 namespace caps {
 
-/// Returns "node 2" for a message, "own gradient", or another kind of event.
+/// Returns the label under which `blame` counts an event: "node 2" for a
+/// message from that node, "own gradient", or else the event's kind.
 std::string source_of(const event_row& event);
 
-/// Splits the changes of a node's parameters among their sources.
+/// Splits the changes of a node's parameters among their sources, for the
+/// debugger's `blame` command.
 ///
 /// One event may apply the messages of several nodes and the node's own
 /// gradient, by a rule that only the protocol knows. The change is therefore
@@ -47,7 +49,8 @@ private:
   int64_t node_;
   bool is_peer_;
   event_row event_;
-  /// By sender, the events that sent the messages which the next write may use.
+  /// For each sender, the events at which it sent its latest messages. The
+  /// node's next update may use these messages.
   std::map<int64_t, std::vector<int64_t>> sent_at_;
   bool is_in_ring_ = false;
 };

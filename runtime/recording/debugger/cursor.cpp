@@ -61,8 +61,8 @@ cursor::cursor(recording_file& file)
     steps_per_round_(steps_per_round_of(file)),
     is_federated_(file.unit() == progress_unit::round) {}
 
-bool cursor::marks_progress(const recorded_node& x) const {
-  return (x.role == "parameter_server") == is_federated_;
+bool cursor::marks_progress(const recorded_node& node) const {
+  return (node.role == "parameter_server") == is_federated_;
 }
 
 int64_t cursor::time() {
@@ -73,9 +73,9 @@ int64_t cursor::time() {
 bool cursor::forward(int64_t n, stride unit) {
   switch (unit) {
     case stride::event: {
-      auto there = n <= end() - position_;
-      position_ = there ? position_ + n : end();
-      return there;
+      auto is_in_range = n <= end() - position_;
+      position_ = is_in_range ? position_ + n : end();
+      return is_in_range;
     }
     case stride::step:
       return forward_steps(n);
@@ -90,9 +90,9 @@ bool cursor::forward(int64_t n, stride unit) {
 bool cursor::back(int64_t n, stride unit) {
   switch (unit) {
     case stride::event: {
-      auto there = n <= position_ - start();
-      position_ = there ? position_ - n : start();
-      return there;
+      auto is_in_range = n <= position_ - start();
+      position_ = is_in_range ? position_ - n : start();
+      return is_in_range;
     }
     case stride::step:
       return back_steps(n);
@@ -115,6 +115,7 @@ void cursor::to_event(int64_t sequence) {
 }
 
 void cursor::to_time(std::chrono::nanoseconds time) {
+  // Use a binary search, because the table has no index on the time.
   auto low = start(), high = end();
   while (low < high) {
     auto middle = low + (high - low + 1) / 2;
@@ -161,21 +162,22 @@ void cursor::to(int64_t n, stride unit) {
 }
 
 bool cursor::until(const event_query& filter) {
-  auto q = filter.ask("sequence", "AND sequence > ? ORDER BY sequence LIMIT 1");
-  q.bind(position_);
-  if (!q.next())
+  auto row
+    = filter.ask("sequence", "AND sequence > ? ORDER BY sequence LIMIT 1");
+  row.bind(position_);
+  if (!row.next())
     return false;
-  position_ = q.integer(0).value_or(position_);
+  position_ = row.integer(0).value_or(position_);
   return true;
 }
 
 bool cursor::until_back(const event_query& filter) {
-  auto q
+  auto row
     = filter.ask("sequence", "AND sequence < ? ORDER BY sequence DESC LIMIT 1");
-  q.bind(position_);
-  if (!q.next())
+  row.bind(position_);
+  if (!row.next())
     return false;
-  position_ = q.integer(0).value_or(position_);
+  position_ = row.integer(0).value_or(position_);
   return true;
 }
 
@@ -190,9 +192,9 @@ int64_t cursor::rounds() {
 
 int64_t cursor::epochs() {
   int64_t result = 0;
-  for (const auto& x : epoch_ends())
-    if (x.sequence <= position_)
-      result = std::max(result, x.epoch);
+  for (const auto& boundary : epoch_ends())
+    if (boundary.sequence <= position_)
+      result = std::max(result, boundary.epoch);
   return result;
 }
 
@@ -208,6 +210,7 @@ bool cursor::forward_steps(int64_t n) {
 }
 
 bool cursor::back_steps(int64_t n) {
+  // The index scans only forward, so go back one block at a time.
   auto high = position_ - 1;
   while (high > start()) {
     auto low = std::max(start(), high - index_.spacing());
@@ -256,9 +259,9 @@ bool cursor::move_epochs(int64_t n) {
     to_end();
     return false;
   }
-  for (auto x = ends.rbegin(); x != ends.rend(); ++x)
-    if (x->sequence < position_ && ++n == 0) {
-      position_ = x->sequence;
+  for (auto boundary = ends.rbegin(); boundary != ends.rend(); ++boundary)
+    if (boundary->sequence < position_ && ++n == 0) {
+      position_ = boundary->sequence;
       return true;
     }
   to_start();
@@ -277,28 +280,28 @@ std::optional<int64_t> cursor::find_step_completion(int64_t n) {
 bool cursor::have_completed_step(const std::vector<node_progress>& nodes,
                                  int64_t n) {
   // At least one node must have reached the step, even if all have crashed.
-  bool made = false;
+  bool is_reached = false;
   for (size_t i = 0; i < nodes.size(); ++i) {
     if (!marks_progress(file_.nodes()[i]))
       continue;
-    made = made || nodes[i].step >= n;
+    is_reached = is_reached || nodes[i].step >= n;
     if (nodes[i].step < n && !is_dead(i, nodes[i]))
       return false;
   }
-  return made;
+  return is_reached;
 }
 
 bool cursor::is_dead(size_t i, const node_progress& node) {
   if (!deaths_) {
     deaths_.emplace();
-    query q{file_, "SELECT destination, sequence FROM event WHERE kind = "
-                   "'crash'"};
-    while (q.next()) {
-      auto dead = std::ranges::find(file_.nodes(), q.integer(0).value_or(-1),
+    query rows{file_, "SELECT destination, sequence FROM event WHERE kind = "
+                      "'crash'"};
+    while (rows.next()) {
+      auto dead = std::ranges::find(file_.nodes(), rows.integer(0).value_or(-1),
                                     &recorded_node::id);
       if (dead != file_.nodes().end())
         (*deaths_)[static_cast<size_t>(dead - file_.nodes().begin())]
-          = q.integer(1).value_or(0);
+          = rows.integer(1).value_or(0);
     }
   }
   auto death = deaths_->find(i);
@@ -315,13 +318,13 @@ const std::vector<cursor::epoch_end>& cursor::epoch_ends() {
   if (epoch_ends_)
     return *epoch_ends_;
   epoch_ends_.emplace();
-  query q{file_, "SELECT epoch, max(sequence) FROM metric WHERE epoch > 0 "
-                 "GROUP BY epoch ORDER BY epoch"};
-  while (q.next())
+  query rows{file_, "SELECT epoch, max(sequence) FROM metric WHERE epoch > 0 "
+                    "GROUP BY epoch ORDER BY epoch"};
+  while (rows.next())
     // In a truncated recording, the events may end earlier.
     epoch_ends_->push_back(
-      {q.integer(0).value_or(0),
-       std::clamp(q.integer(1).value_or(0), start(), end())});
+      {rows.integer(0).value_or(0),
+       std::clamp(rows.integer(1).value_or(0), start(), end())});
   return *epoch_ends_;
 }
 

@@ -95,7 +95,7 @@ private:
   bool back_steps(int64_t n);
   /// Whether the node's steps count toward the run's steps and rounds: those of
   /// the server in a federated run, and otherwise those of the training nodes.
-  bool marks_progress(const recorded_node& x) const;
+  bool marks_progress(const recorded_node& node) const;
   bool move_rounds(int64_t n);
   bool move_epochs(int64_t n);
   /// Returns the event at which the last training node completed step `n`.

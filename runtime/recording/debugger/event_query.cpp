@@ -105,6 +105,8 @@ query event_query::ask(std::string_view columns, std::string_view tail) const {
                              enclosed(clauses_.condition), tail)};
 }
 
+/// Checks that SQLite accepts the query. Joining the metrics is slow, so it is
+/// tried only if the events alone lack a column.
 void event_query::compile(std::string_view columns, std::string_view tail) {
   try {
     ask(columns, tail);
@@ -126,8 +128,8 @@ void event_query::compile(std::string_view columns, std::string_view tail) {
 /// SQLite rejects them.
 void event_query::detect_aggregates() {
   try {
-    for (auto x : sql_expressions(clauses_.expressions))
-      ask("1", fmt::format("AND coalesce(NULL, {}\n)", x));
+    for (auto expression : sql_expressions(clauses_.expressions))
+      ask("1", fmt::format("AND coalesce(NULL, {}\n)", expression));
   } catch (const input_error& e) {
     is_aggregate_ = std::string_view{e.what()}.find("misuse of aggregate")
                     != std::string_view::npos;

@@ -40,10 +40,10 @@ public:
     out_.write("{\"displayTimeUnit\": \"ns\", \"traceEvents\": [\n");
   }
 
-  void add(const nlohmann::ordered_json& x) {
+  void add(const nlohmann::ordered_json& entry) {
     out_.write(separator_);
-    out_.write(
-      x.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+    out_.write(entry.dump(-1, ' ', false,
+                          nlohmann::ordered_json::error_handler_t::replace));
     separator_ = ",\n";
   }
 
@@ -155,13 +155,13 @@ void add_flow_or_compute_slice(trace_writer& out, const event_row& event) {
 }
 
 void add_counters(trace_writer& out, recording_file& recording) {
-  for (metric_reader metrics{recording}; auto x = metrics.next();)
-    if (x->node >= 0 && x->value)
+  for (metric_reader metrics{recording}; auto metric = metrics.next();)
+    if (metric->node >= 0 && metric->value)
       out.add({{"ph", "C"},
-               {"pid", x->node},
-               {"ts", microseconds(x->time)},
-               {"name", x->name},
-               {"args", {{"value", *x->value}}}});
+               {"pid", metric->node},
+               {"ts", microseconds(metric->time)},
+               {"name", metric->name},
+               {"args", {{"value", *metric->value}}}});
 }
 
 } // namespace
@@ -191,11 +191,11 @@ int64_t export_metrics(recording_file& recording,
     return x ? std::to_string(*x) : std::string{};
   };
   int64_t count = 0;
-  for (metric_reader metrics{recording}; auto x = metrics.next(); ++count)
-    out.write(fmt::format("{},{},{},{},{},{},{}\n", x->sequence, x->time,
-                          x->node, integer(x->position), integer(x->step),
-                          csv_text(x->name),
-                          x->value ? to_text(*x->value) : std::string{}));
+  for (metric_reader metrics{recording}; auto metric = metrics.next(); ++count)
+    out.write(fmt::format(
+      "{},{},{},{},{},{},{}\n", metric->sequence, metric->time, metric->node,
+      integer(metric->position), integer(metric->step), csv_text(metric->name),
+      metric->value ? to_text(*metric->value) : std::string{}));
   out.commit();
   return count;
 }
@@ -203,12 +203,12 @@ int64_t export_metrics(recording_file& recording,
 int64_t export_events(recording_file& recording, const std::string& condition,
                       const std::filesystem::path& file) {
   event_query filter{recording, {condition, {}, {}}};
-  auto q = filter.ask(event_columns, "ORDER BY sequence");
+  auto rows = filter.ask(event_columns, "ORDER BY sequence");
   export_file out{file};
   int64_t count = 0;
-  for (; q.next(); ++count)
+  for (; rows.next(); ++count)
     out.write(
-      to_json(event_of(q))
+      to_json(event_of(rows))
         .dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)
       + "\n");
   out.commit();
@@ -223,12 +223,12 @@ int64_t export_trace(recording_file& recording,
     = fmt::format("SELECT {} FROM event ORDER BY sequence", event_columns);
   int64_t count = 0;
   trace_slice_writer all{out};
-  for (query q{recording, sql}; q.next(); ++count)
-    all.add(event_of(q));
+  for (query rows{recording, sql}; rows.next(); ++count)
+    all.add(event_of(rows));
   all.finish();
   // Flow events bind to slices that precede them in the file.
-  for (query q{recording, sql}; q.next();)
-    add_flow_or_compute_slice(out, event_of(q));
+  for (query rows{recording, sql}; rows.next();)
+    add_flow_or_compute_slice(out, event_of(rows));
   add_counters(out, recording);
   out.commit();
   return count;

@@ -115,60 +115,63 @@ struct line_editor::state {
 line_editor::line_editor(completer complete, std::filesystem::path history)
   : state_(std::make_unique<state>()) {
   std::setlocale(LC_CTYPE, "");
-  auto& s = *state_;
-  s.complete = std::move(complete);
-  s.history_path = std::move(history);
-  s.editor = el_init("caps_runtime", stdin, stdout, stderr);
-  s.history = history_init();
-  el_set(s.editor, EL_CLIENTDATA, &s);
-  el_set(s.editor, EL_PROMPT, &state::show_prompt);
-  el_set(s.editor, EL_EDITOR, "emacs");
-  el_set(s.editor, EL_GETCFN, &state::read_character);
-  ::history(s.history, &s.event, H_SETSIZE, history_lines_max);
-  ::history(s.history, &s.event, H_SETUNIQUE, 1);
-  if (!s.history_path.empty())
-    ::history(s.history, &s.event, H_LOAD, s.history_path.c_str());
-  el_set(s.editor, EL_HIST, &::history, s.history);
-  el_set(s.editor, EL_ADDFN, "complete-word", "complete the word at the cursor",
-         &state::complete_word);
-  el_set(s.editor, EL_BIND, "^I", "complete-word", nullptr);
-  el_set(s.editor, EL_BIND, "^R", "em-inc-search-prev", nullptr);
-  el_source(s.editor, nullptr);
+  auto& self = *state_;
+  self.complete = std::move(complete);
+  self.history_path = std::move(history);
+  self.editor = el_init("caps_runtime", stdin, stdout, stderr);
+  self.history = history_init();
+  el_set(self.editor, EL_CLIENTDATA, &self);
+  el_set(self.editor, EL_PROMPT, &state::show_prompt);
+  el_set(self.editor, EL_EDITOR, "emacs");
+  el_set(self.editor, EL_GETCFN, &state::read_character);
+  ::history(self.history, &self.event, H_SETSIZE, history_lines_max);
+  ::history(self.history, &self.event, H_SETUNIQUE, 1);
+  if (!self.history_path.empty())
+    ::history(self.history, &self.event, H_LOAD, self.history_path.c_str());
+  el_set(self.editor, EL_HIST, &::history, self.history);
+  el_set(self.editor, EL_ADDFN, "complete-word",
+         "complete the word at the cursor", &state::complete_word);
+  el_set(self.editor, EL_BIND, "^I", "complete-word", nullptr);
+  el_set(self.editor, EL_BIND, "^R", "em-inc-search-prev", nullptr);
+  el_source(self.editor, nullptr);
 }
 
 line_editor::~line_editor() {
-  auto& s = *state_;
-  if (!s.history_path.empty()) {
+  auto& self = *state_;
+  if (!self.history_path.empty()) {
     std::error_code ignored;
-    std::filesystem::create_directories(s.history_path.parent_path(), ignored);
-    ::history(s.history, &s.event, H_SAVE, s.history_path.c_str());
+    std::filesystem::create_directories(self.history_path.parent_path(),
+                                        ignored);
+    ::history(self.history, &self.event, H_SAVE, self.history_path.c_str());
   }
-  history_end(s.history);
-  el_end(s.editor);
+  history_end(self.history);
+  el_end(self.editor);
 }
 
 line_editor::outcome line_editor::read(const std::string& prompt,
                                        std::string& line, bool remembers) {
-  auto& s = *state_;
-  s.prompt = prompt;
-  el_resize(s.editor);
+  auto& self = *state_;
+  self.prompt = prompt;
+  el_resize(self.editor);
   // Set up the terminal before showing the prompt so that no input is lost.
-  el_set(s.editor, EL_PREP_TERM, 1);
+  el_set(self.editor, EL_PREP_TERM, 1);
+  // Block SIGINT except within the `ppoll` of `read_character`, so that a
+  // Ctrl-C just before the wait is not missed.
   sigset_t interrupt;
   sigemptyset(&interrupt);
   sigaddset(&interrupt, SIGINT);
-  ::sigprocmask(SIG_BLOCK, &interrupt, &s.signals);
+  ::sigprocmask(SIG_BLOCK, &interrupt, &self.signals);
   int length = 0;
-  const auto* text = el_gets(s.editor, &length);
+  const auto* text = el_gets(self.editor, &length);
   auto problem = errno;
-  ::sigprocmask(SIG_SETMASK, &s.signals, nullptr);
+  ::sigprocmask(SIG_SETMASK, &self.signals, nullptr);
   if (text == nullptr)
     return length < 0 && problem == EINTR ? outcome::interrupted : outcome::end;
   line.assign(text, static_cast<size_t>(length));
   while (line.ends_with('\n') || line.ends_with('\r'))
     line.pop_back();
   if (remembers && line.find_first_not_of(" \t") != std::string::npos)
-    ::history(s.history, &s.event, H_ENTER, line.c_str());
+    ::history(self.history, &self.event, H_ENTER, line.c_str());
   return outcome::line;
 }
 

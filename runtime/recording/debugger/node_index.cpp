@@ -27,16 +27,16 @@ node_index::node_index(recording_file& file) : file_(file) {
 
 template <class F>
 void node_index::walk(state& nodes, int64_t from, int64_t to, F f) {
-  query q{file_, "SELECT sequence, destination, node_step FROM event WHERE "
-                 "sequence > ? AND sequence <= ? ORDER BY sequence"};
-  q.bind(from).bind(to);
-  while (q.next()) {
-    auto i = index_of_.find(q.integer(1).value_or(-1));
+  query rows{file_, "SELECT sequence, destination, node_step FROM event WHERE "
+                    "sequence > ? AND sequence <= ? ORDER BY sequence"};
+  rows.bind(from).bind(to);
+  while (rows.next()) {
+    auto i = index_of_.find(rows.integer(1).value_or(-1));
     if (i == index_of_.end())
       continue;
     auto& node = nodes[i->second];
     auto before = node.step;
-    node = {q.integer(0).value_or(0), q.integer(2).value_or(0)};
+    node = {rows.integer(0).value_or(0), rows.integer(2).value_or(0)};
     if (!f(node.sequence, i->second, before, node.step))
       return;
   }
@@ -81,6 +81,7 @@ void node_index::steps_between(
 std::optional<int64_t> node_index::first_where(
   const std::function<bool(const std::vector<node_progress>&)>& reached) {
   read_up_to(file_.last());
+  // Find the block by binary search over the entries, then scan its events.
   auto next = std::ranges::partition_point(
     entries_, [&](const state& nodes) { return !reached(nodes); });
   if (next == entries_.begin())

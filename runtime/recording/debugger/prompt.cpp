@@ -55,31 +55,32 @@ void print(const std::string& text, std::FILE* out) {
                             std::strerror(errno != 0 ? errno : EIO)));
 }
 
-std::string dump(const nlohmann::ordered_json& x) {
-  return x.dump(-1, ' ', false,
-                nlohmann::ordered_json::error_handler_t::replace)
+std::string dump(const nlohmann::ordered_json& value) {
+  return value.dump(-1, ' ', false,
+                    nlohmann::ordered_json::error_handler_t::replace)
          + "\n";
 }
 
-void print(const answer& x, replay_output_format format, std::FILE* out) {
+void print(const answer& reply, replay_output_format format, std::FILE* out) {
   if (format == replay_output_format::text)
-    print(x.text, out);
-  else if (!x.json.empty())
-    print(dump(x.json), out);
+    print(reply.text, out);
+  else if (!reply.json.empty())
+    print(dump(reply.json), out);
 }
 
 /// Returns the session of the branch that the user has switched to.
-session& current_session(session& s) {
-  return s.branches() != nullptr ? s.branches()->current() : s;
+session& current_session(session& debugger) {
+  return debugger.branches() != nullptr ? debugger.branches()->current()
+                                        : debugger;
 }
 
 /// Executes one command. Returns false if it ends the session.
-bool run_line(session& s, const std::string& line, replay_output_format format,
-              std::FILE* out) {
+bool run_line(session& debugger, const std::string& line,
+              replay_output_format format, std::FILE* out) {
   try {
-    auto x = current_session(s).execute(line);
-    print(x, format, out);
-    return !x.quit;
+    auto reply = current_session(debugger).execute(line);
+    print(reply, format, out);
+    return !reply.quit;
   } catch (const error& e) {
     if (format == replay_output_format::json)
       print(dump({{"command", line}, {"error", e.what()}}), out);
@@ -87,15 +88,16 @@ bool run_line(session& s, const std::string& line, replay_output_format format,
   }
 }
 
-std::string prompt_text(session& s) {
-  auto position = s.place().position();
+std::string prompt_text(session& debugger) {
+  auto position = debugger.place().position();
   std::string text;
-  if (s.branches() != nullptr)
-    if (auto branch = s.branches()->current_number())
+  if (debugger.branches() != nullptr)
+    if (auto branch = debugger.branches()->current_number())
       text = fmt::format("[{}] ", *branch);
-  if (position == s.place().start())
+  if (position == debugger.place().start())
     return text + "start> ";
-  return fmt::format("{}#{} {}> ", text, position, time_text(s.place().time()));
+  return fmt::format("{}#{} {}> ", text, position,
+                     time_text(debugger.place().time()));
 }
 
 /// Enter means yes; Ctrl-C and Ctrl-D mean no.
@@ -110,8 +112,8 @@ bool ask_yes_or_no(line_editor& editor, const std::string& question) {
   return word.empty() || word == "y" || word == "Y" || word == "yes";
 }
 
-void print_replay_banner(session& s) {
-  auto& file = s.file();
+void print_replay_banner(session& debugger) {
+  auto& file = debugger.file();
   auto text = fmt::format(
     "{}: {} events of {} nodes, seed {}, {} clock{}\n"
     "'help' lists the commands, Tab completes words, Ctrl-D exits\n",
@@ -124,36 +126,37 @@ void print_replay_banner(session& s) {
 
 } // namespace
 
-void run_lines(session& s, const std::vector<std::string>& lines,
+void run_lines(session& debugger, const std::vector<std::string>& lines,
                replay_output_format format, std::FILE* out) {
   for (const auto& line : lines)
-    if (!run_line(s, line, format, out))
+    if (!run_line(debugger, line, format, out))
       return;
 }
 
-void run_lines(session& s, std::istream& in, replay_output_format format,
+void run_lines(session& debugger, std::istream& in, replay_output_format format,
                std::FILE* out) {
   for (std::string line; std::getline(in, line);)
-    if (!run_line(s, line, format, out))
+    if (!run_line(debugger, line, format, out))
       return;
 }
 
-void run_prompt(session& s, replay_output_format format) {
+void run_prompt(session& debugger, replay_output_format format) {
   interrupt_scope interrupts;
-  s.file().guard().watch(&interrupted);
+  debugger.file().guard().watch(&interrupted);
   if (format == replay_output_format::text)
-    print_replay_banner(s);
-  line_editor editor{
-    [&](std::string_view line) { return current_session(s).completions(line); },
-    history_file("replay_history")};
+    print_replay_banner(debugger);
+  line_editor editor{[&](std::string_view line) {
+                       return current_session(debugger).completions(line);
+                     },
+                     history_file("replay_history")};
   auto ask_user = [&](const std::string& question) {
     return ask_yes_or_no(editor, question);
   };
-  if (s.branches() != nullptr)
-    s.branches()->attach({&interrupted, ask_user});
+  if (debugger.branches() != nullptr)
+    debugger.branches()->attach({&interrupted, ask_user});
   for (std::string line;;) {
     interrupted = false;
-    auto outcome = editor.read(prompt_text(current_session(s)), line);
+    auto outcome = editor.read(prompt_text(current_session(debugger)), line);
     if (outcome == line_editor::outcome::interrupted) {
       print("^C\n", stdout);
       continue;
@@ -163,16 +166,16 @@ void run_prompt(session& s, replay_output_format format) {
       break;
     }
     try {
-      if (!run_line(s, line, format, stdout))
+      if (!run_line(debugger, line, format, stdout))
         break;
     } catch (const error& e) {
       if (format == replay_output_format::text)
         print_diagnostic("error: {}\n", e.what());
     }
   }
-  if (s.branches() != nullptr)
-    s.branches()->attach({});
-  s.file().guard().watch(nullptr);
+  if (debugger.branches() != nullptr)
+    debugger.branches()->attach({});
+  debugger.file().guard().watch(nullptr);
 }
 
 } // namespace caps

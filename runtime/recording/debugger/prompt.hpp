@@ -14,16 +14,16 @@ enum class replay_output_format : uint8_t { text, json };
 
 /// Executes debugger commands in order and prints their results. Rethrows the
 /// first error, after printing it if the format is JSON.
-void run_lines(session& s, const std::vector<std::string>& lines,
+void run_lines(session& debugger, const std::vector<std::string>& lines,
                replay_output_format format, std::FILE* out);
 
 /// Like the overload above, but reads the commands from a stream.
-void run_lines(session& s, std::istream& in, replay_output_format format,
+void run_lines(session& debugger, std::istream& in, replay_output_format format,
                std::FILE* out);
 
 /// Runs the interactive debugger prompt until `quit` or Ctrl-D. Errors are
 /// printed and do not end the session. Ctrl-C cancels the current line or the
 /// running command.
-void run_prompt(session& s, replay_output_format format);
+void run_prompt(session& debugger, replay_output_format format);
 
 } // namespace caps

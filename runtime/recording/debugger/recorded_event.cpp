@@ -35,12 +35,12 @@ event_row event_of(query& row) {
 }
 
 std::optional<event_row> find_event(recording_file& file, int64_t sequence) {
-  query q{file, fmt::format("SELECT {} FROM event WHERE sequence = ?",
-                            event_columns)};
-  q.bind(sequence);
-  if (!q.next())
+  query row{file, fmt::format("SELECT {} FROM event WHERE sequence = ?",
+                              event_columns)};
+  row.bind(sequence);
+  if (!row.next())
     return std::nullopt;
-  return event_of(q);
+  return event_of(row);
 }
 
 nlohmann::ordered_json to_json(const event_row& event) {
@@ -93,10 +93,10 @@ std::string time_text(int64_t nanoseconds) {
     const char* name;
   };
   constexpr std::array units{unit{1e9, "s"}, unit{1e6, "ms"}, unit{1e3, "us"}};
-  auto x = static_cast<double>(nanoseconds);
+  auto value = static_cast<double>(nanoseconds);
   for (const auto& u : units)
-    if (std::abs(x) >= u.nanoseconds)
-      return to_text(x / u.nanoseconds) + u.name;
+    if (std::abs(value) >= u.nanoseconds)
+      return to_text(value / u.nanoseconds) + u.name;
   return nanoseconds == 0 ? "0s" : fmt::format("{}ns", nanoseconds);
 }
 

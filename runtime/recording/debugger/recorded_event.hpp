@@ -14,8 +14,8 @@ namespace caps {
 
 /// Whether the message came from another node, as opposed to the node itself or
 /// the runtime.
-inline bool is_between_nodes(const event_row& x) {
-  return x.source >= 0 && x.source != x.destination;
+inline bool is_between_nodes(const event_row& event) {
+  return event.source >= 0 && event.source != event.destination;
 }
 
 /// Reads an event from a result row that starts with `event_columns`.

@@ -33,9 +33,9 @@ constexpr size_t points_max = 4096;
 /// A mean is placed at its last point, so that no value appears early.
 class series_downsampler {
 public:
-  void add(plot_point x) {
-    open_.x = x.x;
-    open_.y += x.y;
+  void add(plot_point point) {
+    open_.x = point.x;
+    open_.y += point.y;
     if (++open_count_ < width_)
       return;
     close();
@@ -76,12 +76,12 @@ bool holds(const auto& names, const std::string& name) {
 /// Calls `add(node, x, y)` for each value of a metric.
 void read_metric_points(recording_file& file, const std::string& name,
                         plot_axis axis, const auto& add) {
-  for (metric_reader metrics{file, name}; auto x = metrics.next();) {
-    auto count = axis == plot_axis::step ? x->step : x->position;
+  for (metric_reader metrics{file, name}; auto metric = metrics.next();) {
+    auto count = axis == plot_axis::step ? metric->step : metric->position;
     if (axis == plot_axis::time)
-      add(x->node, x->seconds(), x->value);
+      add(metric->node, metric->seconds(), metric->value);
     else if (count)
-      add(x->node, static_cast<double>(*count), x->value);
+      add(metric->node, static_cast<double>(*count), metric->value);
   }
 }
 
@@ -94,13 +94,13 @@ void read_event_points(recording_file& file, const std::string& column,
   auto is_wait = column == "waited";
   if (is_wait)
     file.load_waits();
-  query q{file,
-          fmt::format("SELECT destination, {}, {} FROM event ORDER BY sequence",
+  query rows{
+    file, fmt::format("SELECT destination, {}, {} FROM event ORDER BY sequence",
                       axis == plot_axis::time ? "time / 1e9" : "node_step",
                       is_wait ? "wait_seconds(sequence)" : column)};
-  while (q.next())
-    if (auto x = q.real(1))
-      add(q.integer(0).value_or(-1), *x, q.real(2));
+  while (rows.next())
+    if (auto x = rows.real(1))
+      add(rows.integer(0).value_or(-1), *x, rows.real(2));
 }
 
 /// Groups the finite points that `read(add)` passes to `add(node, x, y)`.

@@ -42,7 +42,7 @@ std::vector<series> read_series(recording_file& file, const std::string& name,
                                 plot_axis axis,
                                 const std::vector<int64_t>& nodes);
 
-/// The same for a field of the protocol's state.
+/// Like `read_series`, for a field of the protocol's state.
 /// @pre `axis` is time or step
 std::vector<series> state_series(const state_curve& curve, plot_axis axis,
                                  const std::vector<int64_t>& nodes);

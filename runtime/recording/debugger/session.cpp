@@ -40,6 +40,7 @@ answer session::execute(std::string_view line) {
   try {
     auto result = command.run(*this, in);
     in.finish();
+    // The text may quote an untrusted recording.
     result.text = printable_lines(std::move(result.text));
     nlohmann::ordered_json json{{"command", command.name}};
     json.update(result.json);
@@ -55,8 +56,8 @@ answer session::execute(std::string_view line) {
   }
 }
 
-void session::exact(bool yes) {
-  if (!yes) {
+void session::exact(bool enabled) {
+  if (!enabled) {
     exact_.reset();
   } else if (!exact_) {
     if (!make_exact_)
@@ -76,15 +77,15 @@ std::vector<std::string> session::completions(std::string_view line) const {
   auto word = line.substr(begin);
   std::vector<std::string> all;
   if (words before{line.substr(0, begin)}; before.done()) {
-    for (const auto& x : replay_commands())
-      all.emplace_back(x.name);
+    for (const auto& command : replay_commands())
+      all.emplace_back(command.name);
   } else {
     auto name = before.word("command");
     if (trimmed(line.substr(0, begin)).ends_with(" --at"))
       name = "goto";
-    for (const auto& x : replay_commands())
-      if (x.name == name && x.completions != nullptr)
-        all = x.completions(*this);
+    for (const auto& command : replay_commands())
+      if (command.name == name && command.completions != nullptr)
+        all = command.completions(*this);
   }
   std::erase_if(all,
                 [&](const std::string& x) { return !x.starts_with(word); });

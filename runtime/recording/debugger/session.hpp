@@ -45,7 +45,7 @@ public:
 
   /// Switches between exact node states and those of the latest snapshot.
   /// @throws input_error if exact states are unavailable
-  void exact(bool yes);
+  void exact(bool enabled);
   bool is_exact() const noexcept { return exact_ != nullptr; }
 
   /// Sets the time limit per command.

@@ -19,9 +19,9 @@ std::vector<double> widened(const std::string& bytes) {
   std::vector<double> result;
   result.reserve(bytes.size() / sizeof(T));
   for (size_t i = 0; i + sizeof(T) <= bytes.size(); i += sizeof(T)) {
-    T x;
-    std::memcpy(&x, bytes.data() + i, sizeof x);
-    result.push_back(static_cast<double>(x));
+    T value;
+    std::memcpy(&value, bytes.data() + i, sizeof value);
+    result.push_back(static_cast<double>(value));
   }
   return result;
 }
@@ -59,16 +59,18 @@ void snapshot_states::read_layout() {
   if (!json.is_array())
     throw refuse();
   try {
-    for (const auto& x : json) {
-      entry e{x.at("name").get<std::string>(),
-              x.at("shape").get<std::vector<int64_t>>(),
-              x.at("offset").get<int64_t>(), x.at("numel").get<int64_t>()};
-      auto& part = x.at("kind") == "buffer" ? buffers_ : parameters_;
+    for (const auto& item : json) {
+      entry parsed{item.at("name").get<std::string>(),
+                   item.at("shape").get<std::vector<int64_t>>(),
+                   item.at("offset").get<int64_t>(),
+                   item.at("numel").get<int64_t>()};
+      auto& part = item.at("kind") == "buffer" ? buffers_ : parameters_;
       // Entries must be contiguous so that none lies out of bounds.
       auto end = part.empty() ? 0 : part.back().offset + part.back().numel;
-      if (e.offset != end || e.numel < 0 || e.numel > INT64_MAX / 16 - end)
+      if (parsed.offset != end || parsed.numel < 0
+          || parsed.numel > INT64_MAX / 16 - end)
         throw refuse();
-      part.push_back(std::move(e));
+      part.push_back(std::move(parsed));
     }
   } catch (const nlohmann::json::exception&) {
     throw refuse();
@@ -82,17 +84,19 @@ std::optional<node_state> snapshot_states::find(state_kind kind, int64_t node,
                                   "use 'exact on' to inspect '{}'",
                                   to_text(kind)));
   auto name = kind == state_kind::weights ? "parameters" : "buffers";
-  query q{file_, "SELECT id FROM snapshot WHERE node = ? AND kind = ? AND "
-                 "sequence <= ? ORDER BY sequence DESC, id DESC LIMIT 1"};
-  q.bind(node).bind(name).bind(position);
-  if (!q.next())
+  query latest{file_, "SELECT id FROM snapshot WHERE node = ? AND kind = ? AND "
+                      "sequence <= ? ORDER BY sequence DESC, id DESC LIMIT 1"};
+  latest.bind(node).bind(name).bind(position);
+  if (!latest.next())
     return std::nullopt;
-  auto row = read_snapshot(file_, q.integer(0).value_or(0));
+  auto row = read_snapshot(file_, latest.integer(0).value_or(0));
   auto values = widened(file_, row);
   node_state result;
   result.node = node;
   result.sequence = row.sequence;
   result.step = row.step;
+  // The snapshot is still current if no event has replaced the parameters
+  // since.
   auto write = last_write(node, position);
   result.exact = !write || *write <= row.sequence;
   auto weights = kind == state_kind::weights;
@@ -104,11 +108,12 @@ std::optional<node_state> snapshot_states::find(state_kind kind, int64_t node,
 /// The last event that replaced the parameters of a node.
 std::optional<int64_t> snapshot_states::last_write(int64_t node,
                                                    int64_t position) {
-  query q{file_, "SELECT sequence FROM event WHERE sequence <= ? AND "
-                 "destination = ? AND state IS NOT NULL ORDER BY sequence DESC "
-                 "LIMIT 1"};
-  q.bind(position).bind(node);
-  return q.next() ? q.integer(0) : std::nullopt;
+  query row{file_,
+            "SELECT sequence FROM event WHERE sequence <= ? AND "
+            "destination = ? AND state IS NOT NULL ORDER BY sequence DESC "
+            "LIMIT 1"};
+  row.bind(position).bind(node);
+  return row.next() ? row.integer(0) : std::nullopt;
 }
 
 /// Returns the node's offset in the parameter vector, which is split across
@@ -117,15 +122,15 @@ int64_t snapshot_states::first_element(int64_t node) {
   if (file_.node(node).role != "parameter_server")
     return 0;
   int64_t result = 0;
-  for (const auto& x : file_.nodes()) {
-    if (x.id >= node || x.role != "parameter_server")
+  for (const auto& server : file_.nodes()) {
+    if (server.id >= node || server.role != "parameter_server")
       continue;
-    query q{file_, "SELECT id FROM snapshot WHERE node = ? AND kind = "
-                   "'parameters' ORDER BY id LIMIT 1"};
-    q.bind(x.id);
-    if (!q.next())
+    query row{file_, "SELECT id FROM snapshot WHERE node = ? AND kind = "
+                     "'parameters' ORDER BY id LIMIT 1"};
+    row.bind(server.id);
+    if (!row.next())
       continue;
-    auto part = read_snapshot(file_, q.integer(0).value_or(0));
+    auto part = read_snapshot(file_, row.integer(0).value_or(0));
     result += static_cast<int64_t>(widened(file_, part).size());
   }
   return result;
@@ -145,13 +150,14 @@ void snapshot_states::cut(const std::vector<double>& values,
                         std::vector<double>(begin, begin + (until - from))});
     done = until;
   };
-  for (const auto& x : layout) {
-    auto from = std::max(x.offset, first);
-    auto until = std::min(x.offset + x.numel, end);
+  for (const auto& tensor : layout) {
+    auto from = std::max(tensor.offset, first);
+    auto until = std::min(tensor.offset + tensor.numel, end);
     if (from >= until)
       continue;
-    auto whole = until - from == x.numel;
-    take(x.name, whole ? x.shape : std::vector{until - from}, from, until);
+    auto whole = until - from == tensor.numel;
+    take(tensor.name, whole ? tensor.shape : std::vector{until - from}, from,
+         until);
   }
   if (done < end)
     take("(rest)", {end - done}, done, end);

@@ -93,8 +93,8 @@ std::vector<std::string_view> sql_expressions(std::string_view list) {
   std::vector<std::string_view> result;
   size_t depth = 0, first = 0;
   auto take = [&](size_t end) {
-    auto x = list.substr(first, end - first);
-    result.push_back(x.substr(0, find_sql_word(x, "as")));
+    auto expression = list.substr(first, end - first);
+    result.push_back(expression.substr(0, find_sql_word(expression, "as")));
     first = end + 1;
   };
   for (size_t i = 0; i < list.size();) {

@@ -70,35 +70,35 @@ std::optional<found_term> next_term(std::string_view text, size_t at) {
 }
 
 /// Formats an SQL literal. NaN becomes NULL, for which no comparison is true.
-std::string sql_number(double x) {
-  if (std::isnan(x))
+std::string sql_number(double value) {
+  if (std::isnan(value))
     return "NULL";
-  if (std::isinf(x))
-    return x > 0 ? "9e999" : "-9e999";
-  return fmt::format("({:.17g})", x);
+  if (std::isinf(value))
+    return value > 0 ? "9e999" : "-9e999";
+  return fmt::format("({:.17g})", value);
 }
 
-double distance_of(const std::vector<double>& xs,
-                   const std::vector<double>& ys) {
-  if (xs.size() != ys.size())
+double distance_of(const std::vector<double>& left,
+                   const std::vector<double>& right) {
+  if (left.size() != right.size())
     throw input_error(
       "distance() requires operands with the same number of elements");
   double squares = 0;
-  for (size_t i = 0; i < xs.size(); ++i)
-    squares += (xs[i] - ys[i]) * (xs[i] - ys[i]);
+  for (size_t i = 0; i < left.size(); ++i)
+    squares += (left[i] - right[i]) * (left[i] - right[i]);
   return std::sqrt(squares);
 }
 
-double measure_of(state_measure measure, const std::vector<double>& xs) {
+double measure_of(state_measure measure, const std::vector<double>& values) {
   double result = 0;
-  for (auto x : xs)
+  for (auto value : values)
     if (measure == state_measure::nan)
-      result += std::isfinite(x) ? 0 : 1;
+      result += std::isfinite(value) ? 0 : 1;
     else if (measure == state_measure::largest)
       // Propagates NaN: `std::max` returns a NaN only as its first argument.
-      result = std::isnan(x) ? x : std::max(result, std::abs(x));
+      result = std::isnan(value) ? value : std::max(result, std::abs(value));
     else
-      result += x * x;
+      result += value * value;
   return measure == state_measure::norm ? std::sqrt(result) : result;
 }
 
@@ -110,6 +110,8 @@ state_condition::state_condition(recording_file& file, std::string text)
   for (const auto& node : file.nodes())
     if (node.role != "parameter_server")
       training_.push_back(node.id);
+  // SQLite cannot read tensors. Cut the terms out of the text, so that `holds`
+  // can compute them and put their values in their place.
   size_t at = 0;
   while (auto found = next_term(text_, at)) {
     between_.push_back(text_.substr(at, found->begin - at));
@@ -122,6 +124,7 @@ state_condition::state_condition(recording_file& file, std::string text)
     throw input_error(
       "the condition must use norm(...), largest(...), nan(...) or "
       "distance(...); use 'until' to search by event columns");
+  // Evaluate with zeros, to report a syntax error before any re-execution.
   values_.assign(terms_.size(), 0);
   try {
     is_true(file_, with_values());
@@ -181,10 +184,11 @@ std::string state_condition::with_values() const {
 }
 
 bool state_condition::depends_on(int64_t node) const {
-  return std::ranges::any_of(terms_, [&](const state_term& x) {
-    auto mean = x.measure == state_measure::distance && x.other < 0
+  return std::ranges::any_of(terms_, [&](const state_term& term) {
+    auto mean = term.measure == state_measure::distance && term.other < 0
                 && std::ranges::count(training_, node) > 0;
-    return mean || x.other == node || std::ranges::count(x.nodes, node) > 0;
+    return mean || term.other == node
+           || std::ranges::count(term.nodes, node) > 0;
   });
 }
 
@@ -238,12 +242,12 @@ std::vector<double> state_condition::mean_of(const std::string& layer,
                                              int64_t event) {
   std::vector<double> sum;
   for (auto node : training_) {
-    const auto& x = vector_of(node, layer, states, event);
-    sum.resize(x.size());
-    std::ranges::transform(sum, x, sum.begin(), std::plus<>{});
+    const auto& weights = vector_of(node, layer, states, event);
+    sum.resize(weights.size());
+    std::ranges::transform(sum, weights, sum.begin(), std::plus<>{});
   }
-  for (auto& x : sum)
-    x /= static_cast<double>(training_.size());
+  for (auto& element : sum)
+    element /= static_cast<double>(training_.size());
   return sum;
 }
 

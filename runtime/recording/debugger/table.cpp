@@ -15,18 +15,18 @@ namespace {
 /// Precision of the text output; --json uses full precision.
 constexpr int significant_digits = 6;
 
-std::string cell(const nlohmann::ordered_json& x) {
-  if (x.is_null())
+std::string cell(const nlohmann::ordered_json& content) {
+  if (content.is_null())
     return "-";
-  if (x.is_string())
-    return printable(x.get<std::string>());
-  if (x.is_number_float()) {
-    auto value = x.get<double>();
+  if (content.is_string())
+    return printable(content.get<std::string>());
+  if (content.is_number_float()) {
+    auto value = content.get<double>();
     return std::isnan(value)
              ? "nan"
              : fmt::format("{:.{}g}", value, significant_digits);
   }
-  return x.dump();
+  return content.dump();
 }
 
 /// Returns the display width of UTF-8 text, counted in code points.

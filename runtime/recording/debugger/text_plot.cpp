@@ -14,20 +14,21 @@ constexpr int plot_width = 64;
 constexpr int height = 16;
 constexpr std::string_view marks = "0123456789abcdefghijklmnopqrstuvwxyz";
 
+/// The smallest and largest value on one axis.
 struct range {
   double low = std::numeric_limits<double>::infinity();
   double high = -std::numeric_limits<double>::infinity();
 
-  void include(double x) {
-    low = std::min(low, x);
-    high = std::max(high, x);
+  void include(double value) {
+    low = std::min(low, value);
+    high = std::max(high, value);
   }
 
-  /// Maps `x` to a cell index in [0, `cells`).
-  int cell(double x, int cells) const {
+  /// Maps `value` to a cell index in [0, `cells`).
+  int cell(double value, int cells) const {
     if (high <= low)
       return 0;
-    auto fraction = (x - low) / (high - low);
+    auto fraction = (value - low) / (high - low);
     return std::clamp(static_cast<int>(fraction * cells), 0, cells - 1);
   }
 };
@@ -57,6 +58,7 @@ std::string text_plot(const std::vector<series>& all, std::string_view title,
       xs.include(point.x);
       ys.include(point.y);
     }
+  // Draw the points on a grid of characters, whose first row is the top.
   std::vector<std::string> rows(height, std::string(plot_width, ' '));
   for (size_t i = 0; i < all.size(); ++i)
     for (const auto& point : all[i].points) {

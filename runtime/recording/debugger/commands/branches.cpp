@@ -1,3 +1,6 @@
+// The `fork`, `branch` and `compare` commands. They parse their arguments, and
+// leave the work to the session's `branch_set`.
+
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "messages/base/errors.hpp"
@@ -13,12 +16,12 @@ namespace caps {
 
 namespace {
 
-branch_set& branches_of(session& s) {
-  if (s.branches() == nullptr)
+branch_set& branches_of(session& debugger) {
+  if (debugger.branches() == nullptr)
     throw error("only 'caps_runtime replay' has branches; in Python, call "
                 "cursor.fork(overrides) and replay the run that it returns",
                 exit_code::bad_input);
-  return *s.branches();
+  return *debugger.branches();
 }
 
 /// Splits at whitespace outside quotes and brackets, so that a TOML value such
@@ -55,19 +58,19 @@ std::deque<std::string> split_fork_arguments(std::string_view line) {
 }
 
 /// Returns the event at a position, without moving there.
-int64_t peek_position(session& s, const std::string& text) {
-  auto before = s.place().position();
-  move_to_position(s.place(), text, s.marks());
-  auto result = s.place().position();
-  s.place().to_position(before);
+int64_t peek_position(session& debugger, const std::string& text) {
+  auto before = debugger.place().position();
+  move_to_position(debugger.place(), text, debugger.marks());
+  auto result = debugger.place().position();
+  debugger.place().to_position(before);
   return result;
 }
 
 } // namespace
 
-answer fork_command(session& s, words& in) {
-  auto& all = branches_of(s);
-  expect_events(s);
+answer fork_command(session& debugger, words& in) {
+  auto& all = branches_of(debugger);
+  expect_events(debugger);
   auto arguments = split_fork_arguments(in.rest());
   auto take_after = [&](const std::string& option) {
     if (arguments.empty())
@@ -76,14 +79,14 @@ answer fork_command(session& s, words& in) {
     arguments.pop_front();
     return value;
   };
-  branch_request request{.after = s.place().position()};
+  branch_request request{.after = debugger.place().position()};
   while (!arguments.empty()) {
     auto argument = take_after("fork");
     if (argument == "--at") {
       auto target = take_after(argument);
       if (stride_of(target))
         target += " " + take_after(target);
-      request.after = peek_position(s, target);
+      request.after = peek_position(debugger, target);
     } else if (argument == "--out") {
       request.out = take_after(argument);
     } else if (argument == "--force" || argument == "--from-start"
@@ -101,26 +104,26 @@ answer fork_command(session& s, words& in) {
   return all.fork(std::move(request));
 }
 
-answer branch_command(session& s, words& in) {
+answer branch_command(session& debugger, words& in) {
   if (in.done())
-    return branches_of(s).list();
+    return branches_of(debugger).list();
   auto branch = in.number("branch");
   in.finish();
-  return branches_of(s).switch_to(branch);
+  return branches_of(debugger).switch_to(branch);
 }
 
-answer compare_command(session& s, words& in) {
+answer compare_command(session& debugger, words& in) {
   auto branch = in.accept_number();
   in.finish();
-  return branches_of(s).compare(branch);
+  return branches_of(debugger).compare(branch);
 }
 
-std::vector<std::string> complete_fork(const session& s) {
-  if (s.branches() == nullptr)
+std::vector<std::string> complete_fork(const session& debugger) {
+  if (debugger.branches() == nullptr)
     return {};
   std::vector<std::string> result{"--at",    "--set",        "--out",
                                   "--force", "--from-start", "--quiet"};
-  for (const auto& key : s.branches()->scenario_keys())
+  for (const auto& key : debugger.branches()->scenario_keys())
     result.push_back(key + "=");
   return result;
 }

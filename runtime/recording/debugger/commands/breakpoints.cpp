@@ -11,9 +11,9 @@ namespace caps {
 
 namespace {
 
-answer list_breakpoints(session& s) {
+answer list_breakpoints(session& debugger) {
   table all{{"breakpoint", "condition"}};
-  for (const auto& [number, condition] : s.breakpoints())
+  for (const auto& [number, condition] : debugger.breakpoints())
     all.add({number, condition});
   answer result;
   result.text
@@ -22,15 +22,17 @@ answer list_breakpoints(session& s) {
   return result;
 }
 
-answer run_to_breakpoint(session& s, words& in, bool forward) {
-  expect_events(s);
+/// Moves to the nearest event that matches any breakpoint, or else to the end
+/// or the start of the recording.
+answer run_to_breakpoint(session& debugger, words& in, bool forward) {
+  expect_events(debugger);
   in.finish();
-  auto& place = s.place();
+  auto& place = debugger.place();
   auto from = place.position();
   auto target = forward ? place.end() : place.start();
   std::optional<int64_t> hit;
-  for (const auto& [number, condition] : s.breakpoints()) {
-    event_query filter{s.file(), {condition, {}, {}}};
+  for (const auto& [number, condition] : debugger.breakpoints()) {
+    event_query filter{debugger.file(), {condition, {}, {}}};
     place.to_position(from);
     if (!(forward ? place.until(filter) : place.until_back(filter)))
       continue;
@@ -42,20 +44,22 @@ answer run_to_breakpoint(session& s, words& in, bool forward) {
   }
   place.to_position(target);
   auto result = describe_position(
-    s, hit ? fmt::format("breakpoint {}: {}", *hit, s.breakpoints().at(*hit))
-           : fmt::format("the recording {} here", forward ? "ends" : "begins"));
+    debugger,
+    hit
+      ? fmt::format("breakpoint {}: {}", *hit, debugger.breakpoints().at(*hit))
+      : fmt::format("the recording {} here", forward ? "ends" : "begins"));
   result.json["breakpoint"] = hit ? nlohmann::ordered_json(*hit) : nullptr;
   return result;
 }
 
 } // namespace
 
-answer break_command(session& s, words& in) {
+answer break_command(session& debugger, words& in) {
   if (in.done())
-    return list_breakpoints(s);
-  event_query valid{s.file(), {in.rest(), {}, {}}};
+    return list_breakpoints(debugger);
+  event_query valid{debugger.file(), {in.rest(), {}, {}}};
   const auto& condition = valid.clauses().condition;
-  auto& all = s.breakpoints();
+  auto& all = debugger.breakpoints();
   auto number = all.empty() ? 1 : all.rbegin()->first + 1;
   all[number] = condition;
   answer result;
@@ -64,23 +68,23 @@ answer break_command(session& s, words& in) {
   return result;
 }
 
-answer delete_command(session& s, words& in) {
+answer delete_command(session& debugger, words& in) {
   auto number = in.accept_number();
   in.finish();
   if (!number)
-    s.breakpoints().clear();
-  else if (s.breakpoints().erase(*number) == 0)
+    debugger.breakpoints().clear();
+  else if (debugger.breakpoints().erase(*number) == 0)
     throw input_error(
       fmt::format("there is no breakpoint {}; 'break' lists them", *number));
-  return list_breakpoints(s);
+  return list_breakpoints(debugger);
 }
 
-answer continue_command(session& s, words& in) {
-  return run_to_breakpoint(s, in, true);
+answer continue_command(session& debugger, words& in) {
+  return run_to_breakpoint(debugger, in, true);
 }
 
-answer reverse_continue_command(session& s, words& in) {
-  return run_to_breakpoint(s, in, false);
+answer reverse_continue_command(session& debugger, words& in) {
+  return run_to_breakpoint(debugger, in, false);
 }
 
 } // namespace caps

@@ -1,3 +1,5 @@
+// The table of all debugger commands, with their help texts and completions.
+
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "messages/base/errors.hpp"
@@ -16,15 +18,15 @@ namespace {
 
 using completion_list = std::vector<std::string>;
 
-void add_columns(const session& s, completion_list& to) {
-  auto columns = event_query_columns(s.file());
+void add_columns(const session& debugger, completion_list& to) {
+  auto columns = event_query_columns(debugger.file());
   to.insert(to.end(), columns.begin(), columns.end());
   for (auto word : {"and", "or", "not", "between", "is", "null", "in", "like"})
     to.emplace_back(word);
 }
 
-void add_nodes(const session& s, completion_list& to) {
-  for (const auto& node : s.file().nodes())
+void add_nodes(const session& debugger, completion_list& to) {
+  for (const auto& node : debugger.file().nodes())
     to.push_back(std::to_string(node.id));
 }
 
@@ -32,16 +34,16 @@ completion_list complete_stride(const session&) {
   return {"event", "step", "round", "epoch"};
 }
 
-completion_list complete_position(const session& s) {
+completion_list complete_position(const session& debugger) {
   completion_list result{"event", "step", "round", "epoch", "start", "end"};
-  for (const auto& [name, position] : s.marks())
+  for (const auto& [name, position] : debugger.marks())
     result.push_back(name);
   return result;
 }
 
-completion_list complete_condition(const session& s) {
+completion_list complete_condition(const session& debugger) {
   completion_list result{"at", "by", "last", "next"};
-  add_columns(s, result);
+  add_columns(debugger, result);
   return result;
 }
 
@@ -49,24 +51,24 @@ completion_list complete_state(const session&) {
   return {"norm(", "largest(", "nan(", "distance("};
 }
 
-completion_list complete_node(const session& s) {
+completion_list complete_node(const session& debugger) {
   completion_list result{"weights", "buffers", "grad",    "optimizer", "state",
                          "batch",   "inbox",   "options", "message"};
-  add_nodes(s, result);
+  add_nodes(debugger, result);
   return result;
 }
 
-completion_list complete_plot(const session& s) {
-  auto result = series_names(s.file());
+completion_list complete_plot(const session& debugger) {
+  auto result = series_names(debugger.file());
   for (auto word : {"state", "--x", "--png", "--svg", "time", "step", "epoch"})
     result.emplace_back(word);
-  add_nodes(s, result);
+  add_nodes(debugger, result);
   return result;
 }
 
-completion_list complete_export(const session& s) {
+completion_list complete_export(const session& debugger) {
   completion_list result{"metrics", "events", "trace"};
-  add_columns(s, result);
+  add_columns(debugger, result);
   return result;
 }
 
@@ -76,8 +78,8 @@ completion_list complete_switch(const session&) {
 
 completion_list complete_help(const session&) {
   completion_list result{"conditions"};
-  for (const auto& x : replay_commands())
-    result.emplace_back(x.name);
+  for (const auto& command : replay_commands())
+    result.emplace_back(command.name);
   return result;
 }
 
@@ -180,7 +182,8 @@ constexpr std::array commands{
     "nodes", "nodes", "List all nodes, their progress, and whom they wait for.",
     "A node waits for the sender of the message that lets it continue. It is "
     "idle\n"
-    "if it only responds, like a parameter server, or never continues.",
+    "if it has not started, has finished, sits out a round, or never "
+    "continues.",
     nodes_command, nullptr},
   replay_command{
     "show",
@@ -329,12 +332,12 @@ std::string metrics_help(const recording_file& file) {
   return text;
 }
 
-answer explain(const replay_command& x) {
+answer explain(const replay_command& command) {
   answer result;
-  result.text = fmt::format("{}\n  {}\n", x.usage, x.summary);
-  if (!x.details.empty())
-    result.text += fmt::format("\n{}\n", x.details);
-  result.json["topic"] = x.name;
+  result.text = fmt::format("{}\n  {}\n", command.usage, command.summary);
+  if (!command.details.empty())
+    result.text += fmt::format("\n{}\n", command.details);
+  result.json["topic"] = command.name;
   result.json["text"] = result.text;
   return result;
 }
@@ -345,12 +348,12 @@ std::span<const replay_command> replay_commands() {
   return commands;
 }
 
-answer help_command(session& s, words& in) {
+answer help_command(session& debugger, words& in) {
   answer result;
   if (in.done()) {
     size_t width = 0;
-    for (const auto& x : commands)
-      width = std::max(width, x.name.size());
+    for (const auto& entry : commands)
+      width = std::max(width, entry.name.size());
     auto json = nlohmann::ordered_json::array();
     for (const auto& command : commands) {
       result.text
@@ -369,7 +372,7 @@ answer help_command(session& s, words& in) {
   in.finish();
   if (topic == "conditions") {
     result.text = conditions_help;
-    result.text += metrics_help(s.file());
+    result.text += metrics_help(debugger.file());
     result.json["topic"] = topic;
     result.json["text"] = result.text;
     return result;

@@ -31,57 +31,57 @@ std::span<const replay_command> replay_commands();
 
 /// Checks that the debugger session has events to navigate.
 /// @throws input_error if the recording has none
-void expect_events(session& s);
+void expect_events(session& debugger);
 
 /// Describes the session's current position, preceded by `note` if it is not
 /// empty.
-answer describe_position(session& s, const std::string& note = {});
+answer describe_position(session& debugger, const std::string& note = {});
 
-answer step_command(session& s, words& in);
-answer back_command(session& s, words& in);
-answer goto_command(session& s, words& in);
-answer until_command(session& s, words& in);
-answer until_back_command(session& s, words& in);
-answer break_command(session& s, words& in);
-answer delete_command(session& s, words& in);
-answer continue_command(session& s, words& in);
-answer reverse_continue_command(session& s, words& in);
-answer bisect_command(session& s, words& in);
-answer diagnose_command(session& s, words& in);
-answer where_command(session& s, words& in);
-answer mark_command(session& s, words& in);
-answer marks_command(session& s, words& in);
+answer step_command(session& debugger, words& in);
+answer back_command(session& debugger, words& in);
+answer goto_command(session& debugger, words& in);
+answer until_command(session& debugger, words& in);
+answer until_back_command(session& debugger, words& in);
+answer break_command(session& debugger, words& in);
+answer delete_command(session& debugger, words& in);
+answer continue_command(session& debugger, words& in);
+answer reverse_continue_command(session& debugger, words& in);
+answer bisect_command(session& debugger, words& in);
+answer diagnose_command(session& debugger, words& in);
+answer where_command(session& debugger, words& in);
+answer mark_command(session& debugger, words& in);
+answer marks_command(session& debugger, words& in);
 
 // -- node inspection ----------------------------------------------------------
 
-answer nodes_command(session& s, words& in);
-answer show_command(session& s, words& in);
-answer diff_command(session& s, words& in);
-answer when_command(session& s, words& in);
-answer blame_command(session& s, words& in);
-answer views_command(session& s, words& in);
-answer exact_command(session& s, words& in);
+answer nodes_command(session& debugger, words& in);
+answer show_command(session& debugger, words& in);
+answer diff_command(session& debugger, words& in);
+answer when_command(session& debugger, words& in);
+answer blame_command(session& debugger, words& in);
+answer views_command(session& debugger, words& in);
+answer exact_command(session& debugger, words& in);
 
 // -- events and metrics -------------------------------------------------------
 
-answer messages_command(session& s, words& in);
-answer why_command(session& s, words& in);
-answer print_command(session& s, words& in);
-answer plot_command(session& s, words& in);
-answer export_command(session& s, words& in);
+answer messages_command(session& debugger, words& in);
+answer why_command(session& debugger, words& in);
+answer print_command(session& debugger, words& in);
+answer plot_command(session& debugger, words& in);
+answer export_command(session& debugger, words& in);
 
 // -- branches -----------------------------------------------------------------
 
-answer fork_command(session& s, words& in);
-answer branch_command(session& s, words& in);
-answer compare_command(session& s, words& in);
+answer fork_command(session& debugger, words& in);
+answer branch_command(session& debugger, words& in);
+answer compare_command(session& debugger, words& in);
 
 /// Returns the options of `fork`, and the scenario's keys as "key=".
-std::vector<std::string> complete_fork(const session& s);
+std::vector<std::string> complete_fork(const session& debugger);
 
 // -- session control ----------------------------------------------------------
 
-answer help_command(session& s, words& in);
-answer quit_command(session& s, words& in);
+answer help_command(session& debugger, words& in);
+answer quit_command(session& debugger, words& in);
 
 } // namespace caps

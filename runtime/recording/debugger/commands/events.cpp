@@ -1,3 +1,5 @@
+// The `messages`, `why` and `print` commands, which list and query events.
+
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "messages/base/errors.hpp"
@@ -20,8 +22,8 @@ constexpr int64_t causes_shown = 30;
 /// Row limit of `print`; larger results should be exported.
 constexpr size_t printed_rows_max = 1000;
 
-nlohmann::ordered_json optional_json(const auto& x) {
-  return x ? nlohmann::ordered_json(*x) : nullptr;
+nlohmann::ordered_json optional_json(const auto& value) {
+  return value ? nlohmann::ordered_json(*value) : nullptr;
 }
 
 table event_table() {
@@ -29,21 +31,22 @@ table event_table() {
                 "staleness", "bytes", "cause"}};
 }
 
-void add_event(table& to, const event_row& x) {
-  to.add({x.sequence, time_text(x.time), x.kind,
-          is_between_nodes(x) ? nlohmann::ordered_json(x.source) : nullptr,
-          x.destination, x.step, x.version, optional_json(x.staleness), x.bytes,
-          optional_json(x.cause)});
+void add_event(table& to, const event_row& event) {
+  to.add(
+    {event.sequence, time_text(event.time), event.kind,
+     is_between_nodes(event) ? nlohmann::ordered_json(event.source) : nullptr,
+     event.destination, event.step, event.version,
+     optional_json(event.staleness), event.bytes, optional_json(event.cause)});
 }
 
-nlohmann::ordered_json value_of(query& q, int column) {
-  if (q.is_null(column))
+nlohmann::ordered_json value_of(query& row, int column) {
+  if (row.is_null(column))
     return nullptr;
-  if (q.is_integer(column))
-    return *q.integer(column);
-  if (q.is_real(column))
-    return *q.real(column);
-  return q.text(column);
+  if (row.is_integer(column))
+    return *row.integer(column);
+  if (row.is_real(column))
+    return *row.real(column);
+  return row.text(column);
 }
 
 /// Splits the trailing "at CONDITION" and "by GROUPS" clauses off `text`.
@@ -79,15 +82,15 @@ std::string why_empty(int64_t events) {
 std::string cause_of_view(recording_file& file, const event_row& event) {
   if (event.kind != "view" && event.kind != "proposal")
     return {};
-  query q{file,
-          "SELECT text FROM note WHERE node = -1 AND text LIKE ? LIMIT 1"};
-  q.bind(fmt::format("view {} %", event.message));
-  return q.next() ? q.text(0) : std::string{};
+  query row{file,
+            "SELECT text FROM note WHERE node = -1 AND text LIKE ? LIMIT 1"};
+  row.bind(fmt::format("view {} %", event.message));
+  return row.next() ? row.text(0) : std::string{};
 }
 
 } // namespace
 
-answer messages_command(session& s, words& in) {
+answer messages_command(session& debugger, words& in) {
   auto count = messages_shown;
   auto back = true;
   if (in.accept("next")) {
@@ -96,54 +99,55 @@ answer messages_command(session& s, words& in) {
   } else if (in.accept("last")) {
     count = in.accept_number().value_or(count);
   }
-  event_query filter{s.file(), {in.rest(), {}, {}}};
-  auto q = filter.ask(event_columns,
-                      back ? "AND sequence <= ? ORDER BY sequence DESC LIMIT ?"
-                           : "AND sequence > ? ORDER BY sequence LIMIT ?");
-  q.bind(s.place().position()).bind(count);
+  event_query filter{debugger.file(), {in.rest(), {}, {}}};
+  auto rows = filter.ask(
+    event_columns, back ? "AND sequence <= ? ORDER BY sequence DESC LIMIT ?"
+                        : "AND sequence > ? ORDER BY sequence LIMIT ?");
+  rows.bind(debugger.place().position()).bind(count);
   std::vector<event_row> found;
-  while (q.next())
-    found.push_back(event_of(q));
+  while (rows.next())
+    found.push_back(event_of(rows));
   if (back)
     std::ranges::reverse(found);
   auto shown = event_table();
   auto json = nlohmann::ordered_json::array();
-  for (const auto& x : found) {
-    add_event(shown, x);
-    json.push_back(to_json(x));
+  for (const auto& event : found) {
+    add_event(shown, event);
+    json.push_back(to_json(event));
   }
   answer result;
   result.text = found.empty()
                   ? fmt::format("no matching events {} this position\n",
                                 back ? "up to" : "after")
                   : shown.text();
-  result.json["position"] = s.place().position();
+  result.json["position"] = debugger.place().position();
   result.json["events"] = std::move(json);
   return result;
 }
 
-answer why_command(session& s, words& in) {
-  auto sequence = in.done() ? s.place().position() : in.number("event");
+answer why_command(session& debugger, words& in) {
+  auto sequence = in.done() ? debugger.place().position() : in.number("event");
   auto shown_max = in.accept_number().value_or(causes_shown);
   in.finish();
   if (shown_max < 1)
     throw input_error("the number of causes to show must be at least 1");
-  if (sequence == s.place().start())
+  if (sequence == debugger.place().start())
     throw input_error("no current event at the start of the recording; specify "
                       "an event number");
+  // Follow the causes all the way back to count them, but keep only the latest.
   std::vector<event_row> chain;
   int64_t length = 0;
   for (std::optional<int64_t> next = sequence; next; ++length) {
-    s.file().guard().check();
-    auto event = find_event(s.file(), *next);
+    debugger.file().guard().check();
+    auto event = find_event(debugger.file(), *next);
     if (!event && length == 0)
       throw input_error(
         fmt::format("event {} does not exist: expected {} to {}", sequence,
-                    s.file().first(), s.file().last()));
+                    debugger.file().first(), debugger.file().last()));
     if (!event || (event->cause && *event->cause >= event->sequence))
       throw data_error(fmt::format(
         "{}: corrupt: the cause of event {} is not an earlier event",
-        s.file().path().string(),
+        debugger.file().path().string(),
         event ? event->sequence : chain.back().sequence));
     next = event->cause;
     if (length < shown_max)
@@ -155,15 +159,16 @@ answer why_command(session& s, words& in) {
   result.json["length"] = length;
   auto json = nlohmann::ordered_json::array();
   auto shown = event_table();
-  for (const auto& x : chain) {
-    add_event(shown, x);
-    json.push_back(to_json(x));
+  for (const auto& cause : chain) {
+    add_event(shown, cause);
+    json.push_back(to_json(cause));
   }
   if (length > shown_max)
     result.text = fmt::format("... {} earlier causes ('why {} {}' shows all)\n",
                               length - shown_max, sequence, length);
   result.text += shown.text();
-  if (auto view = cause_of_view(s.file(), chain.front()); !view.empty()) {
+  if (auto view = cause_of_view(debugger.file(), chain.front());
+      !view.empty()) {
     result.text
       += fmt::format("event {} belongs to {}\n", chain.front().sequence, view);
     result.json["view"] = view;
@@ -172,10 +177,10 @@ answer why_command(session& s, words& in) {
   return result;
 }
 
-answer print_command(session& s, words& in) {
+answer print_command(session& debugger, words& in) {
   if (in.done())
     throw input_error("expected an expression, such as avg(staleness)");
-  event_query filter{s.file(), parse_print_clauses(in.rest())};
+  event_query filter{debugger.file(), parse_print_clauses(in.rest())};
   const auto& clauses = filter.clauses();
   std::string columns, tail;
   if (!clauses.groups.empty()) {
@@ -187,22 +192,22 @@ answer print_command(session& s, words& in) {
     columns = "sequence AS event, seconds, node, " + clauses.expressions;
     tail = "ORDER BY sequence";
   }
-  auto q = filter.ask(columns, tail);
+  auto matches = filter.ask(columns, tail);
   std::vector<std::string> names;
-  for (int i = 0; i < q.columns(); ++i)
-    names.push_back(q.name(i));
+  for (int i = 0; i < matches.columns(); ++i)
+    names.push_back(matches.name(i));
   table rows{names};
   std::vector<bool> has_value(names.size());
   size_t count = 0;
-  for (; q.next(); ++count) {
-    for (int i = 0; i < q.columns(); ++i)
-      if (!q.is_null(i))
+  for (; matches.next(); ++count) {
+    for (int i = 0; i < matches.columns(); ++i)
+      if (!matches.is_null(i))
         has_value[static_cast<size_t>(i)] = true;
     if (count >= printed_rows_max)
       continue;
     std::vector<nlohmann::ordered_json> row;
-    for (int i = 0; i < q.columns(); ++i)
-      row.push_back(value_of(q, i));
+    for (int i = 0; i < matches.columns(); ++i)
+      row.push_back(value_of(matches, i));
     rows.add(std::move(row));
   }
   answer result;
@@ -213,6 +218,7 @@ answer print_command(session& s, words& in) {
                                count - rows.size());
   result.json["rows"] = rows.json();
   result.json["count"] = count;
+  // Explain any column without values, which would otherwise show only dashes.
   auto empty = std::ranges::find(has_value, false);
   if (count > 0 && empty != has_value.end()) {
     auto events = filter.ask("count(*)", "");

@@ -28,14 +28,14 @@ struct difference {
   size_t differing = 0;
 };
 
-difference difference_of(const std::vector<double>& xs,
-                         const std::vector<double>& ys) {
+difference difference_of(const std::vector<double>& left,
+                         const std::vector<double>& right) {
   difference result;
-  for (size_t i = 0; i < xs.size(); ++i) {
-    auto d = std::abs(xs[i] - ys[i]);
-    result.max = std::max(result.max, d);
-    result.distance += d * d;
-    result.differing += xs[i] != ys[i] ? 1 : 0;
+  for (size_t i = 0; i < left.size(); ++i) {
+    auto delta = std::abs(left[i] - right[i]);
+    result.max = std::max(result.max, delta);
+    result.distance += delta * delta;
+    result.differing += left[i] != right[i] ? 1 : 0;
   }
   result.distance = std::sqrt(result.distance);
   return result;
@@ -43,30 +43,34 @@ difference difference_of(const std::vector<double>& xs,
 
 /// Selects the events up to the current position that replaced a node's
 /// parameters, newest first.
-query writes_to(session& s, int64_t node) {
-  query q{s.file(),
-          fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
-                      "destination = ? AND state IS NOT NULL ORDER BY sequence "
-                      "DESC",
-                      event_columns)};
-  q.bind(s.place().position()).bind(node);
-  return q;
+query writes_to(session& debugger, int64_t node) {
+  query rows{
+    debugger.file(),
+    fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
+                "destination = ? AND state IS NOT NULL ORDER BY sequence "
+                "DESC",
+                event_columns)};
+  rows.bind(debugger.place().position()).bind(node);
+  return rows;
 }
 
-answer when_layer(session& s, int64_t node, const std::string& layer) {
+/// Finds the last change of one layer. Events record only that some parameter
+/// changed, so this walks backward and compares successive states.
+answer when_layer(session& debugger, int64_t node, const std::string& layer) {
   std::optional<node_state> after;
   size_t examined = 0;
   answer result;
   result.json = {{"node", node}, {"layer", layer}};
-  auto position = s.place().position();
+  auto position = debugger.place().position();
   while (true) {
-    auto before = s.states().find(state_kind::weights, node, position);
+    auto before = debugger.states().find(state_kind::weights, node, position);
     if (!before)
       break;
     const auto& old = part_of(*before, layer);
     if (after) {
       const auto& now = part_of(*after, layer);
-      if (auto d = difference_of(old.values, now.values); d.differing > 0) {
+      if (auto delta = difference_of(old.values, now.values);
+          delta.differing > 0) {
         auto when = before->exact && after->exact
                       ? fmt::format("at event #{}", after->sequence)
                       : fmt::format("after event #{} and up to #{}",
@@ -74,13 +78,13 @@ answer when_layer(session& s, int64_t node, const std::string& layer) {
         result.text = fmt::format(
           "{} of node {} was last written {}: {} of {} elements, by up to "
           "{:.6g}\n",
-          layer, node, when, d.differing, now.values.size(), d.max);
+          layer, node, when, delta.differing, now.values.size(), delta.max);
         result.json["after"] = before->sequence;
         result.json["up_to"] = after->sequence;
         return result;
       }
     }
-    if (before->sequence <= s.place().start()
+    if (before->sequence <= debugger.place().start()
         || ++examined >= writes_examined_max)
       break;
     position = before->sequence - 1;
@@ -94,22 +98,23 @@ answer when_layer(session& s, int64_t node, const std::string& layer) {
 /// Reports a node's first failure anywhere in the run: a crash, an error in the
 /// node, or the loss of its process. Shows the log line, which every level
 /// records, and the event if available.
-answer when_died(session& s, int64_t node) {
-  query q{s.file(), "SELECT sequence, time, text FROM note WHERE node = ? AND "
-                    "kind = 'failure' ORDER BY id LIMIT 1"};
-  q.bind(node);
+answer when_died(session& debugger, int64_t node) {
+  query row{debugger.file(),
+            "SELECT sequence, time, text FROM note WHERE node = ? AND "
+            "kind = 'failure' ORDER BY id LIMIT 1"};
+  row.bind(node);
   answer result;
   result.json = {
     {"node", node}, {"event", nullptr}, {"time", nullptr}, {"text", nullptr}};
-  if (!q.next()) {
+  if (!row.next()) {
     result.text = fmt::format("no failure of node {} is recorded\n", node);
     return result;
   }
-  auto time = q.integer(1).value_or(0);
-  auto text = q.text(2);
+  auto time = row.integer(1).value_or(0);
+  auto text = row.text(2);
   result.json["time"] = time;
   result.json["text"] = text;
-  if (auto event = find_event(s.file(), q.integer(0).value_or(0))) {
+  if (auto event = find_event(debugger.file(), row.integer(0).value_or(0))) {
     result.json["event"] = to_json(*event);
     result.text = fmt::format("{}, after {} steps\n  {}\n", to_text(*event),
                               event->node_step, text);
@@ -121,32 +126,33 @@ answer when_died(session& s, int64_t node) {
 
 } // namespace
 
-answer diff_command(session& s, words& in) {
-  const auto& one = read_node(s, in);
-  const auto& other = read_node(s, in);
+answer diff_command(session& debugger, words& in) {
+  const auto& one = read_node(debugger, in);
+  const auto& other = read_node(debugger, in);
   in.finish();
-  auto a = state_of(s, state_kind::weights, one.id);
-  auto b = state_of(s, state_kind::weights, other.id);
+  auto a = state_of(debugger, state_kind::weights, one.id);
+  auto b = state_of(debugger, state_kind::weights, other.id);
   table layers{{"name", "elements", "differing", "max difference", "distance",
                 "relative"}};
   double squares = 0, norms = 0;
   for (size_t i = 0; i < a.parts.size(); ++i) {
-    const auto& x = a.parts[i];
-    const auto& y = part_of(b, x.name);
-    if (x.values.size() != y.values.size())
+    const auto& first = a.parts[i];
+    const auto& second = part_of(b, first.name);
+    if (first.values.size() != second.values.size())
       throw input_error(fmt::format("{} has {} elements at node {}, {} at node "
                                     "{}",
-                                    x.name, x.values.size(), one.id,
-                                    y.values.size(), other.id));
-    auto d = difference_of(x.values, y.values);
-    auto norm = statistics_of(x.values).norm;
-    squares += d.distance * d.distance;
+                                    first.name, first.values.size(), one.id,
+                                    second.values.size(), other.id));
+    auto delta = difference_of(first.values, second.values);
+    auto norm = statistics_of(first.values).norm;
+    squares += delta.distance * delta.distance;
     norms += norm * norm;
     layers.add(
-      {x.name, x.values.size(), d.differing, d.max, d.distance,
-       norm > 0 ? nlohmann::ordered_json(d.distance / norm) : nullptr});
+      {first.name, first.values.size(), delta.differing, delta.max,
+       delta.distance,
+       norm > 0 ? nlohmann::ordered_json(delta.distance / norm) : nullptr});
   }
-  auto start = s.place().start();
+  auto start = debugger.place().start();
   answer result;
   result.text = fmt::format(
     "node {} ({})\nnode {} ({})\n{}  distance {:.6g}, norm {:.6g}\n", one.id,
@@ -159,20 +165,20 @@ answer diff_command(session& s, words& in) {
   return result;
 }
 
-answer when_command(session& s, words& in) {
-  const auto& node = read_node(s, in);
+answer when_command(session& debugger, words& in) {
+  const auto& node = read_node(debugger, in);
   if (in.accept("died")) {
     in.finish();
-    return when_died(s, node.id);
+    return when_died(debugger, node.id);
   }
   if (!in.done())
-    return when_layer(s, node.id, in.word("layer"));
-  auto q = writes_to(s, node.id);
-  if (!q.next())
+    return when_layer(debugger, node.id, in.word("layer"));
+  auto rows = writes_to(debugger, node.id);
+  if (!rows.next())
     throw input_error(fmt::format(
       "the parameters of node {} have not been written up to this position",
       node.id));
-  auto event = event_of(q);
+  auto event = event_of(rows);
   answer result;
   result.text = to_text(event)
                 + fmt::format("\n  new parameter digest {}, step {}\n",

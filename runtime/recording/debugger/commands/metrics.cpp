@@ -1,3 +1,5 @@
+// The `plot` and `export` commands.
+
 #include "runtime/os/python_command.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
 
@@ -16,16 +18,18 @@ namespace caps {
 namespace {
 
 /// Parses a list of node ids such as "0 2 5" or "0,2,5".
-void read_nodes(session& s, std::string list, std::vector<int64_t>& to) {
+void read_nodes(session& debugger, std::string list, std::vector<int64_t>& to) {
   std::ranges::replace(list, ',', ' ');
   for (words in{list}; !in.done();) {
     auto node = in.number("node");
-    if (!s.file().nodes().empty())
-      s.file().node(node);
+    if (!debugger.file().nodes().empty())
+      debugger.file().node(node);
     to.push_back(node);
   }
 }
 
+/// Throws `input_error` if `file` exists.
+///
 /// @param forced the command that would overwrite `file`
 void refuse_existing(const std::filesystem::path& file,
                      std::string_view forced) {
@@ -37,7 +41,7 @@ void refuse_existing(const std::filesystem::path& file,
 
 } // namespace
 
-answer plot_command(session& s, words& in) {
+answer plot_command(session& debugger, words& in) {
   auto is_state = in.accept("state");
   auto name = in.word(is_state ? "the name of the state" : "metric");
   auto axis = plot_axis::time;
@@ -62,21 +66,21 @@ answer plot_command(session& s, words& in) {
           fmt::format("unknown axis '{}': expected time, step or epoch", text));
       axis = *found;
     } else {
-      read_nodes(s, word, nodes);
+      read_nodes(debugger, word, nodes);
     }
   }
   std::vector<series> all;
   if (is_state) {
     if (axis == plot_axis::epoch)
       throw input_error("state has no epoch: plot it over time or step");
-    s.exact(true);
-    auto history = s.states().history();
+    debugger.exact(true);
+    auto history = debugger.states().history();
     const auto& curve = history->curve(name);
     all = state_series(curve, axis, nodes);
     if (curve.is_norm)
       name = fmt::format("norm({})", name);
   } else {
-    all = read_series(s.file(), name, axis, nodes);
+    all = read_series(debugger.file(), name, axis, nodes);
   }
   if (all.empty() && (is_state || name != "waited"))
     throw input_error(fmt::format("no values of {} were recorded{}", name,
@@ -114,7 +118,7 @@ answer plot_command(session& s, words& in) {
   return result;
 }
 
-answer export_command(session& s, words& in) {
+answer export_command(session& debugger, words& in) {
   auto export_type = in.word("export type");
   if (export_type != "metrics" && export_type != "events"
       && export_type != "trace")
@@ -127,12 +131,12 @@ answer export_command(session& s, words& in) {
     refuse_existing(file, fmt::format("export {} --force", export_type));
   int64_t count = 0;
   if (export_type == "events")
-    count = export_events(s.file(), in.rest(), file);
+    count = export_events(debugger.file(), in.rest(), file);
   in.finish();
   if (export_type == "metrics")
-    count = export_metrics(s.file(), file);
+    count = export_metrics(debugger.file(), file);
   else if (export_type == "trace")
-    count = export_trace(s.file(), file);
+    count = export_trace(debugger.file(), file);
   answer result;
   result.text = fmt::format("wrote {} {} to {}\n", count,
                             export_type == "metrics" ? "values" : "events",

@@ -1,3 +1,5 @@
+// The commands that move the cursor, describe its position, or bookmark it.
+
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "messages/base/errors.hpp"
@@ -62,36 +64,37 @@ distance read_distance(words& in) {
   return result;
 }
 
-answer until(session& s, words& in, bool (cursor::*move)(const event_query&),
-             const char* location) {
-  expect_events(s);
+answer until(session& debugger, words& in,
+             bool (cursor::*move)(const event_query&), const char* location) {
+  expect_events(debugger);
   if (in.done())
     throw input_error(
       "expected a condition, such as kind = 'gradient' and staleness > 4");
-  event_query filter{s.file(), {in.rest(), {}, {}}};
-  auto met = (s.place().*move)(filter);
+  event_query filter{debugger.file(), {in.rest(), {}, {}}};
+  auto met = (debugger.place().*move)(filter);
   auto result
-    = met ? describe_position(s)
+    = met ? describe_position(debugger)
           : describe_position(
-              s, fmt::format("no event {} this position meets the condition",
-                             location));
+              debugger,
+              fmt::format("no event {} this position meets the condition",
+                          location));
   result.json["found"] = met;
   return result;
 }
 
 } // namespace
 
-void expect_events(session& s) {
-  if (s.file().events() == 0)
+void expect_events(session& debugger) {
+  if (debugger.file().events() == 0)
     throw input_error(
       fmt::format("this recording has no events (its level is '{}')",
-                  s.file().meta("level").value_or("unknown")));
+                  debugger.file().meta("level").value_or("unknown")));
 }
 
-answer describe_position(session& s, const std::string& note) {
+answer describe_position(session& debugger, const std::string& note) {
   answer result;
-  auto position = s.place().position();
-  auto event = find_event(s.file(), position);
+  auto position = debugger.place().position();
+  auto event = find_event(debugger.file(), position);
   if (!note.empty()) {
     result.text += note + "\n";
     result.json["note"] = note;
@@ -102,82 +105,83 @@ answer describe_position(session& s, const std::string& note) {
     result.json["event"] = to_json(*event);
   } else {
     result.text += fmt::format("start, before event #{} of {}\n",
-                               s.file().first(), s.file().last());
+                               debugger.file().first(), debugger.file().last());
     result.json["event"] = nullptr;
   }
   return result;
 }
 
-answer step_command(session& s, words& in) {
-  expect_events(s);
+answer step_command(session& debugger, words& in) {
+  expect_events(debugger);
   auto [n, unit] = read_distance(in);
-  return s.place().forward(n, unit)
-           ? describe_position(s)
-           : describe_position(s, "the recording ends here");
+  return debugger.place().forward(n, unit)
+           ? describe_position(debugger)
+           : describe_position(debugger, "the recording ends here");
 }
 
-answer back_command(session& s, words& in) {
-  expect_events(s);
+answer back_command(session& debugger, words& in) {
+  expect_events(debugger);
   auto [n, unit] = read_distance(in);
-  return s.place().back(n, unit)
-           ? describe_position(s)
-           : describe_position(s, "the recording begins here");
+  return debugger.place().back(n, unit)
+           ? describe_position(debugger)
+           : describe_position(debugger, "the recording begins here");
 }
 
-answer goto_command(session& s, words& in) {
-  expect_events(s);
-  move_to_position(s.place(), in.rest(), s.marks());
-  return describe_position(s);
+answer goto_command(session& debugger, words& in) {
+  expect_events(debugger);
+  move_to_position(debugger.place(), in.rest(), debugger.marks());
+  return describe_position(debugger);
 }
 
-answer until_command(session& s, words& in) {
-  return until(s, in, &cursor::until, "after");
+answer until_command(session& debugger, words& in) {
+  return until(debugger, in, &cursor::until, "after");
 }
 
-answer until_back_command(session& s, words& in) {
-  return until(s, in, &cursor::until_back, "before");
+answer until_back_command(session& debugger, words& in) {
+  return until(debugger, in, &cursor::until_back, "before");
 }
 
-answer where_command(session& s, words&) {
-  auto result = describe_position(s);
-  auto& place = s.place();
+answer where_command(session& debugger, words&) {
+  auto result = describe_position(debugger);
+  auto& place = debugger.place();
   auto rounds = place.rounds();
   std::string and_epochs;
-  if (s.file().report_unit() == progress_unit::epoch) {
+  if (debugger.file().report_unit() == progress_unit::epoch) {
     auto epochs = place.epochs();
     and_epochs = fmt::format(" and {} epoch{}", epochs, epochs == 1 ? "" : "s");
   }
   auto done = place.position() - place.start();
   result.text += fmt::format(
     "  {} of {} events ({:.1f} %), {} round{}{} finished by all nodes\n", done,
-    s.file().events(),
-    s.file().events() == 0 ? 0.0
-                           : 100.0 * static_cast<double>(done)
-                               / static_cast<double>(s.file().events()),
+    debugger.file().events(),
+    debugger.file().events() == 0
+      ? 0.0
+      : 100.0 * static_cast<double>(done)
+          / static_cast<double>(debugger.file().events()),
     rounds, rounds == 1 ? "" : "s", and_epochs);
-  result.json["events"] = s.file().events();
+  result.json["events"] = debugger.file().events();
   result.json["time"] = place.time();
   result.json["rounds"] = rounds;
   if (!and_epochs.empty())
     result.json["epochs"] = place.epochs();
   auto notes = nlohmann::ordered_json::array();
-  query q{s.file(), "SELECT node, text FROM note WHERE sequence = ?"};
-  q.bind(place.position());
-  while (q.next()) {
-    auto node = q.integer(0).value_or(-1);
-    result.text += node < 0
-                     ? fmt::format("  {}\n", q.text(1))
-                     : fmt::format("  node {} logged: {}\n", node, q.text(1));
-    notes.push_back({{"node", node}, {"text", q.text(1)}});
+  query rows{debugger.file(), "SELECT node, text FROM note WHERE sequence = ?"};
+  rows.bind(place.position());
+  while (rows.next()) {
+    auto node = rows.integer(0).value_or(-1);
+    result.text
+      += node < 0 ? fmt::format("  {}\n", rows.text(1))
+                  : fmt::format("  node {} logged: {}\n", node, rows.text(1));
+    notes.push_back({{"node", node}, {"text", rows.text(1)}});
   }
   result.json["notes"] = std::move(notes);
-  for (const auto& [name, position] : s.marks())
+  for (const auto& [name, position] : debugger.marks())
     if (position == place.position())
       result.text += fmt::format("  marked '{}'\n", name);
   return result;
 }
 
-answer mark_command(session& s, words& in) {
+answer mark_command(session& debugger, words& in) {
   auto name = in.word("name");
   in.finish();
   auto taken = stride_of(name) || name == "start" || name == "end";
@@ -186,19 +190,19 @@ answer mark_command(session& s, words& in) {
       fmt::format("invalid mark name '{}': it must begin with a letter and "
                   "must not be start, end, event, step, round or epoch",
                   name));
-  s.marks()[name] = s.place().position();
+  debugger.marks()[name] = debugger.place().position();
   answer result;
   result.text
-    = fmt::format("'{}' marks event #{}\n", name, s.place().position());
+    = fmt::format("'{}' marks event #{}\n", name, debugger.place().position());
   result.json["name"] = name;
-  result.json["position"] = s.place().position();
+  result.json["position"] = debugger.place().position();
   return result;
 }
 
-answer marks_command(session& s, words&) {
+answer marks_command(session& debugger, words&) {
   table marks{{"mark", "event", "time"}};
-  for (const auto& [name, position] : s.marks()) {
-    auto event = find_event(s.file(), position);
+  for (const auto& [name, position] : debugger.marks()) {
+    auto event = find_event(debugger.file(), position);
     marks.add({name, position, time_text(event ? event->time : 0)});
   }
   answer result;

@@ -12,44 +12,45 @@
 
 namespace caps {
 
-const recorded_node& read_node(session& s, words& in) {
-  return s.file().node(in.number("node"));
+const recorded_node& read_node(session& debugger, words& in) {
+  return debugger.file().node(in.number("node"));
 }
 
-node_state state_of(session& s, state_kind kind, int64_t node) {
-  auto state = s.states().find(kind, node, s.place().position());
+node_state state_of(session& debugger, state_kind kind, int64_t node) {
+  auto state = debugger.states().find(kind, node, debugger.place().position());
   if (!state)
     throw input_error(fmt::format(
       "no {} available for node {} up to this position", to_text(kind), node));
   return std::move(*state);
 }
 
-std::string origin_text(const node_state& x, int64_t start) {
-  auto event
-    = x.sequence == start ? "the start" : fmt::format("event #{}", x.sequence);
-  return fmt::format("step {}, after {}{}", x.step, event,
-                     x.exact ? "" : ", the latest snapshot");
+std::string origin_text(const node_state& state, int64_t start) {
+  auto event = state.sequence == start
+                 ? "the start"
+                 : fmt::format("event #{}", state.sequence);
+  return fmt::format("step {}, after {}{}", state.step, event,
+                     state.exact ? "" : ", the latest snapshot");
 }
 
-nlohmann::ordered_json origin_json(const node_state& x) {
-  return {{"node", x.node},
-          {"sequence", x.sequence},
-          {"step", x.step},
-          {"exact", x.exact}};
+nlohmann::ordered_json origin_json(const node_state& state) {
+  return {{"node", state.node},
+          {"sequence", state.sequence},
+          {"step", state.step},
+          {"exact", state.exact}};
 }
 
 statistics statistics_of(const std::vector<double>& values) {
-  statistics x;
+  statistics result;
   double squares = 0;
   for (auto value : values) {
     squares += value * value;
-    x.mean += value;
-    x.min = std::min(x.min, value);
-    x.max = std::max(x.max, value);
+    result.mean += value;
+    result.min = std::min(result.min, value);
+    result.max = std::max(result.max, value);
   }
-  x.norm = std::sqrt(squares);
-  x.mean /= static_cast<double>(std::max<size_t>(1, values.size()));
-  return x;
+  result.norm = std::sqrt(squares);
+  result.mean /= static_cast<double>(std::max<size_t>(1, values.size()));
+  return result;
 }
 
 const state_tensor& part_of(const node_state& state, const std::string& name) {

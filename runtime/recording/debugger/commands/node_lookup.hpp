@@ -16,16 +16,16 @@ namespace caps {
 
 /// Consumes a node id from a debugger command line and returns that node.
 /// @throws input_error if the id is missing or unknown
-const recorded_node& read_node(session& s, words& in);
+const recorded_node& read_node(session& debugger, words& in);
 
 /// Returns the state of a node at the session's current position.
 /// @throws input_error if no state is available
-node_state state_of(session& s, state_kind kind, int64_t node);
+node_state state_of(session& debugger, state_kind kind, int64_t node);
 
 /// Describes when a state was captured, e.g. "step 12, after event #118".
-std::string origin_text(const node_state& x, int64_t start);
+std::string origin_text(const node_state& state, int64_t start);
 
-nlohmann::ordered_json origin_json(const node_state& x);
+nlohmann::ordered_json origin_json(const node_state& state);
 
 /// Returns the tensor called `name`.
 /// @throws input_error if it does not exist, listing the valid names

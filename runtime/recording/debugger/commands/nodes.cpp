@@ -1,3 +1,5 @@
+// The `nodes`, `show` and `exact` commands, which inspect nodes and messages.
+
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "messages/base/errors.hpp"
@@ -27,24 +29,25 @@ constexpr size_t inbox_rows_max = 50;
 constexpr size_t values_shown = 8;
 
 /// Selects the pending messages, timers and computations of a node.
-query inbox_of(session& s, int64_t node) {
-  query q{s.file(),
-          fmt::format("SELECT {} FROM event WHERE sequence > ? AND destination "
-                      "= ? AND cause <= ? ORDER BY sequence",
-                      event_columns)};
-  auto position = s.place().position();
-  q.bind(position).bind(node).bind(position);
-  return q;
+query inbox_of(session& debugger, int64_t node) {
+  query rows{
+    debugger.file(),
+    fmt::format("SELECT {} FROM event WHERE sequence > ? AND destination "
+                "= ? AND cause <= ? ORDER BY sequence",
+                event_columns)};
+  auto position = debugger.place().position();
+  rows.bind(position).bind(node).bind(position);
+  return rows;
 }
 
-std::string shape_of(const state_tensor& x) {
-  return fmt::format("[{}]", fmt::join(x.shape, ", "));
+std::string shape_of(const state_tensor& tensor) {
+  return fmt::format("[{}]", fmt::join(tensor.shape, ", "));
 }
 
 answer show_layer(const node_state& state, const std::string& name,
                   int64_t start) {
   const auto& part = part_of(state, name);
-  auto x = statistics_of(part.values);
+  auto stats = statistics_of(part.values);
   auto shown = std::min(values_shown, part.values.size());
   std::vector<double> first(part.values.begin(),
                             part.values.begin()
@@ -53,8 +56,8 @@ answer show_layer(const node_state& state, const std::string& name,
   result.text = fmt::format(
     "{} {} of node {} ({})\n  norm {:.6g}, mean {:.6g}, from {:.6g} to {:.6g}\n"
     "  {:.6g}{}\n",
-    name, shape_of(part), state.node, origin_text(state, start), x.norm, x.mean,
-    x.min, x.max, fmt::join(first, " "),
+    name, shape_of(part), state.node, origin_text(state, start), stats.norm,
+    stats.mean, stats.min, stats.max, fmt::join(first, " "),
     shown < part.values.size() ? " ..." : "");
   result.json = origin_json(state);
   result.json["name"] = name;
@@ -74,12 +77,12 @@ answer list_parts(const std::vector<state_tensor>& parts, bool is_model) {
   double squares = 0;
   auto has_total = false;
   for (const auto& part : parts) {
-    auto x = statistics_of(part.values);
-    std::vector<nlohmann::ordered_json> row{part.name, shape_of(part), x.norm,
-                                            x.mean,    x.min,          x.max};
+    auto stats = statistics_of(part.values);
+    std::vector<nlohmann::ordered_json> row{
+      part.name, shape_of(part), stats.norm, stats.mean, stats.min, stats.max};
     all.add(row);
     if (!is_model && part.shape.empty()) {
-      scalars += fmt::format("{} = {}\n", part.name, x.mean);
+      scalars += fmt::format("{} = {}\n", part.name, stats.mean);
       continue;
     }
     if (!is_model && part.is_integer && part.values.size() <= values_shown) {
@@ -89,7 +92,7 @@ answer list_parts(const std::vector<state_tensor>& parts, bool is_model) {
     }
     tensors.add(std::move(row));
     if (is_model || !part.is_integer) {
-      squares += x.norm * x.norm;
+      squares += stats.norm * stats.norm;
       has_total = true;
     }
   }
@@ -106,12 +109,12 @@ answer list_parts(const std::vector<state_tensor>& parts, bool is_model) {
   return result;
 }
 
-answer show_state(session& s, state_kind kind, int64_t node, words& in) {
+answer show_state(session& debugger, state_kind kind, int64_t node, words& in) {
   if (kind == state_kind::declared)
-    s.exact(true);
-  auto state = state_of(s, kind, node);
+    debugger.exact(true);
+  auto state = state_of(debugger, kind, node);
   if (!in.done())
-    return show_layer(state, in.word("layer"), s.place().start());
+    return show_layer(state, in.word("layer"), debugger.place().start());
   auto listed = list_parts(state.parts, kind != state_kind::declared
                                           && kind != state_kind::optimizer);
   if (state.parts.empty() && !state.texts.empty())
@@ -121,24 +124,25 @@ answer show_state(session& s, state_kind kind, int64_t node, words& in) {
     listed.json["texts"][name] = text;
   }
   answer result;
-  result.text = fmt::format("{} of node {}: {}\n{}", to_text(kind), node,
-                            origin_text(state, s.place().start()), listed.text);
+  result.text
+    = fmt::format("{} of node {}: {}\n{}", to_text(kind), node,
+                  origin_text(state, debugger.place().start()), listed.text);
   result.json = origin_json(state);
   result.json.update(listed.json);
   return result;
 }
 
 /// Shows the fields of the message that an event delivered.
-answer show_message(session& s, words& in) {
-  auto sequence = in.done() ? s.place().position() : in.number("event");
+answer show_message(session& debugger, words& in) {
+  auto sequence = in.done() ? debugger.place().position() : in.number("event");
   in.finish();
-  auto delivery = find_event(s.file(), sequence);
+  auto delivery = find_event(debugger.file(), sequence);
   if (!delivery || !is_between_nodes(*delivery))
     throw input_error(fmt::format(
       "event {} is not a message between nodes; 'messages' lists the events",
       sequence));
-  s.exact(true);
-  auto contents = s.states().message_at(sequence);
+  debugger.exact(true);
+  auto contents = debugger.states().message_at(sequence);
   auto listed = list_parts(contents.plain, false);
   answer result;
   result.text = to_text(*delivery) + "\n";
@@ -154,17 +158,18 @@ answer show_message(session& s, words& in) {
   return result;
 }
 
-answer show_inbox(session& s, int64_t node) {
+answer show_inbox(session& debugger, int64_t node) {
   table shown{{"event", "kind", "from", "sent", "arrives", "step", "bytes"}};
   auto all = nlohmann::ordered_json::array();
-  for (auto q = inbox_of(s, node); q.next();) {
-    auto x = event_of(q);
-    all.push_back(to_json(x));
+  for (auto rows = inbox_of(debugger, node); rows.next();) {
+    auto event = event_of(rows);
+    all.push_back(to_json(event));
     if (shown.size() < inbox_rows_max)
-      shown.add(
-        {x.sequence, x.kind,
-         is_between_nodes(x) ? nlohmann::ordered_json(x.source) : nullptr,
-         time_text(x.sent.value_or(0)), time_text(x.time), x.step, x.bytes});
+      shown.add({event.sequence, event.kind,
+                 is_between_nodes(event) ? nlohmann::ordered_json(event.source)
+                                         : nullptr,
+                 time_text(event.sent.value_or(0)), time_text(event.time),
+                 event.step, event.bytes});
   }
   answer result;
   result.text = all.empty()
@@ -178,18 +183,18 @@ answer show_inbox(session& s, int64_t node) {
 }
 
 /// Shows the samples of a node's last gradient.
-answer show_batch(session& s, int64_t node) {
-  query last{s.file(),
+answer show_batch(session& debugger, int64_t node) {
+  query last{debugger.file(),
              fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
                          "destination = ? AND kind = 'gradient_ready' ORDER BY "
                          "sequence DESC LIMIT 1",
                          event_columns)};
-  if (!last.bind(s.place().position()).bind(node).next())
+  if (!last.bind(debugger.place().position()).bind(node).next())
     throw input_error(fmt::format(
       "node {} has computed no gradient up to this position", node));
   auto event = event_of(last);
-  s.exact(true);
-  auto gradient = s.states().gradient_of(event.sequence);
+  debugger.exact(true);
+  auto gradient = debugger.states().gradient_of(event.sequence);
   auto samples = gradient->samples();
   table rows{{"sample", "label", "loss", "norm"}};
   for (auto sample : samples) {
@@ -211,17 +216,17 @@ answer show_batch(session& s, int64_t node) {
 }
 
 /// Shows the scenario settings that affect a node.
-answer show_options(session& s, int64_t node) {
+answer show_options(session& debugger, int64_t node) {
   auto scenario
-    = parse_toml(s.file().meta("scenario").value_or(""), "scenario");
+    = parse_toml(debugger.file().meta("scenario").value_or(""), "scenario");
   toml::table chosen;
   for (auto name : {"protocol", "communication", "optimizer", "lr_schedule",
                     "training", "compute", "link"})
     if (auto part = scenario[name].as_table())
       chosen.insert(name, *part);
   if (auto overrides = scenario["node"].as_array())
-    for (const auto& x : *overrides)
-      if (auto entry = x.as_table(); entry && (*entry)["id"] == node)
+    for (const auto& item : *overrides)
+      if (auto entry = item.as_table(); entry && (*entry)["id"] == node)
         chosen.insert("node", *entry);
   std::ostringstream text, json;
   text << toml::toml_formatter{chosen} << '\n';
@@ -242,12 +247,15 @@ struct current_activity {
   std::optional<int64_t> since{};
 };
 
+/// Looks up in the run's timeline what a node is doing.
+///
 /// @param index into `recording_file::nodes`
-current_activity activity_at_cursor(session& s, size_t index) {
+current_activity activity_at_cursor(session& debugger, size_t index) {
   constexpr std::array names{"idle", "computing", "waiting", "down"};
-  const auto& timeline = s.file().timeline();
+  const auto& timeline = debugger.file().timeline();
   const auto& loaded = timeline.events();
-  auto span = timeline.span_after(index, loaded.place_of(s.place().position()));
+  auto span
+    = timeline.span_after(index, loaded.place_of(debugger.place().position()));
   current_activity result;
   if (!loaded.problem().empty()
       && (span == nullptr || span->last == loaded.size())) {
@@ -257,24 +265,25 @@ current_activity activity_at_cursor(session& s, size_t index) {
     result.since = span->begin;
     if (span->waited_for >= 0)
       result.waits_for
-        = s.file().nodes()[static_cast<size_t>(span->waited_for)].id;
+        = debugger.file().nodes()[static_cast<size_t>(span->waited_for)].id;
     // The timeline knows only the messages that have arrived.
     if (!result.waits_for
         && (span->activity == node_activity::idle
             || span->activity == node_activity::waiting))
-      if (auto expected = s.states().expected_by(s.file().nodes()[index].id,
-                                                 s.place().position()))
+      if (auto expected = debugger.states().expected_by(
+            debugger.file().nodes()[index].id, debugger.place().position()))
         result = {"waiting", expected->sender,
                   std::max(span->begin, expected->since)};
   }
   return result;
 }
 
-/// Says how to see the waits that a failed run never ended; may be empty.
-std::string hint_at_open_waits(session& s, const current_activity& now) {
-  if (now.name != "idle" || !now.since || s.is_exact())
+/// Returns a hint to use `exact on` if the node looks idle in a run that did
+/// not end well, and may really be waiting. Empty otherwise.
+std::string hint_at_open_waits(session& debugger, const current_activity& now) {
+  if (now.name != "idle" || !now.since || debugger.is_exact())
     return {};
-  auto ended = nlohmann::json::parse(s.file().meta("ended").value_or(""),
+  auto ended = nlohmann::json::parse(debugger.file().meta("ended").value_or(""),
                                      nullptr, false);
   if (ended.is_object() && ended["status"] == "ok")
     return {};
@@ -282,12 +291,12 @@ std::string hint_at_open_waits(session& s, const current_activity& now) {
          "shows that\n";
 }
 
-answer show_summary(session& s, const recorded_node& node) {
-  auto all = s.place().nodes();
-  auto index = static_cast<size_t>(&node - s.file().nodes().data());
+answer show_summary(session& debugger, const recorded_node& node) {
+  auto all = debugger.place().nodes();
+  auto index = static_cast<size_t>(&node - debugger.file().nodes().data());
   const auto& mine = all[index];
   size_t waiting = 0;
-  for (auto q = inbox_of(s, node.id); q.next();)
+  for (auto rows = inbox_of(debugger, node.id); rows.next();)
     ++waiting;
   auto is_named = !node.name.empty() && !node.name.starts_with("node ");
   answer result;
@@ -300,18 +309,18 @@ answer show_summary(session& s, const recorded_node& node) {
                  {"event", nullptr}};
   result.text
     += fmt::format("  step {}, {} pending in the inbox\n", mine.step, waiting);
-  auto now = activity_at_cursor(s, index);
+  auto now = activity_at_cursor(debugger, index);
   result.text += fmt::format(
     "  {}{}{}\n", now.name,
     now.waits_for ? fmt::format(" for node {}", *now.waits_for) : "",
     now.since ? fmt::format(" since {}", time_text(*now.since)) : "");
-  result.text += hint_at_open_waits(s, now);
+  result.text += hint_at_open_waits(debugger, now);
   result.json["activity"] = now.name;
   result.json["for"]
     = now.waits_for ? nlohmann::ordered_json(*now.waits_for) : nullptr;
   result.json["since"]
     = now.since ? nlohmann::ordered_json(*now.since) : nullptr;
-  if (auto event = find_event(s.file(), mine.sequence)) {
+  if (auto event = find_event(debugger.file(), mine.sequence)) {
     result.text += fmt::format("  last event {}\n", to_text(*event));
     result.json["event"] = to_json(*event);
   }
@@ -320,17 +329,17 @@ answer show_summary(session& s, const recorded_node& node) {
 
 } // namespace
 
-answer nodes_command(session& s, words&) {
-  auto progress = s.place().nodes();
+answer nodes_command(session& debugger, words&) {
+  auto progress = debugger.place().nodes();
   table nodes{{"node", "role", "step", "activity", "for", "since", "last event",
                "kind", "at", "neighbors"}};
   std::string hint;
   for (size_t i = 0; i < progress.size(); ++i) {
-    const auto& node = s.file().nodes()[i];
-    auto event = find_event(s.file(), progress[i].sequence);
-    auto now = activity_at_cursor(s, i);
+    const auto& node = debugger.file().nodes()[i];
+    auto event = find_event(debugger.file(), progress[i].sequence);
+    auto now = activity_at_cursor(debugger, i);
     if (hint.empty())
-      hint = hint_at_open_waits(s, now);
+      hint = hint_at_open_waits(debugger, now);
     nodes.add(
       {node.id, node.role, progress[i].step, now.name,
        now.waits_for ? nlohmann::ordered_json(*now.waits_for) : nullptr,
@@ -342,27 +351,27 @@ answer nodes_command(session& s, words&) {
   }
   answer result;
   result.text = nodes.text() + hint;
-  result.json["position"] = s.place().position();
+  result.json["position"] = debugger.place().position();
   result.json["nodes"] = nodes.json();
   return result;
 }
 
-answer show_command(session& s, words& in) {
+answer show_command(session& debugger, words& in) {
   if (in.accept("message"))
-    return show_message(s, in);
-  const auto& node = read_node(s, in);
+    return show_message(debugger, in);
+  const auto& node = read_node(debugger, in);
   if (in.done())
-    return show_summary(s, node);
+    return show_summary(debugger, node);
   auto property = in.word("node property");
   if (property == "batch")
-    return show_batch(s, node.id);
+    return show_batch(debugger, node.id);
   if (property == "inbox")
-    return show_inbox(s, node.id);
+    return show_inbox(debugger, node.id);
   if (property == "options")
-    return show_options(s, node.id);
+    return show_options(debugger, node.id);
   for (auto kind : state_kinds)
     if (property == to_text(kind))
-      return show_state(s, kind, node.id, in);
+      return show_state(debugger, kind, node.id, in);
   throw input_error(
     fmt::format("unknown node property '{}': expected weights, "
                 "buffers, grad, optimizer, state, batch, inbox or "
@@ -370,12 +379,12 @@ answer show_command(session& s, words& in) {
                 property));
 }
 
-answer exact_command(session& s, words& in) {
+answer exact_command(session& debugger, words& in) {
   auto on = !in.accept("off");
   if (on && !in.done())
     in.accept("on");
   in.finish();
-  s.exact(on);
+  debugger.exact(on);
   answer result;
   result.text
     = on ? "exact mode on: states are recomputed for the current event\n"

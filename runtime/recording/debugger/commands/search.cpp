@@ -29,19 +29,20 @@ using json = nlohmann::ordered_json;
 /// followed by the last event.
 std::vector<int64_t> run_snapshot_positions(recording_file& file) {
   std::vector<int64_t> result;
-  query q{file, "SELECT DISTINCT sequence FROM snapshot WHERE kind = 'run' AND "
-                "sequence BETWEEN ? AND ? ORDER BY sequence"};
-  q.bind(file.first()).bind(file.last() - 1);
-  while (q.next())
-    result.push_back(q.integer(0).value_or(0));
+  query rows{file,
+             "SELECT DISTINCT sequence FROM snapshot WHERE kind = 'run' AND "
+             "sequence BETWEEN ? AND ? ORDER BY sequence"};
+  rows.bind(file.first()).bind(file.last() - 1);
+  while (rows.next())
+    result.push_back(rows.integer(0).value_or(0));
   result.push_back(file.last());
   return result;
 }
 
-json values_of(const state_condition& x) {
+json values_of(const state_condition& condition) {
   auto result = json::object();
-  for (size_t i = 0; i < x.terms().size(); ++i)
-    result[x.terms()[i].text] = x.values()[i];
+  for (size_t i = 0; i < condition.terms().size(); ++i)
+    result[condition.terms()[i].text] = condition.values()[i];
   return result;
 }
 
@@ -57,12 +58,15 @@ std::string text_of(const json& values) {
 /// stays true.
 class state_search {
 public:
-  state_search(session& s, state_condition& condition)
-    : file_(s.file()), states_(s.states()), condition_(condition) {}
+  state_search(session& debugger, state_condition& condition)
+    : file_(debugger.file()), states_(debugger.states()),
+      condition_(condition) {}
 
   /// Returns the event, or `nullopt` if the condition is false at the end of
   /// the recording.
   std::optional<int64_t> find() {
+    // Seeking to an arbitrary event needs re-execution, so bisect only over the
+    // run snapshots, and then scan forward between two of them.
     auto places = run_snapshot_positions(file_);
     if (!holds(places.back()))
       return std::nullopt;
@@ -95,13 +99,14 @@ private:
     else
       condition_.invalidate_all();
     before_ = after >= file_.first() ? values_of(condition_) : json(nullptr);
-    query q{file_, "SELECT sequence, destination FROM event WHERE sequence > ? "
-                   "AND sequence <= ? AND (state IS NOT NULL OR sequence = ?) "
-                   "ORDER BY sequence"};
-    q.bind(after).bind(until).bind(file_.first());
-    while (q.next()) {
-      auto event = q.integer(0).value_or(0);
-      auto node = q.integer(1).value_or(-1);
+    query rows{file_,
+               "SELECT sequence, destination FROM event WHERE sequence > ? "
+               "AND sequence <= ? AND (state IS NOT NULL OR sequence = ?) "
+               "ORDER BY sequence"};
+    rows.bind(after).bind(until).bind(file_.first());
+    while (rows.next()) {
+      auto event = rows.integer(0).value_or(0);
+      auto node = rows.integer(1).value_or(-1);
       if (event != file_.first() && !condition_.depends_on(node))
         continue;
       condition_.invalidate(node);
@@ -131,8 +136,8 @@ private:
 constexpr int64_t blamed_events_default = 100;
 
 /// Returns infinity instead of NaN, so that norms can be sorted.
-double norm_of(const std::vector<double>& x) {
-  auto norm = statistics_of(x).norm;
+double norm_of(const std::vector<double>& values) {
+  auto norm = statistics_of(values).norm;
   return std::isnan(norm) ? HUGE_VAL : norm;
 }
 
@@ -161,73 +166,77 @@ struct blame {
 
 /// Returns the events of a node in the three writes before `event`, whose
 /// messages the node may not have applied yet.
-std::vector<event_row> events_before(session& s, const event_row& event) {
-  query q{s.file(), fmt::format("SELECT {} FROM event WHERE sequence < ? AND "
-                                "destination = ? ORDER BY sequence DESC",
-                                event_columns)};
-  q.bind(event.sequence).bind(int64_t{event.destination});
+std::vector<event_row> events_before(session& debugger,
+                                     const event_row& event) {
+  query rows{debugger.file(),
+             fmt::format("SELECT {} FROM event WHERE sequence < ? AND "
+                         "destination = ? ORDER BY sequence DESC",
+                         event_columns)};
+  rows.bind(event.sequence).bind(int64_t{event.destination});
   std::vector<event_row> result;
-  for (int writes = 0; writes < 3 && q.next();)
-    writes += result.emplace_back(event_of(q)).state ? 1 : 0;
+  for (int writes = 0; writes < 3 && rows.next();)
+    writes += result.emplace_back(event_of(rows)).state ? 1 : 0;
   std::ranges::reverse(result);
   return result;
 }
 
 /// Returns a node's last `n` events up to the current position, oldest first.
-std::vector<event_row> last_events_of(session& s, int64_t node, int64_t n) {
-  query q{s.file(), fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
-                                "destination = ? ORDER BY sequence DESC LIMIT "
-                                "?",
-                                event_columns)};
-  q.bind(s.place().position()).bind(node).bind(n);
+std::vector<event_row> last_events_of(session& debugger, int64_t node,
+                                      int64_t n) {
+  query rows{debugger.file(),
+             fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
+                         "destination = ? ORDER BY sequence DESC LIMIT "
+                         "?",
+                         event_columns)};
+  rows.bind(debugger.place().position()).bind(node).bind(n);
   std::vector<event_row> result;
-  while (q.next())
-    result.push_back(event_of(q));
+  while (rows.next())
+    result.push_back(event_of(rows));
   std::ranges::reverse(result);
   return result;
 }
 
 } // namespace
 
-answer diagnose_command(session& s, words& in) {
+answer diagnose_command(session& debugger, words& in) {
   in.finish();
-  auto found = diagnose(s.file(), {[&]() -> node_states& {
-                          s.exact(true);
-                          return s.states();
+  auto found = diagnose(debugger.file(), {[&]() -> node_states& {
+                          debugger.exact(true);
+                          return debugger.states();
                         }});
   answer result{found.text(), found.json()};
   if (!found.findings.empty()) {
-    s.place().to_event(found.findings.front().event);
-    auto position = describe_position(s);
+    debugger.place().to_event(found.findings.front().event);
+    auto position = describe_position(debugger);
     result.text += position.text;
     result.json.update(position.json);
   }
   return result;
 }
 
-answer bisect_command(session& s, words& in) {
-  expect_events(s);
+answer bisect_command(session& debugger, words& in) {
+  expect_events(debugger);
   if (in.done())
     throw input_error(
       "expected a condition, such as distance(3) > 1 or nan(any.conv2.weight)");
-  state_condition condition{s.file(), in.rest()};
-  s.exact(true);
-  state_search search{s, condition};
+  state_condition condition{debugger.file(), in.rest()};
+  debugger.exact(true);
+  state_search search{debugger, condition};
   auto found = search.find();
   answer result;
   if (found) {
-    s.place().to_event(*found);
-    result = describe_position(s);
+    debugger.place().to_event(*found);
+    result = describe_position(debugger);
     result.text
       += fmt::format("  {}; before: {}\n", text_of(search.after()),
                      search.before().is_null() ? "start of the run"
                                                : text_of(search.before()));
   } else {
     result = describe_position(
-      s,
+      debugger,
       fmt::format("the condition is false after the last event #{} ({}); "
                   "bisect requires a condition that stays true once it is met",
-                  s.file().last(), text_of(values_of(condition))));
+                  debugger.file().last(), text_of(values_of(condition))));
   }
   result.json["found"] = found.has_value();
   result.json["before"] = search.before();
@@ -236,22 +245,23 @@ answer bisect_command(session& s, words& in) {
   return result;
 }
 
-answer blame_command(session& s, words& in) {
-  expect_events(s);
-  const auto& node = read_node(s, in);
+answer blame_command(session& debugger, words& in) {
+  expect_events(debugger);
+  const auto& node = read_node(debugger, in);
   auto layer = in.word("layer");
   auto n
     = in.accept("last") ? in.number("number of events") : blamed_events_default;
   in.finish();
-  auto events = last_events_of(s, node.id, n);
+  auto events = last_events_of(debugger, node.id, n);
   if (events.empty())
     throw input_error(fmt::format(
       "node {} has no events up to this position, or the requested count is 0",
       node.id));
-  s.exact(true);
-  part_of(state_of(s, state_kind::weights, node.id), layer);
-  change_attribution changes{s.file(), s.states(), node.id};
-  for (const auto& event : events_before(s, events.front()))
+  debugger.exact(true);
+  // Throws if the layer does not exist.
+  part_of(state_of(debugger, state_kind::weights, node.id), layer);
+  change_attribution changes{debugger.file(), debugger.states(), node.id};
+  for (const auto& event : events_before(debugger, events.front()))
     changes.add(event);
   std::map<std::string, blame> all;
   blame total;
@@ -272,12 +282,13 @@ answer blame_command(session& s, words& in) {
   });
   table source_table{
     {"by", "events", "writes", "moved", "share", "net", "largest", "at event"}};
-  for (const auto& [name, x] : rows)
+  for (const auto& [name, effect] : rows)
     source_table.add(
-      {name, x.events, x.writes, x.moved,
-       path > 0 ? json(x.moved == path ? 1 : x.moved / path) : json(nullptr),
-       norm_of(x.change), x.largest,
-       x.writes > 0 ? json(x.largest_at) : json(nullptr)});
+      {name, effect.events, effect.writes, effect.moved,
+       path > 0 ? json(effect.moved == path ? 1 : effect.moved / path)
+                : json(nullptr),
+       norm_of(effect.change), effect.largest,
+       effect.writes > 0 ? json(effect.largest_at) : json(nullptr)});
   auto net = norm_of(total.change);
   answer result;
   result.text

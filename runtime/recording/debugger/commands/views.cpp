@@ -1,3 +1,5 @@
+// The `views` command, which lists the membership views of a run.
+
 #include "runtime/recording/debugger/commands/commands.hpp"
 
 #include "runtime/recording/debugger/recorded_event.hpp"
@@ -8,20 +10,21 @@
 
 namespace caps {
 
-answer views_command(session& s, words&) {
-  auto here = s.place().position();
+answer views_command(session& debugger, words&) {
+  auto here = debugger.place().position();
   table views{{"event", "time", "view"}};
   bool holds = false;
-  query q{s.file(), "SELECT sequence, time, text FROM note WHERE node = -1 AND "
-                    "text LIKE 'view %' ORDER BY id"};
+  query rows{debugger.file(),
+             "SELECT sequence, time, text FROM note WHERE node = -1 AND "
+             "text LIKE 'view %' ORDER BY id"};
   std::string now;
-  while (q.next()) {
-    auto sequence = q.integer(0).value_or(0);
+  while (rows.next()) {
+    auto sequence = rows.integer(0).value_or(0);
     if (sequence <= here) {
       holds = true;
-      now = q.text(2);
+      now = rows.text(2);
     }
-    views.add({sequence, time_text(q.integer(1).value_or(0)), q.text(2)});
+    views.add({sequence, time_text(rows.integer(1).value_or(0)), rows.text(2)});
   }
   answer result;
   result.text = views.empty()

@@ -15,29 +15,30 @@ namespace {
 /// Buffers explode if their largest magnitude grows by this factor.
 constexpr double buffer_growth_max = 100;
 
-double larger_magnitude(double magnitude, double x) {
-  return std::isnan(x) ? HUGE_VAL : std::max(magnitude, std::abs(x));
+double larger_magnitude(double magnitude, double value) {
+  return std::isnan(value) ? HUGE_VAL : std::max(magnitude, std::abs(value));
 }
 
-/// Returns at least 1, the initial variance, and infinity for NaN.
+/// Returns the largest magnitude in a snapshot, or infinity if it holds NaN.
+/// The result is at least 1, the initial variance of batch normalization.
 template <class Real>
 double stored_magnitude(const std::string& bytes) {
   double result = 1;
   for (size_t i = 0; i + sizeof(Real) <= bytes.size(); i += sizeof(Real)) {
-    Real x{};
-    std::memcpy(&x, &bytes[i], sizeof(Real));
-    result = larger_magnitude(result, x);
+    Real value{};
+    std::memcpy(&value, &bytes[i], sizeof(Real));
+    result = larger_magnitude(result, value);
   }
   return result;
 }
 
-/// The same for a node's buffers after an event.
+/// Like `stored_magnitude`, for a node's buffers after an event.
 double buffer_magnitude(node_states& states, int64_t node, int64_t event) {
   double result = 1;
   if (auto buffers = states.find(state_kind::buffers, node, event))
     for (const auto& part : buffers->parts)
-      for (auto x : part.values)
-        result = larger_magnitude(result, x);
+      for (auto value : part.values)
+        result = larger_magnitude(result, value);
   return result;
 }
 
@@ -53,15 +54,16 @@ std::optional<buffer_anomaly> find_buffer_anomaly(recording_file& file) {
   query rows{file, "SELECT id FROM snapshot WHERE kind = 'buffers' "
                    "ORDER BY sequence"};
   while (rows.next()) {
-    auto x = read_snapshot(file, rows.integer(0).value_or(0));
-    snapshot next{x.sequence, x.content == "float64"
-                                ? stored_magnitude<double>(x.bytes)
-                                : stored_magnitude<float>(x.bytes)};
-    auto& last = previous.try_emplace(x.node, next).first->second;
+    auto stored = read_snapshot(file, rows.integer(0).value_or(0));
+    snapshot next{stored.sequence, stored.content == "float64"
+                                     ? stored_magnitude<double>(stored.bytes)
+                                     : stored_magnitude<float>(stored.bytes)};
+    auto& last = previous.try_emplace(stored.node, next).first->second;
     if (next.magnitude > buffer_growth_max * last.magnitude)
       return buffer_anomaly{last.event, next.event};
     last = next;
   }
+  // The node may have failed before it took another snapshot.
   query failure{file, "SELECT node, sequence FROM note WHERE text LIKE '%: its "
                       "buffers%are not finite%' ORDER BY sequence"};
   if (!failure.next())
@@ -81,9 +83,9 @@ std::optional<buffer_jump> find_buffer_jump(const gradient_history& history,
   // The damage may have begun at another node, a few steps earlier.
   for (auto i = first - std::min(first, 4 * history.block());
        i < records.size() && records[i].event <= anomaly.until; ++i) {
-    const auto& x = records[i];
-    auto before = buffer_magnitude(states, x.node, x.event - 1);
-    auto after = buffer_magnitude(states, x.node, x.event);
+    const auto& record = records[i];
+    auto before = buffer_magnitude(states, record.node, record.event - 1);
+    auto after = buffer_magnitude(states, record.node, record.event);
     if (auto limit = buffer_growth_max * before; after > limit)
       return buffer_jump{i, before, after, limit};
   }

@@ -6,8 +6,9 @@
 #include <cstdint>
 #include <optional>
 
-// Batch normalization hides an extreme sample from the loss and the gradient.
-// The sample ruins only the running statistics, and with them the evaluation.
+// Lets the diagnosis detect exploding buffers. Batch normalization hides an
+// extreme sample from the loss and the gradient. Such a sample ruins only the
+// running statistics, and with them the evaluation.
 
 namespace caps {
 
@@ -17,11 +18,13 @@ struct buffer_anomaly {
   int64_t until = 0;
 };
 
-/// Searches the recorded snapshots and the log.
+/// Searches the recorded snapshots and the log for the first explosion of a
+/// node's buffers. Needs no re-execution.
 std::optional<buffer_anomaly> find_buffer_anomaly(recording_file& file);
 
 /// The gradient computation that made the buffers explode.
 struct buffer_jump {
+  /// An index into `gradient_history::records`.
   size_t position = 0;
   /// The largest magnitude in the node's buffers before and after it.
   double before = 0;

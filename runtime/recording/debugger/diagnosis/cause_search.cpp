@@ -18,15 +18,16 @@ constexpr size_t isolated_samples_max = 16;
 /// Learning rates up to this multiple of the optimizer's default are usual.
 constexpr double usual_rate_factor = 10;
 
-/// No fork tells a high rate from a wrong scale of the model or the loss. A
-/// rate at fault therefore exceeds the usual ones by the first factor; by the
-/// second if these fail too, or if the task is the user's code.
+/// Lowering the learning rate also hides a wrongly scaled model or loss. So the
+/// rate is named as the cause only if it exceeds the usual rates by
+/// `high_rate_factor`. `extreme_rate_factor` applies instead if the highest
+/// usual rate fails too, or if the task is the user's code.
 constexpr double high_rate_factor = 5;
 constexpr double extreme_rate_factor = 20;
 
-/// A cause matters more than this factor on the learning rate. The wide margin
-/// is for the user's code: correct gossip on a ring, for example, tolerates a
-/// third of the rate that a single model does.
+/// A cause must matter more than a change of the learning rate by this factor.
+/// The wide margin is for the user's code. Correct gossip on a ring, for
+/// example, tolerates only a third of the rate that a single model does.
 constexpr double rate_margin = 1.5;
 constexpr double wide_rate_margin = 3;
 
@@ -40,6 +41,7 @@ std::string listed_set(const char* noun, const std::set<int64_t>& ids) {
   return listed(noun, std::vector(ids.begin(), ids.end()));
 }
 
+/// Implements `search_causes`.
 class cause_search {
 public:
   cause_search(run_forks& forks, fork_judge& judge, const cause_evidence& known)
@@ -47,6 +49,8 @@ public:
   }
 
   cause_candidates run() {
+    // If the loss fell, and the run is no better without the extreme samples,
+    // then it has recovered from them.
     if (!known_.samples.empty() && try_samples() == fork_verdict::no_better
         && known_.history.trend().has_fallen())
       return {.has_recovered = true};
@@ -54,6 +58,8 @@ public:
     try_settings(area::faults);
     if (found_.empty() && !known_.has_anomaly)
       return {};
+    // Continue even if a suspect has helped, because a cause must be the only
+    // one that does.
     try_settings(area::protocol);
     try_settings(area::training);
     if (suspects_.can_drop_protocol) {
@@ -63,6 +69,8 @@ public:
     try_rate();
     if (found_.empty() && suspects_.can_drop_protocol)
       try_built_in_protocol();
+    // Challenge a sole candidate. The checks cost further forks, so stop at the
+    // first doubt.
     if (found_.size() == 1)
       for (auto check :
            {&cause_search::doubt_of_context, &cause_search::doubt_of_area,
@@ -77,11 +85,11 @@ private:
 
   // -- suspects ---------------------------------------------------------------
 
-  void add(cause_candidate x, fork_verdict verdict) {
+  void add(cause_candidate candidate, fork_verdict verdict) {
     if (verdict == fork_verdict::slow)
-      x.doubt = "that fork may learn too little to reach the fault";
+      candidate.doubt = "that fork may learn too little to reach the fault";
     if (verdict >= fork_verdict::slow)
-      found_.push_back(std::move(x));
+      found_.push_back(std::move(candidate));
   }
 
   /// Drops further extreme samples, the worst first, until the anomaly is gone.
@@ -97,6 +105,8 @@ private:
       if (dropped.size() > tried)
         verdict = judge_.test(label(), {.dropped_samples = dropped});
     }
+    // The samples are not the whole explanation. Exclude them from all further
+    // forks, where they would mask the effect of another suspect.
     if (verdict == fork_verdict::abnormal)
       judge_.set_aside(dropped);
     if (verdict >= fork_verdict::slow)
@@ -111,7 +121,8 @@ private:
     return verdict;
   }
 
-  /// Leaves out the attacks that need no correction.
+  /// Removes all Byzantine faults. If that helps, restores them one by one, so
+  /// that harmless attackers are not named.
   void try_attacks() {
     auto label = [](const std::set<int64_t>& nodes) {
       return "with correct gradients on " + listed_set("node", nodes);
@@ -135,9 +146,11 @@ private:
 
   void try_settings(area part) {
     for (size_t i = 0; i < suspects_.settings.size(); ++i)
-      if (const auto& x = suspects_.settings[i]; x.part == part)
-        add({x, {.dropped_settings = {i}}, fmt::format("Run {}.", x.remedy)},
-            judge_.test(x.remedy, {.dropped_settings = {i}}));
+      if (const auto& setting = suspects_.settings[i]; setting.part == part)
+        add({setting,
+             {.dropped_settings = {i}},
+             fmt::format("Run {}.", setting.remedy)},
+            judge_.test(setting.remedy, {.dropped_settings = {i}}));
   }
 
   /// Compares two single models that differ only in the age of their gradients.
@@ -152,11 +165,13 @@ private:
                                                  sequential_label, delay),
                                      single(1, static_cast<size_t>(delay)))
                            == fork_verdict::abnormal;
+    // A fixed delay imitates only a parameter server with even staleness. In
+    // other runs, a healthy delayed model does not rule staleness out.
     auto is_modeled = suspects_.has_server && !suspects_.has_rounds
                       && known_.staleness <= 2 * delay;
     if (!is_harmful && (is_modeled || !found_.empty()))
       return;
-    cause_candidate x{
+    cause_candidate candidate{
       {area::protocol, cause_kind::staleness,
        fmt::format("staleness of up to {} steps", known_.staleness),
        sequential_label},
@@ -164,32 +179,36 @@ private:
       "Bound the staleness, or lower optimizer.lr and optimizer.momentum, "
       "which amplify it."};
     if (!is_harmful)
-      x.doubt = "no fork separates it from the rest of the protocol";
+      candidate.doubt = "no fork separates it from the rest of the protocol";
     else if (delay <= usual_staleness)
-      x.doubt
+      candidate.doubt
         = "so little staleness harms only a run whose steps are too large";
-    add(std::move(x), sequential());
+    add(std::move(candidate), sequential());
   }
 
-  /// The user's protocol competes with all that may have triggered a bug in it.
+  /// Adds the user's protocol as a candidate if a single model trains well. It
+  /// is added beside other candidates, which may only have triggered a bug in
+  /// it.
   void try_protocol() {
     if (!suspects_.has_own_protocol || synchronous() < fork_verdict::slow)
       return;
-    cause_candidate x{
+    cause_candidate candidate{
       {area::protocol, cause_kind::protocol, "the protocol", sequential_label},
       single(1),
       "Check its update rule and the values that it sends."};
     if (sequential() < fork_verdict::slow)
-      x.doubt
+      candidate.doubt
         = "a single model is stable only with the mean gradient of all nodes";
     else if (found_.empty() && helps_without_extras())
-      x.doubt = "it works without the faults and options of this run";
+      candidate.doubt = "it works without the faults and options of this run";
     else if (run_at(1 / wide_rate_margin) >= fork_verdict::slow
-             && !is_stable_at(wide_rate_margin, x))
-      x.doubt = "a correct protocol may also need a lower learning rate";
-    add(std::move(x), synchronous());
+             && !is_stable_at(wide_rate_margin, candidate))
+      candidate.doubt
+        = "a correct protocol may also need a lower learning rate";
+    add(std::move(candidate), synchronous());
   }
 
+  /// The last resort if nothing else helps. It gives a hint, but never a cause.
   void try_built_in_protocol() {
     add({{area::protocol,
           cause_kind::protocol,
@@ -199,13 +218,15 @@ private:
         synchronous());
   }
 
+  /// Caps an unusually high learning rate, first at the highest usual rate and
+  /// then at the optimizer's default.
   void try_rate() {
     auto rate = known_.control.rate_max;
     auto usual = usual_rate_factor * suspects_.default_rate;
     if (!(usual > 0) || rate < 1.01 * usual)
       return;
     for (auto limit : {usual, suspects_.default_rate}) {
-      cause_candidate x{
+      cause_candidate candidate{
         {area::training, cause_kind::learning_rate,
          fmt::format("the learning rate, which reaches {:.3g}", rate),
          fmt::format("with a learning rate of at most {:.3g}", limit)},
@@ -215,18 +236,19 @@ private:
                       ? high_rate_factor
                       : extreme_rate_factor;
       if (rate < factor * usual)
-        x.doubt = "a lower rate also hides faults of the model, the loss and "
-                  "the data";
-      if (auto verdict = judge_.test(x.remedy, x.change);
+        candidate.doubt
+          = "a lower rate also hides faults of the model, the loss and "
+            "the data";
+      if (auto verdict = judge_.test(candidate.remedy, candidate.change);
           verdict >= fork_verdict::slow)
-        return add(std::move(x), verdict);
+        return add(std::move(candidate), verdict);
     }
   }
 
-  // -- doubts about the only candidate; each is empty if there is none --------
+  // -- checks of the only candidate; each returns its doubt, or "" ------------
 
   /// Looks for suspects that no fork can remove.
-  std::string doubt_of_context(const cause_candidate& x) {
+  std::string doubt_of_context(const cause_candidate& candidate) {
     if (suspects_.has_own_protocol && !suspects_.can_drop_protocol)
       return "it may only trigger a bug in the protocol, which no fork of this "
              "run can replace";
@@ -235,7 +257,8 @@ private:
              "numerically unstable code";
     if (judge_.samples_aside().size() > isolated_samples_max)
       return "many samples are extreme, and others like them may remain";
-    if (x.cause == cause_kind::data || x.cause == cause_kind::byzantine)
+    if (candidate.cause == cause_kind::data
+        || candidate.cause == cause_kind::byzantine)
       return {};
     if (auto scale = forks_.data_scale(); scale > usual_data_scale)
       return fmt::format(
@@ -244,11 +267,13 @@ private:
     return {};
   }
 
-  /// A fault of training also harms a single model, and no other fault does.
-  std::string doubt_of_area(const cause_candidate& x) {
+  /// Checks the candidate against a single model without the protocol. A fault
+  /// of the data or the optimizer must harm that model too. With any other
+  /// fault, that model must be stable.
+  std::string doubt_of_area(const cause_candidate& candidate) {
     if (!suspects_.can_drop_protocol)
       return {};
-    if (x.part != area::training)
+    if (candidate.part != area::training)
       return synchronous() == fork_verdict::abnormal
                ? "training also fails without the protocol"
                : "";
@@ -258,9 +283,10 @@ private:
              : "";
   }
 
-  /// At the edge of stability, any change may help, also by chance.
-  std::string doubt_of_margin(const cause_candidate& x) {
-    if (x.change.rate_max)
+  /// Checks that the result survives a small change of the learning rate. At
+  /// the edge of stability, any change may help by chance.
+  std::string doubt_of_margin(const cause_candidate& candidate) {
+    if (candidate.change.rate_max)
       return {};
     const auto& history = known_.history;
     auto is_stalled = !history.onset() && !history.trend().has_fallen();
@@ -268,11 +294,13 @@ private:
         == fork_verdict::healthy)
       return "a small change of the learning rate helps too";
     if (!is_stable_at(suspects_.has_own_task ? wide_rate_margin : rate_margin,
-                      x))
+                      candidate))
       return "even without it, the run is barely stable";
     return {};
   }
 
+  /// Whether the first spike is already non-finite, although the weights before
+  /// it were finite.
   bool is_sudden() const {
     auto spike = known_.history.spike();
     const auto& jump = known_.control.jump;
@@ -292,6 +320,7 @@ private:
     return {.single = single_training{concurrency(), group, delay}};
   }
 
+  /// Judges a single model that averages one gradient per node in each update.
   fork_verdict synchronous() {
     if (!synchronous_)
       synchronous_
@@ -300,13 +329,16 @@ private:
     return *synchronous_;
   }
 
+  /// Judges a single model that applies each gradient at once.
   fork_verdict sequential() {
     if (!sequential_)
       sequential_ = judge_.test(sequential_label, single(1));
     return *sequential_;
   }
 
-  /// A single model lacks all of these at once, and two may each do the harm.
+  /// Whether the protocol works once all faults and unusual protocol settings
+  /// are removed together, as they are for a single model. If two of them each
+  /// do the harm, removing one at a time shows nothing.
   bool helps_without_extras() {
     intervention change{.corrected_nodes = suspects_.attackers()};
     for (size_t i = 0; i < suspects_.settings.size(); ++i)
@@ -323,11 +355,11 @@ private:
       {.rate_factor = factor});
   }
 
-  bool is_stable_at(double factor, cause_candidate x) {
-    x.change.rate_factor = factor;
+  bool is_stable_at(double factor, cause_candidate candidate) {
+    candidate.change.rate_factor = factor;
     return judge_.test(fmt::format("{}, at {:.2g} times the learning rate,",
-                                   x.remedy, factor),
-                       x.change)
+                                   candidate.remedy, factor),
+                       candidate.change)
            != fork_verdict::abnormal;
   }
 

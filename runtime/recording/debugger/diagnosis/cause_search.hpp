@@ -2,10 +2,13 @@
 
 #include "runtime/recording/debugger/diagnosis/fork_judge.hpp"
 
-// A healthy fork shows that the harm needs what the fork removed, not that this
-// was at fault: it may have triggered a bug, or tipped a run that was barely
-// stable. So all suspects are tried, and one is the cause only if no other
-// helps, and if further forks leave no doubt about it.
+// Finds the cause of an anomaly by experiment: for each suspect, the diagnosis
+// runs a fork, which repeats the run without that suspect.
+//
+// A healthy fork alone does not prove the suspect to be at fault. It may only
+// have triggered a bug elsewhere, or tipped a run that was barely stable. So
+// all suspects are tried. A suspect is the cause only if removing no other
+// suspect helps, and if it passes the further checks in cause_search.cpp.
 
 namespace caps {
 
@@ -25,11 +28,13 @@ struct cause_evidence {
   std::set<int64_t> samples{};
   /// The highest staleness before the anomaly, in steps; 0 for none.
   int64_t staleness = 0;
-  /// If not, the search ends unless samples or injected faults did harm.
-  /// Settings that merely slow a run down are no faults.
+  /// Whether an anomaly was observed. If not, only samples and injected faults
+  /// are tried, unless one of them did harm. This keeps a setting that merely
+  /// slows training down from being reported as a fault.
   bool has_anomaly = true;
 };
 
+/// The result of `search_causes`: all suspects whose removal helped.
 struct cause_candidates {
   std::vector<cause_candidate> all{};
   /// Whether the samples explain the anomaly, but did no lasting harm.
@@ -47,7 +52,8 @@ struct cause_candidates {
 cause_candidates search_causes(run_forks& forks, fork_judge& judge,
                                const cause_evidence& known);
 
-/// Removes and returns the most extreme samples, down to the first gap.
+/// Removes the most extreme samples from `samples` and returns them. The group
+/// ends where the next sample is more than 10 times less extreme.
 std::set<int64_t> take_worst(sample_excesses& samples);
 
 } // namespace caps

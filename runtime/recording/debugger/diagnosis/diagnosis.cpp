@@ -26,29 +26,30 @@ constexpr std::array cause_names{
 /// The text shows only the start of a larger batch.
 constexpr size_t batch_shown_max = 32;
 
-std::string debugger_command(const diagnosis& run, const finding& x) {
-  return fmt::format("{} --at {}", run.command("replay"), x.event);
+std::string debugger_command(const diagnosis& run, const finding& found) {
+  return fmt::format("{} --at {}", run.command("replay"), found.event);
 }
 
-std::string finding_text(const diagnosis& run, const finding& x) {
-  auto result = x.summary + "\n";
+std::string finding_text(const diagnosis& run, const finding& found) {
+  auto result = found.summary + "\n";
   auto add = [&](const char* label, const std::vector<std::string>& lines) {
     for (const auto& line : lines)
       if (!line.empty())
         result += fmt::format("  {:<10}{}\n", std::exchange(label, ""), line);
   };
-  add("evidence:", x.evidence);
-  if (!x.batch.empty())
-    add("batch:", {listed("sample", x.batch, batch_shown_max)});
-  add("spread:", x.spread);
-  add("advice:", {x.advice});
-  add("debug:", {debugger_command(run, x)});
+  add("evidence:", found.evidence);
+  if (!found.batch.empty())
+    add("batch:", {listed("sample", found.batch, batch_shown_max)});
+  add("spread:", found.spread);
+  add("advice:", {found.advice});
+  add("debug:", {debugger_command(run, found)});
   return result;
 }
 
 } // namespace
 
 std::string diagnosis::command(const std::string& name) const {
+  // Escape the path for the shell, and keep it from looking like an option.
   std::string path = recording.string().starts_with('-') ? "./" : "";
   for (unsigned char c : recording.string()) {
     if (c < 128 && std::isalnum(c) == 0
@@ -62,8 +63,8 @@ std::string diagnosis::command(const std::string& name) const {
 
 std::string diagnosis::text() const {
   std::string result;
-  for (const auto& x : findings)
-    result += finding_text(*this, x);
+  for (const auto& found : findings)
+    result += finding_text(*this, found);
   if (!remark.empty())
     result += remark + "\n";
   return result.empty() ? "No abnormal event was found.\n"
@@ -76,21 +77,22 @@ nlohmann::ordered_json diagnosis::json() const {
   auto unless_empty
     = [](const std::string& x) { return x.empty() ? object() : object(x); };
   auto all = object::array();
-  for (const auto& x : findings)
-    all.push_back({{"cause", cause_names.at(static_cast<size_t>(x.cause))},
-                   {"summary", x.summary},
-                   {"event", x.event},
-                   {"node", nullable(x.node)},
-                   {"step", nullable(x.step)},
-                   {"layer", unless_empty(x.layer)},
-                   {"handler", unless_empty(x.handler)},
-                   {"batch", x.batch},
-                   {"samples", x.samples},
-                   {"message", x.message ? to_json(*x.message) : object()},
-                   {"evidence", x.evidence},
-                   {"spread", x.spread},
-                   {"advice", x.advice},
-                   {"command", debugger_command(*this, x)}});
+  for (const auto& found : findings)
+    all.push_back(
+      {{"cause", cause_names.at(static_cast<size_t>(found.cause))},
+       {"summary", found.summary},
+       {"event", found.event},
+       {"node", nullable(found.node)},
+       {"step", nullable(found.step)},
+       {"layer", unless_empty(found.layer)},
+       {"handler", unless_empty(found.handler)},
+       {"batch", found.batch},
+       {"samples", found.samples},
+       {"message", found.message ? to_json(*found.message) : object()},
+       {"evidence", found.evidence},
+       {"spread", found.spread},
+       {"advice", found.advice},
+       {"command", debugger_command(*this, found)}});
   return {{"findings", std::move(all)},
           {"remark", unless_empty(remark)},
           {"text", text()}};

@@ -27,14 +27,17 @@ struct diagnosis {
   /// Returns newline-terminated lines that are safe to print.
   std::string text() const;
 
-  /// See runtime/recording/debugger/README.md for the fields.
+  /// The fields of a finding are described in
+  /// runtime/python/caps_runtime/diagnosis.py.
   nlohmann::ordered_json json() const;
 };
 
+/// Tells `diagnose` how to re-execute the run, and how thorough to be.
 struct diagnosis_options {
-  /// Returns exact states, for examining gradients and forking. It is called at
-  /// most once, and only if there is an anomaly or the loss has stalled. After
-  /// an anomaly, its errors and those of the states become the remark.
+  /// Returns exact node states, for examining gradients and for forking. It is
+  /// called at most once, and only if there is an anomaly or the loss has
+  /// stalled. If the run has an anomaly, an error from this function or from
+  /// the states is reported in `diagnosis::remark`.
   std::function<node_states&()> reexecute;
   /// Whether to examine nodes with unusually large gradients even if the loss
   /// falls, and all nodes if it has stalled. Healthy runs may have either.

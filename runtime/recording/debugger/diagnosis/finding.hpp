@@ -31,7 +31,8 @@ enum class cause_kind : uint8_t {
   unknown,
 };
 
-/// A cause or an observation, with its first abnormal event.
+/// One result of a diagnosis: a confirmed cause or, with `cause_kind::unknown`,
+/// a mere observation. It points to the first abnormal event.
 struct finding {
   cause_kind cause = cause_kind::unknown;
   /// One sentence.
@@ -42,14 +43,16 @@ struct finding {
   std::optional<int64_t> step{};
   /// Where the gradient is largest, wrong or not finite; empty if unknown.
   std::string layer{};
-  /// The protocol's handler that changed the weights in it, if that is known.
+  /// The protocol handler that changed the weights abnormally; empty if
+  /// unknown.
   std::string handler{};
   /// The event's batch, and those of its samples that are at fault.
   std::vector<int64_t> batch{};
   std::vector<int64_t> samples{};
   /// The message that is at fault, or that first passed the damage on.
   std::optional<event_row> message{};
-  /// Sentences.
+  /// Sentences for the user: why the finding holds, how the damage reached
+  /// other nodes, and what to do.
   std::vector<std::string> evidence{};
   std::vector<std::string> spread{};
   std::string advice{};

@@ -11,22 +11,27 @@ namespace caps {
 
 namespace {
 
-/// A fork may only delay the fault. So unless the scenario ends first, it lasts
-/// this many times as long as the run did, and at least this many blocks.
+/// A change may only delay the fault. So unless the scenario ends first, a fork
+/// lasts this many times as long as the run did, and at least this many blocks
+/// (see `gradient_history::block`).
 constexpr size_t horizon_factor = 4;
 constexpr size_t horizon_blocks_min = 250;
 
-/// A fork catches up if it lacks at most this part of the run's progress.
+/// A fork counts as slow if it misses more than this fraction of the reduction
+/// in loss that the run had achieved before the anomaly.
 constexpr double lacking_progress_max = 0.15;
 
-/// A better fork saves these parts of the run's final and initial loss.
+/// To end clearly better, a fork must lower the final loss by both of these
+/// fractions: of the run's final loss, and of its initial loss.
 constexpr double saved_final_loss = 0.25;
 constexpr double saved_initial_loss = 0.05;
 
-bool has_same_loss(const gradient_record& x, const gradient_record& y) {
-  return x.node == y.node
-         && (!std::isfinite(x.loss + y.loss)
-             || std::abs(x.loss - y.loss) <= 1e-3 * std::abs(x.loss));
+bool has_same_loss(const gradient_record& recorded,
+                   const gradient_record& forked) {
+  return recorded.node == forked.node
+         && (!std::isfinite(recorded.loss + forked.loss)
+             || std::abs(recorded.loss - forked.loss)
+                  <= 1e-3 * std::abs(recorded.loss));
 }
 
 } // namespace
@@ -51,6 +56,8 @@ fork_result fork_judge::run_control(bool is_exact) {
   auto shared = symptoms_.onset ? *symptoms_.onset + 1 : records.size();
   auto control = run({.watches_weights = true},
                      is_exact ? shared + 2 * history_.block() : horizon_);
+  // A simulated run must repeat its losses up to the anomaly. The fork of a
+  // real-clock run has another event order, so it only has to fail as well.
   auto differs
     = std::ranges::mismatch(records, control.gradients, has_same_loss);
   auto expected

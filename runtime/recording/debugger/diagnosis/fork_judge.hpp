@@ -6,11 +6,12 @@ namespace caps {
 
 /// How a fork compares with the run, from worst to best.
 enum class fork_verdict : uint8_t {
-  /// It has an anomaly too, or cannot run.
+  /// The fork has an anomaly too, or cannot run.
   abnormal,
-  /// It has none, but does not end clearly better than the run.
+  /// The fork has no anomaly, but does not end clearly better than the run.
   no_better,
-  /// It ends better, but learns so little that it may not reach the fault.
+  /// The fork ends better, but learns so little that it may not reach the
+  /// fault.
   slow,
   healthy,
 };
@@ -32,12 +33,15 @@ public:
   fork_judge(run_forks& forks, const gradient_history& history,
              run_symptoms symptoms, std::vector<std::string>& log);
 
-  /// Runs the fork without a change, which finds the first weight jump.
+  /// Runs the control experiment, a fork without any change. Other forks mean
+  /// nothing unless it reproduces the anomaly. It also finds the first weight
+  /// jump.
   /// @param is_exact whether it must repeat the recorded losses
   /// @throws error if it does not reproduce the anomaly
   fork_result run_control(bool is_exact);
 
-  /// @param label continues "A fork", such as "without sample 7"
+  /// Runs a fork with `change`, judges it, and logs the result.
+  /// @param label follows "A fork" in the log, such as "without sample 7"
   fork_verdict test(const std::string& label, const intervention& change);
 
   /// Whether the fork has no anomaly, and ends better than the run.

@@ -25,7 +25,7 @@ constexpr batch_result harmless_spike_factors{20, 100};
 /// network's activations, after which the loss stays at its initial level.
 constexpr batch_result burst_factors{2, 10};
 
-/// The maximum of fewer values than this is no bound on normal ones.
+/// The maximum of fewer values than this is too noisy to bound the normal ones.
 constexpr size_t early_records = 24;
 
 /// A median loss is elevated if it exceeds the normal one by this factor.
@@ -79,20 +79,20 @@ std::vector<gradient_record> read_gradients(recording_file& file) {
              "FROM event WHERE kind = 'gradient_ready' ORDER BY sequence"};
   while (rows.next()) {
     auto number = [&](int column) { return rows.integer(column).value_or(0); };
-    gradient_record x{
+    gradient_record record{
       {rows.real(0).value_or(not_known), rows.real(1).value_or(not_known)},
       number(2),
       number(3),
       number(4),
       number(5)};
-    has_norms = has_norms || !std::isnan(x.norm);
-    if (rejected.contains(x.event))
-      x.loss = x.norm = not_finite;
-    else if (has_norms && std::isnan(x.norm) && !std::isnan(x.loss))
-      x.norm = not_finite; // SQLite stores NaN as NULL
-    else if (x.loss == 0 && x.norm > 0)
-      x.loss = not_known; // not reported
-    result.push_back(x);
+    has_norms = has_norms || !std::isnan(record.norm);
+    if (rejected.contains(record.event))
+      record.loss = record.norm = not_finite;
+    else if (has_norms && std::isnan(record.norm) && !std::isnan(record.loss))
+      record.norm = not_finite; // SQLite stores NaN as NULL
+    else if (record.loss == 0 && record.norm > 0)
+      record.loss = not_known; // not reported
+    result.push_back(record);
   }
   return result;
 }
@@ -104,14 +104,16 @@ bool reports_rejected_gradient(std::string_view note) {
          || note.find(": its gradient is not finite") != note.npos;
 }
 
-double excess_over(const batch_result& x, const batch_result& reference) {
+double excess_over(const batch_result& measured,
+                   const batch_result& reference) {
   auto ratio = [](double value, double normal) {
     if (std::isinf(value))
       return not_finite;
     return normal > 0 && value > 0 ? value / normal : 0;
   };
-  return std::max({ratio(x.loss, reference.loss), ratio(x.norm, reference.norm),
-                   ratio(x.buffers, reference.buffers)});
+  return std::max({ratio(measured.loss, reference.loss),
+                   ratio(measured.norm, reference.norm),
+                   ratio(measured.buffers, reference.buffers)});
 }
 
 gradient_history::gradient_history(recording_file& file)
@@ -119,6 +121,7 @@ gradient_history::gradient_history(recording_file& file)
 
 gradient_history::gradient_history(std::vector<gradient_record> records)
   : records_(std::move(records)) {
+  // Gradients that began before the first one ended used the initial weights.
   while (initial_ < records_.size()
          && (initial_ == 0 || records_[initial_].cause < records_[0].event))
     ++initial_;
@@ -126,6 +129,7 @@ gradient_history::gradient_history(std::vector<gradient_record> records)
   window_ = std::max(2 * block_, records_.size() / 10);
   find_trend();
   rise_ = find_rise();
+  // The threshold for a spike depends on the outcome of the run; see `spike`.
   spike_ = find_spike(spike_factors);
   auto is_harmed = rise_ || !trend_.has_fallen()
                    || find_spike({not_finite, not_finite}).has_value();
@@ -162,9 +166,11 @@ double gradient_history::early_noise(double batch_result::* field) const {
   for (size_t i = 1; i < std::min(early_records, records_.size()); ++i)
     changes.push_back(std::log(records_[i].*field / records_[i - 1].*field));
   auto drift = lower_median(changes);
-  for (auto& x : changes)
-    x = std::abs(x - drift);
+  for (auto& change : changes)
+    change = std::abs(change - drift);
   auto deviation = lower_median(std::move(changes));
+  // 1.4826 turns a median absolute deviation into a standard deviation, and a
+  // difference of two values has twice the variance of one.
   return std::isfinite(deviation) ? 1.4826 * deviation / std::sqrt(2.0) : 0;
 }
 
@@ -179,6 +185,8 @@ batch_result gradient_history::normal_before(size_t position) const {
 std::optional<size_t> gradient_history::find_spike(batch_result factors,
                                                    bool allows_noise) const {
   auto normal = normal_before(0);
+  // At first there are few values to compare with, so tolerate four standard
+  // deviations of their noise.
   batch_result noise{
     normal.loss * std::exp(4 * early_noise(&batch_result::loss)),
     normal.norm * std::exp(4 * early_noise(&batch_result::norm))};
@@ -191,6 +199,7 @@ std::optional<size_t> gradient_history::find_spike(batch_result factors,
     auto is_spike = excess_over(records_[i], limit) > 1;
     if (is_spike && !(allows_noise && is_isolated(i, normal)))
       return i;
+    // An ignored spike must not raise the threshold for later ones.
     if (!is_spike && i >= initial_)
       normal = larger_of(normal, records_[i]);
   }
@@ -256,6 +265,8 @@ std::optional<size_t> gradient_history::find_rise() const {
   auto has_exploded = first_above(initial_, initial * explosion * noise) < size;
   if (!(best > 0) || (trend_.has_fallen() && !has_regressed && !has_exploded))
     return std::nullopt;
+  // Find the first block that is well above the initial loss or, if the run
+  // only lost its progress, halfway between the best and the final loss.
   auto begin = first_above(initial_, initial * std::max(elevation, noise));
   if (begin >= size && has_regressed)
     begin = first_above(best_window_, (best + last) / 2);
@@ -275,6 +286,7 @@ std::vector<size_t> gradient_history::outliers() const {
     std::vector<size_t> positions;
     std::vector<double> ratios;
   };
+  // Divide each norm by the median of its block, to remove the common trend.
   std::map<int64_t, series> nodes;
   double level = 0;
   for (size_t i = 0; i < records_.size(); ++i) {
@@ -284,6 +296,7 @@ std::vector<size_t> gradient_history::outliers() const {
     own.positions.push_back(i);
     own.ratios.push_back(records_[i].norm / level);
   }
+  // An outlier stays above both the other nodes and its own recent level.
   std::vector<size_t> result;
   for (const auto& [node, own] : nodes)
     for (size_t i = 0; i + outlier_steps <= own.ratios.size(); ++i) {

@@ -9,8 +9,8 @@
 
 namespace caps {
 
-/// A node is affected once it exceeds all values before an anomaly by this
-/// factor.
+/// An anomaly has spread to a node once its loss or gradient norm exceeds all
+/// values before the anomaly by this factor.
 constexpr double affected_factor = 2;
 
 /// No healthy batch exceeds all earlier ones by this factor.
@@ -27,10 +27,11 @@ struct gradient_record : batch_result {
 };
 
 /// Returns the largest ratio of corresponding values, ignoring unknown ones:
-/// infinity if `x` is not finite, and 0 without any ratio.
-double excess_over(const batch_result& x, const batch_result& reference);
+/// infinity if `measured` is not finite, and 0 without any ratio.
+double excess_over(const batch_result& measured, const batch_result& reference);
 
-/// Whether a log line stands for a non-finite result, which no event holds.
+/// Whether a log line reports a non-finite loss or gradient. The node rejects
+/// such a result, so its event does not hold the values.
 bool reports_rejected_gradient(std::string_view note);
 
 /// The median training loss at three points of a run; NaN if it is unknown.
@@ -44,12 +45,15 @@ struct loss_trend {
   /// may have no loss at all on most batches.
   double last_high = 0;
 
+  /// Whether the loss ends more than 10% below its initial value.
   bool has_fallen() const { return last < 0.9 * initial; }
+  /// Whether the run has lost more than 5% of its best reduction in loss.
   bool has_relapsed() const { return last - best > 0.05 * (initial - best); }
 };
 
-/// The losses and gradient norms of all nodes in event order, and their
-/// anomalies. Positions are indices into `records`.
+/// Detects anomalies in the losses and gradient norms of a run or a fork, for
+/// the diagnosis. It holds the gradients of all nodes in event order. Positions
+/// are indices into `records`.
 ///
 /// A single value is compared with the maximum before it, because small batches
 /// have heavy tails. Trends are medians over all nodes, so that a minority of
@@ -73,23 +77,25 @@ public:
   /// earlier one.
   bool has_mean_risen() const;
 
-  /// The first value that is not finite, or far above all earlier ones. Unless
-  /// the run was harmed, only an extreme value counts; if it never improved, a
-  /// smaller one does. A moderate spike without consequences never counts.
+  /// The first gradient whose loss or norm is not finite, or far above all
+  /// earlier ones. The threshold is higher if the run learned normally despite
+  /// the spike, and lower if its loss never fell. A moderate spike after which
+  /// the node returns to normal never counts.
   std::optional<size_t> spike() const { return spike_; }
 
   /// The first extreme value, without the allowance for noisy first values.
   /// Corrupt samples that occur from the start look like such noise.
   std::optional<size_t> early_spike() const;
 
-  /// The spike, or else where the median loss began to rise before it, if that
-  /// loss exploded or stayed high.
+  /// The position at which the anomaly begins: the earlier of the spike and the
+  /// start of a rise in the median loss. A rise counts only if the loss
+  /// exploded or stayed high.
   std::optional<size_t> onset() const {
     return rise_ && (!spike_ || rise_ < spike_) ? rise_ : spike_;
   }
 
-  /// Returns the largest loss and norm before `position`; for a gradient at the
-  /// initial parameters, the median of those.
+  /// Returns the largest loss and norm before `position`. The first gradients,
+  /// which use the initial parameters, are compared with their median instead.
   batch_result normal_before(size_t position) const;
 
   /// Returns, for each node whose gradient norms jump to a multiple of the

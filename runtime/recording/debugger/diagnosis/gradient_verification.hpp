@@ -8,7 +8,8 @@
 
 namespace caps {
 
-/// The nodes whose gradients are not those of their batches.
+/// The nodes that used other gradients than their batches give, as Byzantine
+/// nodes do.
 struct verification {
   /// Ascending.
   std::vector<int64_t> nodes{};

@@ -16,7 +16,8 @@ namespace caps {
 
 namespace {
 
-/// Of a membership view, returns only the cause.
+/// Returns the log lines that satisfy `condition`. For a line about a
+/// membership view, the text is only the reason for the view change.
 /// @param condition an SQL predicate on the table `note`
 std::vector<note_row> notes_where(recording_file& file,
                                   const std::string& condition) {
@@ -52,7 +53,8 @@ constexpr size_t listed_edges_max = 4;
 /// The edges that a partition cut, and the log line that detected it.
 struct network_cut {
   note_row detection;
-  /// One side, ascending; or else both directions of each edge.
+  /// Either `side` lists the nodes on one side in ascending order, or `edges`
+  /// holds both directions of each edge that was cut.
   std::vector<int64_t> side{};
   std::set<std::pair<int64_t, int64_t>> edges{};
 
@@ -74,8 +76,9 @@ struct network_cut {
   }
 };
 
-/// The membership service logs a partition that outlasts its timeout or blocks
-/// the protocol. A shorter one shows as neighbors that exclude each other.
+/// Finds the first network partition in the log. The membership service logs a
+/// partition that outlasts its timeout or blocks the protocol. A shorter one
+/// shows as neighbors that exclude each other.
 std::optional<network_cut> first_cut(recording_file& file) {
   for (const auto& note :
        notes_where(file, "node < 0 AND text LIKE '%lost contact%'")) {
@@ -167,7 +170,8 @@ std::optional<finding> partition_finding(recording_file& file) {
   if (!cut)
     return std::nullopt;
   auto gap = silence_of(file, *cut);
-  // Slow links delay the first message as much as all later ones.
+  // If neighbors excluded each other before any message crossed, the link may
+  // just be slow.
   if (cut->detection.node != no_node && !gap.before)
     return std::nullopt;
   finding result{
@@ -206,7 +210,8 @@ finding finding_of_note(recording_file& file, const note_row& note) {
   return result;
 }
 
-/// Ignores symptoms: non-finite values, and nodes that were offline at the end.
+/// Reports the first node failure. Ignores failures that are mere symptoms:
+/// non-finite values, and nodes that were offline at the end.
 std::optional<finding> failure_finding(recording_file& file) {
   auto notes = notes_where(
     file, "(kind = 'failure' OR sequence IN (SELECT sequence FROM event WHERE "
@@ -260,8 +265,8 @@ void add_incidents(recording_file& file, std::vector<finding>& findings) {
     if (incident)
       findings.push_back(*incident);
   if (findings.empty())
-    if (auto x = unexplained_end(file))
-      findings.push_back(*x);
+    if (auto unexplained = unexplained_end(file))
+      findings.push_back(*unexplained);
 }
 
 } // namespace caps

@@ -31,17 +31,19 @@ struct weight_jump {
 /// ones.
 using sample_excesses = std::map<int64_t, double>;
 
-/// A part of the scenario that a fork can do without.
+/// A setting that may have caused an anomaly, and that a fork can remove.
 struct suspect_setting {
   /// Only `training` also affects a single model without a protocol.
   enum class area : uint8_t { training, protocol, faults };
 
   area part = area::protocol;
   cause_kind cause = cause_kind::setting;
-  /// Such as "protocol.outer_lr = 20" and "with protocol.outer_lr = 0.7".
+  /// Texts for the setting and for its fork, such as "protocol.outer_lr = 20"
+  /// and "with protocol.outer_lr = 0.7".
   std::string name;
   std::string remedy;
-  /// Why a healthy fork without it does not make it the cause; may be empty.
+  /// The reason not to name this setting as the cause even if its fork is
+  /// healthy. Empty if there is no such reason.
   std::string doubt{};
 };
 
@@ -50,7 +52,7 @@ struct run_suspects {
   std::vector<suspect_setting> settings{};
   /// The optimizer's default learning rate.
   double default_rate = 0;
-  /// Whether these are, or may be, the user's code.
+  /// Whether the protocol and the task are, or may be, the user's code.
   bool has_own_protocol = false;
   bool has_own_task = false;
   bool has_server = false;
@@ -71,8 +73,8 @@ struct run_suspects {
 /// Training of one model on the nodes' batches, with the run's optimizer and
 /// schedule, but without its protocol and faults.
 struct single_training {
-  /// The number of gradients that the first update averages, which give the
-  /// initial loss, and the number for each later update.
+  /// The number of gradients that the first update averages, and the number for
+  /// each later update. The first group also measures the initial loss.
   size_t first_group = 1;
   size_t group = 1;
   /// The number of updates between computing a gradient and applying it.
@@ -81,12 +83,13 @@ struct single_training {
 
 /// How a fork differs from the recorded run.
 struct intervention {
-  /// Training samples whose places other samples of the same node take.
+  /// Training samples to replace with other samples of the same node.
   std::set<int64_t> dropped_samples{};
   /// Nodes whose Byzantine faults are removed.
   std::set<int64_t> corrected_nodes{};
+  /// Whether to look for a `weight_jump`.
   bool watches_weights = false;
-  /// Whether the first changes of the weights are no jumps, however large.
+  /// Whether the first changes of the weights count as normal, however large.
   bool has_normal_start = false;
   /// Indices into `run_suspects::settings`.
   std::set<size_t> dropped_settings{};
@@ -96,6 +99,7 @@ struct intervention {
   std::optional<single_training> single{};
 };
 
+/// The measurements of one fork, which `fork_judge` compares with the run.
 struct fork_result {
   std::vector<gradient_record> gradients{};
   /// The error that ended it; empty for none.
@@ -107,8 +111,9 @@ struct fork_result {
   double rate_max = 0;
 };
 
-/// Simulates variants of a recorded run from its start, without outputs. All
-/// functions throw `error` at the time limit of the recording's `read_guard`.
+/// Runs the experiments of the diagnosis. Each fork simulates a variant of the
+/// recorded run from its start, without outputs. All functions throw `error` at
+/// the time limit of the recording's `read_guard`.
 class run_forks {
 public:
   virtual ~run_forks() = default;
@@ -124,12 +129,13 @@ public:
   virtual double data_scale() const = 0;
 
   /// Returns those of a node's samples that are extreme at untrained weights.
-  /// Nothing that happened in the run can thus make a sample look corrupt.
+  /// Using untrained weights keeps a diverged model from making valid samples
+  /// look corrupt.
   virtual sample_excesses extreme_samples(int64_t node,
                                           const std::vector<int64_t>& samples)
     = 0;
 
-  /// The same for all training samples; costs a few epochs.
+  /// Like `extreme_samples`, for all training samples. Costs a few epochs.
   virtual sample_excesses all_extreme_samples() = 0;
 };
 

@@ -25,17 +25,17 @@ constexpr size_t recent_blocks = 4;
 
 constexpr size_t verified_nodes_max = 256;
 
-/// A shorter run than this many blocks need not lower its loss.
+/// A run with fewer blocks than this is too short to count as stalled.
 constexpr size_t learning_blocks = 20;
 
 /// The text lists only the first steps of the spread.
 constexpr size_t spread_steps_max = 3;
 
 /// Returns text such as "loss 2.3, gradient norm 1.1".
-std::string result_text(const batch_result& x) {
+std::string result_text(const batch_result& measured) {
   std::vector<std::string> parts;
-  for (auto [name, value] : {std::pair{"loss", x.loss}, //
-                             {"gradient norm", x.norm}})
+  for (auto [name, value] : {std::pair{"loss", measured.loss}, //
+                             {"gradient norm", measured.norm}})
     if (!std::isnan(value))
       parts.push_back(std::isinf(value)
                         ? fmt::format("{} not finite", name)
@@ -46,11 +46,12 @@ std::string result_text(const batch_result& x) {
 /// Adds what the forks suggest to an observation.
 void add_candidates(const cause_candidates& candidates, finding& to) {
   std::vector<std::string> names;
-  for (const auto& x : candidates.all) {
-    names.push_back(x.name);
-    if (!x.doubt.empty())
-      to.evidence.push_back(fmt::format(
-        "Not shown to be the cause: {}, because {}.", x.name, x.doubt));
+  for (const auto& candidate : candidates.all) {
+    names.push_back(candidate.name);
+    if (!candidate.doubt.empty())
+      to.evidence.push_back(
+        fmt::format("Not shown to be the cause: {}, because {}.",
+                    candidate.name, candidate.doubt));
   }
   if (names.size() > 1)
     to.advice = fmt::format(
@@ -77,6 +78,7 @@ public:
   void run(const diagnosis_options& options, diagnosis& result) {
     if (records_.empty())
       return;
+    // First look for anomalies in the recording alone, which is cheap.
     if (onset_ || options.verifies_outliers || !history_.trend().has_fallen())
       outliers_ = history_.outliers();
     auto buffers = onset_ ? std::nullopt : find_buffer_anomaly(file_);
@@ -88,6 +90,8 @@ public:
     auto has_anomaly = onset_ || !outliers_.empty() || buffers;
     if (!has_anomaly && !is_doubtful_)
       return;
+    // Note the symptom before re-executing, so that there is a finding even if
+    // re-execution is refused or runs out of time.
     if (is_stalled() || (onset_ && is_harmed()))
       symptom_ = abnormal_training();
     try {
@@ -101,6 +105,8 @@ public:
   }
 
 private:
+  /// Re-executes the suspect gradients, and then tests each suspect with a
+  /// fork.
   void investigate(node_states& states,
                    const std::optional<buffer_anomaly>& buffers) {
     auto forks = states.forks();
@@ -119,6 +125,7 @@ private:
     if (control.jump && (onset_ || is_setback(*control.jump)))
       symptom_ = abnormal_weights(*control.jump, is_simulated());
     candidates_ = search_causes(*forks, judge, evidence_with(control));
+    // The run fails even without the extreme samples, so describe that failure.
     if (!judge.samples_aside().empty()) {
       auto jump = judge.find_jump();
       symptom_ = jump ? abnormal_weights(*jump, false) : abnormal_training();
@@ -195,28 +202,31 @@ private:
 
   /// Turns an observation into a cause. It keeps its node only if that node is
   /// at fault.
-  void attribute(const cause_candidate& cause, finding& x) const {
+  void attribute(const cause_candidate& cause, finding& observation) const {
     auto name = cause.name;
-    auto is_attacker = x.node && cause.change.corrected_nodes.contains(*x.node);
+    auto is_attacker
+      = observation.node
+        && cause.change.corrected_nodes.contains(*observation.node);
     if (cause.cause == cause_kind::data)
-      name += cause.change.dropped_samples.size() == x.samples.size()
-                ? " " + batch_place(x)
-                : ", such as " + listed("sample", x.samples) + " "
-                    + batch_place(x);
+      name += cause.change.dropped_samples.size() == observation.samples.size()
+                ? " " + batch_place(observation)
+                : ", such as " + listed("sample", observation.samples) + " "
+                    + batch_place(observation);
     else if (is_attacker)
-      name += ": " + x.summary;
+      name += ": " + observation.summary;
     else
-      x.node.reset();
+      observation.node.reset();
     if (cause.cause == cause_kind::staleness)
-      x.message = stalest_message();
-    x.cause = cause.cause;
-    x.summary = fmt::format("The cause is {}.", name);
-    x.advice = cause.advice;
-    x.handler.clear();
+      observation.message = stalest_message();
+    observation.cause = cause.cause;
+    observation.summary = fmt::format("The cause is {}.", name);
+    observation.advice = cause.advice;
+    observation.handler.clear();
   }
 
-  static std::string batch_place(const finding& x) {
-    return fmt::format("in the batch of node {} at step {}", *x.node, *x.step);
+  static std::string batch_place(const finding& observation) {
+    return fmt::format("in the batch of node {} at step {}", *observation.node,
+                       *observation.step);
   }
 
   // -- samples and gradients --------------------------------------------------
@@ -232,7 +242,9 @@ private:
     }
   }
 
-  /// Verifies only `attackers`: a replay computes what the other nodes did.
+  /// Looks for gradients that do not match their batches. Only `attackers` can
+  /// have such gradients, because the replay itself computes those of the
+  /// others.
   std::optional<finding> find_attack(node_states& states,
                                      const std::set<int64_t>& attackers) {
     auto positions = outliers_;
@@ -249,8 +261,9 @@ private:
     return wrong_gradients(wrong);
   }
 
-  /// Returns the first abnormal gradients, the largest one before them, and the
-  /// one that exceeds all earlier ones most.
+  /// Returns the positions of the batches most likely to hold a corrupt sample:
+  /// the first abnormal gradients, the largest gradient before them, and the
+  /// gradient that exceeds all earlier ones by the highest factor.
   std::set<size_t> suspect_batches() const {
     size_t largest = 0, largest_before = 0, steepest = *onset_;
     double growth_max = 0;
@@ -268,7 +281,8 @@ private:
             history_.early_spike().value_or(*onset_)};
   }
 
-  /// Returns the first suspect batch with one of their most extreme samples.
+  /// Screens the samples of all suspect batches, and reports the first batch
+  /// that holds one of the most extreme samples.
   std::optional<finding> find_samples(node_states& states, run_forks& forks) {
     std::map<size_t, std::vector<int64_t>> batches;
     sample_excesses extreme;
@@ -382,18 +396,18 @@ private:
   // -- evidence ---------------------------------------------------------------
 
   finding finding_at(size_t position, const std::string& layer) const {
-    const auto& x = records_[position];
+    const auto& record = records_[position];
     finding result{.summary = {},
-                   .event = x.event,
-                   .node = x.node,
-                   .step = x.step,
+                   .event = record.event,
+                   .node = record.node,
+                   .step = record.step,
                    .layer = layer};
     auto text = fmt::format("Event #{} is the first abnormal gradient: {}",
-                            x.event, result_text(x));
+                            record.event, result_text(record));
     if (!layer.empty())
       text += ", largest in " + layer;
     auto normal = history_.normal_before(position);
-    if (position > 0 && excess_over(x, normal) > 1)
+    if (position > 0 && excess_over(record, normal) > 1)
       text += fmt::format(" (before: up to {})", result_text(normal));
     result.evidence.push_back(text + ".");
     return result;
@@ -425,8 +439,10 @@ private:
     return rows.next() ? std::optional{event_of(rows)} : std::nullopt;
   }
 
-  /// Searches before the onset. A server may discard a stale message, so only
-  /// applied ones count there. Synchronous peers may be one step apart.
+  /// Returns the stalest message shortly before the anomaly. A server may
+  /// discard a stale message, so only the messages that it applied count. A
+  /// staleness of 1 is ignored, because synchronous peers may be one step
+  /// apart.
   std::optional<event_row> stalest_message() const {
     auto end = onset_.value_or(records_.size() - 1);
     auto begin = end - std::min(end, recent_blocks * history_.block());
@@ -459,14 +475,16 @@ private:
                                       to_text(*to.message)));
   }
 
+  /// Describes at which steps the other nodes' gradients became abnormal.
   void add_spread(size_t position, finding& to) const {
     auto normal = history_.normal_before(position);
     std::set<int64_t> affected{*to.node};
     std::map<int64_t, std::vector<int64_t>> by_step;
     for (auto i = position; i < records_.size(); ++i)
-      if (const auto& x = records_[i]; excess_over(x, normal) > affected_factor
-                                       && affected.insert(x.node).second)
-        by_step[x.step].push_back(x.node);
+      if (const auto& record = records_[i];
+          excess_over(record, normal) > affected_factor
+          && affected.insert(record.node).second)
+        by_step[record.step].push_back(record.node);
     std::vector<std::string> parts;
     for (auto& [step, nodes] : by_step) {
       std::ranges::sort(nodes);
