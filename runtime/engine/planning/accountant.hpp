@@ -7,10 +7,10 @@
 
 namespace caps {
 
-/// Computes privacy losses with the Python library dp-accounting. One
-/// subprocess, started on first use, serves the whole process and remembers its
-/// answers. Thread-safe. The functions throw `missing_python_error` if the
-/// library is not installed.
+/// Computes the epsilon of differential privacy, for planning and for a run's
+/// reports. It asks the Python library dp-accounting, in one subprocess that
+/// starts on first use, and caches the answers. Thread-safe. The functions
+/// throw `missing_python_error` if the library is not installed.
 struct accountant {
   /// "rdp" or "pld".
   std::string method;

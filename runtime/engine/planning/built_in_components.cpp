@@ -10,8 +10,8 @@ namespace caps {
 namespace {
 
 template <class Factory>
-auto shared(registry<Factory> x) {
-  return std::make_shared<registry<Factory>>(std::move(x));
+auto shared(registry<Factory> entries) {
+  return std::make_shared<registry<Factory>>(std::move(entries));
 }
 
 } // namespace

@@ -9,15 +9,17 @@
 namespace caps {
 
 void plan_client_test_sets(run_plan& plan, const source_map& locations) {
-  const auto& x = plan.scenario;
-  if (!x.evaluation_per_client)
+  const auto& scenario = plan.scenario;
+  if (!scenario.evaluation_per_client)
     return;
   const auto& clients = plan.data.clients;
   auto& result = plan.client_tests;
-  if (x.client_holdout > 0) {
-    random_stream stream{static_cast<uint64_t>(x.seed), no_node, "holdout"};
-    result = {plan.data.train,
-              hold_out_per_client(plan.node_shards, x.client_holdout, stream)};
+  if (scenario.client_holdout > 0) {
+    random_stream stream{static_cast<uint64_t>(scenario.seed), no_node,
+                         "holdout"};
+    result
+      = {plan.data.train, hold_out_per_client(plan.node_shards,
+                                              scenario.client_holdout, stream)};
   } else {
     result
       = {plan.data.test, group_by_client(clients.test, clients.ids.size())};
@@ -26,7 +28,7 @@ void plan_client_test_sets(run_plan& plan, const source_map& locations) {
     throw input_error(fmt::format(
       "{}: evaluation.per_client: {}",
       locations.location("evaluation.per_client"),
-      x.client_holdout > 0
+      scenario.client_holdout > 0
         ? "no client has a sample to hold out, since each has only one"
         : "the test set has no client ids; set data.client_id, or hold out a "
           "part of each client's samples with evaluation.client_holdout"));

@@ -2,6 +2,9 @@
 
 #include "runtime/engine/planning/plan.hpp"
 
+// Plans `evaluation.per_client`, which scores the result on each client's own
+// test samples.
+
 namespace caps {
 
 /// Sets `plan.client_tests` if the scenario asks for per-client evaluation.

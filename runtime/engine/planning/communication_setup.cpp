@@ -36,7 +36,8 @@ graph complete_graph(int64_t nodes) {
   return built_in_topologies().at("full").factory()->make(nodes, unused);
 }
 
-/// Directed like a ring, so that an [[edge]] means the same in both.
+/// Returns the complete graph, marked as directed. A ring is directed too, so
+/// an [[edge]] entry means the same under both collectives.
 graph butterfly_graph(int64_t nodes) {
   auto result = complete_graph(nodes);
   result.directed = true;
@@ -56,6 +57,7 @@ graph connect_sites(const hierarchy& tree) {
   return result;
 }
 
+/// Returns the graph that the protocol dictates, or else that of [topology].
 graph build_topology(const scenario& scenario, const ring_layout& ring,
                      const source_map& locations) {
   if (auto sites = count_sites(scenario); sites > 0)
@@ -105,7 +107,8 @@ communication_mode resolve_mode(const scenario& scenario,
   for (auto mode : supported)
     if (names.emplace_back(mode_name(mode)) == scenario.mode)
       return mode;
-  // A ring has only one mode, and a compressor rules out "async".
+  // Suggest declaring the mode only if that can work: a ring has only one mode,
+  // and a compressor rules out "async".
   auto factory = scenario.protocol.factory();
   auto is_impossible
     = factory->forms_ring()
@@ -140,13 +143,13 @@ void require_two_way_edges(const graph& topology,
 exchange_plan make_exchange_plan(scenario& scenario, const graph& topology,
                                  const source_map& locations) {
   exchange_plan result;
-  auto each = locations.locate("communication.kind", [&] {
+  auto per_step = locations.locate("communication.kind", [&] {
     return scenario.communication.factory()->make(
       {topology.out, topology.directed, static_cast<uint64_t>(scenario.seed)});
   });
   auto factory = scenario.protocol.factory();
   result.schedule = locations.locate("protocol.local_steps", [&] {
-    return with_local_steps(std::move(each), factory->local_steps());
+    return with_local_steps(std::move(per_step), factory->local_steps());
   });
   if (factory->servers().servers == 0)
     result.mode = resolve_mode(scenario, factory->uses(result), locations);
@@ -175,6 +178,9 @@ std::pair<graph, exchange_plan>
 plan_communication(scenario& scenario, const source_map& locations) {
   auto factory = scenario.protocol.factory();
   exchange_plan communication;
+  // Servers and rings bring their own graph, so drop the keys that they do not
+  // use before building anything. For other protocols, the unused keys can
+  // depend on the finished exchange plan.
   if (factory->servers().servers > 0 || factory->forms_ring())
     reset_unused_keys(scenario, factory->uses(communication), locations);
   auto ring = plan_ring(scenario, locations);

@@ -2,11 +2,14 @@
 
 #include "runtime/engine/planning/plan.hpp"
 
+// Checks how a scenario's compressor combines with its protocol and optimizer.
+
 namespace caps {
 
-/// Derives `exchange_plan::may_defer_small_updates`. It is false if the outer
-/// optimizer may magnify a pseudo-gradient, as Adam does, and if clients are
-/// sampled, because a client may never have a later round.
+/// Whether a compressor may hold back small updates for a later round; see
+/// `exchange_plan::may_defer_small_updates`. It may not if the outer optimizer
+/// can magnify a small update, as Adam does. Nor may it if clients are sampled,
+/// because a client might never take part again.
 bool may_defer_small_updates(const run_plan& plan);
 
 /// Warns if `protocol.compressor` is known to lose accuracy with the protocol

@@ -21,11 +21,11 @@ namespace {
 
 /// Limits a step time, so that sums of nanoseconds do not overflow.
 constexpr double step_seconds_max = 1e5;
-/// Bytes per second; the same reason.
+/// In bytes per second. A lower rate could overflow these sums too.
 constexpr double memory_bandwidth_min = 1e6;
 
-bool lacks_measurement(const compute_model& x) {
-  return x.measure && x.measured_step_time.count() == 0;
+bool lacks_measurement(const compute_model& compute) {
+  return compute.measure && compute.measured_step_time.count() == 0;
 }
 
 /// The parameters that steps and memory traffic are charged for.
@@ -51,11 +51,11 @@ compute_model::duration step_time_of(double seconds) {
 /// and token, and a backward pass 4 (Kaplan et al., "Scaling laws for neural
 /// language models", 2020). A frozen parameter needs no gradient of its own,
 /// which saves 2.
-double flops_per_token(const scenario& x, double trained_parameters) {
-  if (x.target.flops_per_token > 0)
-    return x.target.flops_per_token;
+double flops_per_token(const scenario& scenario, double trained_parameters) {
+  if (scenario.target.flops_per_token > 0)
+    return scenario.target.flops_per_token;
   return 6 * trained_parameters
-         + 4 * static_cast<double>(frozen_parameters(x.target));
+         + 4 * static_cast<double>(frozen_parameters(scenario.target));
 }
 
 double flops_per_batch(const run_plan& plan) {
@@ -81,7 +81,9 @@ double parse_work_rate(std::string_view key, const std::string& text) {
   return result;
 }
 
-/// Returns the time per byte of the proxy, for work on the target at `rate`.
+/// Returns the seconds to charge per byte of the trained model, for work at
+/// `rate` bytes per second. If the target model is 1,000 times larger than the
+/// proxy model, each byte takes 1,000 times as long.
 double seconds_per_byte(const run_plan& plan, double rate) {
   if (plan.scenario.clock != "virtual")
     return 0;
@@ -90,8 +92,8 @@ double seconds_per_byte(const run_plan& plan, double rate) {
 }
 
 /// Returns the valid keys of `network.compression_rates`.
-std::vector<std::string> compressor_names(const scenario& x) {
-  std::set<std::string> names{charged_compressor(x)};
+std::vector<std::string> compressor_names(const scenario& scenario) {
+  std::set<std::string> names{charged_compressor(scenario)};
   auto compressors = all_stream_compressors();
   for (const auto& entry : compressors.entries())
     names.emplace(entry.name);
@@ -103,9 +105,9 @@ std::vector<std::string> compressor_names(const scenario& x) {
   return {names.begin(), names.end()};
 }
 
-void check_compression_rates(const scenario& x) {
-  const auto& costs = x.network.costs;
-  auto names = compressor_names(x);
+void check_compression_rates(const scenario& scenario) {
+  const auto& costs = scenario.network.costs;
+  auto names = compressor_names(scenario);
   auto table = parse_toml("rates = " + costs.compression_rates, "scenario");
   for (const auto& [name, rate] : *table["rates"].as_table()) {
     auto key = fmt::format("network.compression_rates.{}", name.str());
@@ -120,17 +122,18 @@ void check_compression_rates(const scenario& x) {
 }
 
 /// Returns the bytes per second of the scenario's compressor.
-double compression_rate(const scenario& x, const source_map& locations) {
-  const auto& costs = x.network.costs;
+double compression_rate(const scenario& scenario, const source_map& locations) {
+  const auto& costs = scenario.network.costs;
   if (costs.name() == "ideal")
     return unlimited;
   locations.locate("network.compression_rates",
-                   [&] { check_compression_rates(x); });
-  auto text = costs.compression_rate(charged_compressor(x));
+                   [&] { check_compression_rates(scenario); });
+  auto text = costs.compression_rate(charged_compressor(scenario));
   return text.empty() ? unlimited : parse_bandwidth(text);
 }
 
-/// Otherwise a comparison would favor the methods that compress.
+/// Warns if the host costs charge no time for the scenario's compressor,
+/// because a comparison would then favor the methods that compress.
 void warn_of_free_compression(run_plan& plan) {
   const auto& costs = plan.scenario.network.costs;
   if (costs.name() == "ideal" || plan.scenario.clock != "virtual")
@@ -143,8 +146,9 @@ void warn_of_free_compression(run_plan& plan) {
       costs.name(), name, name));
 }
 
-/// Mixed precision needs as much memory as float32: 8 bytes per parameter and 4
-/// per vector of optimizer state (Rajbhandari et al., "ZeRO", 2020,
+/// Warns if the target model's training state exceeds the smallest GPU memory
+/// of a node. Mixed precision needs as much as float32: 8 bytes per parameter
+/// and 4 per vector of optimizer state (Rajbhandari et al., "ZeRO", 2020,
 /// section 3.1).
 void warn_of_device_memory(run_plan& plan) {
   auto memory_of = [](const node_config& node) {
@@ -175,25 +179,28 @@ void warn_of_device_memory(run_plan& plan) {
 }
 
 /// Validates the keys of table `key`, and derives the other members.
-compute_model make_compute(compute_model x, const std::string& key,
+compute_model make_compute(compute_model compute, const std::string& key,
                            const run_plan& plan, const source_map& locations) {
-  locations.locate(key, [&] { x.check(); });
-  locations.locate(key + ".trace", [&] { x.read_trace(); });
-  x.peak_tflops = x.total_tflops();
+  locations.locate(key, [&] { compute.check(); });
+  locations.locate(key + ".trace", [&] { compute.read_trace(); });
+  compute.peak_tflops = compute.total_tflops();
   locations.locate(key + ".peak_tflops", [&] {
-    if (x.peak_tflops > 0 && plan.facts.has_model)
-      x.step_time = step_time_of((x.flops > 0 ? x.flops : flops_per_batch(plan))
-                                 / (x.peak_tflops * 1e12 * x.mfu));
+    if (compute.peak_tflops > 0 && plan.facts.has_model)
+      compute.step_time = step_time_of(
+        (compute.flops > 0 ? compute.flops : flops_per_batch(plan))
+        / (compute.peak_tflops * 1e12 * compute.mfu));
   });
-  if (x.measure)
-    x.step_time = x.measured_step_time;
-  x.seconds_per_byte = locations.locate(key + ".memory_bandwidth", [&] {
+  if (compute.measure)
+    compute.step_time = compute.measured_step_time;
+  compute.seconds_per_byte = locations.locate(key + ".memory_bandwidth", [&] {
     return seconds_per_byte(
-      plan, parse_work_rate("memory_bandwidth", x.memory_bandwidth));
+      plan, parse_work_rate("memory_bandwidth", compute.memory_bandwidth));
   });
-  return x;
+  return compute;
 }
 
+/// Times one gradient, and saves the result in each table of the scenario that
+/// sets `measure`.
 void measure_step_time(run_plan& plan, const source_map& locations) {
   if (plan.scenario.target.is_set())
     throw input_error("measure: would time the proxy, not the target; set "
@@ -204,9 +211,9 @@ void measure_step_time(run_plan& plan, const source_map& locations) {
   auto tensors = probe_tensors(plan);
   gradient_seconds(plan, tensors); // a first call may load or compile code
   auto time = step_time_of(gradient_seconds(plan, tensors));
-  auto save = [time](compute_model& x) {
-    if (lacks_measurement(x))
-      x.measured_step_time = time;
+  auto save = [time](compute_model& compute) {
+    if (lacks_measurement(compute))
+      compute.measured_step_time = time;
   };
   save(plan.scenario.compute);
   for (auto& own : plan.scenario.node_overrides)
@@ -250,17 +257,17 @@ struct node_pace {
   double pass = 0;
 };
 
-node_pace pace_of(compute_model node, const scenario& x,
+node_pace pace_of(compute_model node, const scenario& scenario,
                   const target_model& target, const std::string& key,
                   const source_map& locations) {
   constexpr double deviations = 4;
   constexpr double optimizer_passes = 7;
   auto parameters = static_cast<double>(target.layout.numel());
-  auto batches = static_cast<double>(x.accumulation_steps);
+  auto batches = static_cast<double>(scenario.accumulation_steps);
   auto mean = batches * to_seconds(node.step_time);
   if (node.total_tflops() > 0)
     mean = (node.flops > 0 ? batches * node.flops
-                           : flops_per_token(x, parameters)
+                           : flops_per_token(scenario, parameters)
                                * static_cast<double>(target.tokens_per_step))
            / (node.total_tflops() * 1e12 * node.mfu);
   auto spread = deviations * batches * to_seconds(node.step_time_std);
@@ -273,8 +280,8 @@ node_pace pace_of(compute_model node, const scenario& x,
   auto bandwidth = locations.locate(key + ".memory_bandwidth", [&] {
     return parse_bandwidth(node.memory_bandwidth);
   });
-  auto pass
-    = node.slowdown * parameters * (x.dtype == "float64" ? 8 : 4) / bandwidth;
+  auto pass = node.slowdown * parameters * (scenario.dtype == "float64" ? 8 : 4)
+              / bandwidth;
   auto step
     = node.slowdown * mean + to_seconds(node.delay) + optimizer_passes * pass;
   return {step,
@@ -285,13 +292,13 @@ node_pace pace_of(compute_model node, const scenario& x,
 
 } // namespace
 
-double straggler_seconds(const scenario& x, const target_model& target,
+double straggler_seconds(const scenario& scenario, const target_model& target,
                          int64_t steps, const source_map& locations) {
   // An update, compression, and the decompression of a message from each node.
-  auto passes = 12 + static_cast<double>(x.nodes);
-  auto all = pace_of(x.compute, x, target, "compute", locations);
-  for (size_t i = 0; i < x.node_overrides.size(); ++i) {
-    auto own = pace_of(x.node_overrides[i].compute, x, target,
+  auto passes = 12 + static_cast<double>(scenario.nodes);
+  auto all = pace_of(scenario.compute, scenario, target, "compute", locations);
+  for (size_t i = 0; i < scenario.node_overrides.size(); ++i) {
+    auto own = pace_of(scenario.node_overrides[i].compute, scenario, target,
                        fmt::format("node[{}]", i), locations);
     all = {std::min(all.shortest_step, own.shortest_step),
            std::max(all.longest_step, own.longest_step),
@@ -299,23 +306,23 @@ double straggler_seconds(const scenario& x, const target_model& target,
   }
   // A server may compress a reply for each node.
   auto compressed_bytes = 4 * static_cast<double>(target.layout.numel())
-                          * static_cast<double>(1 + x.nodes);
+                          * static_cast<double>(1 + scenario.nodes);
   return static_cast<double>(steps) * (all.longest_step - all.shortest_step)
          + passes * all.pass
-         + compressed_bytes / compression_rate(x, locations);
+         + compressed_bytes / compression_rate(scenario, locations);
 }
 
-std::string charged_compressor(const scenario& x) {
-  if (auto own = x.protocol.factory()->timing().compressor; !own.empty())
+std::string charged_compressor(const scenario& scenario) {
+  if (auto own = scenario.protocol.factory()->timing().compressor; !own.empty())
     return std::string{own};
-  auto name = protocol_choice(x, "compressor");
+  auto name = protocol_choice(scenario, "compressor");
   return name == "none" ? "" : name;
 }
 
-bool measures_step_time(const scenario& x) {
-  return x.clock == "virtual" && !x.protocol.factory()->program()
-         && (lacks_measurement(x.compute)
-             || std::ranges::any_of(x.node_overrides, lacks_measurement,
+bool measures_step_time(const scenario& scenario) {
+  return scenario.clock == "virtual" && !scenario.protocol.factory()->program()
+         && (lacks_measurement(scenario.compute)
+             || std::ranges::any_of(scenario.node_overrides, lacks_measurement,
                                     &node_override::compute));
 }
 
@@ -330,6 +337,8 @@ void plan_compute(run_plan& plan, const source_map& locations) {
       plan.nodes[i].compute = std::move(models[i]);
     else // a server or a site computes no gradients
       plan.nodes[i].compute.seconds_per_byte = common.seconds_per_byte;
+  // Memory passes and compression take time in proportion to the part of the
+  // target model that a node stands for.
   auto compression
     = seconds_per_byte(plan, compression_rate(plan.scenario, locations));
   const auto& projection = plan.training.projection;

@@ -5,11 +5,14 @@
 
 #include <string_view>
 
+// Derives how long each node's computations take on the virtual clock, from
+// [compute], [[node]] and [target].
+
 namespace caps {
 
-/// Whether a run of `x` would measure its step time, which then differs from
-/// run to run.
-bool measures_step_time(const scenario& x);
+/// Whether a run of `scenario` would measure its step time, which then differs
+/// from run to run.
+bool measures_step_time(const scenario& scenario);
 
 /// Sets the compute model of each node: derives step times from FLOPs, loads
 /// traces, and measures the step time if requested. A measurement becomes part
@@ -19,12 +22,12 @@ void plan_compute(run_plan& plan, const source_map& locations);
 
 /// Returns the key of `network.compression_rates` that applies to a scenario;
 /// empty if it compresses nothing.
-std::string charged_compressor(const scenario& x);
+std::string charged_compressor(const scenario& scenario);
 
 /// Estimates how far a node may fall behind the fastest one within `steps`
 /// steps of a target model and one exchange. Needs no data.
 /// @throws input_error with the source location of an invalid key
-double straggler_seconds(const scenario& x, const target_model& target,
+double straggler_seconds(const scenario& scenario, const target_model& target,
                          int64_t steps, const source_map& locations);
 
 /// Returns where the nodes' step times come from: "actual" on the real clock;

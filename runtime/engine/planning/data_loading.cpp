@@ -132,6 +132,7 @@ void check_data_loading(const run_plan& plan, const source_map& locations) {
     reject("membership.data", scenario.departed_data == "redistribute",
            "a stream cannot move to other nodes; use \"keep\"");
   }
+  // If an epoch has no known length, refuse every key that counts epochs.
   auto reason = why_epochs_are_unknown(train);
   if (reason.empty())
     return;

@@ -5,6 +5,9 @@
 #include <cstdint>
 #include <optional>
 
+// Derives the length of an epoch from the way a task loads its data: by index,
+// through its own sampler, or as a stream.
+
 namespace caps {
 
 /// Steps between evaluations and between snapshots, if the scenario sets none

@@ -8,8 +8,8 @@ namespace caps {
 
 struct run_plan;
 
-/// The periods of a run's recurring work: snapshots in
-/// `training_config::unit`, and the others in its `report_unit`.
+/// How often a run evaluates, writes checkpoints and takes snapshots. Snapshots
+/// count `training_config::unit`, and the other two count its `report_unit`.
 struct run_intervals {
   int64_t evaluation = 1;
   /// 0 if there are no periodic checkpoints.

@@ -32,7 +32,8 @@ void refuse(const scenario& scenario, const std::string& key,
   }
 }
 
-/// Only federated protocols count rounds, and they count no steps.
+/// Refuses or resets the keys that count in the wrong unit. Federated protocols
+/// count rounds, and all others count epochs or steps.
 void reset_other_units(scenario& scenario, const source_map& locations) {
   auto reset = [&](const char* key, int64_t& value, std::string_view advice) {
     refuse(scenario, key, locations, advice);
@@ -63,15 +64,15 @@ bool set_on_command_line(const source_map& locations, const std::string& key) {
 } // namespace
 
 void reject_overridden_keys(const loaded_scenario& loaded) {
-  const auto& x = loaded.scenario;
+  const auto& scenario = loaded.scenario;
   const auto& locations = loaded.locations;
   auto reject = [&](const std::string& key, std::string_view reason) {
     if (locations.changes(key) || set_on_command_line(locations, key))
       throw input_error(
         fmt::format("{}: {}: {}", locations.location(key), key, reason));
   };
-  for (size_t i = 0; i < x.faults.size(); ++i) {
-    const auto& entry = x.faults[i];
+  for (size_t i = 0; i < scenario.faults.size(); ++i) {
+    const auto& entry = scenario.faults[i];
     auto key = fmt::format("fault[{}].node", i);
     if (!entry.nodes.empty() || !entry.link.empty() || entry.kind == "heal")
       reject(
@@ -82,9 +83,9 @@ void reject_overridden_keys(const loaded_scenario& loaded) {
              fmt::format("cannot be combined with rate; write nodes = [{}]",
                          entry.node));
   }
-  if (!x.elastic && x.is_elastic())
+  if (!scenario.elastic && scenario.is_elastic())
     reject("membership.elastic",
-           x.availability.file.empty()
+           scenario.availability.file.empty()
              ? "cannot be false: a [[fault]] requires it"
              : "cannot be false: availability.file requires it");
 }
@@ -180,16 +181,20 @@ std::string how_to_declare(const scenario& scenario,
 }
 
 int64_t schedule_units(const run_plan& plan, schedule_unit unit) {
-  const auto& e = plan.training;
-  auto steps = e.steps_total();
-  if (e.steps == 0 && !e.protocol->servers().workers_update)
+  const auto& training = plan.training;
+  auto steps = training.steps_total();
+  // A server that applies each worker's gradient makes several updates per
+  // step.
+  if (training.steps == 0 && !training.protocol->servers().workers_update)
     for (const auto& node : plan.nodes)
-      steps = std::max(steps, e.steps_total() * node.updates_per_step);
+      steps = std::max(steps, training.steps_total() * node.updates_per_step);
   switch (unit) {
     case schedule_unit::epoch:
-      return (e.steps_total() + e.steps_per_epoch - 1) / e.steps_per_epoch;
+      return (training.steps_total() + training.steps_per_epoch - 1)
+             / training.steps_per_epoch;
     case schedule_unit::round:
-      return std::max<int64_t>(1, steps / e.communication.schedule->round());
+      return std::max<int64_t>(1, steps
+                                    / training.communication.schedule->round());
     case schedule_unit::percent:
       return percent_per_run;
     case schedule_unit::step:
@@ -261,18 +266,18 @@ void warn_of_idle_trace(const run_plan& plan, source_map& locations) {
 
 /// Warns if peers would time out in every exchange and use stale messages.
 void warn_of_late_messages(const run_plan& plan, source_map& locations) {
-  const auto& e = plan.training;
-  auto mode = e.communication.mode;
+  const auto& training = plan.training;
+  auto mode = training.communication.mode;
   auto trips = mode == communication_mode::async ? 2 : 1;
   auto on_link = plan.scenario.link.latency;
   auto on_network = plan.scenario.network.latency;
-  if (e.servers.empty() && mode != communication_mode::overlap
-      && trips * (on_link + on_network) > e.communication.timeout)
+  if (training.servers.empty() && mode != communication_mode::overlap
+      && trips * (on_link + on_network) > training.communication.timeout)
     locations.warn(on_network > on_link ? "network.latency" : "link.latency",
                    fmt::format("{} exceeds the communication timeout ({}), so "
                                "nodes stop waiting before messages arrive",
                                trips == 2 ? "a round trip" : "the latency",
-                               to_text(e.communication.timeout)));
+                               to_text(training.communication.timeout)));
 }
 
 /// Warns if several weight files would consist mostly of the same frozen
@@ -322,8 +327,8 @@ ineffective_network_keys(const run_plan& plan) {
                           "all hosts are in this site");
   if (!any_link([](const auto& x) { return x.capacity != unlimited; }))
     result.emplace_back("network.queueing", "no link has a limited bandwidth");
-  if (!has_latency && !any_link([](const auto& x) {
-        return x.packet_loss > 0 || x.connection_rate != unlimited;
+  if (!has_latency && !any_link([](const auto& link) {
+        return link.packet_loss > 0 || link.connection_rate != unlimited;
       }))
     for (auto key : {"network.congestion_control", "network.max_window",
                      "network.connections"})
@@ -333,7 +338,7 @@ ineffective_network_keys(const run_plan& plan) {
 
 /// Warns of values that the run limits or rounds.
 void find_clamped_keys(const run_plan& plan, source_map& locations) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   auto warn
     = [&](const std::string& key, bool clamped, const std::string& text) {
         if (clamped
@@ -343,67 +348,74 @@ void find_clamped_keys(const run_plan& plan, source_map& locations) {
   if (auto pass = longest_pass(plan)) {
     warn("training.batch_size",
          !plan.data.train->loading().has_batch_sampler
-           && x.batch_size > pass->samples,
+           && scenario.batch_size > pass->samples,
          fmt::format("is reduced: no node has more than {} samples",
                      pass->samples));
-    warn("training.accumulation_steps", x.accumulation_steps > pass->batches,
+    warn("training.accumulation_steps",
+         scenario.accumulation_steps > pass->batches,
          fmt::format("is reduced to the mini-batches per epoch ({})",
                      pass->batches));
   }
-  const auto& e = plan.training;
+  const auto& training = plan.training;
   auto never_reached
-    = e.times.has_duration()
+    = training.times.has_duration()
         ? fmt::format("is never reached: the run has {} intervals",
                       plan.facts.length.value_or(0))
-      : e.unit == progress_unit::round
-        ? fmt::format("is never reached: the run has {} rounds", e.length())
-      : x.steps > 0
-        ? fmt::format("is never reached: training.steps is {}", x.steps)
-        : fmt::format("is never reached: training.epochs is {}", x.epochs);
+      : training.unit == progress_unit::round
+        ? fmt::format("is never reached: the run has {} rounds",
+                      training.length())
+      : scenario.steps > 0
+        ? fmt::format("is never reached: training.steps is {}", scenario.steps)
+        : fmt::format("is never reached: training.epochs is {}",
+                      scenario.epochs);
   auto no_checkpoint
     = intervals_of(plan).checkpoint > plan.facts.length.value_or(count_max);
   auto unit_hint
-    = x.steps > 0 ? ", and this key counts epochs; use checkpoint.every_steps"
-                  : "";
+    = scenario.steps > 0
+        ? ", and this key counts epochs; use checkpoint.every_steps"
+        : "";
   warn("checkpoint.every", no_checkpoint, never_reached + unit_hint);
   warn("checkpoint.every_steps", no_checkpoint, never_reached);
   warn("checkpoint.tensors",
-       x.checkpoint_tensors != "all" && e.layout().frozen().empty(),
+       scenario.checkpoint_tensors != "all"
+         && training.layout().frozen().empty(),
        "has no effect: the model has no frozen tensors");
   warn("recording.snapshot_every_steps",
-       x.recording_every_steps > e.steps_total(), never_reached);
-  warn("protocol.final_sync", e.times.has_duration(),
+       scenario.recording_every_steps > training.steps_total(), never_reached);
+  warn("protocol.final_sync", training.times.has_duration(),
        "has no effect: training.duration discards an incomplete last round");
-  warn("protocol.shared_steps", e.times.has_duration(),
+  warn("protocol.shared_steps", training.times.has_duration(),
        "does not change the length: all workers train for training.duration");
-  warn("link.duplicate", x.clock == "real" && x.link.duplicate > 0,
+  warn("link.duplicate",
+       scenario.clock == "real" && scenario.link.duplicate > 0,
        "disables run snapshots on the real clock, so `resume` would restart "
        "from the beginning");
-  auto round = e.servers.empty() ? 1 : x.protocol.factory()->local_steps();
+  auto round
+    = training.servers.empty() ? 1 : scenario.protocol.factory()->local_steps();
   auto within_round
     = fmt::format("the server's model changes only once per round; use a "
                   "multiple of protocol.local_steps ({})",
                   round);
-  warn("evaluation.every_steps", x.evaluation_every_steps % round != 0,
+  warn("evaluation.every_steps", scenario.evaluation_every_steps % round != 0,
        within_round);
-  warn("checkpoint.every_steps", x.checkpoint_every_steps % round != 0,
+  warn("checkpoint.every_steps", scenario.checkpoint_every_steps % round != 0,
        within_round);
   warn("checkpoint.every",
-       e.unit == progress_unit::epoch
-         && x.checkpoint_every % x.evaluation_every != 0,
+       training.unit == progress_unit::epoch
+         && scenario.checkpoint_every % scenario.evaluation_every != 0,
        fmt::format("checkpoints are delayed until the next evaluation; use a "
                    "multiple of evaluation.every ({})",
-                   x.evaluation_every));
+                   scenario.evaluation_every));
   auto classes = plan.training.train_shape().classes;
   warn(
-    "evaluation.top_k", classes > 0 && x.evaluation_top_k >= classes,
+    "evaluation.top_k", classes > 0 && scenario.evaluation_top_k >= classes,
     fmt::format("every prediction counts as correct: the data has {} classes",
                 classes));
   warn("protocol.metric",
        locations.changes("protocol.metric") && !has_training_accuracy(plan),
        "training reports no accuracy, so it counts as 0; use \"loss\"");
-  auto min_workers = x.protocol.factory()->servers().min_workers;
-  warn("membership.min_nodes", x.min_nodes < min_workers,
+  auto min_workers = scenario.protocol.factory()->servers().min_workers;
+  warn("membership.min_nodes", scenario.min_nodes < min_workers,
        fmt::format("is raised to protocol.min_workers ({})", min_workers));
 }
 
@@ -459,84 +471,95 @@ void find_unused_defaults(const run_plan& plan, source_map& locations) {
 
 std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                                                source_map locations) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   auto warn_ineffective
     = [&](const std::string& key, bool is_idle, std::string_view reason) {
         if (is_idle)
           for (const auto& name : locations.changed_in(key))
             locations.warn(name, fmt::format("has no effect: {}", reason));
       };
+
+  // Communication.
   auto peers = plan.training.servers.empty();
-  auto never_waits = peers && x.mode == "overlap";
+  auto never_waits = peers && scenario.mode == "overlap";
   warn_ineffective("communication.max_missed", never_waits,
                    "nodes never wait with mode = \"overlap\"");
   warn_ineffective(
     "communication.dual_relaxation",
     !never_waits
-      || !x.protocol.factory()->uses(plan.training.communication).duals,
+      || !scenario.protocol.factory()->uses(plan.training.communication).duals,
     "only ADMM and PDMM with mode = \"overlap\" relax duals");
+
+  // Data, model and training.
   int64_t largest = 0;
   for (const auto& shard : plan.node_shards)
     largest = std::max(largest, static_cast<int64_t>(shard.size()));
-  warn_ineffective("data.samples_per_node", x.samples_per_node >= largest,
+  warn_ineffective("data.samples_per_node",
+                   scenario.samples_per_node >= largest,
                    fmt::format("the largest shard has {} samples", largest));
   auto weights = shard_weights(plan.training, plan.training.shard_sizes);
   warn_ineffective("protocol.weighting",
                    !peers && plan.facts.has_model && !plan.training.shared
                      && !plan.data.train->loading().has_unknown_sizes()
-                     && protocol_choice(x, "weighting") != "count"
-                     && x.privacy.level != "client"
+                     && protocol_choice(scenario, "weighting") != "count"
+                     && scenario.privacy.level != "client"
                      && std::ranges::min(weights) == std::ranges::max(weights),
                    "all shards already have the same weight");
   warn_ineffective("data.fit_on_validation", plan.validation_samples.empty(),
                    "there is no validation split");
-  warn_ineffective("partition", reads_node_files(x),
+  warn_ineffective("partition", reads_node_files(scenario),
                    "data.node_path provides the data of each node");
   warn_ineffective("partition", !plan.data.clients.train.empty(),
                    "data.client_id assigns the samples to the nodes");
-  warn_ineffective("data.path", !x.data.factory()->reads_files(),
+  warn_ineffective("data.path", !scenario.data.factory()->reads_files(),
                    "the dataset is synthetic");
-  auto scores_holdout = plan.result.are_personal && x.client_holdout > 0;
+  auto scores_holdout = plan.result.are_personal && scenario.client_holdout > 0;
   if (plan.data.test && !scores_holdout)
     warn_ineffective(
-      "evaluation.test_samples", x.test_samples >= plan.data.test->size(),
+      "evaluation.test_samples",
+      scenario.test_samples >= plan.data.test->size(),
       fmt::format("there are {} test samples", plan.data.test->size()));
   auto has_start
-    = x.task.python.empty() && plan.training.start_weights.defined();
+    = scenario.task.python.empty() && plan.training.start_weights.defined();
   auto preset = "the initial weights are loaded from a file";
   warn_ineffective("model.initialization", has_start, preset);
   warn_ineffective("model.shared_init", has_start, preset);
   warn_ineffective("evaluation.top_k", plan.training.train_shape().classes == 0,
                    "the data has no classes");
   warn_ineffective("model.initialization",
-                   !has_start && x.model.name() == "gpt",
+                   !has_start && scenario.model.name() == "gpt",
                    "gpt has its own initialization");
   warn_ineffective("lr_schedule.unit",
                    plan.training.unit == progress_unit::round
                      && !plan.training.times.has_duration(),
                    "the schedule of a federated run counts rounds");
-  warn_ineffective("training.drop_last", x.batch_size <= 1,
+  warn_ineffective("training.drop_last", scenario.batch_size <= 1,
                    "every batch is complete");
-  auto level = fmt::format("level is \"{}\"", x.recording);
-  warn_ineffective("recording.budget", x.recording == "off", level);
+
+  // Recording.
+  auto level = fmt::format("level is \"{}\"", scenario.recording);
+  warn_ineffective("recording.budget", scenario.recording == "off", level);
   for (auto key :
        {"recording.snapshot_every", "recording.snapshot_steps",
         "recording.snapshots_per_epoch", "recording.snapshot_every_steps"})
-    warn_ineffective(key, x.recording == "off" || x.recording == "metrics",
-                     level);
+    warn_ineffective(
+      key, scenario.recording == "off" || scenario.recording == "metrics",
+      level);
+
+  // Compute and network.
   for (std::string key : {"step_time", "step_time_std", "gpu", "peak_tflops",
                           "measure", "memory_bandwidth"}) {
-    auto real = x.clock == "real";
+    auto real = scenario.clock == "real";
     auto reason = "the real clock uses the actual compute time";
     warn_ineffective("compute." + key, real, reason);
-    for (size_t i = 0; i < x.node_overrides.size(); ++i)
+    for (size_t i = 0; i < scenario.node_overrides.size(); ++i)
       warn_ineffective(fmt::format("node[{}].{}", i, key), real, reason);
   }
-  for (size_t i = 0; i < x.link_overrides.size(); ++i)
+  for (size_t i = 0; i < scenario.link_overrides.size(); ++i)
     warn_ineffective(fmt::format("edge[{}].bidirectional", i),
                      plan.topology.directed, "the topology is directed");
   warn_ineffective("network.compression_rates",
-                   x.clock == "real" || !plan.facts.has_model,
+                   scenario.clock == "real" || !plan.facts.has_model,
                    "only the simulator's own compressors take this time");
   for (const auto& [key, why] : ineffective_network_keys(plan))
     warn_ineffective(key, true, why);
@@ -548,20 +571,23 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                      "the ids are already in this order");
     warn_ineffective("protocol.ring_order",
                      !std::ranges::is_sorted(ring.positions)
-                       && !ring.sites.empty() && x.network.matrix.empty(),
+                       && !ring.sites.empty()
+                       && scenario.network.matrix.empty(),
                      "only network.matrix could order the sites");
     warn_ineffective("protocol.allreduce",
                      std::ranges::all_of(plan.topology.out, has_one_edge),
                      "it needs at least two sites or hosts, and several nodes "
                      "in one of them");
   }
+
+  // Settings that have an effect, but probably not the intended one.
   warn_of_lossy_links(plan, locations);
   warn_of_idle_trace(plan, locations);
   warn_of_late_messages(plan, locations);
   warn_of_frozen_copies(plan, locations);
   warn_of_link_backlog(plan, locations);
   warn_unreached_milestones(plan, locations);
-  auto round = x.protocol.factory()->local_steps();
+  auto round = scenario.protocol.factory()->local_steps();
   auto steps = most_steps(plan);
   if (peers && round > steps)
     locations.warn(

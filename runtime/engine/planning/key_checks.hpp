@@ -14,10 +14,10 @@ namespace caps {
 
 struct run_plan;
 
-/// Handles non-default keys that the protocol does not use. They are reset if
-/// the protocol was selected with higher precedence than the file that sets
-/// them.
-/// @throws input_error for any other such key
+/// Refuses or resets the non-default keys that the protocol does not use. A key
+/// is reset if the protocol was chosen with higher precedence than the key, so
+/// `--set protocol.name=fedavg` works on a file that has a [topology].
+/// @throws input_error for any other unused key
 void reset_unused_keys(scenario& scenario, const used_settings& used,
                        const source_map& locations);
 
@@ -38,8 +38,8 @@ std::string protocol_choice(const scenario& scenario, std::string_view key);
 compressor_traits compression_of(const scenario& scenario,
                                  const source_map& locations);
 
-/// Tells the protocol's author, in its language, which line declares a Boolean
-/// capability of `protocol_factory`.
+/// Returns advice for an error message: the line of C++ or Python with which a
+/// protocol declares the Boolean `capability` of `protocol_factory`.
 std::string how_to_declare(const scenario& scenario,
                            std::string_view capability);
 

@@ -61,8 +61,9 @@ bool has_image_files(const std::string& folder) {
   for (int i = 0;
        i < entries_max && !failure && entry != std::filesystem::end(entry);
        ++i, entry.increment(failure))
-    for (std::string_view x : {".jpg", ".jpeg", ".png", ".bmp", ".webp"})
-      if (std::ranges::equal(entry->path().extension().string(), x, {}, lower))
+    for (std::string_view suffix : {".jpg", ".jpeg", ".png", ".bmp", ".webp"})
+      if (std::ranges::equal(entry->path().extension().string(), suffix, {},
+                             lower))
         return true;
   return false;
 }
@@ -102,8 +103,9 @@ dataset_pair load_scenario_data(const scenario& scenario,
   });
 }
 
-/// A layer does not know which keys have given it its size, so errors list
-/// them.
+/// Builds a built-in model. An error lists the keys of [model] that the
+/// scenario sets, because the failing layer does not know which of them gave it
+/// its size.
 std::shared_ptr<const net> make_net(const scenario& scenario,
                                     const data_shape& shape,
                                     const source_map& locations) {
@@ -178,15 +180,19 @@ at::Tensor common_weights(const scenario& scenario, const task& model) {
 
 } // namespace
 
-held_out validation_split(const scenario& x, int64_t size) {
-  random_stream stream{static_cast<uint64_t>(x.seed), no_node, "validation"};
-  return x.folds > 0 ? hold_out_fold(size, x.folds, x.fold, stream)
-                     : hold_out(size, x.validation, stream);
+held_out validation_split(const scenario& scenario, int64_t size) {
+  random_stream stream{static_cast<uint64_t>(scenario.seed), no_node,
+                       "validation"};
+  return scenario.folds > 0
+           ? hold_out_fold(size, scenario.folds, scenario.fold, stream)
+           : hold_out(size, scenario.validation, stream);
 }
 
 loaded_task load_task(const scenario& scenario, const source_map& locations) {
   check_private_data_keys(scenario, locations);
   auto result = load_whole_task(scenario, locations);
+  // Apply `model.tensors`. A checkpoint without the frozen parameters is loaded
+  // last, once it is known which parameters are frozen.
   auto saved_start
     = omits_frozen_parameters(scenario.init_from) ? scenario.init_from : "";
   if (scenario.tensors == "{}" && saved_start.empty())

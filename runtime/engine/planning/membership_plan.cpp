@@ -44,8 +44,8 @@ std::chrono::nanoseconds parse_fault_interval(const std::string& rate) {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(gap);
 }
 
-std::vector<int64_t> nodes_of(const node_fault& x) {
-  return x.nodes.empty() ? std::vector{x.node} : x.nodes;
+std::vector<int64_t> nodes_of(const node_fault& declared) {
+  return declared.nodes.empty() ? std::vector{declared.node} : declared.nodes;
 }
 
 byzantine_attack attack_of(const node_fault& fault) {
@@ -73,6 +73,8 @@ void add_attack(node_config& node, std::chrono::nanoseconds at,
                   node.id, to_text(at)));
 }
 
+/// Validates the [[fault]] entries and converts them for the actors. Errors
+/// name the entry's place in the scenario.
 class fault_reader {
 public:
   fault_reader(const run_plan& plan, const source_map& locations)
@@ -89,14 +91,14 @@ public:
   /// Byzantine faults do not change membership: each node applies its own.
   void read_attacks(std::vector<node_config>& nodes) {
     for (number_ = 0; number_ < plan_.scenario.faults.size(); ++number_) {
-      const auto& x = entry();
-      if (!x.is_byzantine())
+      const auto& declared = entry();
+      if (!declared.is_byzantine())
         continue;
-      auto attack = at_key("attack", [&] { return attack_of(x); });
-      auto key = x.nodes.empty() ? "node" : "nodes";
-      for (auto id : nodes_of(x))
+      auto attack = at_key("attack", [&] { return attack_of(declared); });
+      auto key = declared.nodes.empty() ? "node" : "nodes";
+      for (auto id : nodes_of(declared))
         at_key(key, [&] {
-          add_attack(nodes[static_cast<size_t>(checked(id, key))], x.at,
+          add_attack(nodes[static_cast<size_t>(checked(id, key))], declared.at,
                      attack);
         });
     }
@@ -120,29 +122,29 @@ private:
   }
 
   fault read_one() {
-    const auto& x = entry();
+    const auto& declared = entry();
     fault result;
-    result.kind = fault_kind_of(x.kind);
-    result.at = x.at;
+    result.kind = fault_kind_of(declared.kind);
+    result.at = declared.at;
     at_key("nodes", [&] {
-      for (auto node : x.nodes)
+      for (auto node : declared.nodes)
         result.nodes.push_back(checked(node, "nodes"));
     });
-    read_edge(x, result);
-    if (result.nodes.empty() && !result.edge && x.rate.empty()
+    read_edge(declared, result);
+    if (result.nodes.empty() && !result.edge && declared.rate.empty()
         && result.kind != fault_kind::heal)
-      at_key("node", [&] { result.nodes = {checked(x.node, "node")}; });
-    if (x.duration.count() > 0)
-      result.lasts = x.duration;
+      at_key("node", [&] { result.nodes = {checked(declared.node, "node")}; });
+    if (declared.duration.count() > 0)
+      result.lasts = declared.duration;
     else if (result.kind == fault_kind::restart
              || result.kind == fault_kind::pause)
       at_key("kind", [&] {
         throw input_error(fmt::format("fault: a {} requires a duration; add, "
                                       "for example, duration = \"1s\"",
-                                      x.kind));
+                                      declared.kind));
       });
-    if (!x.rate.empty())
-      at_key("rate", [&] { result.gap = parse_fault_interval(x.rate); });
+    if (!declared.rate.empty())
+      at_key("rate", [&] { result.gap = parse_fault_interval(declared.rate); });
     // Random faults without a node list apply to all training nodes.
     if (result.gap && result.nodes.empty())
       for (int64_t node = 0; node < plan_.scenario.nodes; ++node)
@@ -150,15 +152,16 @@ private:
     return result;
   }
 
-  void read_edge(const node_fault& x, fault& result) {
-    if (x.link.empty())
+  void read_edge(const node_fault& declared, fault& result) {
+    if (declared.link.empty())
       return;
     at_key("link", [&] {
-      if (x.link.size() != 2)
+      if (declared.link.size() != 2)
         throw input_error(fmt::format(
-          "fault.link: expected two node ids, got {}", x.link.size()));
-      result.edge = {checked(x.link[0], "link"), checked(x.link[1], "link")};
-      if (!x.nodes.empty())
+          "fault.link: expected two node ids, got {}", declared.link.size()));
+      result.edge = {checked(declared.link[0], "link"),
+                     checked(declared.link[1], "link")};
+      if (!declared.nodes.empty())
         throw input_error(
           "fault.link: set either nodes or link for a partition, not both");
     });
@@ -172,10 +175,10 @@ private:
 /// Schedules crashes under static membership.
 void set_crashes(const std::vector<fault>& faults,
                  std::vector<node_config>& nodes) {
-  for (const auto& x : faults)
-    for (auto id : x.nodes) {
+  for (const auto& scheduled : faults)
+    for (auto id : scheduled.nodes) {
       auto& crash = nodes[static_cast<size_t>(id)].crash_at;
-      crash = crash ? std::min(*crash, x.at) : x.at;
+      crash = crash ? std::min(*crash, scheduled.at) : scheduled.at;
     }
 }
 
@@ -239,17 +242,17 @@ void exclude_late_joiners(const membership_rules& rules,
   if (rules.absent.empty())
     return;
   std::set<node_id> live_nodes;
-  for (const auto& x : nodes)
-    if (!rules.absent.contains(x.id))
-      live_nodes.insert(x.id);
+  for (const auto& config : nodes)
+    if (!rules.absent.contains(config.id))
+      live_nodes.insert(config.id);
   auto edges = edges_among(rules.graph, live_nodes,
                            [](node_id, node_id) { return false; });
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto& own = nodes[i];
     own.absent = rules.absent.contains(own.id);
     own.in_neighbors.clear();
-    for (const auto& x : edges[i].in)
-      own.in_neighbors.push_back({x.id, x.weight});
+    for (const auto& sender : edges[i].in)
+      own.in_neighbors.push_back({sender.id, sender.weight});
     own.out_neighbors = edges[i].out;
     own.self_weight = edges[i].self_weight;
   }
@@ -276,8 +279,8 @@ void add_availability(const scenario& scenario, const source_map& locations,
     return scenario.availability.read(scenario.nodes);
   });
   std::set<int64_t> traced;
-  for (const auto& y : absences)
-    traced.insert(y.nodes.front());
+  for (const auto& absence : absences)
+    traced.insert(absence.nodes.front());
   for (size_t i = 0; i < scenario.faults.size(); ++i)
     for (auto id : nodes_of(scenario.faults[i]))
       if (scenario.faults[i].kind == "join" && traced.contains(id))
@@ -309,75 +312,81 @@ make_resharding_data(const run_plan& plan) {
 } // namespace
 
 void default_to_elastic_membership(loaded_scenario& loaded) {
-  auto& [x, locations] = loaded;
-  if (x.is_elastic() || locations.is_set("membership.elastic"))
+  auto& [scenario, locations] = loaded;
+  if (scenario.is_elastic() || locations.is_set("membership.elastic"))
     return;
-  if (auto reason = obstacle_to_elasticity(x); !reason.empty()) {
+  if (auto reason = obstacle_to_elasticity(scenario); !reason.empty()) {
     locations.warn(
       fmt::format("membership.elastic: defaults to false, so a lost "
                   "process cannot rejoin, because {}",
                   reason));
     return;
   }
-  x.elastic = true;
+  scenario.elastic = true;
   // The adaptive timeout would evict processes that fixed membership waits for.
   if (!locations.is_set("membership.failure_timeout"))
-    x.failure_timeout = to_text(std::chrono::nanoseconds{heartbeat::limit});
+    scenario.failure_timeout
+      = to_text(std::chrono::nanoseconds{heartbeat::limit});
 }
 
 void plan_membership(run_plan& plan, const source_map& locations) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   fault_reader reader{plan, locations};
   auto faults = reader.read();
   reader.read_attacks(plan.nodes);
-  if (std::ranges::none_of(
-        plan.nodes, [](const node_config& y) { return y.attacks.empty(); }))
+  if (std::ranges::none_of(plan.nodes, [](const node_config& config) {
+        return config.attacks.empty();
+      }))
     throw input_error(
       locations.location("fault[0]")
       + ": fault: all nodes are Byzantine, so none would report a model");
-  if (!x.is_elastic()) {
+  if (!scenario.is_elastic()) {
     reject_elastic_keys(locations);
     set_crashes(faults, plan.nodes);
     return;
   }
-  reject_large_views(x, locations);
-  reject_static_weights(x, locations);
+
+  // Elastic membership: collect the rules by which the membership actor
+  // rebuilds the graph and its mixing weights for each view.
+  reject_large_views(scenario, locations);
+  reject_static_weights(scenario, locations);
   reject_joining_servers(plan, locations);
-  add_availability(x, locations, faults);
+  add_availability(scenario, locations, faults);
   auto rules = std::make_shared<membership_rules>();
   auto peers = plan.training.servers.empty();
   auto uses_all_edges = plan.training.communication.schedule->uses_all_edges();
   rules->graph = {plan.topology.out,
                   plan.topology.in(),
                   plan.topology.directed,
-                  x.mixing == "uniform",
-                  x.lazy,
-                  x.heals && peers && uses_all_edges,
-                  x.protocol.factory()->forms_ring(),
+                  scenario.mixing == "uniform",
+                  scenario.lazy,
+                  scenario.heals && peers && uses_all_edges,
+                  scenario.protocol.factory()->forms_ring(),
                   plan.training.communication.ring};
   locations.locate("membership.heal", [&] {
-    if (rules->graph.ring && !x.heals)
+    if (rules->graph.ring && !scenario.heals)
       throw input_error("membership.heal: cannot be false, because ring "
                         "all-reduce needs a closed ring; remove this key");
   });
-  for (const auto& y : faults)
-    if (y.starts_offline())
-      rules->absent.insert(y.nodes.begin(), y.nodes.end());
+  for (const auto& scheduled : faults)
+    if (scheduled.starts_offline())
+      rules->absent.insert(scheduled.nodes.begin(), scheduled.nodes.end());
   locations.locate("membership.min_nodes", [&] {
-    if (x.min_nodes > x.nodes - static_cast<int64_t>(rules->absent.size()))
+    if (scenario.min_nodes
+        > scenario.nodes - static_cast<int64_t>(rules->absent.size()))
       throw input_error(fmt::format(
         "membership.min_nodes: exceeds the {} nodes that the run starts with",
-        x.nodes - static_cast<int64_t>(rules->absent.size())));
+        scenario.nodes - static_cast<int64_t>(rules->absent.size())));
   });
   rules->faults = std::move(faults);
-  rules->adaptive = x.failure_timeout == "adaptive";
+  rules->adaptive = scenario.failure_timeout == "adaptive";
   if (!rules->adaptive)
     locations.locate("membership.failure_timeout", [&] {
-      rules->deadline = parse_duration(x.failure_timeout);
+      rules->deadline = parse_duration(scenario.failure_timeout);
     });
-  rules->min_nodes
-    = std::max(x.min_nodes, x.protocol.factory()->servers().min_workers);
-  rules->restore_own_state = x.state_from == "file";
+  rules->min_nodes = std::max(
+    scenario.min_nodes, scenario.protocol.factory()->servers().min_workers);
+  rules->restore_own_state = scenario.state_from == "file";
   locations.locate("membership.state_from", [&] {
     if (rules->restore_own_state && !peers)
       throw input_error(
@@ -386,7 +395,7 @@ void plan_membership(run_plan& plan, const source_map& locations) {
   });
   exclude_late_joiners(*rules, plan.nodes);
   plan.training.is_elastic = true;
-  if (x.departed_data == "redistribute")
+  if (scenario.departed_data == "redistribute")
     plan.training.shared = make_resharding_data(plan);
   plan.membership = std::move(rules);
 }

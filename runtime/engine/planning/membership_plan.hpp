@@ -2,6 +2,11 @@
 
 #include "runtime/engine/planning/plan.hpp"
 
+// Plans which nodes take part in a run and when they fail. With fixed
+// membership, a crashed node is gone for good. With elastic membership, nodes
+// may also leave, join and restart, and each change makes a new membership
+// view.
+
 namespace caps {
 
 /// Makes the membership of a multi-process run elastic, unless the scenario

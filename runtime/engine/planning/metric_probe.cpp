@@ -111,6 +111,8 @@ metric_selection select_metrics(const scenario& scenario,
     result.declare(name, higher_is_better);
   if (scenario.evaluation_mode != "auto")
     result.declare(result.name, scenario.evaluation_mode == "max");
+  // `stopping.mode` counts only if nothing above has given its metric a
+  // direction.
   auto monitored = stopping_config{scenario.stopping, result}.objective({});
   if (monitored.higher_is_better.has_value()
       && !result.objective(monitored.name).higher_is_better.has_value())

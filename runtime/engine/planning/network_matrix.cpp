@@ -43,12 +43,12 @@ double parse_packet_loss(const std::string& text) {
 void check_matrix_header(const std::vector<std::string>& header) {
   auto count
     = [&](std::string_view x) { return std::ranges::count(header, x); };
-  for (const auto& x : header) {
-    if (std::ranges::count(matrix_columns, x) == 0)
-      throw input_error(
-        fmt::format("unknown column '{}'; known: {}", x, join(matrix_columns)));
-    if (count(x) > 1)
-      throw input_error(fmt::format("column '{}' occurs twice", x));
+  for (const auto& column : header) {
+    if (std::ranges::count(matrix_columns, column) == 0)
+      throw input_error(fmt::format("unknown column '{}'; known: {}", column,
+                                    join(matrix_columns)));
+    if (count(column) > 1)
+      throw input_error(fmt::format("column '{}' occurs twice", column));
   }
   if (count("from") == 0 || count("to") == 0 || header.size() < 3)
     throw input_error("expected a header such as from,to,latency,bandwidth");
@@ -62,10 +62,10 @@ public:
   matrix_parser(const network_options& options,
                 const network_description& network)
     : options_(options), defaults_(network.paths.front()) {
-    for (const auto& x : network.hosts)
-      hosts_.insert(x.name);
-    for (const auto& x : network.sites)
-      sites_.insert(x.name);
+    for (const auto& host : network.hosts)
+      hosts_.insert(host.name);
+    for (const auto& site : network.sites)
+      sites_.insert(site.name);
   }
 
   void add(const std::vector<std::string>& fields, int64_t line) {
@@ -166,8 +166,9 @@ std::map<std::string, int64_t> first_lines(const matrix_rows& rows) {
   return result;
 }
 
-/// A host's place is its site, unless the matrix names the host or it has no
-/// site.
+/// Assigns each host a place, which is a row and column of the matrix. The
+/// place is the host's site, unless the matrix names the host itself or the
+/// host has no site.
 void assign_places(const std::map<std::string, int64_t>& named,
                    network_description& network) {
   std::map<std::string, size_t> index;
@@ -196,6 +197,7 @@ void apply_network_matrix(const network_options& options,
       throw input_error(fmt::format("{}:{}: all hosts of site '{}' have their "
                                     "own rows; remove the site's rows",
                                     file, line, name));
+  // Fill the square table of paths. A missing direction takes the reverse row.
   auto defaults = network.paths.front();
   network.paths.clear();
   for (const auto& from : network.places)
@@ -215,11 +217,11 @@ void apply_network_matrix(const network_options& options,
     }
 }
 
-std::chrono::nanoseconds checked_delay(std::chrono::nanoseconds x) {
-  if (x > std::chrono::hours{24})
+std::chrono::nanoseconds checked_delay(std::chrono::nanoseconds delay) {
+  if (delay > std::chrono::hours{24})
     throw input_error(
-      fmt::format("{} exceeds the maximum of one day", to_text(x)));
-  return x;
+      fmt::format("{} exceeds the maximum of one day", to_text(delay)));
+  return delay;
 }
 
 } // namespace caps

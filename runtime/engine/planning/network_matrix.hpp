@@ -20,8 +20,8 @@ namespace caps {
 void apply_network_matrix(const network_options& options,
                           network_description& network);
 
-/// Returns `x`.
+/// Returns `delay`.
 /// @throws input_error if it exceeds one day, which keeps sums from overflowing
-std::chrono::nanoseconds checked_delay(std::chrono::nanoseconds x);
+std::chrono::nanoseconds checked_delay(std::chrono::nanoseconds delay);
 
 } // namespace caps

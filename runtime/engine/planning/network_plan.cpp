@@ -64,9 +64,9 @@ private:
     }
   }
 
-  std::chrono::nanoseconds delay(std::chrono::nanoseconds x,
+  std::chrono::nanoseconds delay(std::chrono::nanoseconds value,
                                  const std::string& key) const {
-    return checked(key, [&] { return checked_delay(x); });
+    return checked(key, [&] { return checked_delay(value); });
   }
 
   double rate(const std::string& text, const std::string& key) const {
@@ -92,11 +92,11 @@ private:
                        known->second, locations_.location(known->second)));
   }
 
-  void add_site(const site_options& x, const std::string& table) {
-    if (x.name.empty())
+  void add_site(const site_options& site, const std::string& table) {
+    if (site.name.empty())
       fail(table + ".name", "a site needs a name");
-    reserve_name(x.name, table);
-    result_.sites.push_back({x.name, access_link_of(x.link, table)});
+    reserve_name(site.name, table);
+    result_.sites.push_back({site.name, access_link_of(site.link, table)});
   }
 
   void add_host(const host_options& options, const std::string& table) {
@@ -145,6 +145,7 @@ private:
                          result_.sites[i].name));
   }
 
+  /// Gives each node without a [[host]] a host of its own, named after its id.
   void add_remaining_hosts() {
     for (size_t id = 0; id < result_.host_of_node.size(); ++id) {
       if (result_.host_of_node[id] != unplaced)

@@ -14,8 +14,10 @@ namespace caps {
 
 namespace {
 
-/// A node accounts only for its own steps, and test metrics have no noise. The
-/// worker of a Python task checks its datasets itself.
+/// Refuses a private run in which two nodes, or a node and the test set, have
+/// the same data. Epsilon would not cover that, because each node accounts only
+/// for its own steps and test metrics have no noise. A Python executor checks
+/// the datasets of its task itself.
 void check_distinct_files(const run_plan& plan,
                           std::span<const node_id> nodes) {
   std::map<uint64_t, node_id> owners;
@@ -43,8 +45,8 @@ void check_distinct_files(const run_plan& plan,
 
 } // namespace
 
-bool reads_node_files(const scenario& x) {
-  return x.task.python.empty() && !x.node_path.empty();
+bool reads_node_files(const scenario& scenario) {
+  return scenario.task.python.empty() && !scenario.node_path.empty();
 }
 
 void check_private_data_keys(const scenario& scenario,

@@ -13,7 +13,7 @@
 namespace caps {
 
 /// Whether the built-in reader loads the files of `data.node_path`.
-bool reads_node_files(const scenario& x);
+bool reads_node_files(const scenario& scenario);
 
 /// Rejects keys that are inconsistent with private data or that would move
 /// samples between hosts.

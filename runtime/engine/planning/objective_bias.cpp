@@ -284,6 +284,7 @@ std::string speed_bias(const run_plan& plan, const objective_traits& declared) {
   if (awaits_replies && factory.uses(communication).communication)
     return "the ends of an edge do not average equally often in the mode "
            "\"async\"; set communication.mode = \"sync\"";
+  // Compare the times between two contributions of each node.
   std::vector<double> periods;
   for (const auto& node : plan.nodes) {
     if (!node.duties.has_data)
@@ -332,8 +333,8 @@ std::string option_bias(const run_plan& plan) {
   return {};
 }
 
-/// Neighbors that clip take the median of their buffers. That of two is the
-/// mean.
+/// Under centered clipping, neighbors take the median of their buffers. That is
+/// unbiased only for pairs, because the median of two values is their mean.
 std::string buffer_median_bias(const run_plan& plan) {
   if (protocol_choice(plan.scenario, "aggregation") != "centered_clipping")
     return {};
@@ -350,7 +351,8 @@ std::string buffer_median_bias(const run_plan& plan) {
          "protocol.aggregation = \"mean\"";
 }
 
-/// Buffers move once per batch, whatever the batch's weight in the objective.
+/// Buffers such as running statistics are updated once per batch, regardless of
+/// that batch's weight in the objective.
 std::string batch_bias(const run_plan& plan, const objective_traits& declared) {
   const auto& sizes = plan.training.shard_sizes;
   auto smallest = std::ranges::min(sizes);
@@ -400,6 +402,7 @@ void warn_of_biased_objective(run_plan& plan) {
     return;
   }
   auto is_biased = warn("", graph_bias(plan, declared->parameters));
+  // The remaining causes matter only if the nodes' data differ.
   if (has_iid_shards(plan))
     return;
   for (const auto& bias :
@@ -407,6 +410,8 @@ void warn_of_biased_objective(run_plan& plan) {
         declared->favors_fast_nodes ? speed_bias(plan, *declared)
                                     : std::string{}})
     is_biased = warn(" on non-IID data", bias) || is_biased;
+  // Buffers are averaged by other rules than the parameters, so they can be
+  // biased on their own.
   if (is_biased || plan.training.layout().averaged_numel() == 0)
     return;
   auto are_mixed = declared->buffers == graph_factor::mixing;

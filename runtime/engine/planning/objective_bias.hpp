@@ -2,7 +2,9 @@
 
 #include "runtime/engine/planning/plan.hpp"
 
-// Compares a run with its protocol's `objective_traits`.
+// Warns if a run would minimize another loss than its protocol declares in
+// `objective_traits`. For example, mixing weights that are not doubly
+// stochastic make the data of some nodes count more than that of others.
 
 namespace caps {
 
@@ -10,7 +12,9 @@ namespace caps {
 /// nodes then hardly change the minimizer.
 bool has_iid_shards(const run_plan& plan);
 
-/// Derives `exchange_plan::has_equal_self_weights`, once membership is planned.
+/// Whether all nodes give their own model the same mixing weight, and none is
+/// absent or scheduled to crash; see `exchange_plan::has_equal_self_weights`.
+/// @pre membership is planned
 bool has_equal_self_weights(const run_plan& plan);
 
 /// Warns if the graph, the speeds of the nodes or an option make the parameters

@@ -38,13 +38,13 @@ void replace_table(run_plan& plan, const std::string& table,
   choice.reset();
 }
 
-void require_one_slice(const run_plan& plan, const task_optimizer& x,
+void require_one_slice(const run_plan& plan, const task_optimizer& source,
                        const source_map& locations) {
-  if (x.couples_tensors && plan.training.servers.size() > 1)
+  if (source.couples_tensors && plan.training.servers.size() > 1)
     throw input_error(fmt::format(
       "{}: the task's {} computes statistics over all tensors, but each server "
       "has only some; set protocol.servers = 1",
-      locations.location("protocol.servers"), x.name));
+      locations.location("protocol.servers"), source.name));
 }
 
 /// Returns an optimizer whose scheduler steps once per percent of the duration,
@@ -72,13 +72,13 @@ scheduled_by_time(const task_optimizer& source, std::string_view field,
 
 void adopt_inner(run_plan& plan, const task_optimizer& inner,
                  const source_map& locations) {
-  auto& x = plan.scenario;
+  auto& scenario = plan.scenario;
   auto& training = plan.training;
   if (!training.protocol->uses(training.communication).optimizer)
     throw input_error(fmt::format(
       "{}: Task.optimizer: {} applies no optimizer; remove it, or use another "
       "protocol",
-      locations.location("task.python"), x.protocol.name()));
+      locations.location("task.python"), scenario.protocol.name()));
   if (!training.protocol->servers().workers_update)
     require_one_slice(plan, inner, locations);
   if (inner.couples_tensors && plan.training.describe_model().personal)
@@ -87,10 +87,11 @@ void adopt_inner(run_plan& plan, const task_optimizer& inner,
       "parameters have an optimizer of their own; use another optimizer, or "
       "clip with training.max_grad_norm",
       locations.location("model.tensors"), inner.name));
-  replace_table(plan, "optimizer", x.optimizer, "optimizer", locations);
-  x.optimizer_groups = "[]";
+  replace_table(plan, "optimizer", scenario.optimizer, "optimizer", locations);
+  scenario.optimizer_groups = "[]";
   if (inner.unit)
-    replace_table(plan, "lr_schedule", x.lr_schedule, "scheduler", locations);
+    replace_table(plan, "lr_schedule", scenario.lr_schedule, "scheduler",
+                  locations);
   auto [rule, rates] = locations.locate("task.python", [&] {
     if (auto timed = scheduled_by_time(inner, "scheduler", training.times))
       return *timed;
@@ -122,6 +123,7 @@ void adopt_outer(run_plan& plan, const task_optimizer& outer,
       "replicas of {} merge a fragment at different times; remove it, or set "
       "training.steps instead",
       locations.location("task.python"), plan.scenario.protocol.name()));
+  // The outer optimizer steps once per round, so its schedule counts rounds.
   int64_t steps = 1;
   for (const auto& node : plan.nodes)
     steps = std::max(steps, training.steps_total() * node.updates_per_step);
@@ -158,6 +160,8 @@ void adopt_task_optimizers(run_plan& plan, const source_map& locations) {
     adopt_inner(plan, *inner, locations);
   if (const auto& outer = plan.optimizers.outer)
     adopt_outer(plan, *outer, locations);
+  // `optimizer.lr_scale` goes into the schedule, so that it also applies to the
+  // task's own optimizer.
   if (auto scale = plan.scenario.lr_scale; scale != 1) {
     auto rates = plan.training.rates.value();
     plan.training.rates.emplace(

@@ -2,6 +2,8 @@
 
 #include "runtime/engine/planning/plan.hpp"
 
+// Combines the optimizers and schedulers of a Python task with the scenario.
+
 namespace caps {
 
 /// Replaces the scenario's optimizers and schedule in `plan.training` by those

@@ -47,7 +47,8 @@ namespace caps {
 
 namespace {
 
-/// Run snapshots and recordings contain serialized messages, which must remain
+/// Raises the size limit of deserialized tensors to fit the model. Run
+/// snapshots and recordings contain serialized messages, which must remain
 /// readable however large the model is.
 void allow_payloads_of(const parameter_layout& layout) {
   auto bytes = message_payload_bytes_max(
@@ -116,7 +117,8 @@ void apply_edge_weights(const scenario& scenario, const graph& topology,
   check_weights(mixing);
 }
 
-/// `used`: whether the protocol averages with these weights.
+/// Computes the mixing weights that `topology.mixing` selects.
+/// @param used whether the protocol averages with these weights
 mixing_matrix make_mixing(const scenario& scenario, const graph& topology,
                           bool used, const source_map& locations) {
   return locations.locate("topology.mixing", [&] {
@@ -178,9 +180,10 @@ int64_t steps_per_epoch(const run_plan& plan, const sampler_options& sampling) {
   return (result + accumulation_steps - 1) / accumulation_steps;
 }
 
-/// Checkpoints are written at evaluations. A run that counts steps or rounds
-/// adds an evaluation for each; a run that counts epochs waits for the next
-/// one.
+/// Returns the intervals at whose multiples the run evaluates. Checkpoints are
+/// written only at evaluations. A run that counts steps or rounds therefore
+/// adds an evaluation for each checkpoint, and a run that counts epochs delays
+/// the checkpoint until the next evaluation.
 std::vector<int64_t> evaluation_intervals(const run_plan& plan) {
   if (plan.training.times.has_interval())
     return {};
@@ -198,28 +201,31 @@ link_model make_link(link_model link, const std::string& key,
   return link;
 }
 
+/// Applies the [[edge]] entries to the links of `nodes`.
 void override_links(const scenario& scenario, const graph& topology,
                     const source_map& locations,
                     std::vector<node_config>& nodes) {
   std::map<std::pair<int64_t, int64_t>, size_t> first;
-  size_t now = 0;
+  size_t current_entry = 0;
   auto set = [&](int64_t from, int64_t to, const link_model& link) {
     if (from >= topology.nodes() || to >= topology.nodes()
         || !std::ranges::binary_search(topology.out[static_cast<size_t>(from)],
                                        to))
       throw input_error(
-        locations.location(fmt::format("edge[{}]", now)) + ": "
+        locations.location(fmt::format("edge[{}]", current_entry)) + ": "
         + fmt::format("edge: node {} does not send to node {}", from, to));
-    if (auto [known, is_new] = first.emplace(std::pair{from, to}, now); !is_new)
+    if (auto [known, is_new]
+        = first.emplace(std::pair{from, to}, current_entry);
+        !is_new)
       throw_duplicate_entry(
         "edge", fmt::format("the edge from node {} to node {}", from, to),
-        known->second, now, locations);
+        known->second, current_entry, locations);
     nodes[static_cast<size_t>(from)].links[static_cast<node_id>(to)] = link;
   };
   for (size_t i = 0; i < scenario.link_overrides.size(); ++i) {
     const auto& edge = scenario.link_overrides[i];
     auto key = fmt::format("edge[{}]", i);
-    now = i;
+    current_entry = i;
     auto link = make_link(edge.link, key, locations);
     set(edge.from, edge.to, link);
     if (edge.bidirectional && !topology.directed && edge.from != edge.to)
@@ -261,8 +267,8 @@ node_duties worker_duties(const run_plan& plan,
 }
 
 void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
-  const auto& e = plan.training;
-  if (e.servers.empty())
+  const auto& training = plan.training;
+  if (training.servers.empty())
     return;
   auto workers = plan.scenario.nodes;
   auto needs = plan.scenario.protocol.factory()->servers();
@@ -270,7 +276,7 @@ void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
     node.role = node_role::worker;
     node.duties = worker_duties(plan, needs, node.id);
   }
-  for (const auto& server : e.servers) {
+  for (const auto& server : training.servers) {
     auto& node = nodes[static_cast<size_t>(server.server)];
     node.role = node_role::parameter_server;
     node.part = server.part;
@@ -282,9 +288,9 @@ void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
 
 std::vector<node_config> make_nodes(const run_plan& plan,
                                     const source_map& locations) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   std::vector<node_config> result(static_cast<size_t>(plan.topology.nodes()));
-  auto link = make_link(x.link, "link", locations);
+  auto link = make_link(scenario.link, "link", locations);
   for (size_t i = 0; i < result.size(); ++i) {
     auto& node = result[i];
     node.id = static_cast<node_id>(i);
@@ -307,11 +313,12 @@ std::vector<node_config> make_nodes(const run_plan& plan,
   if (!plan.facts.has_model)
     for (auto& node : result)
       node.duties.reports_model = node.duties.applies_optimizer = false;
-  override_links(x, plan.topology, locations, result);
+  override_links(scenario, plan.topology, locations, result);
   stagger_link_traces(link, result);
   return result;
 }
 
+/// Lets the protocol refuse any node's neighbors or learning rate.
 void check_protocol(const run_plan& plan, const source_map& locations) {
   auto learning_rate = probe_optimizer(plan, locations)->learning_rate();
   auto check = [&](const node_config& node, double rate) {
@@ -346,19 +353,20 @@ augmentation plan_augmentation(const run_plan& plan,
 }
 
 /// Refuses a run in which a node would make more than `count_max` steps.
-void check_step_count(const scenario& x, int64_t steps_per_epoch,
+void check_step_count(const scenario& scenario, int64_t steps_per_epoch,
                       const source_map& locations) {
   auto check = [&](const std::string& key, int64_t count, int64_t steps_each) {
     locations.locate(key, [&] {
       checked_product({count, steps_each}, key + ": the number of steps");
     });
   };
-  if (x.steps == 0 && x.rounds == 0)
-    check("training.epochs", x.epochs, steps_per_epoch);
-  if (auto rounds = x.protocol.factory()->servers().rounds) {
+  if (scenario.steps == 0 && scenario.rounds == 0)
+    check("training.epochs", scenario.epochs, steps_per_epoch);
+  if (auto rounds = scenario.protocol.factory()->servers().rounds) {
     if (rounds->local_steps == 0)
       check("protocol.local_epochs", rounds->local_epochs, steps_per_epoch);
-    check("training.rounds", x.rounds, rounds->local_steps_of(steps_per_epoch));
+    check("training.rounds", scenario.rounds,
+          rounds->local_steps_of(steps_per_epoch));
   }
 }
 
@@ -375,19 +383,19 @@ void count_rounds(const scenario& scenario, const federated_rounds& rounds,
 /// Sets how the nodes draw their batches, and the resulting length of the run.
 void plan_batches(const run_plan& plan, const source_map& locations,
                   training_config& training) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   training.augmentation = plan_augmentation(plan, locations);
-  training.epochs = x.epochs;
-  training.steps = x.steps;
-  training.accumulation_steps = x.accumulation_steps;
-  training.max_grad_norm = x.max_grad_norm;
-  training.sampling = {.batch_size = x.batch_size,
-                       .samples_per_node = x.samples_per_node,
-                       .drop_last = x.drop_last,
+  training.epochs = scenario.epochs;
+  training.steps = scenario.steps;
+  training.accumulation_steps = scenario.accumulation_steps;
+  training.max_grad_norm = scenario.max_grad_norm;
+  training.sampling = {.batch_size = scenario.batch_size,
+                       .samples_per_node = scenario.samples_per_node,
+                       .drop_last = scenario.drop_last,
                        .merge_single_sample
                        = plan.model->layout().whole_model().buffer_numel() > 0};
   training.steps_per_epoch = steps_per_epoch(plan, training.sampling);
-  check_step_count(x, training.steps_per_epoch, locations);
+  check_step_count(scenario, training.steps_per_epoch, locations);
   for (const auto& shard : plan.node_shards)
     training.shard_sizes.push_back(
       sampler{shard, training.sampling, random_stream{0}}.samples_per_epoch());
@@ -395,8 +403,8 @@ void plan_batches(const run_plan& plan, const source_map& locations,
   if (const auto& loading = training.train->loading();
       !loading.stream_sizes.empty() && !loading.has_unknown_sizes())
     training.shard_sizes = loading.stream_sizes;
-  if (auto rounds = x.protocol.factory()->servers().rounds) {
-    count_rounds(x, *rounds, training);
+  if (auto rounds = scenario.protocol.factory()->servers().rounds) {
+    count_rounds(scenario, *rounds, training);
   } else if (!has_known_epochs(plan)) {
     training.steps_per_epoch = count_max;
     training.unit = progress_unit::step; // a duration does not imply this
@@ -405,38 +413,40 @@ void plan_batches(const run_plan& plan, const source_map& locations,
 
 training_config plan_training(const run_plan& plan,
                               const source_map& locations) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   training_config result;
   result.nodes = static_cast<node_id>(plan.topology.nodes());
-  result.seed = static_cast<uint64_t>(x.seed);
+  result.seed = static_cast<uint64_t>(scenario.seed);
   result.model = plan.model;
-  result.start = x.initialization == "he" ? initialization::he
-                                          : initialization::uniform_fan_in;
-  result.shared_init = x.shared_init;
+  result.start = scenario.initialization == "he"
+                   ? initialization::he
+                   : initialization::uniform_fan_in;
+  result.shared_init = scenario.shared_init;
   const auto& start = result.describe_model().start;
   result.start_weights = start.weights;
   result.start_buffers = start.buffers;
-  auto device
-    = locations.locate("model.device", [&] { return find_device(x.device); });
-  result.options
-    = at::device(device).dtype(x.dtype == "float64" ? at::kDouble : at::kFloat);
+  auto device = locations.locate("model.device",
+                                 [&] { return find_device(scenario.device); });
+  result.options = at::device(device).dtype(
+    scenario.dtype == "float64" ? at::kDouble : at::kFloat);
   result.train = plan.data.train;
-  result.unit = x.unit();
-  result.times = {.duration = x.duration, .interval = x.evaluation_interval};
+  result.unit = scenario.unit();
+  result.times
+    = {.duration = scenario.duration, .interval = scenario.evaluation_interval};
   if (result.train != nullptr)
     plan_batches(plan, locations, result);
   else
     plan_open_ended_training(result);
-  result.report_every = x.rounds_every;
-  result.network = plan_network(x.network, result.nodes, locations);
-  if (x.network.connections > 1 && x.clock == "real"
+  result.report_every = scenario.rounds_every;
+  result.network = plan_network(scenario.network, result.nodes, locations);
+  if (scenario.network.connections > 1 && scenario.clock == "real"
       && result.network->is_ideal())
     throw input_error(fmt::format(
       "{}: network.connections: only the simulated network has parallel TCP "
       "streams; remove this key, or emulate a [network] on one machine",
       locations.location("network.connections")));
-  result.optimizer = x.optimizer.factory();
-  result.protocol = x.protocol.factory();
+  result.optimizer = scenario.optimizer.factory();
+  result.protocol = scenario.protocol.factory();
   return result;
 }
 
@@ -485,6 +495,7 @@ void check_batch_size(const run_plan& plan, const source_map& locations) {
   }
 }
 
+/// Warns if the data partition gives a class to no node.
 /// @param samples the training samples that were partitioned
 void warn_of_unassigned_classes(run_plan& plan,
                                 std::span<const int64_t> samples) {
@@ -530,8 +541,8 @@ void warn_of_large_targets(run_plan& plan) {
 }
 
 void add_data_warnings(run_plan& plan, std::span<const int64_t> samples) {
-  for (const auto& x : plan.data.warnings)
-    plan.warnings.push_back(x);
+  for (const auto& warning : plan.data.warnings)
+    plan.warnings.push_back(warning);
   warn_of_unassigned_classes(plan, samples);
   warn_of_large_targets(plan);
   warn_of_inexact_epochs(plan);
@@ -542,9 +553,9 @@ void add_data_warnings(run_plan& plan, std::span<const int64_t> samples) {
 }
 
 bool loses_messages(const run_plan& plan) {
-  auto has_lossy_link = [](const node_config& x) {
+  auto has_lossy_link = [](const node_config& config) {
     return std::ranges::any_of(
-      x.links, [](const auto& link) { return link.second.drop > 0; });
+      config.links, [](const auto& link) { return link.second.drop > 0; });
   };
   return std::ranges::any_of(plan.nodes, has_lossy_link)
          || (plan.membership != nullptr && !plan.membership->faults.empty());
@@ -578,31 +589,32 @@ void add_thread_warnings(run_plan& plan, const source_map& locations) {
 /// the memory. `check_memory` needs the finished plan, and planning for a huge
 /// number of nodes is too slow to wait for.
 void check_node_count(const run_plan& plan, const source_map& locations) {
-  const auto& x = plan.scenario;
-  if (x.clock != "virtual") // the nodes may run on other hosts
+  const auto& scenario = plan.scenario;
+  if (scenario.clock != "virtual") // the nodes may run on other hosts
     return;
   auto numel = plan.model->layout().numel();
-  auto width = x.dtype == "float64" ? 8 : 4;
+  auto width = scenario.dtype == "float64" ? 8 : 4;
   auto is_cpu = [](const std::string& device) {
     return device == "cpu"
            || (device == "auto" && find_device(device).is_cpu());
   };
-  auto here = is_cpu(x.device) ? x.nodes : 0;
-  for (const auto& own : x.node_overrides)
-    if (!own.device.empty() && is_cpu(own.device) != is_cpu(x.device))
-      here += is_cpu(own.device) ? 1 : -1;
-  if (auto rounds = x.protocol.factory()->servers().rounds)
-    here = std::min(here, rounds->concurrency_of(x.nodes));
+  auto cpu_nodes = is_cpu(scenario.device) ? scenario.nodes : 0;
+  for (const auto& own : scenario.node_overrides)
+    if (!own.device.empty() && is_cpu(own.device) != is_cpu(scenario.device))
+      cpu_nodes += is_cpu(own.device) ? 1 : -1;
+  if (auto rounds = scenario.protocol.factory()->servers().rounds)
+    cpu_nodes = std::min(cpu_nodes, rounds->concurrency_of(scenario.nodes));
   auto needed
-    = 2. * width * static_cast<double>(numel) * static_cast<double>(here);
+    = 2. * width * static_cast<double>(numel) * static_cast<double>(cpu_nodes);
   locations.locate("nodes.count", [&] {
-    require_memory(
-      needed,
-      fmt::format("nodes.count: {} nodes with {} parameters", here, numel));
+    require_memory(needed,
+                   fmt::format("nodes.count: {} nodes with {} parameters",
+                               cpu_nodes, numel));
   });
 }
 
-/// Every process lists all samples, even those that it never loads.
+/// Throws `input_error` if the sample indices alone exceed the memory. Every
+/// process lists all samples, even those that it never loads.
 void check_sample_count(const run_plan& plan, const source_map& locations) {
   // The split, the shards, the nodes' configurations and their samplers.
   constexpr double bytes_per_sample = 4 * sizeof(int64_t);
@@ -633,18 +645,18 @@ void assign_devices(run_plan& plan, const source_map& locations) {
 
 /// Loads the model and the data. Returns the directions of the task's metrics.
 metric_directions plan_task(run_plan& plan, const source_map& locations) {
-  auto& x = plan.scenario;
+  auto& scenario = plan.scenario;
   auto [model, data, needs_float64, optimizers, privacy, directions]
-    = load_task(x, locations);
+    = load_task(scenario, locations);
   plan.model = std::move(model);
   plan.data = std::move(data);
   plan.optimizers = std::move(optimizers);
   if (privacy)
     adopt_task_privacy(plan, *privacy);
-  resolve_privacy(x, locations);
+  resolve_privacy(scenario, locations);
   plan_timing_only(plan, locations);
   if (needs_float64)
-    x.dtype = "float64";
+    scenario.dtype = "float64";
   check_data_loading(plan, locations);
   check_node_count(plan, locations);
   check_sample_count(plan, locations);
@@ -655,12 +667,13 @@ metric_directions plan_task(run_plan& plan, const source_map& locations) {
 /// Splits off the validation set. Partitions the other samples and returns
 /// them.
 std::vector<int64_t> plan_shards(run_plan& plan, const source_map& locations) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   auto split = locations.locate("data.validation", [&] {
-    return validation_split(x, plan.data.train->size());
+    return validation_split(scenario, plan.data.train->size());
   });
   plan.validation_samples = std::move(split.validation);
-  plan.node_shards = partition_samples(x, plan.data, split.train, locations);
+  plan.node_shards
+    = partition_samples(scenario, plan.data, split.train, locations);
   return std::move(split.train);
 }
 
@@ -671,8 +684,8 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
   node_setting result;
   result.id = node.id;
   result.role = node.role;
-  for (const auto& x : node.in_neighbors)
-    result.in_neighbors.push_back(x.id);
+  for (const auto& sender : node.in_neighbors)
+    result.in_neighbors.push_back(sender.id);
   result.out_neighbors = node.out_neighbors;
   result.directed = plan.topology.directed;
   result.shared_init = plan.scenario.shared_init;
@@ -694,39 +707,48 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   const auto& locations = loaded.locations;
   run_plan result{
     std::move(loaded.scenario), {}, {}, {}, {}, {}, {}, {}, {}, {}};
-  auto& x = result.scenario;
-  check_arithmetic(x, locations);
+  auto& scenario = result.scenario;
+  check_arithmetic(scenario, locations);
   // Asking for its traits builds the compressor, which checks its options.
   locations.locate("protocol.compressor",
-                   [&] { x.protocol.factory()->compression_traits(); });
-  begin(x.task.python.empty() ? "loading the data" : "loading the task");
-  auto requested_dtype = x.dtype;
+                   [&] { scenario.protocol.factory()->compression_traits(); });
+
+  // Load the task and divide its samples among the nodes. A launched program
+  // keeps its model and data to itself.
+  begin(scenario.task.python.empty() ? "loading the data" : "loading the task");
+  auto requested_dtype = scenario.dtype;
   metric_directions directions;
   std::vector<int64_t> partitioned;
-  if (x.protocol.factory()->program()) {
-    plan_program(x, locations);
+  if (scenario.protocol.factory()->program()) {
+    plan_program(scenario, locations);
   } else {
     directions = plan_task(result, locations);
     // Refuses more nodes than samples before their graph is built.
     begin("partitioning the data");
     partitioned = plan_shards(result, locations);
   }
-  auto servers = x.protocol.factory()->servers().servers;
+
+  // Decide which nodes communicate, when, and with which mixing weights.
+  auto servers = scenario.protocol.factory()->servers().servers;
   begin("building the topology");
   exchange_plan communication;
-  std::tie(result.topology, communication) = plan_communication(x, locations);
-  auto used = x.protocol.factory()->uses(communication);
+  std::tie(result.topology, communication)
+    = plan_communication(scenario, locations);
+  auto used = scenario.protocol.factory()->uses(communication);
   begin("computing the mixing matrix");
-  result.mixing = servers > 0
-                    ? uniform_mixing(result.topology.in())
-                    : make_mixing(x, result.topology, used.mixing, locations);
+  result.mixing = servers > 0 ? uniform_mixing(result.topology.in())
+                              : make_mixing(scenario, result.topology,
+                                            used.mixing, locations);
   begin("computing the spectral gap");
   if (servers == 0)
     result.mixing_properties = analyze_mixing(result.mixing);
+
+  // Collect the settings that all nodes share. Holding out test samples comes
+  // first, because the remaining shards determine the length of an epoch.
   plan_client_test_sets(result, locations);
   result.training = plan_training(result, locations);
   result.training.evaluation_intervals = evaluation_intervals(result);
-  result.training.evaluates_at_start = x.evaluation_at_start;
+  result.training.evaluates_at_start = scenario.evaluation_at_start;
   auto whole_tensors = servers > 0 && slices_whole_tensors(result, locations);
   result.training.servers
     = slice_parameters(result, servers, whole_tensors, locations);
@@ -735,9 +757,12 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   result.training.averages_buffers
     = used.buffers && result.training.layout().averaged_numel() > 0;
   result.training.rates = locations.locate(
-    "lr_schedule", [&] { return x.lr_schedule.factory()->make(); });
+    "lr_schedule", [&] { return scenario.lr_schedule.factory()->make(); });
   result.facts = derive_facts(result);
   plan_result(result);
+
+  // Configure each node. The task's schedulers, the devices and the faults
+  // depend on the nodes.
   begin("configuring the nodes");
   result.nodes = make_nodes(result, locations);
   result.training.has_idle_nodes = std::ranges::any_of(
@@ -753,6 +778,9 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   if (result.training.averages_buffers)
     result.training.communication.has_equal_self_weights
       = has_equal_self_weights(result);
+
+  // The nodes are complete enough for the model and the protocol to check them,
+  // and to derive their noise and step times.
   if (result.facts.has_model)
     check_batch_size(result, locations);
   check_protocol(result, locations);
@@ -760,6 +788,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   plan_metrics(result, directions, locations);
   plan_compute(result, locations);
   plan_times(result, locations);
+
+  // Warn of settings that are valid but probably unintended.
   for (const auto& text : find_ineffective_keys(result, locations))
     result.warn_of_scenario(text);
   if (result.facts.has_model)
@@ -768,9 +798,12 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   warn_of_risky_compression(result, locations);
   warn_of_biased_objective(result);
   warn_of_instability(result);
+
+  // Extrapolation shortens the run, so it follows everything that needs the
+  // full length.
   plan_extrapolation(result, locations);
   // A study recognizes its runs by their saved scenario, so leave it as given.
-  x.dtype = std::move(requested_dtype);
+  scenario.dtype = std::move(requested_dtype);
   return result;
 }
 

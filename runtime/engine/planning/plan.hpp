@@ -73,6 +73,7 @@ struct run_plan {
   /// run have only these.
   std::vector<std::string> scenario_warnings{};
 
+  /// Adds a warning that depends on no sample, so a private run may release it.
   void warn_of_scenario(const std::string& text) {
     warnings.push_back(text);
     scenario_warnings.push_back(text);

@@ -14,24 +14,31 @@ namespace caps {
 
 namespace {
 
-/// Steps compose only if they protect the same unit from the same observer.
+/// Names the kind of guarantee. The epsilons of two runs can be combined only
+/// if both protect the same unit (a sample or a client) from the same observer.
 std::string guarantee_prefix(const privacy_options& options) {
   return (options.level == "client" ? options.noise_at : options.level) + "-";
 }
 
-/// Covers what decides which samples a node has, but none of their values.
+/// Names the data partition in the ledger. The name is a digest of the settings
+/// that decide which samples a node has, but not of the samples' values.
 std::string partition_name(const run_plan& plan) {
-  const auto& x = plan.scenario;
-  auto digest = hash_ranges(
-    std::array{x.task.python.empty() ? 0 : x.seed}, x.data_name(), x.node_path,
-    entry_point_name(x.task.python), x.task.digest.text(), x.task.arguments);
+  const auto& scenario = plan.scenario;
+  auto digest
+    = hash_ranges(std::array{scenario.task.python.empty() ? 0 : scenario.seed},
+                  scenario.data_name(), scenario.node_path,
+                  entry_point_name(scenario.task.python),
+                  scenario.task.digest.text(), scenario.task.arguments);
   for (const auto& shard : plan.node_shards)
     digest = hash_ranges(std::array{digest}, shard);
-  return guarantee_prefix(x.privacy) + checksum_text(digest);
+  return guarantee_prefix(scenario.privacy) + checksum_text(digest);
 }
 
-/// Another partition counts with its busiest node. That needs the steps of all
-/// nodes, and is no bound for a client whose samples were on several.
+/// Throws `input_error` if the ledger has steps that cannot be combined with
+/// this run's. Steps under another data partition are charged as those of its
+/// busiest node. That requires the steps of all nodes to be in this ledger. It
+/// is also no bound at the level "client", because a client's samples may have
+/// been on several nodes.
 void check_composable(const run_plan& plan, const privacy_ledger& ledger) {
   const auto& options = plan.scenario.privacy;
   const auto& privacy = *plan.training.privacy;
@@ -56,7 +63,8 @@ void check_composable(const run_plan& plan, const privacy_ledger& ledger) {
   }
 }
 
-/// A run that continues may have spent its budget, and still has to finish.
+/// Throws `input_error` if a node cannot afford its next step. A resumed run
+/// need not afford one: it may have spent its budget, and still has to finish.
 void check_budget_left(const run_plan& plan, const privacy_ledger& ledger,
                        node_id id, bool continues) {
   const auto& privacy = *plan.training.privacy;
@@ -112,6 +120,8 @@ void open_privacy_ledgers(const run_plan& plan, std::span<const node_id> nodes,
   privacy_ledger::update(privacy->run.ledger, [&](privacy_ledger& ledger) {
     for (auto id : noising) {
       auto& own = ledger.accounts[privacy->run.account_of(id)];
+      // A node that has run before without an account here took steps
+      // elsewhere, so its epsilon is unknown.
       if (continues && own.empty())
         add_steps(own, unknown_privacy_steps);
       add_steps(own, privacy->event_of(id, 0));

@@ -5,6 +5,10 @@
 
 #include <span>
 
+// A privacy ledger is a file that counts the noised steps of each node across
+// real-clock runs, so that resuming or repeating a run cannot reset its
+// epsilon. These functions choose the ledger and check it before training.
+
 namespace caps {
 
 /// Returns the ledger and the limit that the scenario gives a private run.

@@ -36,43 +36,45 @@ privacy_mode mode_of(const privacy_options& options) {
                                       : privacy_mode::clients;
 }
 
-void resolve_client_level(scenario& x, const source_map& locations) {
+/// Checks and adapts a scenario for `privacy.level = "client"`.
+void resolve_client_level(scenario& scenario, const source_map& locations) {
   privacy_refusal refuse_if{locations};
-  auto rounds = x.protocol.factory()->servers().rounds;
+  auto rounds = scenario.protocol.factory()->servers().rounds;
   refuse_if(!rounds || rounds->asynchronous || rounds->sites > 0,
             "privacy.level",
             fmt::format("\"client\" needs synchronous rounds between clients "
                         "and one server, which {} does not have; use a "
                         "protocol such as fedavg, or the level \"sample\"",
-                        x.protocol.name()));
+                        scenario.protocol.name()));
   refuse_if(
-    !x.protocol.factory()->client_privacy(), "privacy.level",
+    !scenario.protocol.factory()->client_privacy(), "privacy.level",
     fmt::format(
       "\"client\" needs synchronous rounds whose upload is the single field "
       "\"delta\"; if {} has them, {}; otherwise use the level \"sample\"",
-      x.protocol.name(), how_to_declare(x, "client_privacy")));
-  auto aggregation = protocol_choice(x, "aggregation");
+      scenario.protocol.name(), how_to_declare(scenario, "client_privacy")));
+  auto aggregation = protocol_choice(scenario, "aggregation");
   refuse_if(
     !aggregation.empty() && aggregation != "mean", "protocol.aggregation",
     "the noise of [privacy] is calibrated for the mean; remove this key");
-  refuse_if(protocol_choice(x, "weighting") != "uniform"
+  refuse_if(protocol_choice(scenario, "weighting") != "uniform"
               && locations.is_set("protocol.weighting"),
             "protocol.weighting",
             "with weights by shard size, a client's influence would exceed the "
             "clipping norm of [privacy]; use \"uniform\"");
-  x.protocol.decorate([](std::shared_ptr<protocol_factory> factory) {
+  scenario.protocol.decorate([](std::shared_ptr<protocol_factory> factory) {
     factory->weight_uniformly();
     return factory;
   });
-  if (release_policy_of(x).allows(disclosure::trace))
+  if (release_policy_of(scenario).allows(disclosure::trace))
     return;
   refuse_if(
-    x.recording == "payloads", "recording.level",
+    scenario.recording == "payloads", "recording.level",
     "would reveal the updates that [privacy] protects; use \"metrics\"");
-  if (x.recording == "events")
-    x.recording = "metrics";
+  if (scenario.recording == "events")
+    scenario.recording = "metrics";
 }
 
+/// Refuses a task that would reveal something about its data without noise.
 void check_private_task(const run_plan& plan, const source_map& locations) {
   privacy_refusal refuse_if{locations};
   const auto& model = plan.model->describe();
@@ -111,7 +113,8 @@ void check_private_task(const run_plan& plan, const source_map& locations) {
             "dataset, and remove Task.sampler, batch_sampler and prefetch");
 }
 
-/// Each node accounts only for its own steps.
+/// Refuses samples that several nodes have, because each node accounts only for
+/// its own steps.
 void check_disjoint_shards(const run_plan& plan, const source_map& locations) {
   std::vector<bool> is_taken(static_cast<size_t>(plan.data.train->size()));
   for (const auto& shard : plan.node_shards)
@@ -151,14 +154,16 @@ node_mechanism mechanism_of(const run_plan& plan, const privacy_config& privacy,
           .planned_steps = rounds};
 }
 
-void plan_noise(const scenario& x, privacy_config& privacy, node_id id) {
-  const auto& options = x.privacy;
+/// Sets a node's noise multiplier. With `target_epsilon`, the noise follows
+/// from the planned steps. With `max_epsilon`, the noise limits the steps.
+void plan_noise(const scenario& scenario, privacy_config& privacy, node_id id) {
+  const auto& options = scenario.privacy;
   auto& own = privacy.nodes[static_cast<size_t>(id)];
   own.noise_multiplier = options.noise_multiplier;
   if (options.target_epsilon > 0) {
     own.noise_multiplier
       = privacy.sensitivity()
-        * accountant_of(x).noise_multiplier(
+        * accountant_of(scenario).noise_multiplier(
           options.target_epsilon, own.sampling_rate, own.planned_steps);
   } else if (options.max_epsilon > 0) {
     auto spare = privacy.run.spare_steps({privacy.event_of(id, 1)});
@@ -171,16 +176,16 @@ void plan_noise(const scenario& x, privacy_config& privacy, node_id id) {
   }
 }
 
-adaptive_clipping plan_adaptive_clipping(const scenario& x,
+adaptive_clipping plan_adaptive_clipping(const scenario& scenario,
                                          const privacy_config& privacy) {
-  const auto& options = x.privacy;
+  const auto& options = scenario.privacy;
   if (options.clip_quantile == 0)
     return {};
   auto noise
     = std::ranges::max(privacy.nodes, {}, &node_mechanism::noise_multiplier)
         .noise_multiplier;
   auto counted = privacy.mode == privacy_mode::server
-                   ? privacy.client_rate * static_cast<double>(x.nodes)
+                   ? privacy.client_rate * static_cast<double>(scenario.nodes)
                    : 1;
   auto count_noise = options.clip_count_noise > 0
                        ? options.clip_count_noise
@@ -193,32 +198,33 @@ adaptive_clipping plan_adaptive_clipping(const scenario& x,
   return {options.clip_quantile, options.clip_lr, count_noise};
 }
 
-/// Preprocessing that is fitted on the training data shapes the model and is
-/// saved with it, and it lets one sample change the gradients of all others.
+/// Refuses preprocessing that was fitted on the training data, or warns of it
+/// in a simulation. Such preprocessing is saved with the model without noise,
+/// and it lets one sample change the gradients of all others.
 void check_fitted_preprocessing(run_plan& plan, const source_map& locations) {
-  const auto& x = plan.scenario;
+  const auto& scenario = plan.scenario;
   if (plan.data.transform == nullptr || plan.data.train->is_private()
-      || !x.data.factory()->reads_files()
-      || published_datasets().contains(x.data.name()))
+      || !scenario.data.factory()->reads_files()
+      || published_datasets().contains(scenario.data.name()))
     return;
   std::string reason
     = "the classes, statistics, categories and vocabulary that are fitted on "
       "the training data have no noise; use data.node_path, which fits them on "
       "the test set";
-  privacy_refusal{locations}(x.clock == "real", "data.path", reason);
+  privacy_refusal{locations}(scenario.clock == "real", "data.path", reason);
   plan.warn_of_scenario("privacy: " + reason);
 }
 
 } // namespace
 
-release_policy release_policy_of(const scenario& x) {
-  if (!x.privacy.is_enabled())
+release_policy release_policy_of(const scenario& scenario) {
+  if (!scenario.privacy.is_enabled())
     return {};
-  return {mode_of(x.privacy), x.clock != "real"};
+  return {mode_of(scenario.privacy), scenario.clock != "real"};
 }
 
-void resolve_privacy(scenario& x, const source_map& locations) {
-  auto& options = x.privacy;
+void resolve_privacy(scenario& scenario, const source_map& locations) {
+  auto& options = scenario.privacy;
   if (!options.is_enabled())
     return;
   privacy_refusal refuse_if{locations};
@@ -226,31 +232,33 @@ void resolve_privacy(scenario& x, const source_map& locations) {
             "privacy.level",
             "needs noise; set privacy.target_epsilon or "
             "privacy.noise_multiplier");
-  refuse_if(options.target_epsilon > 0 && x.duration.count() > 0,
+  refuse_if(options.target_epsilon > 0 && scenario.duration.count() > 0,
             "privacy.target_epsilon",
             "needs the number of steps, which training.duration leaves open; "
             "set privacy.noise_multiplier and privacy.max_epsilon instead");
-  refuse_if(x.departed_data != "keep", "membership.data",
+  refuse_if(scenario.departed_data != "keep", "membership.data",
             "a sample that moves would spend the budgets of several nodes; use "
             "\"keep\"");
-  refuse_if(compression_of(x, locations).needs_loss, "protocol.compressor",
+  refuse_if(compression_of(scenario, locations).needs_loss,
+            "protocol.compressor",
             "may adapt to the training loss or to local weights, which "
             "[privacy] withholds; "
             "use another compressor");
-  refuse_if(x.stopping.metric.starts_with("train_"), "stopping.metric",
+  refuse_if(scenario.stopping.metric.starts_with("train_"), "stopping.metric",
             "[privacy] withholds training metrics; use a test metric");
-  refuse_if(x.drop_last && options.level == "sample", "training.drop_last",
+  refuse_if(scenario.drop_last && options.level == "sample",
+            "training.drop_last",
             "Poisson batches have no last one; remove this key");
-  refuse_if(x.client_holdout > 0, "evaluation.client_holdout",
+  refuse_if(scenario.client_holdout > 0, "evaluation.client_holdout",
             "would release metrics of the nodes' samples without noise; remove "
             "this key");
   if (options.level == "client")
-    resolve_client_level(x, locations);
+    resolve_client_level(scenario, locations);
   auto is_allowed = [](unsigned char c) { return std::isalnum(c) || c == '_'; };
   refuse_if(options.ledger.size() > 64
               || !std::ranges::all_of(options.ledger, is_allowed),
             "privacy.ledger", "expected up to 64 letters, digits and '_'");
-  if (x.clock == "real" && options.ledger.empty())
+  if (scenario.clock == "real" && options.ledger.empty())
     options.ledger = fmt::format("{:016x}", private_random{}.next());
 }
 
@@ -271,8 +279,8 @@ void adopt_task_privacy(run_plan& plan, const task_privacy& requested) {
 }
 
 void plan_privacy(run_plan& plan, const source_map& locations) {
-  const auto& x = plan.scenario;
-  const auto& options = x.privacy;
+  const auto& scenario = plan.scenario;
+  const auto& options = scenario.privacy;
   if (!options.is_enabled())
     return;
   check_private_task(plan, locations);
@@ -281,25 +289,27 @@ void plan_privacy(run_plan& plan, const source_map& locations) {
   privacy_config result{.mode = mode_of(options),
                         .clip_norm = options.clip_norm};
   if (options.level == "client") {
-    auto sampled = x.protocol.factory()->servers().rounds->uploads_of(x.nodes);
+    auto sampled = scenario.protocol.factory()->servers().rounds->uploads_of(
+      scenario.nodes);
     result.client_rate
-      = static_cast<double>(sampled) / static_cast<double>(x.nodes);
+      = static_cast<double>(sampled) / static_cast<double>(scenario.nodes);
   }
-  if (x.clock != "real" && !options.ledger.empty())
+  if (scenario.clock != "real" && !options.ledger.empty())
     plan.warn_of_scenario(
       "privacy.ledger: has no effect, because a simulation keeps no ledger");
   locations.locate("privacy", [&] {
     result.run = run_privacy_scope(plan);
     for (const auto& node : plan.nodes) {
       auto& own = result.nodes.emplace_back();
+      // Either the server adds the noise, or the nodes with data do.
       if (node.duties.has_data == (result.mode == privacy_mode::server))
         continue;
       own = mechanism_of(plan, result, node);
-      plan_noise(x, result, node.id);
+      plan_noise(scenario, result, node.id);
     }
-    result.adaptive = plan_adaptive_clipping(x, result);
+    result.adaptive = plan_adaptive_clipping(scenario, result);
   });
-  plan.training.disclosures = release_policy_of(x);
+  plan.training.disclosures = release_policy_of(scenario);
   if (!plan.training.disclosures.allows(disclosure::participation))
     plan.warn_of_scenario(
       "privacy: bytes, messages and samples are reported as "

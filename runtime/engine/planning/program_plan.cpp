@@ -12,8 +12,8 @@ namespace {
 /// Refuses the keys that a program would ignore.
 class program_key_check {
 public:
-  program_key_check(const scenario& x, const source_map& locations)
-    : scenario_(x), locations_(locations) {}
+  program_key_check(const scenario& scenario, const source_map& locations)
+    : scenario_(scenario), locations_(locations) {}
 
   void run() const {
     for (auto table : tables_replaced_by_program)
@@ -49,18 +49,20 @@ private:
       refuse(name, reason);
   }
 
-  void check_compute(const std::string& table, const compute_model& x) const {
+  void check_compute(const std::string& table,
+                     const compute_model& compute) const {
     for (auto key :
          {".flops", ".memory_bandwidth", ".measured_step_time", ".device"})
       refuse_changed(table + key, "the runtime does not know the model");
-    if (x.measure != scenario_.compute.measure)
+    if (compute.measure != scenario_.compute.measure)
       refuse(table + ".measure", "it must be the same for all nodes");
-    if (x.total_tflops() > 0
-        && (x.step_time_std + x.delay + x.delay_std).count() > 0)
+    if (compute.total_tflops() > 0
+        && (compute.step_time_std + compute.delay + compute.delay_std).count()
+             > 0)
       refuse(
-        table + (x.peak_tflops > 0 ? ".peak_tflops" : ".gpu"),
+        table + (compute.peak_tflops > 0 ? ".peak_tflops" : ".gpu"),
         "it charges operators, while step_time_std and delay apply to steps");
-    if (!x.measure)
+    if (!compute.measure)
       return;
     for (auto key : {".step_time_std", ".delay", ".delay_std"})
       refuse_changed(table + key, "compute times are measured");
@@ -98,13 +100,13 @@ private:
 
 } // namespace
 
-void plan_program(scenario& x, const source_map& locations) {
-  program_key_check{x, locations}.run();
+void plan_program(scenario& scenario, const source_map& locations) {
+  program_key_check{scenario, locations}.run();
   const auto& program
-    = dynamic_cast<const program_factory&>(*x.protocol.factory());
+    = dynamic_cast<const program_factory&>(*scenario.protocol.factory());
   locations.locate("protocol", [&] { program.check_files(); });
-  x.protocol.decorate(
-    [&](const auto&) { return program.on_hosts(x.network.hosts); });
+  scenario.protocol.decorate(
+    [&](const auto&) { return program.on_hosts(scenario.network.hosts); });
 }
 
 void plan_open_ended_training(training_config& training) {

@@ -8,10 +8,10 @@
 
 namespace caps {
 
-/// Tells the protocol of `x` about the hosts.
+/// Tells the protocol of `scenario` about the hosts.
 /// @throws input_error if the program is missing, or the scenario sets a key
 ///   that cannot affect a program
-void plan_program(scenario& x, const source_map& locations);
+void plan_program(scenario& scenario, const source_map& locations);
 
 /// Lets the program decide when the run ends.
 void plan_open_ended_training(training_config& training);

@@ -90,11 +90,11 @@ void warn_of_missing_samples(run_plan& plan) {
 
 void warn_of_partial_checkpoints(run_plan& plan,
                                  const federated_rounds& rounds) {
-  const auto& x = plan.scenario;
-  auto clients
-    = std::min(rounds.concurrency_of(x.nodes), rounds.uploads_of(x.nodes));
-  if (clients < x.nodes
-      && (x.checkpoint_every > 0 || x.checkpoint_every_steps > 0))
+  const auto& scenario = plan.scenario;
+  auto clients = std::min(rounds.concurrency_of(scenario.nodes),
+                          rounds.uploads_of(scenario.nodes));
+  if (clients < scenario.nodes
+      && (scenario.checkpoint_every > 0 || scenario.checkpoint_every_steps > 0))
     plan.warn_of_scenario(
       "a round's checkpoint has only the personal models of the clients that "
       "trained in it; the final weights and checkpoint.best cover all rounds");
@@ -117,6 +117,8 @@ void plan_result(run_plan& plan) {
   limit_test_samples(plan.scenario, result.test.common.indices);
   if (!result.are_personal)
     return;
+  // A personal model is scored on its own node's samples, where those are
+  // known.
   result.validation.own = own_validation_sets(plan);
   result.test.own = own_test_sets(plan);
   for (auto& samples : result.test.own)

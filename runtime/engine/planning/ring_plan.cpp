@@ -24,11 +24,13 @@ std::vector<size_t> short_tour(const network_description& network) {
   };
   std::vector<size_t> tour(n);
   std::iota(tour.begin(), tour.end(), 0);
+  // Always continue to the nearest place that has not been visited.
   for (auto next = tour.begin() + 1; next != tour.end(); ++next)
     std::iter_swap(
       next, std::ranges::min_element(next, tour.end(), {}, [&](size_t to) {
         return round_trip(next[-1], to);
       }));
+  // Reverse segments of the tour for as long as that shortens it.
   for (auto has_improved = true; std::exchange(has_improved, false);)
     for (auto first = tour.begin() + 1; first != tour.end(); ++first)
       for (auto last = first + 1; last != tour.end(); ++last) {
@@ -72,7 +74,8 @@ ring_layout plan_ring(const scenario& scenario, const source_map& locations) {
   if (needs.orders_by_latency)
     for (size_t stop = 0; auto place : short_tour(network))
       stop_of_place[place] = stop++;
-  // The nodes of a site, and of a host, gather at the first of them.
+  // Sort the nodes by site, then by host, so that the ring enters and leaves
+  // each only once. A site or host ranks where its first node is on the tour.
   using rank = std::pair<size_t, size_t>;
   auto nodes = network.host_of_node.size();
   auto host_of = [&](size_t id) { return network.host_of_node[id]; };

@@ -4,6 +4,9 @@
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/topology/graph.hpp"
 
+// Orders the nodes of a ring all-reduce, so that the ring crosses slow links
+// rarely.
+
 namespace caps {
 
 /// Arranges the nodes as `protocol_factory::ring` asks. Hosts without a

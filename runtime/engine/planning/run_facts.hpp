@@ -35,7 +35,8 @@ struct run_facts {
   bool measures_each_step = false;
   /// Whether its messages or steps may depend on the values of gradients.
   bool timing_needs_gradients = false;
-  /// If set, the run itself has the first of the lengths.
+  /// Set if the totals are extrapolated. The run itself is then shortened to
+  /// the first of these lengths.
   std::optional<extrapolation_plan> extrapolation;
 
   /// Number of shared parameters; 0 without a model.

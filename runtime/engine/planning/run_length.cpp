@@ -37,8 +37,8 @@ int64_t warm_up_periods(const run_plan& plan) {
 
 /// Names what may make later rounds differ from the first; empty if nothing.
 std::string_view source_of_change(const run_plan& plan) {
-  const auto& x = plan.scenario;
-  if (!x.faults.empty() || plan.training.communication.loses_messages)
+  const auto& scenario = plan.scenario;
+  if (!scenario.faults.empty() || plan.training.communication.loses_messages)
     return "faults, an availability trace or message loss";
   auto has_trace = [](const node_config& node) {
     return !node.compute.trace.empty()
@@ -53,11 +53,14 @@ std::string_view source_of_change(const run_plan& plan) {
   return plan.training.privacy ? "a privacy budget" : "";
 }
 
-/// The rounds of other code may follow a schedule that it does not declare.
-bool has_built_in_protocol(const scenario& x) {
-  return protocol_choice(x, "python").empty()
-         && protocol_choice(x, "compressor_class").empty()
-         && std::ranges::count(built_in_protocols().names(), x.protocol.name())
+/// Whether the protocol is built in and has no Python compressor. Only such
+/// runs are extrapolated by default, because a user's code may vary its rounds
+/// without declaring it.
+bool has_built_in_protocol(const scenario& scenario) {
+  return protocol_choice(scenario, "python").empty()
+         && protocol_choice(scenario, "compressor_class").empty()
+         && std::ranges::count(built_in_protocols().names(),
+                               scenario.protocol.name())
               > 0;
 }
 
@@ -68,15 +71,17 @@ double clamped_mean_seconds(std::chrono::duration<double> mean,
 }
 
 /// @param batches the mean number of mini-batches in a step
-double modeled_step_seconds(const compute_model& x, double batches) {
-  auto own = batches * clamped_mean_seconds(x.step_time, x.step_time_std);
-  if (x.trace_times) {
+double modeled_step_seconds(const compute_model& compute, double batches) {
+  auto own
+    = batches * clamped_mean_seconds(compute.step_time, compute.step_time_std);
+  if (compute.trace_times) {
     std::chrono::duration<double> sum{0};
-    for (auto each : *x.trace_times)
+    for (auto each : *compute.trace_times)
       sum += each;
-    own = sum.count() / static_cast<double>(x.trace_times->size());
+    own = sum.count() / static_cast<double>(compute.trace_times->size());
   }
-  return own * x.slowdown + clamped_mean_seconds(x.delay, x.delay_std);
+  return own * compute.slowdown
+         + clamped_mean_seconds(compute.delay, compute.delay_std);
 }
 
 /// Returns the steps, or a client's uploads, per second of computation.
@@ -116,8 +121,9 @@ double unhindered_rate(const run_plan& plan) {
          / static_cast<double>(rounds.uploads_of(nodes));
 }
 
-int64_t nearest_length(double x) {
-  return std::llround(std::clamp(x, 1.0, static_cast<double>(count_max)));
+int64_t nearest_length(double estimate) {
+  return std::llround(
+    std::clamp(estimate, 1.0, static_cast<double>(count_max)));
 }
 
 int64_t unhindered_steps(const run_plan& plan, const node_config& peer) {
@@ -328,6 +334,7 @@ std::optional<extrapolation_plan> choose_lengths(const run_plan& plan,
                                                  int64_t full_length,
                                                  int64_t count, double events) {
   auto period = period_of(plan);
+  // The runs take 1, 2, ..., `count` intervals of `periods` periods each.
   auto intervals = count * (count + 1) / 2;
   auto affordable = static_cast<int64_t>(events / events_per_step(plan));
   auto periods = std::min(std::max<int64_t>(1, affordable / intervals / period),
@@ -335,6 +342,8 @@ std::optional<extrapolation_plan> choose_lengths(const run_plan& plan,
   if (periods == 0)
     return std::nullopt;
   extrapolation_plan result{full_length, {}};
+  // All runs have the same warm-up and the same incomplete last period, so
+  // these cancel in the differences between runs.
   auto start = warm_up_periods(plan) * period + full_length % period;
   for (int64_t i = 1; i <= count; ++i)
     result.lengths.push_back(start + i * periods * period);
@@ -362,7 +371,8 @@ void plan_extrapolation(run_plan& plan, const source_map& locations) {
                                   "a run with {}; remove this key",
                                   locations.location("target.extrapolate"),
                                   obstacle));
-  // More lengths tell the spread better, but five take 15 periods.
+  // Five runs estimate the spread better than three, but need at least 1 + 2 +
+  // 3 + 4 + 5 = 15 periods.
   auto periods = std::min(extrapolation_events / events,
                           static_cast<double>(full_length / 2))
                  / static_cast<double>(period_of(plan));

@@ -19,9 +19,10 @@ void plan_times(run_plan& plan, const source_map& locations);
 /// Returns the mean compute time of a node's step, or of a client's round.
 double unhindered_seconds(const run_plan& plan, const node_config& node);
 
-/// Returns the length of the run; with a duration, its mean over the nodes if
-/// none of them waits. The real clock does not follow the compute models, so
-/// there, that mean may size memory but must not be reported.
+/// Returns the length of the run. With `training.duration`, this is an
+/// estimate: the mean over the nodes if none of them waits. The real clock does
+/// not follow the compute models, so there the estimate may be used to predict
+/// memory, but must not be shown to the user.
 int64_t estimated_steps(const run_plan& plan);
 
 /// Like `estimated_steps`, in `training_config::report_unit`.
@@ -31,8 +32,9 @@ int64_t estimated_positions(const run_plan& plan);
 /// the run has servers, no duration or the real clock.
 int64_t most_steps(const run_plan& plan);
 
-/// Warns if peers that never wait declare more traffic than a simulated link
-/// carries. Its queue has no bound, because one would change the results.
+/// Warns if peers that never wait would send more than a simulated link
+/// carries. Messages then pile up in memory, because limiting the link's queue
+/// would change the results.
 void warn_of_link_backlog(const run_plan& plan, source_map& locations);
 
 /// Returns a warning if the nodes of a finished run have sent much more than a
@@ -53,9 +55,11 @@ double events_per_step(const run_plan& plan);
 /// Sets the length of a run, which then evaluates only at its end.
 void set_length(run_plan& plan, int64_t length);
 
-/// Chooses `count` lengths that differ from `full_length` by whole periods.
-/// @param events the budget of all of them; the shortest choice may exceed it
-/// @returns nothing if they would not save half of the work
+/// Chooses the lengths of `count` short runs to extrapolate from. Each differs
+/// from `full_length` by whole periods.
+/// @param events the number of events that all short runs together should take;
+///   even the shortest possible runs may exceed it
+/// @returns nothing if the short runs would not save half of the work
 std::optional<extrapolation_plan> choose_lengths(const run_plan& plan,
                                                  int64_t full_length,
                                                  int64_t count, double events);

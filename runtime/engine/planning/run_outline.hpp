@@ -30,8 +30,9 @@ struct node_roles {
   std::string name_of(int64_t node) const;
 };
 
-/// The facts by which outputs describe a run. They are saved before training,
-/// because rebuilding the plan needs the run's code and data.
+/// A short description of a run, for reports and the viewer. It is saved with
+/// the results, so that they can describe the run without rebuilding its plan,
+/// which needs the run's code and data.
 struct run_outline {
   /// The model, task or launched program.
   std::string model;

@@ -65,13 +65,13 @@ void check_program_change(const scenario& original,
 std::shared_ptr<const std::vector<node_config>>
 changed_nodes(const run_plan& plan) {
   auto result = std::make_shared<std::vector<node_config>>();
-  for (const auto& x : plan.nodes) {
+  for (const auto& planned : plan.nodes) {
     auto& own = result->emplace_back();
-    own.id = x.id;
-    own.compute = x.compute;
-    own.links = x.links;
-    own.crash_at = x.crash_at;
-    own.attacks = x.attacks;
+    own.id = planned.id;
+    own.compute = planned.compute;
+    own.links = planned.links;
+    own.crash_at = planned.crash_at;
+    own.attacks = planned.attacks;
   }
   return result;
 }
@@ -117,7 +117,8 @@ changed_protocol(const scenario& original, const run_plan& plan,
       throw input_error(fmt::format("protocol.{}: cannot change during a run "
                                     "of {}, whose messages depend on it",
                                     key, original.protocol.name()));
-  // No moment is known at which all nodes have merged the same fragments.
+  // Streaming DiLoCo has no known moment at which all nodes have merged the
+  // same fragments, so a change would reach them at different merges.
   if (before.contains("fragments"))
     for (const auto& setting : settings)
       if (is_protocol_key(setting) && !setting.starts_with("protocol.mix")
@@ -129,10 +130,11 @@ changed_protocol(const scenario& original, const run_plan& plan,
   return own;
 }
 
-std::string device_of(const scenario& x, int64_t node) {
-  const auto& all = x.node_overrides;
+std::string device_of(const scenario& scenario, int64_t node) {
+  const auto& all = scenario.node_overrides;
   auto own = std::ranges::find(all, node, &node_override::id);
-  return own == all.end() || own->device.empty() ? x.device : own->device;
+  return own == all.end() || own->device.empty() ? scenario.device
+                                                 : own->device;
 }
 
 /// Throws `input_error` if a node's device would change.
@@ -156,9 +158,11 @@ void check_placement(const network_topology& before,
 void check_ring(const loaded_scenario& original, const run_plan& plan) {
   if (!plan.training.protocol->forms_ring())
     return;
-  // The messages of a pending operation would lack the time.
-  auto is_by_time = [](const scenario& x) {
-    return x.lr_schedule.factory()->make().unit() == schedule_unit::percent;
+  // A schedule in percent needs the time in the ring's messages, and those of
+  // an operation in progress were sent without it.
+  auto is_by_time = [](const scenario& candidate) {
+    return candidate.lr_schedule.factory()->make().unit()
+           == schedule_unit::percent;
   };
   if (is_by_time(plan.scenario) && !is_by_time(original.scenario))
     throw input_error("lr_schedule.unit: cannot become \"percent\" during a "
@@ -189,17 +193,17 @@ void check_changed_faults(const scenario& original, const scenario& changed) {
 
 std::string to_json(const std::vector<scenario_change>& changes) {
   auto result = nlohmann::json::array();
-  for (const auto& x : changes)
-    result.push_back({{"after", x.after}, {"set", x.settings}});
+  for (const auto& change : changes)
+    result.push_back({{"after", change.after}, {"set", change.settings}});
   return result.dump();
 }
 
 std::vector<scenario_change> parse_changes(std::string_view json) {
   try {
     std::vector<scenario_change> result;
-    for (const auto& x : nlohmann::json::parse(json))
-      result.push_back({x.at("after").get<int64_t>(),
-                        x.at("set").get<std::vector<std::string>>()});
+    for (const auto& change : nlohmann::json::parse(json))
+      result.push_back({change.at("after").get<int64_t>(),
+                        change.at("set").get<std::vector<std::string>>()});
     return result;
   } catch (const nlohmann::json::exception& e) {
     throw data_error(
@@ -227,6 +231,8 @@ change_schedule::change_schedule(const std::string& scenario_text,
       reject_settings(change.settings, {"protocol.clients_per_round"},
                       "the sampling rate of [privacy] cannot change during a "
                       "run");
+    // Plan the scenario with all settings so far, which validates them. Then
+    // refuse what running nodes cannot adopt.
     settings.insert(settings.end(), change.settings.begin(),
                     change.settings.end());
     auto plan = make_plan(
@@ -239,8 +245,8 @@ change_schedule::change_schedule(const std::string& scenario_text,
       throw input_error("optimizer.groups: cannot be added or removed during a "
                         "run; start it with at least one group");
     check_devices(original.scenario, plan.scenario);
-    if (std::ranges::any_of(change.settings, [](const std::string& y) {
-          return changes_table(y, "fault");
+    if (std::ranges::any_of(change.settings, [](const std::string& setting) {
+          return changes_table(setting, "fault");
         })) {
       check_changed_faults(original.scenario, plan.scenario);
       rules = plan.membership;
@@ -261,35 +267,36 @@ change_schedule::change_schedule(const std::string& scenario_text,
                               plan.training.communication.loses_messages};
     warnings_ = std::move(plan.warnings);
   }
+  // Keep only the warnings about the new settings.
   std::erase_if(warnings_,
                 [](const std::string& x) { return !x.starts_with("--set"); });
 }
 
 void change_schedule::up_to(int64_t sequence,
                             node_environment& environment) const {
-  for (const auto& [position, x] : changes_)
+  for (const auto& [position, change] : changes_)
     if (position <= sequence)
       after(position, environment);
 }
 
 const change_schedule::ready_change*
 change_schedule::applied_to(const node_environment& environment) const {
-  for (const auto& [sequence, x] : changes_)
-    if (x.nodes == environment.updated_config)
-      return &x;
+  for (const auto& [sequence, change] : changes_)
+    if (change.nodes == environment.updated_config)
+      return &change;
   return nullptr;
 }
 
 std::shared_ptr<const membership_rules>
 change_schedule::rules_in(const node_environment& environment) const {
-  auto x = applied_to(environment);
-  return x != nullptr ? x->rules : nullptr;
+  auto change = applied_to(environment);
+  return change != nullptr ? change->rules : nullptr;
 }
 
 std::shared_ptr<const network_topology>
 change_schedule::network_in(const node_environment& environment) const {
-  auto x = applied_to(environment);
-  return x != nullptr ? x->network : nullptr;
+  auto change = applied_to(environment);
+  return change != nullptr ? change->network : nullptr;
 }
 
 void change_schedule::after(int64_t sequence,

@@ -29,9 +29,9 @@ std::string to_json(const std::vector<scenario_change>& changes);
 /// @throws data_error if the text is malformed
 std::vector<scenario_change> parse_changes(std::string_view json);
 
-/// Validated, cumulative mid-run configuration changes. Links, the network,
-/// compute models, faults, the learning rate schedule, and optimizer and
-/// protocol options can change.
+/// Applies the new settings of a fork while it runs. Each change builds on the
+/// earlier ones. Links, the network, compute models, faults, the learning rate
+/// schedule, and optimizer and protocol options can change.
 class change_schedule {
 public:
   /// Builds a plan for each change.

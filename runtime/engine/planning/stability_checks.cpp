@@ -13,14 +13,15 @@ namespace caps {
 
 namespace {
 
-// A pseudo-gradient is at most about the distance to the minimum, whatever the
-// curvature. So stability depends on the gain: the multiple of it by which the
-// server moves before the same worker's next upload. These limits are
-// empirical, from the model of test_compressor_defaults.py.
+// A pseudo-gradient is the change of a worker's weights over its local steps.
+// It is at most about the distance to the minimum, whatever the curvature.
+// Stability therefore depends on the gain: the number of pseudo-gradients by
+// which the server moves between two uploads of one worker. These limits on the
+// gain are empirical, from the model of test_compressor_defaults.py.
 constexpr double stable_gain = 1.1;
 /// Nesterov's look-ahead makes up for a lag of one momentum update.
 constexpr double stable_gain_at_short_lag = 2.1;
-/// Its own momentum carries a client beyond the minimum.
+/// Lower, because a client's own momentum carries it beyond the minimum.
 constexpr double stable_gain_with_client_momentum = 0.6;
 
 /// Above this, momentum more than doubles the steps.

@@ -4,6 +4,9 @@
 
 #include <functional>
 
+// Times a task's gradient on this machine, for `compute.measure` and for the
+// estimate of a run's resources.
+
 namespace caps {
 
 /// Returns the mean wall-clock seconds per call of `f`, over 100 ms after one

@@ -39,7 +39,8 @@ pair_slices(const run_plan& plan, const target_model& target,
   return result;
 }
 
-/// The buckets of an all-reduce differ by one element, which is projected too.
+/// Warns if the proxy model is too small for its buckets. Their sizes differ by
+/// up to one element, and the projection magnifies that difference.
 void warn_of_coarse_buckets(run_plan& plan) {
   constexpr int64_t bucket_numel_min = 50;
   auto numel = plan.model->layout().numel();
@@ -51,7 +52,8 @@ void warn_of_coarse_buckets(run_plan& plan) {
       buckets, numel, bucket_numel_min * buckets));
 }
 
-/// A sparsifier rounds its number of elements, which is projected too.
+/// Warns if the proxy model is too small for `protocol.ratio`. A sparsifier
+/// rounds its number of elements, and the projection keeps the relative error.
 void warn_of_coarse_ratio(run_plan& plan) {
   constexpr double error_max = 0.02;
   auto ratio = resolved_value(plan.scenario, "protocol", "ratio", 1.0);
@@ -90,8 +92,8 @@ void warn_of_other_tensors(run_plan& plan) {
 } // namespace
 
 void plan_timing_only(run_plan& plan, const source_map& locations) {
-  const auto& x = plan.scenario;
-  if (!x.target.timing_only)
+  const auto& scenario = plan.scenario;
+  if (!scenario.target.timing_only)
     return;
   auto refuse_if = [&](bool conflicts, std::string_view what) {
     if (conflicts)
@@ -100,44 +102,46 @@ void plan_timing_only(run_plan& plan, const source_map& locations) {
         "false to train the proxy",
         locations.location("target.timing_only"), what));
   };
-  auto compression = compression_of(x, locations);
+  auto compression = compression_of(scenario, locations);
   refuse_if(!compression.fixed_size,
             "the sizes of the messages of protocol.compressor depend on their "
             "values (if not, declare `fixed_size = True` in its Python class, "
             "or `fixed_size` in C++)");
-  refuse_if(x.stopping.is_enabled(), "[stopping] depends on the loss");
-  refuse_if(x.validation > 0 || x.folds > 0 || x.evaluation_per_client
-              || x.evaluation_metric != "auto",
+  refuse_if(scenario.stopping.is_enabled(), "[stopping] depends on the loss");
+  refuse_if(scenario.validation > 0 || scenario.folds > 0
+              || scenario.evaluation_per_client
+              || scenario.evaluation_metric != "auto",
             "data.validation, data.folds, evaluation.per_client and "
             "evaluation.metric need a trained model");
-  refuse_if(x.checkpoint_every > 0 || x.checkpoint_every_steps > 0
-              || x.checkpoint_best,
+  refuse_if(scenario.checkpoint_every > 0 || scenario.checkpoint_every_steps > 0
+              || scenario.checkpoint_best,
             "[checkpoint] needs a trained model");
   refuse_if(plan.model->describe().has_custom_step,
             "the task defines its own step");
-  if (!x.protocol.factory()->data_independent())
+  if (!scenario.protocol.factory()->data_independent())
     plan.warn_of_scenario(
       "target.timing_only: gradients are random and losses are 0, so the "
       "prediction is wrong if the messages or decisions of your protocol "
       "depend on their values; if they do not, "
-      + how_to_declare(x, "data_independent"));
+      + how_to_declare(scenario, "data_independent"));
   plan.model = make_timing_task(plan.model);
   plan.data.test = nullptr;
 }
 
 void plan_target(run_plan& plan, bool whole_tensors,
                  const source_map& locations) {
-  const auto& x = plan.scenario;
-  if (!x.target.is_set())
+  const auto& scenario = plan.scenario;
+  if (!scenario.target.is_set())
     return;
-  auto compression = compression_of(x, locations);
+  auto compression = compression_of(scenario, locations);
   locations.locate("target", [&] {
-    if (x.clock != "virtual")
+    if (scenario.clock != "virtual")
       throw input_error(
         "target: needs the virtual clock in one process, because real links "
         "would carry only the proxy; remove [target], or clock.kind = "
         "\"real\", --clock real, --processes and --hosts");
-    auto target = std::make_shared<const target_model>(make_target(x.target));
+    auto target
+      = std::make_shared<const target_model>(make_target(scenario.target));
     if (compression.needs_shapes && !target->has_shapes)
       throw input_error(
         "target: the message size of protocol.compressor depends on the matrix "
@@ -163,7 +167,7 @@ void plan_target(run_plan& plan, bool whole_tensors,
       pair_slices(plan, *target, whole_tensors), std::move(sizes));
     plan.training.target = std::move(target);
   });
-  plan.training.is_timing_only = x.target.timing_only;
+  plan.training.is_timing_only = scenario.target.timing_only;
   warn_of_coarse_buckets(plan);
   warn_of_coarse_ratio(plan);
   warn_of_proxy_fragments(plan);

@@ -2,6 +2,9 @@
 
 #include "runtime/engine/planning/plan.hpp"
 
+// Plans [target]: the nodes train a small proxy model, while the simulation
+// charges the time and traffic of a large target model.
+
 namespace caps {
 
 /// Replaces the loaded model and test data if `target.timing_only` is set.
