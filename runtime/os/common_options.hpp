@@ -19,10 +19,9 @@ struct common_options {
   bool json = false;
   /// The plugins that the caller loads into the component registries.
   std::vector<std::filesystem::path> plugins;
-  /// Whether the caller's policy runs the code that a scenario or recording
-  /// names without asking.
+  /// Run the code that a scenario or recording names, without asking (--trust).
   bool trust = false;
-  /// Whether that policy asks the user otherwise.
+  /// Without `trust`: ask the user before running such code.
   bool asks_before_code = false;
 
   /// Returns `threads`, or the number of cores by default.

@@ -119,8 +119,8 @@ bool is_executable(std::string kernel) {
 std::vector<std::string> own_arguments() {
   std::ifstream in{"/proc/self/cmdline", std::ios::binary};
   std::vector<std::string> result;
-  for (std::string x; std::getline(in, x, '\0');)
-    result.push_back(std::move(x));
+  for (std::string argument; std::getline(in, argument, '\0');)
+    result.push_back(std::move(argument));
   return result;
 }
 
@@ -191,10 +191,10 @@ std::string cpu_kernels::json() const {
 cpu_kernels parse_cpu_kernels(std::string_view json) {
   constexpr auto invalid
     = "invalid CPU kernel metadata (arithmetic) in the recording";
-  auto x = nlohmann::json::parse(json, nullptr, false);
+  auto fields = nlohmann::json::parse(json, nullptr, false);
   auto word = [&](const char* key) {
-    auto i = x.find(key);
-    if (i == x.end() || !i->is_string())
+    auto i = fields.find(key);
+    if (i == fields.end() || !i->is_string())
       throw data_error(invalid);
     auto result = i->get<std::string>();
     // Untrusted input that ends up in the environment and on the terminal.
@@ -206,9 +206,9 @@ cpu_kernels parse_cpu_kernels(std::string_view json) {
       throw data_error(invalid);
     return result;
   };
-  if (!x.is_object())
+  if (!fields.is_object())
     throw data_error(invalid);
-  auto threads = x.value("intra_op_threads", nlohmann::json(1));
+  auto threads = fields.value("intra_op_threads", nlohmann::json(1));
   if (!threads.is_number_integer() || threads < 1
       || threads > intra_op_threads_max)
     throw data_error(invalid);
@@ -241,6 +241,8 @@ bool select_cpu_kernels(const cpu_kernels& kernels) {
   set_intra_op_threads(kernels.intra_op_threads);
   if (current_cpu_kernels() == kernels)
     return true;
+  // The libraries read their environment variables only when they load. Restart
+  // with these set, unless an earlier restart has already tried that.
   auto last = std::getenv(reexec_variable);
   if (can_execute(kernels) && (last == nullptr || last != kernels.text())) {
     export_kernels(kernels);

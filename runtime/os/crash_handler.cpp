@@ -147,6 +147,7 @@ void print_crash(std::string_view message, const crash_trace& trace) {
 
 /// @param address the memory that a segmentation fault accessed
 [[noreturn]] void handle_crash(std::string_view cause, uintptr_t address = 0) {
+  // A second fault in this thread comes from the report itself.
   if (std::exchange(is_reporting_crash, true)) {
     if (is_unwinding_crash != 0)
       siglongjmp(after_unwinding, 1);
@@ -155,11 +156,14 @@ void print_crash(std::string_view message, const crash_trace& trace) {
   if (has_process_crashed.exchange(true))
     for (;;) // the first thread reports and exits
       ::pause();
+  // The report may deadlock on a lock that the crashed code holds, so set a
+  // timer.
   std::signal(SIGALRM, exit_after_crash);
   sigset_t none;
   sigemptyset(&none);
   pthread_sigmask(SIG_SETMASK, &none, nullptr);
   ::alarm(crash_timeout_seconds);
+  // Print first, without the heap, because the listeners may crash again.
   const auto& site = current_call_site();
   const auto& trace = unwind_crashed_thread();
   auto text = crash_message(

@@ -30,7 +30,8 @@ public:
 
   explicit crash_listener(callback on_crash);
 
-  /// Never returns after a crash, so the callback's references stay valid.
+  /// Blocks forever once a crash is being reported, so that the objects to
+  /// which the callback refers are not destroyed.
   ~crash_listener();
 
   crash_listener(const crash_listener&) = delete;

@@ -36,6 +36,7 @@ struct flock whole_file_lock() {
 /// file to release it.
 bool try_lock_file(const unique_fd& file, const std::filesystem::path& path) {
   auto request = whole_file_lock();
+  // Any error but these three means that the file system has no locks.
   if (::fcntl(file.get(), F_SETLK, &request) != 0)
     return errno != EACCES && errno != EAGAIN && errno != ESTALE;
   struct stat locked{}, named{};

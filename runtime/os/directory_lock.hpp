@@ -11,7 +11,8 @@ namespace caps {
 ///
 /// This is a POSIX lock on an empty file in the directory. Children do not
 /// inherit it, and the kernel releases it when the process dies, so the file of
-/// a killed command blocks nobody. Within a process, locks may be nested.
+/// a killed command blocks nobody. Within a process, locks may be nested. A
+/// study takes the same lock from Python (studies/directory_lock.py).
 class directory_lock {
 public:
   static constexpr auto file_name = ".caps-lock";

@@ -73,12 +73,12 @@ bool send_fd(int socket, int file, uint32_t number) {
 
 std::optional<passed_fd> receive_fd(int socket) {
   passed_fd result;
-  auto x = receive_fds(socket, sizeof result.number, 1, MSG_DONTWAIT);
-  if (!x || x->files.empty())
+  auto received = receive_fds(socket, sizeof result.number, 1, MSG_DONTWAIT);
+  if (!received || received->files.empty())
     return std::nullopt;
-  result.file = x->files.front();
-  if (x->text.size() == sizeof result.number) {
-    std::memcpy(&result.number, x->text.data(), sizeof result.number);
+  result.file = received->files.front();
+  if (received->text.size() == sizeof result.number) {
+    std::memcpy(&result.number, received->text.data(), sizeof result.number);
     return result;
   }
   ::close(result.file);

@@ -8,6 +8,8 @@
 
 #include <unistd.h>
 
+// Creates and owns file descriptors: memory files, pipes and socket pairs.
+
 namespace caps {
 
 /// Owns a file descriptor and closes it on destruction. Move-only.

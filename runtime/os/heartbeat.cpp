@@ -61,6 +61,7 @@ void heartbeat::work(const std::stop_token& stop) {
         || stop.stop_requested())
       return;
     auto now = clock::now();
+    // A peer that is late but busy is not lost, so that time does not count.
     if (silent < 2 * beat_interval || !is_any_process_busy({peer_}))
       silent += std::min(now - last, heartbeat_gap_max);
     last = now;

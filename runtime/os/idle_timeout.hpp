@@ -12,8 +12,8 @@ namespace caps {
 /// waiting for a core or a disk. A stopped or deadlocked process is not.
 bool is_any_process_busy(const std::set<pid_t>& processes);
 
-/// A time limit that ends a wait for something stuck, but not for something
-/// slow: it counts only the time in which the awaited work is not busy.
+/// A timeout that counts only the time in which the awaited work is idle. It
+/// therefore expires for a deadlocked process, but not for a slow one.
 class idle_timeout {
 public:
   /// @param is_busy is sampled up to ten times per second; null for never

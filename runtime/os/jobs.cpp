@@ -35,8 +35,8 @@ void run_jobs(size_t count, size_t concurrency,
   std::vector<std::thread> threads;
   for (size_t i = 0; i < std::min(concurrency, count); ++i)
     threads.emplace_back(work);
-  for (auto& x : threads)
-    x.join();
+  for (auto& thread : threads)
+    thread.join();
   if (failure)
     std::rethrow_exception(failure);
 }

@@ -59,14 +59,14 @@ public:
                   MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)) {}
 
   ~reservation() {
-    if (there())
+    if (succeeded())
       munmap(begin_, bytes_);
   }
 
   reservation(const reservation&) = delete;
   reservation& operator=(const reservation&) = delete;
 
-  bool there() const noexcept { return begin_ != MAP_FAILED; }
+  bool succeeded() const noexcept { return begin_ != MAP_FAILED; }
 
 private:
   size_t bytes_;
@@ -89,11 +89,12 @@ void ensure_threads(size_t computing, size_t others) {
   auto bytes = count * heap_space + computing * work_space;
   if (count == 0)
     return;
+  // Test the limits by holding the address space and all threads at once.
   std::promise<void> all_started;
   auto done = all_started.get_future().share();
   std::vector<std::thread> threads;
   reservation space{bytes};
-  auto enough = space.there();
+  auto enough = space.succeeded();
   try {
     threads.reserve(count);
     while (enough && threads.size() < count)
@@ -102,8 +103,8 @@ void ensure_threads(size_t computing, size_t others) {
     enough = false;
   }
   all_started.set_value();
-  for (auto& x : threads)
-    x.join();
+  for (auto& thread : threads)
+    thread.join();
   if (!enough)
     throw error(fmt::format("cannot create {} threads with {} MiB of address "
                             "space; check ulimit -v and ulimit -u",

@@ -2,6 +2,9 @@
 
 #include <cstddef>
 
+// Turns the resource limits of a process (ulimit) into clear errors, instead of
+// crashes or hangs in a library.
+
 namespace caps {
 
 /// Checks that resource limits allow the given threads. Libraries would

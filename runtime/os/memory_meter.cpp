@@ -39,9 +39,10 @@ public:
 
 private:
   static std::chrono::nanoseconds cpu_time() {
-    timespec x{};
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &x);
-    return std::chrono::seconds{x.tv_sec} + std::chrono::nanoseconds{x.tv_nsec};
+    timespec spent{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &spent);
+    return std::chrono::seconds{spent.tv_sec}
+           + std::chrono::nanoseconds{spent.tv_nsec};
   }
 
   std::chrono::nanoseconds interval_;
@@ -138,22 +139,23 @@ memory_meter::memory_meter() {
 }
 
 resident_memory resident_memory_of(pid_t pid) {
-  auto x = read_proc_sizes(pid, "status");
-  return {x["RssAnon:"], x["RssFile:"], x["RssShmem:"]};
+  auto sizes = read_proc_sizes(pid, "status");
+  return {sizes["RssAnon:"], sizes["RssFile:"], sizes["RssShmem:"]};
 }
 
 memory_meter::process_usage memory_meter::read_usage(pid_t pid) {
-  auto x = read_proc_sizes(pid, "smaps_rollup");
+  auto sizes = read_proc_sizes(pid, "smaps_rollup");
   auto rss = resident_memory_of(pid);
   std::error_code exited;
   auto is_this_program = std::filesystem::equivalent(
     fmt::format("/proc/{}/exe", pid), "/proc/self/exe", exited);
-  if (!x.contains("Pss_Anon:")) // before Linux 5.3
+  if (!sizes.contains("Pss_Anon:")) // before Linux 5.3
     return {{rss.anonymous, 0, 0}, rss, is_this_program};
   // The process may have allocated memory between the two reads.
-  rss.anonymous = x["Anonymous:"];
-  return {
-    {x["Pss_Anon:"], x["Pss_File:"], x["Pss_Shmem:"]}, rss, is_this_program};
+  rss.anonymous = sizes["Anonymous:"];
+  return {{sizes["Pss_Anon:"], sizes["Pss_File:"], sizes["Pss_Shmem:"]},
+          rss,
+          is_this_program};
 }
 
 void memory_meter::sample_until(const std::stop_token& stop) {
@@ -191,14 +193,15 @@ void memory_meter::measure() {
 
 void memory_meter::update_peak(const process_map& all) {
   resident_memory sum, largest;
-  for (const auto& [pid, x] : all) {
+  for (const auto& [pid, usage] : all) {
     auto now = resident_memory_of(pid);
-    sum.anonymous += std::max<int64_t>(0, x.pss.anonymous + now.anonymous
-                                            - x.rss.anonymous);
-    sum.file += x.pss.file;
-    sum.shared += x.pss.shared;
+    // The last exact value (PSS), plus the growth of the RSS since then.
+    sum.anonymous += std::max<int64_t>(0, usage.pss.anonymous + now.anonymous
+                                            - usage.rss.anonymous);
+    sum.file += usage.pss.file;
+    sum.shared += usage.pss.shared;
     largest.file = std::max(largest.file, now.file);
-    if (x.is_this_program)
+    if (usage.is_this_program)
       largest.shared = std::max(largest.shared, now.shared);
   }
   // A sum of PSS may be outdated, and omits the shares of unrelated processes

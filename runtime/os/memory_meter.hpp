@@ -8,6 +8,9 @@
 
 #include <unistd.h>
 
+// Measures the memory of a run's processes through /proc, for its summary and
+// for the estimate of its resources.
+
 namespace caps {
 
 /// Resident bytes by kind of page.
@@ -46,7 +49,7 @@ public:
   /// Measures now, and includes the result in the peak.
   void measure();
 
-  /// Includes the peak of another host, which replaces a lower one.
+  /// Records the peak that another host reports. Its highest report counts.
   void add_host(size_t host, uint64_t peak_bytes);
 
   /// Returns the sum of the peaks of all hosts, in bytes.

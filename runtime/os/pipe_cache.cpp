@@ -37,9 +37,12 @@ std::filesystem::path cached_path_of(const std::filesystem::path& file) {
   namespace fs = std::filesystem;
   std::error_code ignored;
   if (auto name = cache_name(file))
-    for (const auto& x : fs::directory_iterator{descriptor_directory, ignored})
-      if (fs::read_symlink(x, ignored).string().starts_with("/memfd:" + *name))
-        return x.path();
+    for (const auto& entry :
+         fs::directory_iterator{descriptor_directory, ignored})
+      if (fs::read_symlink(entry, ignored)
+            .string()
+            .starts_with("/memfd:" + *name))
+        return entry.path();
   return file;
 }
 

@@ -3,8 +3,9 @@
 #include <filesystem>
 #include <string_view>
 
-// A pipe can be read only once, but a configuration file may be read again,
-// also after the program re-executes itself.
+// Keeps a copy in memory of a configuration file that was given as a pipe. A
+// pipe can be read only once, but the runtime may read the file again, even
+// after it re-executes itself.
 
 namespace caps {
 

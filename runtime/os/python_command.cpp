@@ -20,9 +20,9 @@ namespace caps {
 
 namespace {
 
-/// Its arguments are `python_package_parent()` and the command line. Before
-/// Python 3.11, which has PYTHONSAFEPATH, the current directory is on the path
-/// as the empty string.
+/// The script for `python -c`. Its arguments are `python_package_parent()` and
+/// the command line. It removes the current directory (the empty string) from
+/// the path, because Python before 3.11 ignores PYTHONSAFEPATH.
 constexpr auto command_bootstrap = R"(
 import sys
 sys.path[:] = filter(None, [sys.argv[1], *sys.path])

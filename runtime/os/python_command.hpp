@@ -9,11 +9,12 @@
 
 namespace caps {
 
-// Reports, figures and studies are commands of the Python package, listed in
-// caps_runtime/_commands.py. They run on `python_interpreter()`. If that is
-// `python3` and lacks their libraries, they use the one of bootstrap. They find
-// this program in `CAPS_RUNTIME`, and import nothing from the current
-// directory.
+// Runs the commands that the Python package implements, such as reports,
+// figures and studies (see caps_runtime/_commands.py). A command runs on
+// `python_interpreter()`. If that is a plain `python3` without the needed
+// libraries, it runs on the interpreter for which ./bootstrap installed them.
+// Commands find the runtime through `CAPS_RUNTIME`, and import nothing from the
+// current directory.
 
 /// No interpreter can run a command. The message says what to install.
 class missing_python_error : public input_error {

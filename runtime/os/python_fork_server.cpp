@@ -37,8 +37,9 @@ bool has_own_user_and_namespaces(pid_t pid) {
   return true;
 }
 
-/// The variable also reaches processes that do not inherit the socket, where
-/// its number may denote another file.
+/// Returns the server that the environment variable names. The variable also
+/// reaches processes that did not inherit the socket, where the descriptor's
+/// number may denote another file, so the inode must match too.
 std::optional<python_fork_server> inherited_fork_server() {
   const auto* text = std::getenv(python_fork_server::variable);
   python_fork_server result;

@@ -18,8 +18,7 @@ namespace caps {
 class shutdown_watchdog {
 public:
   /// @param limit maximum duration of the teardown. After a successful run,
-  /// only
-  ///   its idle time counts; see `idle_timeout`.
+  ///   only its idle time counts; see `idle_timeout`.
   explicit shutdown_watchdog(std::chrono::milliseconds limit
                              = std::chrono::seconds{10});
 

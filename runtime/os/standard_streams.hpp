@@ -6,6 +6,9 @@
 #include <string_view>
 #include <utility>
 
+// Console output for all commands. A closed or full stream does not abort a
+// run.
+
 namespace caps {
 
 /// Opens /dev/null on any closed standard stream. Otherwise output files would

@@ -43,6 +43,7 @@ private:
   unique_fd file_;
 };
 
+/// Starts a program in a process group of its own.
 /// @param inherited descriptors that become 0, 1, 2 and so on
 pid_t spawn_program(const std::vector<std::string>& arguments,
                     const std::vector<int>& inherited,
@@ -163,8 +164,8 @@ capture_subprocess(const std::vector<std::string>& arguments,
 
 std::vector<char*> argument_vector(const std::vector<std::string>& arguments) {
   std::vector<char*> result;
-  for (const auto& x : arguments)
-    result.push_back(const_cast<char*>(x.c_str()));
+  for (const auto& argument : arguments)
+    result.push_back(const_cast<char*>(argument.c_str()));
   result.push_back(nullptr);
   return result;
 }
@@ -173,11 +174,11 @@ std::vector<char*> environment_with(const std::vector<std::string>& overrides) {
   std::vector<char*> result;
   for (auto entry = environ; *entry != nullptr; ++entry)
     result.push_back(*entry);
-  for (const auto& x : overrides) {
-    auto prefix = x.substr(0, x.find('=') + 1);
+  for (const auto& assignment : overrides) {
+    auto prefix = assignment.substr(0, assignment.find('=') + 1);
     std::erase_if(result,
                   [&](std::string_view y) { return y.starts_with(prefix); });
-    result.push_back(const_cast<char*>(x.c_str()));
+    result.push_back(const_cast<char*>(assignment.c_str()));
   }
   result.push_back(nullptr);
   return result;

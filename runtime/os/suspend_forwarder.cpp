@@ -15,8 +15,8 @@ static_assert(std::atomic<pid_t>::is_always_lock_free,
               "must be safe to use in a signal handler");
 
 void signal_children(int signal) {
-  for (const auto& x : children)
-    if (auto child = x.load(); child > 0)
+  for (const auto& entry : children)
+    if (auto child = entry.load(); child > 0)
       ::kill(child, signal);
 }
 

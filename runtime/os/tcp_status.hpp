@@ -5,7 +5,7 @@
 
 namespace caps {
 
-/// The kernel's view of a TCP connection.
+/// The state of a TCP connection, as the kernel reports it (TCP_INFO).
 struct tcp_status {
   /// Time since data last arrived.
   std::chrono::milliseconds silent_for{0};
