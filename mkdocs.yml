@@ -112,6 +112,7 @@ nav:
           - Memory and scaling: scenarios/memory.md
           - Architecture: runtime/README.md
   - Reference:
+      - Glossary: scenarios/glossary.md
       - Interfaces:
           - Scenario keys: scenarios/reference.md
           - Outputs and exit codes: scenarios/outputs.md
