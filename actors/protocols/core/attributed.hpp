@@ -11,8 +11,8 @@ namespace caps {
 [[noreturn]] void rethrow_attributed(std::string_view protocol,
                                      std::string_view function);
 
-/// Calls `f`, which runs a user's code, and attributes its exceptions and
-/// crashes.
+/// Calls `f`, which runs a user's code. If that code throws or crashes, the
+/// report names the protocol's `function`.
 template <class F>
 decltype(auto) attributed(std::string_view protocol, std::string_view function,
                           F f) {

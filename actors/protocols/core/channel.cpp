@@ -69,6 +69,7 @@ void channel::post(node_id to, protocol_message content) {
                               "round {}; rounds must increase",
                               content.number, content.kind, to, queue.sent));
     queue.sent = content.number;
+    // Only a lossy network needs a copy for retransmission.
     if (plan().loses_messages) {
       content.flags |= protocol_message::stored;
       queue.stored.push_back(content);
@@ -107,6 +108,8 @@ void channel::send_request(const pending_wait& wait, node_id to) {
   append_all(content.body.scalars, own.scalars);
   append_all(content.body.compressed, own.compressed);
   append_all(content.body.attachments, own.attachments);
+  // Name the oldest request that is still awaited, so that the receiver can
+  // forget the earlier ones.
   content.detail = *peers_[to].awaited.begin();
   send(to, std::move(content));
 }
@@ -126,10 +129,13 @@ wait_id channel::start(pending_wait fresh, duration allowance) {
   if (wait.awaits_replies()) {
     wait.request.purpose = message_purpose::request;
     wait.request.number = wait.id;
-    // Elastic membership alone must not change any message.
+    // Do not use `may_repeat` here: a message must be the same with and without
+    // elastic membership.
     if (plan().loses_messages || wait.options.persistent)
       wait.request.flags |= protocol_message::store_reply;
   }
+  // Send the requests. Then release their tensors, unless they may have to be
+  // sent again.
   for (auto i = wait.members.begin(); i != wait.members.end();)
     add_member(wait, i++->first); // it may be removed
   if (!may_repeat) {
@@ -137,6 +143,7 @@ wait_id channel::start(pending_wait fresh, duration allowance) {
     for (auto& [id, member] : wait.members)
       member.request = {};
   }
+  // The wait ends at its deadline or, if it is best-effort, at the timeout.
   if (wait.options.deadline)
     wait.ends = wait.since + *wait.options.deadline;
   if (wait.options.best_effort && plan().adaptive) {
@@ -161,6 +168,8 @@ void channel::add_member(pending_wait& wait, node_id id) {
                             "[topology] needs an edge between them",
                             id, node_.id()));
   auto& peer = peers_[id];
+  // Do not wait for a post that has already arrived, or for a node that cannot
+  // answer.
   if (wait.awaits == pending_wait::type::posts && has_post(wait, id)) {
     ++wait.answers;
     wait.members.erase(id);
@@ -198,6 +207,8 @@ bool channel::has_post(const pending_wait& wait, node_id from) const {
   });
 }
 
+/// Moves the queued posts up to the wait's round into the wait. A best-effort
+/// wait gets all of them, and a reliable one only those of its own round.
 void channel::take_posts(pending_wait& wait) {
   for (auto& [id, peer] : peers_) {
     auto found = peer.posts.find(wait.kind);
@@ -405,6 +416,7 @@ void channel::stop_waiting_for(node_id peer) {
 void channel::enter_view(const edge_changes& changes) {
   for (auto& [id, peer] : peers_) {
     auto was_gone = std::exchange(peer.is_gone, false);
+    // A removed or reset edge ends all waits on it, except persistent ones.
     auto is_kept = keeps_edge(node_, changes, id);
     if (!is_kept) {
       peer.reset_edge();
@@ -413,6 +425,8 @@ void channel::enter_view(const edge_changes& changes) {
     }
     if ((is_kept && !was_gone) || !is_reachable(id))
       continue;
+    // The peer is back, and may have missed the requests of the remaining
+    // waits.
     for (auto& [number, wait] : waits_) {
       if (!wait.members.contains(id) || wait.options.best_effort)
         continue;
@@ -441,6 +455,7 @@ void channel::receive(const protocol_message& content) {
   // A probe is no sign that this node's messages reach the peer.
   if (content.is_control() && content.purpose <= message_purpose::probe)
     return receive_control(peer, content);
+  // Any other message shows that the peer is alive.
   peer.last_heard = node_.now();
   peer.misses = 0;
   if (std::exchange(peer.is_lost, false)) {
@@ -457,13 +472,15 @@ void channel::receive(const protocol_message& content) {
     receive_post(peer, content);
   else
     deliver(content);
+  // This may be the last message that the peer's closing notice has overtaken.
   if (++peer.data_received == peer.closes_at)
     receive_close(from, peer.closes_at);
 }
 
 void channel::receive_close(node_id from, int64_t data_sent) {
   auto& peer = peers_[from];
-  // The data that it has overtaken arrives, unless a fault or view drops it.
+  // The notice has overtaken data. Postpone it until that data has arrived,
+  // unless message loss or a view change may have dropped the data.
   if (peer.data_received < data_sent && !plan().loses_messages
       && node_.view().value_or(0) == 0) {
     peer.closes_at = data_sent;
@@ -485,11 +502,14 @@ void channel::deliver(const protocol_message& content) {
 
 void channel::receive_request(peer_record& peer,
                               const protocol_message& content) {
+  // Forget the requests that the sender no longer awaits, and ignore late
+  // copies of them.
   peer.requests_floor = std::max(peer.requests_floor, content.detail);
   peer.requests.erase(peer.requests.begin(),
                       peer.requests.lower_bound(peer.requests_floor));
   if (content.number < peer.requests_floor)
     return;
+  // Run the handler only once. A repeated request gets the stored reply.
   auto [served, is_first] = peer.requests.try_emplace(content.number);
   if (is_first) {
     served->second.stores_reply
@@ -518,6 +538,8 @@ void channel::receive_post(peer_record& peer, const protocol_message& content) {
   auto& queue = peer.posts[content.kind];
   auto later = std::ranges::upper_bound(queue.arrived, content.number, {},
                                         &protocol_message::number);
+  // Drop a second copy of a reliable post. If it was already collected, the
+  // acknowledgment may have been lost, so repeat that.
   if (content.has(protocol_message::best_effort)) {
     sample_lateness(peer, content);
   } else if (content.number <= queue.collected) {
@@ -588,6 +610,7 @@ void channel::visit_state(state_visitor& visitor) {
   visitor.integers("ticks", ticks_);
   visit_value(visitor, "closing_since", closing_since_);
   visit_value(visitor, "next_resend", next_resend_);
+  // A snapshot may be corrupt, so check the invariants that lookups rely on.
   std::vector<wait_id> expected_complete;
   for (const auto& [id, wait] : waits_) {
     auto is_known = [&](const auto& member) {

@@ -13,7 +13,8 @@
 
 namespace caps {
 
-/// Receives what a `channel` learns, while it handles an event.
+/// The callbacks through which a `channel` reports messages and failures to its
+/// `role_base`. They run while the channel handles an event.
 class channel_listener {
 public:
   /// A plain message or a new request has arrived.
@@ -42,9 +43,13 @@ protected:
   ~channel_listener() = default;
 };
 
-/// A node's connection to all other nodes. It removes duplicates, keeps the
-/// pending waits, retransmits lost messages and detects failures, for every
-/// protocol. `role` offers its functions as operations.
+/// The messaging layer beneath every protocol. Each role has one channel, which
+/// removes duplicates, tracks the messages that the node waits for, retransmits
+/// lost ones and detects failed peers. There are three kinds of data messages:
+///
+///     plain     calls a handler at the receiver, and may be lost
+///     request   calls a handler exactly once, which sends a reply
+///     post      is queued at the receiver until it collects that round
 ///
 /// The waiting side drives recovery. After `communication.timeout` without the
 /// awaited message, it sends a probe, which the other channel answers at once:
@@ -55,14 +60,16 @@ protected:
 ///     otherwise                       "alive"
 ///
 /// Probes and answers queue behind the data, so a slow transfer is not
-/// repeated. A peer that is silent for `communication.max_missed` further
-/// timeouts is lost. A long round is therefore no failure, and a node that
-/// waits for a dead one is not taken for dead. A run without faults or long
-/// waits has no probes, acknowledgments or stored copies.
+/// repeated. A peer counts as lost only if it is silent for
+/// `communication.max_missed` further timeouts. A peer that computes for a long
+/// time, or itself waits for a dead node, still answers probes and is not lost.
+/// A run without faults or long waits has no probes, acknowledgments or stored
+/// copies.
 ///
-/// "Alive" carries the length of the shortest chain of waits from its sender to
-/// a node with work pending. In a deadlock, that distance grows with each probe
-/// until it exceeds the number of nodes, which fails the run.
+/// Probes also detect deadlocks. "Alive" carries the length of the shortest
+/// chain of waits from its sender to a node with work pending. In a deadlock,
+/// there is no such node, so the length grows with each probe. The run fails
+/// once it is well above the number of nodes.
 class channel {
 public:
   using duration = node_context::duration;
@@ -100,8 +107,10 @@ public:
   /// Cancels the waits whose continuations answer `request`.
   void abandon(const request_id& request);
 
-  /// Returns the waits as another node can continue them: timers as they are,
-  /// and waits for messages with all their members missing.
+  /// Returns the pending waits for another node that takes over this node's
+  /// `role_base::phase`. Timers are copied unchanged. In a wait for messages,
+  /// all members count as missing, because they will not send to the other
+  /// node.
   std::vector<pending_wait> copy_waits() const;
 
   /// Replaces all waits by those of another node's `copy_waits`. They keep
@@ -159,7 +168,8 @@ public:
   bool is_drained() const;
 
   /// Tells `peers`, and the senders of open requests, that the node has
-  /// finished. The message has the number of data messages before it.
+  /// finished. The notice includes the number of data messages sent to each, so
+  /// that a receiver can tell whether it has overtaken any.
   void close(const std::vector<node_id>& peers);
 
   void visit_state(state_visitor& visitor);

@@ -15,8 +15,9 @@ namespace caps {
 
 // -- timers -------------------------------------------------------------------
 
-/// One tick serves all waits: an early one only schedules the next. Waits that
-/// end in time therefore rarely cost an event.
+/// Ensures a tick at or before `time`. All waits share the earliest timer,
+/// whose tick schedules the next one. A wait that ends in time therefore rarely
+/// costs a timer event.
 void channel::wake_at(duration time) {
   if (!ticks_.empty() && ticks_.back() <= time.count())
     return;
@@ -69,8 +70,9 @@ void channel::check_timers(pending_wait& wait) {
 
 // -- best-effort waits --------------------------------------------------------
 
-/// Returns the largest estimate among the members. One without samples gets
-/// four times the largest estimate of any peer.
+/// Returns how long a best-effort wait may last. An adaptive timeout is the
+/// largest latency estimate among the members. A member without samples is
+/// assumed to need four times the largest estimate of any peer.
 channel::duration channel::best_effort_timeout(const pending_wait& wait,
                                                duration allowance) const {
   if (!plan().adaptive)
@@ -94,7 +96,8 @@ channel::duration channel::best_effort_timeout(const pending_wait& wait,
   return std::min(of_members, plan().timeout);
 }
 
-/// Posts that missed their wait count too, or the estimate could never grow.
+/// Records how long after the start of its wait a post has arrived. Posts that
+/// missed their wait count too, or the adaptive timeout could never grow.
 void channel::sample_lateness(peer_record& peer, const protocol_message& post) {
   if (!plan().adaptive)
     return;
@@ -108,6 +111,8 @@ void channel::sample_lateness(peer_record& peer, const protocol_message& post) {
 void channel::time_out(pending_wait& wait) {
   auto waited = node_.now() - wait.since;
   auto is_deadline = wait.options.deadline && waited >= *wait.options.deadline;
+  // Too few have answered by the deadline: wait on until the minimum is
+  // reached.
   if (is_deadline && wait.answers < wait.options.minimum
       && !wait.options.best_effort) {
     wait.options.quorum = wait.options.minimum;
@@ -119,6 +124,8 @@ void channel::time_out(pending_wait& wait) {
     late.push_back(id);
   wait.failure = "the deadline has passed";
   complete(wait);
+  // A deadline is the protocol's own choice. Only `communication.timeout`
+  // counts against the late nodes.
   if (is_deadline)
     return;
   if (plan().missed_max == 0 && !late.empty()) {
@@ -146,7 +153,8 @@ bool channel::is_probed(const pending_wait& wait, node_id id) const {
          && !peers_.at(id).is_gone;
 }
 
-/// On lossy links, many probes must fail before a peer counts as lost.
+/// Returns the longest time between unanswered probes. It is shorter on lossy
+/// links, so that many probes must be lost before a live peer is given up.
 channel::duration channel::retry_interval() const {
   auto interval = plan().loses_messages ? plan().timeout / 8 : plan().timeout;
   return std::max<duration>(interval, std::chrono::microseconds{1});
@@ -174,6 +182,7 @@ void channel::schedule_first_probe(const pending_wait& wait, node_id id,
 void channel::probe(pending_wait& wait, node_id id) {
   auto& member = wait.members.at(id);
   auto silence = node_.now() - std::max(member.since, peers_[id].last_heard);
+  // The previous probe is unanswered. Give up once the silence is long enough.
   if (std::exchange(member.is_probed, true)) {
     member.distance = 0;
     if (silence / (1 + std::max<int64_t>(1, plan().missed_max))
@@ -191,6 +200,7 @@ void channel::probe(pending_wait& wait, node_id id) {
       return;
     }
   }
+  // Otherwise probe again, with exponential backoff.
   member.probe_interval = std::min(2 * member.probe_interval, plan().timeout);
   member.next_probe
     = node_.now()
@@ -268,14 +278,20 @@ void channel::answer_probe(peer_record& peer, const protocol_message& probe) {
       probe.number, distance_to_work(probe.detail), probe.kind, probe.flags);
   } else if (probe.has(protocol_message::is_missing)
              && probe.has(odd_copy) == stored->has(odd_copy)) {
+    // The prober has confirmed that the latest copy is lost. Flip the bit that
+    // tells copies apart, so that older probes cause no further copy.
     stored->flags ^= odd_copy;
     send(from, *stored);
   } else {
+    // The message may still be in transit. This answer travels behind it, so
+    // the prober can tell.
     send_control(from, message_purpose::was_sent, probe.number, 0, probe.kind,
                  stored->flags & odd_copy);
   }
 }
 
+/// Returns 0 if this node can make progress by itself, and otherwise one more
+/// than the smallest distance among the nodes that it waits for.
 int64_t channel::distance_to_work(int64_t of_prober) const {
   if (listener_.is_computing() || closing_since_
       || node_.now() - last_activity_ < plan().timeout)
@@ -296,7 +312,8 @@ int64_t channel::distance_to_work(int64_t of_prober) const {
 }
 
 void channel::receive_probe_answer(const protocol_message& content) {
-  // Leaves time for a node that a third one is about to wake.
+  // A margin against false deadlock reports: an idle node may be about to get a
+  // message from a third node.
   constexpr int64_t spare_probes = 64;
   auto from = content.stamp.source;
   for (auto& [id, wait] : waits_) {
@@ -325,7 +342,9 @@ void channel::receive_probe_answer(const protocol_message& content) {
   }
 }
 
-/// Several probes may be under way, so only the first answer about a copy acts.
+/// Has a request, reply or post sent again if a probe's answer shows that it
+/// was lost. Several probes may be under way, so only the first answer about
+/// each copy has that effect.
 void channel::retransmit_if_lost(pending_wait& wait,
                                  const protocol_message& answer) {
   auto from = answer.stamp.source;
@@ -347,7 +366,8 @@ void channel::retransmit_if_lost(pending_wait& wait,
 
 // -- closing ------------------------------------------------------------------
 
-/// A finished node cannot answer probes, so it repeats its last messages first.
+/// Repeats the unacknowledged messages while the node is closing. Once it has
+/// finished, it can no longer answer probes for them.
 void channel::resend_stored() {
   if (is_drained())
     return;

@@ -42,7 +42,8 @@ public:
   }
 
 protected:
-  // The same by name. The results are the field "mean" and `event::received`.
+  // Overloads that take a handler's name. That handler finds the result in the
+  // field "mean" and in `event::received`, respectively.
   virtual void average(at::Tensor own, continuation then) = 0;
   virtual void all_gather(named_values own, continuation then) = 0;
 

@@ -9,8 +9,9 @@
 
 namespace caps {
 
-/// Identifies an operation of a `collective` among its members. It travels as
-/// the tag of each post, so it adds no bytes.
+/// Identifies an operation of a `collective`, so that its members can check
+/// that they all run the same one. It is packed into the tag of each post, so
+/// it adds no bytes.
 struct collective_id {
   enum class type : uint8_t { none, average, all_gather, barrier };
 

@@ -8,44 +8,44 @@ namespace caps {
 
 namespace {
 
-tensor_payload wrap(const at::Tensor& x) {
-  return x.defined() ? to_payload(x) : tensor_payload{};
+tensor_payload wrap(const at::Tensor& tensor) {
+  return tensor.defined() ? to_payload(tensor) : tensor_payload{};
 }
 
-at::Tensor unwrap(const tensor_payload& x) {
-  return x.empty() ? at::Tensor{} : to_tensor(x);
+at::Tensor unwrap(const tensor_payload& payload) {
+  return payload.empty() ? at::Tensor{} : to_tensor(payload);
 }
 
 /// An empty tensor may arrive as an undefined one.
-at::Tensor or_empty_tensor(const at::Tensor& x, at::ScalarType type) {
-  return x.defined() ? x : at::empty({0}, type);
+at::Tensor or_empty_tensor(const at::Tensor& tensor, at::ScalarType type) {
+  return tensor.defined() ? tensor : at::empty({0}, type);
 }
 
 } // namespace
 
-compressed_payload to_payload(const compressed_vector& x) {
-  return {static_cast<uint8_t>(x.kind),
-          x.numel,
-          wrap(x.values),
-          wrap(x.indices),
-          wrap(x.scales),
-          x.block,
-          x.seed};
+compressed_payload to_payload(const compressed_vector& encoded) {
+  return {static_cast<uint8_t>(encoded.kind),
+          encoded.numel,
+          wrap(encoded.values),
+          wrap(encoded.indices),
+          wrap(encoded.scales),
+          encoded.block,
+          encoded.seed};
 }
 
-compressed_vector to_unchecked(const compressed_payload& x) {
-  return {static_cast<compression_kind>(x.kind),
-          x.numel,
-          unwrap(x.values),
-          unwrap(x.indices),
-          unwrap(x.scales),
-          x.block,
-          x.seed};
+compressed_vector to_unchecked(const compressed_payload& payload) {
+  return {static_cast<compression_kind>(payload.kind),
+          payload.numel,
+          unwrap(payload.values),
+          unwrap(payload.indices),
+          unwrap(payload.scales),
+          payload.block,
+          payload.seed};
 }
 
-compressed_vector to_compressed(const compressed_payload& x, int64_t numel,
-                                at::ScalarType type) {
-  auto result = to_unchecked(x);
+compressed_vector to_compressed(const compressed_payload& payload,
+                                int64_t numel, at::ScalarType type) {
+  auto result = to_unchecked(payload);
   if (result.kind == compression_kind::parts) {
     result.values = or_empty_tensor(result.values, type);
     result.indices = or_empty_tensor(result.indices, at::kByte);

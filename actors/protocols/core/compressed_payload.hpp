@@ -6,15 +6,15 @@
 namespace caps {
 
 /// Wraps a compressed vector as a message payload without copying.
-compressed_payload to_payload(const compressed_vector& x);
+compressed_payload to_payload(const compressed_vector& encoded);
 
 /// The inverse of `to_payload`, without validation.
-compressed_vector to_unchecked(const compressed_payload& x);
+compressed_vector to_unchecked(const compressed_payload& payload);
 
 /// Validates a message payload and wraps it as a compressed vector without
 /// copying.
 /// @throws error unless it encodes `numel` elements of `type`
-compressed_vector to_compressed(const compressed_payload& x, int64_t numel,
-                                at::ScalarType type);
+compressed_vector to_compressed(const compressed_payload& payload,
+                                int64_t numel, at::ScalarType type);
 
 } // namespace caps

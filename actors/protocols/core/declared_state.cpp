@@ -13,8 +13,8 @@ declared_state::declared_state(node_context& context,
 }
 
 void declared_state::add_neighbors() {
-  for (const auto& x : context_.in_neighbors())
-    neighbors_.try_emplace(x.id, fields_, true);
+  for (const auto& sender : context_.in_neighbors())
+    neighbors_.try_emplace(sender.id, fields_, true);
   for (auto id : context_.out_neighbors())
     neighbors_.try_emplace(id, fields_, true);
 }
@@ -22,8 +22,8 @@ void declared_state::add_neighbors() {
 std::vector<at::Tensor>
 declared_state::of_in_neighbors(std::string_view name) const {
   std::vector<at::Tensor> result;
-  for (const auto& x : context_.in_neighbors())
-    result.push_back(neighbors_.at(x.id)[name]);
+  for (const auto& sender : context_.in_neighbors())
+    result.push_back(neighbors_.at(sender.id)[name]);
   return result;
 }
 
@@ -33,15 +33,15 @@ void declared_state::initialize() {
     table.initialize(context_.parameters());
 }
 
-void declared_state::enter_view(const edge_changes& x) {
+void declared_state::enter_view(const edge_changes& changes) {
   auto old = std::exchange(neighbors_, {});
   const auto& in = context_.in_neighbors();
   const auto& out = context_.out_neighbors();
   for (size_t i = 0; i < in.size(); ++i)
-    if (x.in[i])
+    if (changes.in[i])
       neighbors_.insert(old.extract(in[i].id));
   for (size_t i = 0; i < out.size(); ++i)
-    if (x.out[i] && !has_neighbor(in, out[i]))
+    if (changes.out[i] && !has_neighbor(in, out[i]))
       neighbors_.insert(old.extract(out[i]));
   node_.enter_view(context_.parameters());
   for (auto& [id, table] : neighbors_)

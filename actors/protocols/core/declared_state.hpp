@@ -10,8 +10,9 @@
 
 namespace caps {
 
-/// A peer's declared state: one table for the node and one per neighbor,
-/// incoming or outgoing.
+/// Holds the values of a list of `state_field` declarations: one `state_table`
+/// for the node, and one for each incoming or outgoing neighbor. It adds and
+/// removes tables when a membership view changes the neighbors.
 class declared_state {
 public:
   declared_state(node_context& context, std::vector<state_field> fields);
@@ -29,7 +30,7 @@ public:
   void initialize();
 
   /// Drops the state of removed edges and initializes that of new ones.
-  void enter_view(const edge_changes& x);
+  void enter_view(const edge_changes& changes);
 
   void visit_state(state_visitor& visitor);
 

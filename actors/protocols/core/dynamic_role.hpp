@@ -6,9 +6,10 @@
 
 namespace caps {
 
-/// A role whose handlers or fields are known only at run time, because it runs
-/// a Python class, a program or a preset. It is no part of the plugin API: a
-/// protocol in C++ derives from `role`.
+/// Base class of roles whose handlers or message fields are known only at run
+/// time, because they run a Python class, a launched program or a preset. It
+/// makes the untyped operations of `role_base` public. It is not part of the
+/// plugin API: a protocol in C++ derives from `role`.
 class dynamic_role : public role_base {
 public:
   /// @param protocol_name is quoted in errors; it must outlive the role

@@ -15,8 +15,8 @@ namespace caps::typed {
 
 namespace {
 
-// Scalars are float64. An integer from 2^53 on therefore sends its lowest 11
-// bits in a second one.
+// Scalars travel as float64, which holds integers exactly only up to 2^53. A
+// larger integer therefore sends its lowest 11 bits in a second scalar.
 constexpr int64_t low_bits = 0x7ff;
 
 bool needs_low_bits(double integer) {
@@ -55,108 +55,113 @@ void take_list(const named_values& values, std::string_view name, List& list,
 
 } // namespace
 
-void put(named_values& values, std::string_view name, const at::Tensor& x) {
-  values.set({std::string{name}, x});
+void put(named_values& values, std::string_view name, const at::Tensor& value) {
+  values.set({std::string{name}, value});
 }
 
-void take(const named_values& values, std::string_view name, at::Tensor& x) {
-  x = values[name];
+void take(const named_values& values, std::string_view name,
+          at::Tensor& value) {
+  value = values[name];
 }
 
-void put(named_values& values, std::string_view name, double x) {
-  values.set({std::string{name}, x});
+void put(named_values& values, std::string_view name, double value) {
+  values.set({std::string{name}, value});
 }
 
-void take(const named_values& values, std::string_view name, double& x) {
-  x = values.scalar(name);
+void take(const named_values& values, std::string_view name, double& value) {
+  value = values.scalar(name);
 }
 
-void put(named_values& values, std::string_view name, int64_t x) {
-  if (!needs_low_bits(static_cast<double>(x)))
-    return put(values, name, static_cast<double>(x));
-  put(values, name, static_cast<double>(x & ~low_bits));
-  put(values, low_name(name), x & low_bits);
+void put(named_values& values, std::string_view name, int64_t value) {
+  if (!needs_low_bits(static_cast<double>(value)))
+    return put(values, name, static_cast<double>(value));
+  put(values, name, static_cast<double>(value & ~low_bits));
+  put(values, low_name(name), value & low_bits);
 }
 
-void take(const named_values& values, std::string_view name, int64_t& x) {
+void take(const named_values& values, std::string_view name, int64_t& value) {
   auto number = values.scalar(name);
   if (!(number >= -0x1p63 && number < 0x1p63) || number != std::floor(number))
     throw error(
       fmt::format("message field '{}' is {}, not an integer", name, number));
-  x = static_cast<int64_t>(number);
+  value = static_cast<int64_t>(number);
   if (needs_low_bits(number))
-    x |= values.count(low_name(name));
+    value |= values.count(low_name(name));
 }
 
 void put(named_values& values, std::string_view name,
-         std::chrono::nanoseconds x) {
-  write_field(values, name, x.count());
+         std::chrono::nanoseconds value) {
+  write_field(values, name, value.count());
 }
 
 void take(const named_values& values, std::string_view name,
-          std::chrono::nanoseconds& x) {
+          std::chrono::nanoseconds& value) {
   int64_t count = 0;
   take(values, name, count);
-  x = std::chrono::nanoseconds{count};
-}
-
-void put(named_values& values, std::string_view name, const std::string& x) {
-  put_list(values, std::string{name} + text_suffix, x, at::kByte);
-}
-
-void take(const named_values& values, std::string_view name, std::string& x) {
-  take_list(values, std::string{name} + text_suffix, x, at::kByte);
+  value = std::chrono::nanoseconds{count};
 }
 
 void put(named_values& values, std::string_view name,
-         const std::vector<int64_t>& x) {
-  put_list(values, name, x, at::kLong);
+         const std::string& value) {
+  put_list(values, std::string{name} + text_suffix, value, at::kByte);
 }
 
 void take(const named_values& values, std::string_view name,
-          std::vector<int64_t>& x) {
-  take_list(values, name, x, at::kLong);
+          std::string& value) {
+  take_list(values, std::string{name} + text_suffix, value, at::kByte);
 }
 
 void put(named_values& values, std::string_view name,
-         const std::vector<double>& x) {
-  put_list(values, name, x, at::kDouble);
+         const std::vector<int64_t>& value) {
+  put_list(values, name, value, at::kLong);
 }
 
 void take(const named_values& values, std::string_view name,
-          std::vector<double>& x) {
-  take_list(values, name, x, at::kDouble);
-}
-
-void put(named_values& values, std::string_view name, const model_buffers& x) {
-  if (x.value.defined())
-    put(values, name, x.value);
-}
-
-void take(const named_values& values, std::string_view name, model_buffers& x) {
-  x.value = values.contains(name) ? values[name] : at::Tensor{};
+          std::vector<int64_t>& value) {
+  take_list(values, name, value, at::kLong);
 }
 
 void put(named_values& values, std::string_view name,
-         const compressed_payload& x) {
-  values.set_compressed(std::string{name}, to_unchecked(x));
+         const std::vector<double>& value) {
+  put_list(values, name, value, at::kDouble);
 }
 
 void take(const named_values& values, std::string_view name,
-          compressed_payload& x) {
+          std::vector<double>& value) {
+  take_list(values, name, value, at::kDouble);
+}
+
+void put(named_values& values, std::string_view name,
+         const model_buffers& value) {
+  if (value.value.defined())
+    put(values, name, value.value);
+}
+
+void take(const named_values& values, std::string_view name,
+          model_buffers& value) {
+  value.value = values.contains(name) ? values[name] : at::Tensor{};
+}
+
+void put(named_values& values, std::string_view name,
+         const compressed_payload& value) {
+  values.set_compressed(std::string{name}, to_unchecked(value));
+}
+
+void take(const named_values& values, std::string_view name,
+          compressed_payload& value) {
   for (const auto& field : values.compressed_fields())
     if (field.name == name) {
-      x = field.value;
+      value = field.value;
       return;
     }
   throw error(fmt::format("the message has no compressed field '{}'", name));
 }
 
 void visit_payload(state_visitor& visitor, std::string_view name,
-                   compressed_payload& x) {
-  auto vector = to_unchecked(x);
+                   compressed_payload& value) {
+  auto vector = to_unchecked(value);
   visit_value(visitor, name, vector);
-  x = to_payload(vector);
+  value = to_payload(vector);
 }
 
 void refuse_integer(std::string_view name, int64_t value) {

@@ -34,7 +34,7 @@ concept one_of = (std::same_as<T, Ts> || ...);
 template <class T>
 concept integer_field = std::integral<T> || std::is_enum_v<T>;
 
-/// Is in every message.
+/// The types of fields that every message of their struct must contain.
 template <class T>
 concept required_field = integer_field<T>
                          || one_of<T, float, double, std::chrono::nanoseconds,
@@ -71,37 +71,40 @@ namespace typed {
 
 // -- the types that travel ----------------------------------------------------
 
-void put(named_values& values, std::string_view name, const at::Tensor& x);
-void put(named_values& values, std::string_view name, int64_t x);
-void put(named_values& values, std::string_view name, double x);
+void put(named_values& values, std::string_view name, const at::Tensor& value);
+void put(named_values& values, std::string_view name, int64_t value);
+void put(named_values& values, std::string_view name, double value);
 void put(named_values& values, std::string_view name,
-         std::chrono::nanoseconds x);
-void put(named_values& values, std::string_view name, const std::string& x);
+         std::chrono::nanoseconds value);
+void put(named_values& values, std::string_view name, const std::string& value);
 void put(named_values& values, std::string_view name,
-         const std::vector<int64_t>& x);
+         const std::vector<int64_t>& value);
 void put(named_values& values, std::string_view name,
-         const std::vector<double>& x);
-void put(named_values& values, std::string_view name, const model_buffers& x);
+         const std::vector<double>& value);
 void put(named_values& values, std::string_view name,
-         const compressed_payload& x);
+         const model_buffers& value);
+void put(named_values& values, std::string_view name,
+         const compressed_payload& value);
 
 // These throw `error` if the field is of another type, or required and missing.
-void take(const named_values& values, std::string_view name, at::Tensor& x);
-void take(const named_values& values, std::string_view name, int64_t& x);
-void take(const named_values& values, std::string_view name, double& x);
+void take(const named_values& values, std::string_view name, at::Tensor& value);
+void take(const named_values& values, std::string_view name, int64_t& value);
+void take(const named_values& values, std::string_view name, double& value);
 void take(const named_values& values, std::string_view name,
-          std::chrono::nanoseconds& x);
-void take(const named_values& values, std::string_view name, std::string& x);
+          std::chrono::nanoseconds& value);
 void take(const named_values& values, std::string_view name,
-          std::vector<int64_t>& x);
+          std::string& value);
 void take(const named_values& values, std::string_view name,
-          std::vector<double>& x);
-void take(const named_values& values, std::string_view name, model_buffers& x);
+          std::vector<int64_t>& value);
 void take(const named_values& values, std::string_view name,
-          compressed_payload& x);
+          std::vector<double>& value);
+void take(const named_values& values, std::string_view name,
+          model_buffers& value);
+void take(const named_values& values, std::string_view name,
+          compressed_payload& value);
 
 void visit_payload(state_visitor& visitor, std::string_view name,
-                   compressed_payload& x);
+                   compressed_payload& value);
 
 [[noreturn]] void refuse_integer(std::string_view name, int64_t value);
 
@@ -197,7 +200,8 @@ void visit_elements(state_visitor& visitor, std::string_view name,
              });
 }
 
-/// The functions above for one type.
+/// Type-erased `write_field`, `read_field` and `visit_field` for one field
+/// type.
 struct field_type {
   bool is_required;
   void (*write)(named_values&, std::string_view, const void*);
@@ -212,16 +216,17 @@ constexpr field_type describe_type() {
                 "duration, an optional "
                 "of these, a string, or a vector of integers or doubles");
   if constexpr (field_value<T>)
-    return {required_field<T>,
-            [](named_values& values, std::string_view name, const void* x) {
-              write_field(values, name, *static_cast<const T*>(x));
-            },
-            [](const named_values& values, std::string_view name, void* x) {
-              read_field(values, name, *static_cast<T*>(x));
-            },
-            [](state_visitor& visitor, std::string_view name, void* x) {
-              visit_field(visitor, name, *static_cast<T*>(x));
-            }};
+    return {
+      required_field<T>,
+      [](named_values& values, std::string_view name, const void* member) {
+        write_field(values, name, *static_cast<const T*>(member));
+      },
+      [](const named_values& values, std::string_view name, void* member) {
+        read_field(values, name, *static_cast<T*>(member));
+      },
+      [](state_visitor& visitor, std::string_view name, void* member) {
+        visit_field(visitor, name, *static_cast<T*>(member));
+      }};
   else
     return {};
 }

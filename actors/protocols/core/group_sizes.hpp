@@ -11,11 +11,14 @@
 #include <string>
 #include <vector>
 
-// How the tensors that nodes and groups add to messages follow a target model.
+// With [target], a run trains a small proxy model but charges each message as
+// if it came from the large target model. This file says how the tensors that
+// nodes and groups add to messages are scaled for that.
 
 namespace caps {
 
-/// These precede a protocol's own `field_sizes`. A target describes no buffers.
+/// Returns the rules that precede a protocol's own `field_sizes`. Buffers keep
+/// their size, because a target model describes none.
 inline std::vector<field_size> group_field_sizes() {
   return {field_size::fixed(buffers_field),
           field_size::fixed(counters_field),
@@ -27,8 +30,9 @@ inline std::vector<field_size> group_field_sizes() {
           field_size::proportional("state/outer.*")};
 }
 
-/// Gives a field of an outgoing message a growth that derives from
-/// `node_context::growth_of_average`. Does nothing if that is unset.
+/// Sets the factor by which a field of an outgoing message would be larger for
+/// the target model; see `node_context::growth_of_average`. Does nothing if
+/// `growth` is unset.
 inline void set_growth(named_values& values, std::string_view field,
                        std::optional<double> growth) {
   if (growth)

@@ -6,8 +6,9 @@ namespace caps {
 
 class node_context;
 
-/// While it exists, it is told which handlers run on its thread. A diagnosis
-/// thus attributes changes of the parameters.
+/// Lets a diagnosis find out which handler has changed the parameters. While an
+/// observer exists, it is told of every handler that starts or ends on its
+/// thread.
 class handler_observer {
 public:
   handler_observer() noexcept;

@@ -8,38 +8,43 @@
 
 namespace caps {
 
-void in_place_guard::watch(const flat_buffer& x, std::string_view name) {
-  const auto& tensor = x.read();
+void in_place_guard::watch(const flat_buffer& buffer, std::string_view name) {
+  // Keep a reference only to a tensor that is already shared. An extra
+  // reference would force the buffer to copy on its next write.
+  const auto& tensor = buffer.read();
   auto is_shared = tensor.use_count() > 1 || tensor.storage().use_count() > 1;
-  watched_.push_back({is_shared ? tensor : at::Tensor{}, tensor._version(), &x,
-                      x.version(), std::string{name}});
+  watched_.push_back({is_shared ? tensor : at::Tensor{}, tensor._version(),
+                      &buffer, buffer.version(), std::string{name}});
 }
 
-void in_place_guard::watch(const at::Tensor& x, std::string_view name) {
-  watched_.push_back({x, x._version(), nullptr, 0, std::string{name}});
+void in_place_guard::watch(const at::Tensor& tensor, std::string_view name) {
+  watched_.push_back(
+    {tensor, tensor._version(), nullptr, 0, std::string{name}});
 }
 
 void in_place_guard::watch(const state_table& table) {
-  for (const auto& x : table.entries())
-    watch(x.value, x.field.name);
+  for (const auto& item : table.entries())
+    watch(item.value, item.field.name);
 }
 
 void in_place_guard::watch(const named_values& message) {
-  for (const auto& x : message.fields())
-    watch(x.value, x.name);
+  for (const auto& item : message.fields())
+    watch(item.value, item.name);
 }
 
 void in_place_guard::check() {
-  for (const auto& x : watched_) {
-    if (!x.shared.defined() && x.buffer->version() != x.buffer_version)
+  for (const auto& item : watched_) {
+    // An unshared buffer that was updated through its own functions is fine.
+    if (!item.shared.defined() && item.buffer->version() != item.buffer_version)
       continue;
-    const auto& tensor = x.shared.defined() ? x.shared : x.buffer->read();
-    if (tensor._version() == x.tensor_version)
+    const auto& tensor
+      = item.shared.defined() ? item.shared : item.buffer->read();
+    if (tensor._version() == item.tensor_version)
       continue;
     throw error(fmt::format(
       "{} '{}' was modified in place, but other nodes may share it; compute a "
       "new tensor instead (a + b, not a += b or a.add_(b))",
-      x.buffer != nullptr ? "the value of" : "message field", x.name));
+      item.buffer != nullptr ? "the value of" : "message field", item.name));
   }
   watched_.clear();
 }

@@ -21,10 +21,10 @@ class in_place_guard {
 public:
   /// Watches a buffer, which must outlive the call of `check`. Updates through
   /// the buffer's own functions are allowed.
-  void watch(const flat_buffer& x, std::string_view name);
+  void watch(const flat_buffer& buffer, std::string_view name);
 
   /// Watches a received tensor.
-  void watch(const at::Tensor& x, std::string_view name);
+  void watch(const at::Tensor& tensor, std::string_view name);
 
   /// Watches every value of a table or message.
   void watch(const state_table& table);

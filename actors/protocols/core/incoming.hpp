@@ -35,9 +35,9 @@ private:
   named_values group_fields_;
 };
 
-/// A message from another node: `x->hops` is a field, and `x.from` the sender.
-/// Its tensors are on this node's device. Other nodes may share them, so they
-/// must not be modified.
+/// A received message of type `M`: `arrival->hops` reads a field, and
+/// `arrival.from` is the sender. Its tensors are on this node's device. Other
+/// nodes may share them, so they must not be modified.
 template <class M>
 struct incoming : message_origin {
   incoming() = default;

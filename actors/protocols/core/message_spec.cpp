@@ -23,7 +23,8 @@ bool fits_shape(at::IntArrayRef shape, const field_spec& field) {
                           describe_shape(field.type, field.shape)));
 }
 
-/// Returns null for a field that is left to its struct.
+/// Returns the declaration of a field, or null for a member of the message's
+/// struct that has none of its own. Throws `error` for any other name.
 const field_spec* declaration_of(const std::string& name,
                                  const std::vector<field_spec>& fields) {
   auto i = std::ranges::find(fields, name, &field_spec::name);

@@ -21,17 +21,17 @@ namespace caps {
 
 namespace {
 
-void require_defined(const named_values::field& x) {
-  if (!x.value.defined())
+void require_defined(const named_values::field& entry) {
+  if (!entry.value.defined())
     throw error(
-      fmt::format("message field '{}' is an undefined tensor", x.name));
+      fmt::format("message field '{}' is an undefined tensor", entry.name));
 }
 
 template <class List>
 std::string field_names(const List& fields) {
   std::vector<std::string> names;
-  for (const auto& x : fields)
-    names.push_back(x.name);
+  for (const auto& entry : fields)
+    names.push_back(entry.name);
   return names.empty() ? "none" : join(names);
 }
 
@@ -47,10 +47,10 @@ named_values::field::field(std::string key, double number)
   : name(std::move(key)), value(at::scalar_tensor(number, at::kDouble)) {}
 
 named_values::named_values(std::initializer_list<field> fields) {
-  for (const auto& x : fields) {
-    if (find(x.name) != nullptr)
-      throw error(fmt::format("message field '{}' is given twice", x.name));
-    fields_.push_back(x);
+  for (const auto& entry : fields) {
+    if (find(entry.name) != nullptr)
+      throw error(fmt::format("message field '{}' is given twice", entry.name));
+    fields_.push_back(entry);
   }
 }
 
@@ -60,8 +60,8 @@ const at::Tensor* named_values::find(std::string_view name) const noexcept {
 }
 
 const at::Tensor& named_values::operator[](std::string_view name) const {
-  if (auto x = find(name))
-    return *x;
+  if (auto tensor = find(name))
+    return *tensor;
   if (empty())
     throw error(
       fmt::format("the message has no field '{}' because it is empty, as when "
@@ -72,13 +72,14 @@ const at::Tensor& named_values::operator[](std::string_view name) const {
 }
 
 double named_values::scalar(std::string_view name) const {
-  const auto& x = (*this)[name];
-  if (x.dim() != 0)
+  const auto& tensor = (*this)[name];
+  if (tensor.dim() != 0)
     throw error(fmt::format("message field '{}' is {}, not a scalar", name,
-                            describe_tensor(x)));
+                            describe_tensor(tensor)));
   // `item` goes through the dispatcher twice.
-  return x.is_cpu() && x.scalar_type() == at::kDouble ? *x.data_ptr<double>()
-                                                      : x.item<double>();
+  return tensor.is_cpu() && tensor.scalar_type() == at::kDouble
+           ? *tensor.data_ptr<double>()
+           : tensor.item<double>();
 }
 
 int64_t named_values::count(std::string_view name) const {
@@ -115,14 +116,14 @@ compressed_vector named_values::compressed(std::string_view name, int64_t numel,
   throw error(fmt::format("the message has no compressed field '{}'", name));
 }
 
-void named_values::set(field x) {
+void named_values::set(field added) {
   std::erase_if(compressed_,
-                [&](const auto& entry) { return entry.name == x.name; });
-  auto i = std::ranges::find(fields_, x.name, &field::name);
+                [&](const auto& entry) { return entry.name == added.name; });
+  auto i = std::ranges::find(fields_, added.name, &field::name);
   if (i != fields_.end())
-    *i = std::move(x);
+    *i = std::move(added);
   else
-    fields_.push_back(std::move(x));
+    fields_.push_back(std::move(added));
 }
 
 void named_values::visit_state(state_visitor& visitor) {
@@ -195,9 +196,9 @@ named_values to_values(const message_body& body, c10::Device device) {
   return result;
 }
 
-std::string describe_tensor(const at::Tensor& x) {
-  return x.defined() ? describe_shape(x.scalar_type(), x.sizes())
-                     : "an undefined tensor";
+std::string describe_tensor(const at::Tensor& tensor) {
+  return tensor.defined() ? describe_shape(tensor.scalar_type(), tensor.sizes())
+                          : "an undefined tensor";
 }
 
 } // namespace caps

@@ -55,7 +55,7 @@ public:
   const at::Tensor* find(std::string_view name) const noexcept;
 
   /// Adds a field, or replaces the one of that name.
-  void set(field x);
+  void set(field added);
 
   const std::vector<field>& fields() const noexcept { return fields_; }
 
@@ -114,7 +114,7 @@ private:
 };
 
 /// Returns a description for diagnostics, such as "float32 [61706]".
-std::string describe_tensor(const at::Tensor& x);
+std::string describe_tensor(const at::Tensor& tensor);
 
 /// The same for a declaration; `type` is unset for any dtype.
 std::string describe_shape(std::optional<at::ScalarType> type,

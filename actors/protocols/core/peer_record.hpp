@@ -12,7 +12,8 @@
 
 namespace caps {
 
-/// Recent times that a node has waited for one peer's messages.
+/// The recent times that a node has waited for one peer's messages, from which
+/// `channel` derives adaptive timeouts.
 class latency_window {
 public:
   using duration = std::chrono::nanoseconds;
@@ -30,8 +31,8 @@ public:
 
   template <class Inspector>
   friend typename Inspector::result_type inspect(Inspector& f,
-                                                 latency_window& x) {
-    return f(x.samples_);
+                                                 latency_window& window) {
+    return f(window.samples_);
   }
 
 private:
@@ -86,11 +87,12 @@ struct peer_record {
   latency_window latencies;
   /// Best-effort waits in a row that have timed out.
   int64_t misses = 0;
-  /// It was silent for too long, and is not awaited until it is heard again.
+  /// The peer was silent for too long, and is not awaited until it is heard
+  /// again.
   bool is_lost = false;
-  /// It has finished training.
+  /// The peer has finished training.
   bool is_closed = false;
-  /// The next membership view will remove it.
+  /// The next membership view will remove the peer.
   bool is_gone = false;
 
   std::map<std::string, post_queue, std::less<>> posts;
@@ -102,21 +104,21 @@ struct peer_record {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, post_queue& x) {
-  return f(x.arrived, x.stored, x.collected, x.sent);
+typename Inspector::result_type inspect(Inspector& f, post_queue& queue) {
+  return f(queue.arrived, queue.stored, queue.collected, queue.sent);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, served_request& x) {
-  return f(x.is_answered, x.stores_reply, x.reply);
+typename Inspector::result_type inspect(Inspector& f, served_request& served) {
+  return f(served.is_answered, served.stores_reply, served.reply);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, peer_record& x) {
-  return f(x.recent_sequences, x.messages, x.data_sent, x.data_received,
-           x.closes_at, x.last_heard, x.latencies, x.misses, x.is_lost,
-           x.is_closed, x.is_gone, x.posts, x.requests, x.requests_floor,
-           x.awaited);
+typename Inspector::result_type inspect(Inspector& f, peer_record& peer) {
+  return f(peer.recent_sequences, peer.messages, peer.data_sent,
+           peer.data_received, peer.closes_at, peer.last_heard, peer.latencies,
+           peer.misses, peer.is_lost, peer.is_closed, peer.is_gone, peer.posts,
+           peer.requests, peer.requests_floor, peer.awaited);
 }
 
 } // namespace caps

@@ -16,7 +16,8 @@ namespace caps {
 /// Identifies an operation that waits. Positive, and never repeated on a node.
 using wait_id = int64_t;
 
-/// How a wait ends, besides with a message from every member.
+/// The conditions under which a wait ends before all of its members (the
+/// awaited nodes) have answered, and what happens if one of them fails.
 struct wait_options {
   /// Ends after this many messages; 0 for all.
   int64_t quorum = 0;
@@ -37,9 +38,10 @@ struct wait_options {
   bool takes_later_rounds = false;
 };
 
-/// A node whose message a wait lacks.
+/// The probing state for one node whose message a wait still lacks.
 struct awaited_member {
-  /// Its own fields of the request, while that may have to be repeated.
+  /// The request's fields for this node alone, kept while the request may have
+  /// to be repeated.
   message_body request{};
   /// Start of its silence, unless it was heard since.
   std::chrono::nanoseconds since{0};
@@ -99,9 +101,10 @@ struct pending_wait {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, awaited_member& x) {
-  return f(x.request, x.since, x.next_probe, x.probe_interval, x.is_probed,
-           x.distance, x.probe_flags);
+typename Inspector::result_type inspect(Inspector& f, awaited_member& member) {
+  return f(member.request, member.since, member.next_probe,
+           member.probe_interval, member.is_probed, member.distance,
+           member.probe_flags);
 }
 
 } // namespace caps

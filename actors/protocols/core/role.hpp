@@ -12,10 +12,13 @@
 
 namespace caps {
 
-/// What one node does in a protocol: member functions over declared state.
+/// Base class for the behavior of one kind of node in a protocol, such as a
+/// peer, a worker or a server. A role consists of handlers, which are member
+/// functions, and the state that they share.
 ///
-/// A handler starts operations, and each operation names the function that
-/// continues when it completes. That function runs after the current one has
+/// A handler never blocks. It starts operations, such as `train` or `request`,
+/// and names for each a continuation: the member function to call when the
+/// operation completes. A continuation runs after the current handler has
 /// returned. Several operations may be pending, but only one computation.
 ///
 ///     explicit walker(node_context& node) : role(node, "walk") {
@@ -29,9 +32,10 @@ namespace caps {
 ///     void pass_on(int64_t hops) { send(next(), token{weights(), hops}); }
 ///
 /// The constructor declares messages, continuations and state. Every member
-/// that changes must be declared with `state`; `caps_runtime test-protocol`
-/// checks this. Once training has ended, no further handler runs. See
-/// `role_base` for the state, the parameters and the steps.
+/// that changes must be declared with `state`, so that snapshots include it;
+/// `caps_runtime test-protocol` checks this. Once training has ended, no
+/// further handler runs. See `role_base` for the state, the parameters and the
+/// steps.
 class role : public role_base {
 public:
   /// @param protocol_name is quoted in errors; it must outlive the role
@@ -114,10 +118,12 @@ public:
     role_base::repeat_gradient(resolve(std::move(then)));
   }
 
-  /// Takes `steps` optimizer steps, or as many as the run has left. The last is
-  /// not yet counted in `then`, so an evaluation sees the result of the round.
-  /// @param update replaces the optimizer step. Without it, the steps of a
-  ///   Python task stay in its worker.
+  /// Takes `steps` optimizer steps, or as many as the run has left. When `then`
+  /// runs, the last step is not yet counted. An evaluation at that step thus
+  /// sees what the role does next, such as averaging.
+  /// @param update runs after each gradient, in place of the optimizer step.
+  ///   Without it, a Python executor can take the steps without returning in
+  ///   between, which is faster.
   void train(int64_t steps, continuation_for<batch_totals> then,
              handler_for<batch_totals> update = {}) {
     role_base::train(steps, resolve(std::move(then)),

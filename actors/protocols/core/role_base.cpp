@@ -56,6 +56,8 @@ void role_base::handle_event(F f) {
   handler_scope scope{node_};
   is_in_event_ = true;
   f();
+  // Run continuations here, after the handler that started them has returned.
+  // Each may start a wait that completes at once, so guard against a loop.
   int64_t continuations = 0;
   while (auto wait = channel_.take_completed()) {
     if (++continuations > continuations_max)
@@ -87,6 +89,8 @@ void role_base::for_each_part(std::string_view callback, F f) {
 void role_base::process_start(duration elapsed) {
   is_late_joiner_ = elapsed.count() > 0 || node_.step() > 0;
   auto is_replaced = std::ranges::any_of(groups_, &role_part::replaces_start);
+  // A role's `start` expects the beginning of a round. A node that joins within
+  // one goes back to its first step; see `is_catching_up`.
   int64_t round = 1;
   for (auto group : groups_)
     round = std::lcm(round, group->steps_between_starts());
@@ -263,6 +267,8 @@ void role_base::resume(continuation then, event result) {
 void role_base::continue_after(pending_wait wait) {
   if (is_finished())
     return;
+  // A required wait that lacks answers fails the run. Prefer to name a node
+  // that is known to be unavailable, since the others may only be slow.
   auto quorum = wait.options.quorum;
   if (wait.options.required && !wait.missing.empty()
       && (quorum == 0 || wait.answers < quorum)) {
@@ -439,6 +445,8 @@ void role_base::begin_computation(computation work) {
   if (work.remaining < 1)
     throw error(fmt::format("cannot compute {} batches; at least 1 is needed",
                             work.remaining));
+  // Only the functions of `compute` may queue up with other work. `begin_now`
+  // refuses any other second computation.
   auto has_only_functions
     = (!computation_ || computation_->is_function())
       && std::ranges::all_of(queued_, &computation::is_function);
@@ -459,6 +467,8 @@ void role_base::begin_queued() {
 
 void role_base::begin_now(computation work) {
   handler_scope scope{node_}; // the handler has made its change by now
+  // Drawing a new batch ends the previous step. Counting it this late lets an
+  // evaluation see all that the role has done with that step's gradient.
   if (has_uncounted_step_ && !work.options.same_batch
       && work.options.batches > 0)
     finish_step();
@@ -512,6 +522,8 @@ void role_base::interrupt(continuation then) {
     after({}, std::move(then));
     return;
   }
+  // The running computation cannot be stopped. Mark it, so that its result is
+  // discarded on arrival.
   computation_
     = {.use = computation::purpose::interrupted, .then = bind(std::move(then))};
 }
@@ -567,6 +579,8 @@ void role_base::take_gradient(const gradient_ready& batch) {
   gradient_time_ = node_.now() - computing_since_;
   computation_->batches.add(batch);
   auto use = computation_->use;
+  // Apply the gradient: by a plain optimizer step, unless the task has already
+  // taken it, or by the role's own `update` handler.
   is_applying_gradient_ = true;
   if (auto steps = plain_steps(); steps > 0) {
     computation_->remaining = steps;
@@ -584,6 +598,8 @@ void role_base::take_gradient(const gradient_ready& batch) {
     call(std::string{computation_->update}, argument);
   }
   is_applying_gradient_ = false;
+  // Continue with the next batch. After the last one, leave its step uncounted
+  // and run the continuation.
   auto is_training = use == purpose::training;
   if (--computation_->remaining > 0 && !(is_training && node_.is_last_step())) {
     if (!is_training || finish_step())
@@ -653,6 +669,8 @@ bool role_base::finish_step() {
   if (node_.is_last_step()
       && std::ranges::any_of(groups_, &role_part::delays_last_step))
     return false;
+  // On a lossy network, postpone the last step until the peers have
+  // acknowledged this node's messages; see `end_if_drained`.
   is_counting_step_ = true;
   if (node_.is_last_step() && node_.communication().loses_messages)
     begin_ending(ending::last_step);

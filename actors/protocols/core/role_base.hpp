@@ -25,6 +25,7 @@ class privacy_permit {
   privacy_permit() = default;
 };
 
+/// Optional properties of an outgoing message.
 struct send_options {
   /// The parameter version that the message refers to; by default, the step.
   std::optional<uint64_t> version{};
@@ -49,9 +50,11 @@ struct function_options {
   bool same_batch = false;
 };
 
-/// The part of a `role` that is the same for C++ and Python. It runs the
-/// operations, and knows handlers, messages and fields only by their names, as
-/// snapshots and recordings do. `role` derives these names from types.
+/// Runs the operations of a role, in C++ or in Python. It turns the node's
+/// events into handler calls, tracks the pending computation, and sends through
+/// a `channel`. It knows handlers, messages and fields only by their names, as
+/// snapshots and recordings do. Protocols derive from `role`, which gets these
+/// names from C++ types.
 class role_base : public protocol, public role_part, private channel_listener {
 public:
   using duration = node_context::duration;
@@ -138,8 +141,10 @@ public:
   /// Whether the node has joined a run in progress.
   bool is_late_joiner() const noexcept { return is_late_joiner_; }
 
-  /// Whether a joining node is passing through the steps of its first round
-  /// that the others have completed. `train` skips those, except for its last.
+  /// Whether this node has joined in the middle of a round and not yet reached
+  /// the step of the others. Its role starts at the round's first step, and
+  /// `train` counts the missed steps without computing them, except for the
+  /// last step of each call.
   bool is_catching_up() const noexcept { return step() < joined_step_; }
 
   /// Liveness of the other nodes.
@@ -157,8 +162,9 @@ public:
 
   // -- computation ------------------------------------------------------------
 
-  /// Includes the current step. It is asked before and after each gradient, and
-  /// must not access the model.
+  /// Override it to tell `train_round` how many steps the round has left,
+  /// including the current one. It is called before and after each gradient,
+  /// and must not access the model.
   virtual int64_t steps_left_in_round() const { return 1; }
 
   bool is_computing() const override {
@@ -224,6 +230,7 @@ public:
 
   struct phase;
 
+  /// Returns this role's pending operations, for another node's `enter_phase`.
   /// Returns nothing inside `finish_step`, whose caller has yet to start its
   /// next operations.
   /// @pre no other handler of the protocol is running
@@ -360,7 +367,7 @@ private:
 
   // -- implementation ---------------------------------------------------------
 
-  /// A pending operation of the section "computation".
+  /// Pending work on the model, such as a call of `gradient` or `train`.
   struct computation {
     enum class purpose : uint8_t {
       gradient,
@@ -393,8 +400,10 @@ private:
 
   bool trains_on_gradient() const noexcept final;
 
-  /// On lossy links, the node's last step or early end waits until the channel
-  /// is drained.
+  /// How training ends at this node. With `last_step` and `early`, the node is
+  /// told only once the channel is drained, so that it can still retransmit on
+  /// lossy links. With `unannounced`, the node has already finished, and only
+  /// its peers remain to be told.
   enum class ending : uint8_t { none, last_step, early, unannounced, done };
 
   template <class Role, class... Arguments>
@@ -464,7 +473,7 @@ private:
   std::vector<metric_value> logged_;
   ending ending_ = ending::none;
   bool is_late_joiner_ = false;
-  /// Only of a node that has joined in the middle of a round.
+  /// The step at which the node joined, if that was in the middle of a round.
   int64_t joined_step_ = 0;
   bool announces_end_ = false;
   /// Set while an event is handled, and the request of the running handler.

@@ -22,8 +22,9 @@ struct state_policy {
 /// For state that is valid only at its own node, such as an error buffer.
 inline constexpr state_policy never_copied{.copied_on_join = false};
 
-/// The members of a role that change during a run, by name. Snapshots, replay,
-/// forks, joining and the debugger all follow from this list.
+/// The members of a role that change during a run, by name. Snapshots, replays
+/// and forks save and restore this list, and a joining node copies a part of
+/// it.
 ///
 /// The debugger, the viewer and Python's cursor display only the protocol's own
 /// state, which `role::state` or `show` declares. All other entries are the

@@ -39,37 +39,38 @@ flat_buffer initial_value(const state_field& field,
   return flat_buffer{at::scalar_tensor(field.value, at::kDouble)};
 }
 
-void visit_entry(state_visitor& visitor, state_table::entry& x) {
-  auto value = x.value.read();
-  visitor.tensor(x.field.name, value);
-  if (!value.is_same(x.value.read()))
-    x.value = flat_buffer{std::move(value)};
+void visit_entry(state_visitor& visitor, state_table::entry& item) {
+  auto value = item.value.read();
+  visitor.tensor(item.field.name, value);
+  if (!value.is_same(item.value.read()))
+    item.value = flat_buffer{std::move(value)};
 }
 
 } // namespace
 
 double count_vectors(std::span<const state_field> fields, bool per_neighbor) {
   return static_cast<double>(
-    std::ranges::count_if(fields, [=](const state_field& x) {
-      return x.per_neighbor == per_neighbor
-             && (x.start == initial::zeros || x.start == initial::weights);
+    std::ranges::count_if(fields, [=](const state_field& declared) {
+      return declared.per_neighbor == per_neighbor
+             && (declared.start == initial::zeros
+                 || declared.start == initial::weights);
     }));
 }
 
 state_table::state_table(std::span<const state_field> fields, bool per_neighbor)
   : per_neighbor_(per_neighbor) {
-  for (const auto& x : fields) {
-    if (std::ranges::count(fields, x.name, &state_field::name) > 1)
-      throw error(fmt::format("state '{}' is declared twice", x.name));
-    if (x.per_neighbor && x.copied_on_join.value_or(false))
+  for (const auto& declared : fields) {
+    if (std::ranges::count(fields, declared.name, &state_field::name) > 1)
+      throw error(fmt::format("state '{}' is declared twice", declared.name));
+    if (declared.per_neighbor && declared.copied_on_join.value_or(false))
       throw error(fmt::format(
         "state '{}' is per neighbor, so it cannot be copied on a join",
-        x.name));
-    if (x.value != 0 && x.start != initial::scalar)
+        declared.name));
+    if (declared.value != 0 && declared.start != initial::scalar)
       throw error(fmt::format(
-        "state '{}' has an initial number but is not a scalar", x.name));
-    if (x.per_neighbor == per_neighbor)
-      entries_.push_back({x, flat_buffer{at::Tensor{}}});
+        "state '{}' has an initial number but is not a scalar", declared.name));
+    if (declared.per_neighbor == per_neighbor)
+      entries_.push_back({declared, flat_buffer{at::Tensor{}}});
   }
 }
 
@@ -78,8 +79,8 @@ size_t state_table::index_of(std::string_view name) const {
     if (entries_[i].field.name == name)
       return i;
   std::vector<std::string> names;
-  for (const auto& x : entries_)
-    names.push_back(x.field.name);
+  for (const auto& item : entries_)
+    names.push_back(item.field.name);
   throw error(fmt::format("state '{}' is not declared per {}; declared: {}",
                           name, per_neighbor_ ? "neighbor" : "node",
                           names.empty() ? "none" : join(names)));
@@ -94,25 +95,25 @@ flat_buffer& state_table::buffer(std::string_view name) {
 }
 
 double state_table::scalar(std::string_view name) const {
-  const auto& x = (*this)[name];
-  if (x.dim() != 0)
-    throw error(
-      fmt::format("state '{}' is {}, not a scalar", name, describe_tensor(x)));
-  return x.item<double>();
+  const auto& tensor = (*this)[name];
+  if (tensor.dim() != 0)
+    throw error(fmt::format("state '{}' is {}, not a scalar", name,
+                            describe_tensor(tensor)));
+  return tensor.item<double>();
 }
 
 void state_table::set(std::string_view name, at::Tensor value) {
-  auto& [field, x] = entries_[index_of(name)];
+  auto& [field, storage] = entries_[index_of(name)];
   if (value.defined() && field.start == initial::empty) {
-    x = flat_buffer{value.contiguous()};
+    storage = flat_buffer{value.contiguous()};
     return;
   }
-  if (value.defined() && value.dim() == 0 && x.read().dim() == 0) {
-    x.adopt(value.to(at::kCPU, at::kDouble));
+  if (value.defined() && value.dim() == 0 && storage.read().dim() == 0) {
+    storage.adopt(value.to(at::kCPU, at::kDouble));
     return;
   }
-  require_like(value, x.read(), fmt::format("state '{}'", name));
-  x.adopt(value.contiguous());
+  require_like(value, storage.read(), fmt::format("state '{}'", name));
+  storage.adopt(value.contiguous());
 }
 
 void state_table::set(std::string_view name, double value) {
@@ -120,26 +121,26 @@ void state_table::set(std::string_view name, double value) {
 }
 
 void state_table::initialize(const parameter_vector& parameters) {
-  for (auto& x : entries_)
-    if (!x.value.read().defined())
-      x.value = initial_value(x.field, parameters);
+  for (auto& item : entries_)
+    if (!item.value.read().defined())
+      item.value = initial_value(item.field, parameters);
 }
 
 void state_table::enter_view(const parameter_vector& parameters) {
-  for (auto& x : entries_)
-    if (x.field.reset_on_view_change)
-      x.value = initial_value(x.field, parameters);
+  for (auto& item : entries_)
+    if (item.field.reset_on_view_change)
+      item.value = initial_value(item.field, parameters);
 }
 
 void state_table::visit_state(state_visitor& visitor) {
-  for (auto& x : entries_)
-    visit_entry(visitor, x);
+  for (auto& item : entries_)
+    visit_entry(visitor, item);
 }
 
 void state_table::share_state(state_visitor& visitor) {
-  for (auto& x : entries_)
-    if (x.field.copied_on_join.value_or(false))
-      visit_entry(visitor, x);
+  for (auto& item : entries_)
+    if (item.field.copied_on_join.value_or(false))
+      visit_entry(visitor, item);
 }
 
 void require_like(const at::Tensor& value, const at::Tensor& like,

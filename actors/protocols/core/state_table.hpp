@@ -30,8 +30,8 @@ enum class initial : uint8_t {
   empty,
 };
 
-/// Declares one piece of a protocol's state. Snapshots, replay, forks and
-/// membership changes follow from the declaration.
+/// Declares one piece of a protocol's state. The runtime then initializes it,
+/// includes it in snapshots, and handles it in membership changes.
 struct state_field {
   std::string name;
   initial start = initial::zeros;

@@ -48,6 +48,7 @@ stream_compressor& update_codec::compressor_of(node_id to,
   return *result;
 }
 
+/// Tells the compressor how the field changes the weights, where that is known.
 void update_codec::set_effect(const std::string& field,
                               gradient_to_send& update) const {
   auto kind = kinds_.contains(field) ? kinds_.at(field) : update_kind::other;
@@ -71,6 +72,8 @@ named_values update_codec::encode(node_id to, named_values values) {
              values.count("samples")};
   auto [offset, numel] = part_of_receiver(to);
   auto weights = node_.parameters().weights().read().narrow(0, offset, numel);
+  // Iterate over a copy, because compressing a field removes it from the list.
+  // Each receiver, field and quantity has its own error feedback.
   auto fields = values.fields();
   for (const auto& [name, value] : fields) {
     if (value.sizes() != weights.sizes() || value.dtype() != weights.dtype()
@@ -103,6 +106,7 @@ void update_codec::decode(message& received) {
     auto restored = at::empty_like(like);
     count_passes(1, restored);
     if (factory_.sums_gradients()) {
+      // EF21 sends the change of the update, so add it to the sender's sum.
       auto& sums = sums_[received.from];
       if (auto sum = sums.find(name + quantity_))
         restored.copy_(*sum);

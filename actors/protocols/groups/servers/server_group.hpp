@@ -23,8 +23,9 @@ struct pulled_slice {
 };
 CAPS_MESSAGE(pulled_slice, slice, parameters)
 
-/// A worker's view of the parameter servers, each of which holds one slice of
-/// the parameters and has a `worker_group`.
+/// Lets a worker pull parameters from the parameter servers and push updates to
+/// them. Each server holds one slice of the parameters and has a
+/// `worker_group`.
 ///
 ///     void start() override { servers_.pull(&worker::compute); }
 ///     void compute() { gradient(&worker::push); }
@@ -32,11 +33,12 @@ CAPS_MESSAGE(pulled_slice, slice, parameters)
 ///       servers_.push(last_gradient(), batches, &worker::compute);
 ///     }
 ///
-/// A request to a server outside the membership view waits for its return; a
-/// lost server fails the run. Training ends when the servers have finished.
+/// A request to a server outside the membership view waits until that server
+/// returns. A server that stops responding fails the run. Training ends when
+/// the servers have finished.
 ///
-/// Uses the messages "pull", "gradient", "parameters", "resend", "recover" and
-/// "finished".
+/// The group reserves the message names "pull", "gradient", "parameters",
+/// "resend", "recover" and "finished".
 class server_group : public role_part {
 public:
   struct slice {

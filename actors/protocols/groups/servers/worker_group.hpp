@@ -25,22 +25,23 @@ struct worker_push {
 CAPS_NAMED_MESSAGE(worker_push, "gradient", gradient, steps, loss, correct,
                    samples)
 
-/// A parameter server's view of the workers, each of which has a
-/// `server_group`. The node's parameters are this server's slice, [S], and its
-/// step is their version. The group answers pulls; pushes call a handler:
+/// Lets a parameter server receive its workers' pushes, update the parameters
+/// and reply. Each worker has a `server_group`. The node's parameters are this
+/// server's slice, of shape [S], and the node's step is their version. The
+/// group answers pulls itself, and calls a handler for each push:
 ///
 ///     void apply(const incoming<worker_push>& push) {
 ///       if (workers_.update(node().optimizer(), push->gradient))
 ///         workers_.reply(push.from);
 ///     }
 ///
-/// The node's optimizer skips the tensors that have no gradient in that push,
-/// or after `aggregate`, in any of the aggregated ones.
+/// The node's optimizer skips the tensors that have no gradient in that push.
+/// After `aggregate`, it skips those that none of the aggregated pushes has.
 ///
 /// Training continues without a lost worker while `min_workers` remain, and the
-/// worker rejoins with its next message. In asynchronous protocols, one that
-/// was outside the view skips to the step of the slowest other worker.
-/// Otherwise it would train alone at the end, which biases the model.
+/// worker rejoins with its next message. In asynchronous protocols, a worker
+/// that was outside the membership view skips to the step of the slowest other
+/// worker. Otherwise it would train alone at the end, which biases the model.
 ///
 /// A restarted server resumes from the newest parameters that a worker holds,
 /// without its optimizer state. Requests wait until then.
