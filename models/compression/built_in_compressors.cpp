@@ -11,10 +11,10 @@ namespace {
 
 class no_compressor final : public compressor {
 public:
-  compressed_vector compress(const at::Tensor& x,
+  compressed_vector compress(const at::Tensor& input,
                              random_stream&) const override {
-    auto here = host_vector(x);
-    return {.numel = here.numel(), .values = here};
+    auto on_host = host_vector(input);
+    return {.numel = on_host.numel(), .values = on_host};
   }
 
   bool is_exact() const noexcept override { return true; }
@@ -24,13 +24,13 @@ public:
 
 class half_compressor final : public compressor {
 public:
-  compressed_vector compress(const at::Tensor& x,
+  compressed_vector compress(const at::Tensor& input,
                              random_stream&) const override {
-    auto here = host_vector(x);
-    auto values = to_half(here);
+    auto on_host = host_vector(input);
+    auto values = to_half(on_host);
     // Do not alias the input: error feedback modifies its residual in place.
-    return {.numel = here.numel(),
-            .values = values.is_same(here) ? at::clone(here) : values};
+    return {.numel = on_host.numel(),
+            .values = values.is_same(on_host) ? at::clone(on_host) : values};
   }
 
   bool fixed_size() const noexcept override { return true; }

@@ -24,6 +24,8 @@ registry<stream_compressor_factory> built_in_stream_compressors() {
   registry<stream_compressor_factory> result{"compressor"};
   auto compressors = built_in_compressors();
   for (const auto& entry : compressors.entries()) {
+    // A pure quantizer can also round the partial sums of an all-reduce; see
+    // `rounding_of`.
     auto only_rounds = entry.name == "half" || entry.name == "quantize8"
                        || entry.name == "quantize4";
     if (entry.name == "none")

@@ -40,7 +40,8 @@ struct caps_options {
   bool has_regions() const { return block != 1; }
 };
 
-/// Selects the ranges to send.
+/// Decides which ranges of a vector have changed enough to be sent. It also
+/// adapts the skip threshold and the sampled elements as training proceeds.
 class region_selector {
 public:
   region_selector(const caps_options& options, const parameter_layout& layout,
@@ -49,9 +50,9 @@ public:
       threshold_(options.threshold.unchange_rate) {
     if (!options.has_regions())
       return;
-    parts_ = change_regions(layout, options.block);
+    regions_ = change_regions(layout, options.block);
     if (options.detection != "all")
-      samples_ = random_samples(parts_, options.sample, stream);
+      samples_ = random_samples(regions_, options.sample, stream);
   }
 
   std::optional<double> threshold() const noexcept {
@@ -73,10 +74,14 @@ public:
     count_passes(2 * (samples_.empty() ? 1 : options_.sample), now);
     if (!options_.has_regions())
       return changed_ranges(now, before, digits, precision);
+    // Score each region by its unchanged elements, or estimate that from a
+    // sample.
     auto unchanged
       = samples_.empty()
-          ? unchanged_percent(now, before, parts_, digits, precision)
+          ? unchanged_percent(now, before, regions_, digits, precision)
           : unchanged_percent(now, before, samples_, digits, precision);
+    // Count the changes of all elements, so that `adjust` can pick the most
+    // active ones as the next sample.
     if (options_.detection == "history") {
       if (!changes_.defined())
         changes_ = at::zeros({numel_}, now.options().dtype(at::kInt));
@@ -91,19 +96,24 @@ public:
   std::vector<element_range> select(const at::Tensor& unsent,
                                     const gradient_to_send& update) {
     auto digits = options_.digits();
+    // If the update is already applied, the weights without it lie in the
+    // opposite direction.
     auto rate = update.effect == update_effect::applied ? -update.learning_rate
                                                         : update.learning_rate;
     if (digits && options_.has_regions() && options_.detection == "all") {
       count_passes(2, unsent); // the general case below, in a single pass
       return below_threshold(add_unsent(
-        unsent, {update.values, update.weights, rate}, parts_, digits));
+        unsent, {update.values, update.weights, rate}, regions_, digits));
     }
     unsent.add_(update.values);
-    // An element's rounding error waits for its next nonzero update. Otherwise
-    // each row of an embedding would be sent several times.
+    // The effect on the weights is unknown, so only zeros count as unchanged.
+    // For single elements, test the new update instead of the residual. A
+    // leftover rounding error then waits for the element's next nonzero update.
+    // Otherwise each row of an embedding would be sent several times.
     if (!digits && update.effect == update_effect::unknown)
       return select(options_.has_regions() ? unsent : update.values,
                     at::zeros_like(unsent), wire_precision::exact);
+    // Compare the weights with and without the accumulated update.
     auto stepped = at::empty_like(unsent);
     fused_pass(into(stepped), from(update.weights, unsent),
                [c = coefficient{-rate}](auto w, auto r) { return w + c * r; });
@@ -115,8 +125,8 @@ public:
   void visit_state(state_visitor& visitor) {
     visit_value(visitor, "threshold", threshold_);
     visit_list(visitor, "samples", samples_, {},
-               [&](const std::string& index, std::vector<int64_t>& x) {
-                 visitor.integers(index, x);
+               [&](const std::string& index, std::vector<int64_t>& indices) {
+                 visitor.integers(index, indices);
                });
     visit_value(visitor, "changes", changes_);
     visit_value(visitor, "observed", observed_);
@@ -127,9 +137,12 @@ public:
 private:
   std::vector<element_range>
   below_threshold(const std::vector<double>& unchanged) const {
-    return chosen_ranges(parts_, regions_to_send(unchanged, threshold_));
+    return chosen_ranges(regions_, regions_to_send(unchanged, threshold_));
   }
 
+  /// Ends an interval of `scheduling_freq` observations: records its mean
+  /// metric, moves the threshold, and reselects the sample for "history"
+  /// detection.
   void adjust() {
     const auto& threshold = options_.threshold;
     metrics_.push_back(metric_sum_
@@ -140,28 +153,29 @@ private:
     if (threshold.adjust_rate > 0)
       threshold_ = next_threshold(threshold, threshold_, metrics_);
     if (changes_.defined())
-      samples_ = most_changed_samples(changes_, parts_, options_.sample);
+      samples_ = most_changed_samples(changes_, regions_, options_.sample);
   }
 
   caps_options options_;
-  std::vector<element_range> parts_;
+  std::vector<element_range> regions_;
   int64_t numel_;
   double threshold_;
   element_samples samples_;
   /// How often each element changed.
   at::Tensor changes_;
   int64_t observed_ = 0;
-  /// Since the last adjustment.
+  /// Sum of the metric since the last adjustment.
   double metric_sum_ = 0;
   std::vector<double> metrics_;
 };
 
+/// Sends the ranges that a `region_selector` picks; see `caps_skipping`.
 class caps_compressor final : public stream_compressor {
 public:
   caps_compressor(const caps_options& options, const parameter_layout& layout,
                   random_stream& stream)
     : selector_(options, layout, stream), format_(options.values),
-      residual_(options.error_feedback) {
+      keeps_residual_(options.error_feedback) {
     for (const auto& entry : layout.entries())
       layers_.push_back(
         {{entry.offset, entry.numel}, &mutable_record().layers[entry.name]});
@@ -170,7 +184,7 @@ public:
 
   void start(const at::Tensor& weights) override {
     copy_ = at::clone(weights);
-    if (!residual_)
+    if (!keeps_residual_)
       previous_ = at::clone(weights);
   }
 
@@ -182,43 +196,48 @@ public:
   }
 
 private:
-  compressed_vector compress_gradient(const gradient_to_send& x,
+  compressed_vector compress_gradient(const gradient_to_send& update,
                                       random_stream&) override {
-    if (!residual_)
-      return drop_frozen(x);
+    if (!keeps_residual_)
+      return drop_frozen(update);
     if (!unsent_.defined())
-      unsent_ = at::zeros_like(x.values);
-    auto sent = counted(selector_.select(unsent_, x));
+      unsent_ = at::zeros_like(update.values);
+    auto sent = counted(selector_.select(unsent_, update));
     auto result = pack_parts(unsent_, sent, format_);
+    // Subtract what the receiver will decode, so that the residual keeps both
+    // the skipped elements and the rounding errors.
     add_decompressed(result, -1, unsent_);
     return result;
   }
 
-  bool feeds_back_errors() const override { return residual_; }
+  bool feeds_back_errors() const override { return keeps_residual_; }
 
   /// The rule of CaPS-Learn. It compares parameters after the backward pass, so
   /// a decision applies to the next gradient.
-  compressed_vector drop_frozen(const gradient_to_send& x) {
+  compressed_vector drop_frozen(const gradient_to_send& update) {
     auto active = previous_.defined()
                     ? selector_.select(copy_, previous_, wire_precision::exact)
-                    : std::vector{element_range{0, x.values.numel()}};
-    previous_ = std::exchange(copy_, at::clone(x.weights));
-    return pack_parts(x.values, counted(active), format_);
+                    : std::vector{element_range{0, update.values.numel()}};
+    previous_ = std::exchange(copy_, at::clone(update.weights));
+    return pack_parts(update.values, counted(active), format_);
   }
 
   compressed_vector compress_parameters(const at::Tensor& weights,
                                         random_stream&) override {
-    auto sent = counted(selector_.select(weights, residual_ ? copy_ : previous_,
-                                         format_.precision()));
+    auto sent = counted(selector_.select(
+      weights, keeps_residual_ ? copy_ : previous_, format_.precision()));
     auto result = pack_parts(weights, sent, format_);
+    // Mirror the receiver, so that small changes add up until they are sent.
     place_decompressed(result, copy_);
-    if (!residual_)
+    if (!keeps_residual_)
       previous_ = at_precision(weights, format_.precision());
     return result;
   }
 
   /// Adds the ranges to the per-layer skip statistics, and returns them.
   std::vector<element_range> counted(std::vector<element_range> sent) {
+    // Layers and ranges both ascend, so one sweep suffices. Count each layer as
+    // skipped, then subtract its overlap with the sent ranges.
     auto next = sent.begin();
     for (const auto& [whole, record] : layers_) {
       auto end = whole.offset + whole.numel;
@@ -249,7 +268,7 @@ private:
 
   region_selector selector_;
   value_format format_;
-  bool residual_;
+  bool keeps_residual_;
   std::vector<layer> layers_;
   /// Accumulated unsent gradient.
   at::Tensor unsent_;
@@ -262,41 +281,52 @@ private:
 class caps_factory final : public stream_compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
-    auto& x = options_;
-    visitor.choice("detection", x.detection, {"all", "random", "history"},
-                   "elements to compare: all, a random sample, or the most "
-                   "frequently changed (history)");
-    visitor.real("round_factor", x.round_factor, between(-1, 15),
-                 "decimal digits to round to before comparing (3.3: multiples "
-                 "of 0.0005); negative: compare at `precision`");
-    visitor.real("sample", x.sample, {.min = 0, .max = 1, .min_open = true},
-                 "fraction of each layer or block to sample");
+    auto& settings = options_;
+    visitor.choice("detection", settings.detection,
+                   {"all", "random", "history"},
+                   "which elements of a layer or block are tested for a "
+                   "change. all: every element. random: a fixed random sample. "
+                   "history: the elements that have changed most often");
+    visitor.real(
+      "round_factor", settings.round_factor, between(-1, 15),
+      "an element counts as unchanged if it is equal after rounding to this "
+      "many decimal digits. Fractions are allowed: 3.3 rounds to multiples of "
+      "0.0005. A negative value rounds to `precision` instead");
+    visitor.real("sample", settings.sample,
+                 {.min = 0, .max = 1, .min_open = true},
+                 "fraction of each layer or block that is tested if detection "
+                 "is random or history");
     visitor.integer(
-      "block", x.block, at_least(0),
+      "block", settings.block, at_least(0),
       "elements per block that is sent or skipped as a unit; 0: whole layers");
-    visitor.real("unchange_rate", x.threshold.unchange_rate, between(0, 100),
+    visitor.real("unchange_rate", settings.threshold.unchange_rate,
+                 between(0, 100),
                  "initial skip threshold: a layer or block is skipped if at "
                  "least this percentage is unchanged");
-    visitor.real("adjust_rate", x.threshold.adjust_rate, between(0, 100),
+    visitor.real("adjust_rate", settings.threshold.adjust_rate, between(0, 100),
                  "threshold change per adjustment, in percentage points; 0: "
                  "fixed threshold");
-    visitor.real("lower_bound", x.threshold.lower_bound, between(0, 100),
-                 "minimum skip threshold");
-    visitor.real("max_bound", x.threshold.max_bound, between(0, 100),
-                 "maximum skip threshold");
-    visitor.integer("scheduling_freq", x.threshold.scheduling_freq, at_least(1),
-                    "messages between threshold adjustments");
-    visitor.integer("history_length", x.threshold.history_length, at_least(1),
-                    "number of recent metric values to check; the threshold "
-                    "falls if none increased, and rises otherwise");
+    visitor.real(
+      "lower_bound", settings.threshold.lower_bound, between(0, 100),
+      "lowest value to which the skip threshold is adjusted, in percent");
+    visitor.real(
+      "max_bound", settings.threshold.max_bound, between(0, 100),
+      "highest value to which the skip threshold is adjusted, in percent");
+    visitor.integer("scheduling_freq", settings.threshold.scheduling_freq,
+                    at_least(1), "messages between threshold adjustments");
+    visitor.integer("history_length", settings.threshold.history_length,
+                    at_least(1),
+                    "number of recent values of `metric` that an adjustment "
+                    "considers. If they never increase, the threshold falls, "
+                    "so more is skipped. Otherwise it rises");
     visitor.choice(
-      "metric", x.metric, {"loss", "accuracy"},
+      "metric", settings.metric, {"loss", "accuracy"},
       "training metric that drives adjustments, averaged over each interval");
-    x.values.describe(visitor);
-    visitor.boolean("error_feedback", x.error_feedback,
-                    "error feedback: send skipped values later; otherwise drop "
-                    "them, as published");
-    if (!x.has_regions()) {
+    settings.values.describe(visitor);
+    visitor.boolean("error_feedback", settings.error_feedback,
+                    "keep skipped values and send them later. If false, they "
+                    "are dropped, as in the published CaPS-Learn");
+    if (!settings.has_regions()) {
       for (auto name : {"detection", "sample", "unchange_rate", "adjust_rate",
                         "lower_bound", "max_bound", "scheduling_freq",
                         "history_length", "metric"})
@@ -304,13 +334,13 @@ public:
           name, "block is 1; set block = 0 to skip whole layers");
       return;
     }
-    if (x.detection == "all")
+    if (settings.detection == "all")
       visitor.mark_ineffective("sample", "detection is \"all\"");
-    if (x.threshold.adjust_rate != 0)
+    if (settings.threshold.adjust_rate != 0)
       return;
     for (auto name : {"lower_bound", "max_bound", "history_length", "metric"})
       visitor.mark_ineffective(name, "adjust_rate is 0");
-    if (x.detection != "history") // it also redraws the sample
+    if (settings.detection != "history") // it also redraws the sample
       visitor.mark_ineffective("scheduling_freq", "adjust_rate is 0");
   }
 
@@ -322,18 +352,19 @@ public:
   bool only_skips_ranges() const override { return true; }
 
   void check() const override {
-    const auto& x = options_.threshold;
-    caps::check(x);
+    const auto& threshold = options_.threshold;
+    caps::check(threshold);
     if (!options_.has_regions() && !options_.error_feedback)
       throw input_error(
         "caps: error_feedback = false would freeze each element that is "
         "unchanged once; remove it, or set block = 0 for the published rule");
-    if (options_.has_regions() && x.adjust_rate > 0
-        && !between(x.lower_bound, x.max_bound).contains(x.unchange_rate))
-      throw input_error(
-        fmt::format("caps: unchange_rate {} lies outside lower_bound {} to "
-                    "max_bound {}; widen the bounds or set adjust_rate = 0",
-                    x.unchange_rate, x.lower_bound, x.max_bound));
+    if (options_.has_regions() && threshold.adjust_rate > 0
+        && !between(threshold.lower_bound, threshold.max_bound)
+              .contains(threshold.unchange_rate))
+      throw input_error(fmt::format(
+        "caps: unchange_rate {} lies outside lower_bound {} to "
+        "max_bound {}; widen the bounds or set adjust_rate = 0",
+        threshold.unchange_rate, threshold.lower_bound, threshold.max_bound));
   }
 
   compressor_traits traits() const override {

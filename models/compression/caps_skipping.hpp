@@ -5,8 +5,9 @@
 
 namespace caps {
 
-/// CaPS, convergence-aware parameter skipping. By default, it sends an element
-/// only if that changes a weight at `precision` (PULSE, arXiv 2602.03839).
+/// CaPS, convergence-aware parameter skipping: a compressor that omits the
+/// elements that have not changed. By default, it sends an element only if that
+/// changes the weight after rounding to `precision` (PULSE, arXiv 2602.03839).
 ///
 /// A parameter is unchanged if its rounded value equals the receiver's replica.
 /// Updates accumulate in a residual r, which also keeps their rounding errors.

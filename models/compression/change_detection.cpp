@@ -90,6 +90,8 @@ int64_t count_equal_at(const T* x, const T* y,
                        [=](int64_t i) { return equal(x[i], y[i]); });
 }
 
+/// Counts the `indices` at which two vectors are equal, by a loop on the CPU
+/// and by tensor operations on other devices.
 template <class Equal>
 int64_t count_equal_at(const flat_view& x, const flat_view& y,
                        const std::vector<int64_t>& indices, Equal equal) {
@@ -137,10 +139,10 @@ std::vector<element_range> change_regions(const parameter_layout& layout,
   return result;
 }
 
-at::Tensor at_precision(const at::Tensor& x, wire_precision precision) {
-  auto result = at::empty_like(x);
+at::Tensor at_precision(const at::Tensor& input, wire_precision precision) {
+  auto result = at::empty_like(input);
   with_wire_rounding(
-    precision, [&](auto rule) { fused_pass(into(result), from(x), rule); });
+    precision, [&](auto rule) { fused_pass(into(result), from(input), rule); });
   return result;
 }
 
@@ -148,16 +150,16 @@ std::vector<element_range> changed_ranges(const at::Tensor& now,
                                           const at::Tensor& before,
                                           rounding_digits digits,
                                           wire_precision precision) {
-  auto now_here = host_vector(now);
-  auto before_here = host_vector(before);
-  flat_view x{now_here};
-  flat_view y{before_here};
-  fused::check({0, x.numel()}, x, &y, &y + 1);
+  auto now_on_host = host_vector(now);
+  auto before_on_host = host_vector(before);
+  flat_view newer{now_on_host};
+  flat_view older{before_on_host};
+  fused::check({0, newer.numel()}, newer, &older, &older + 1);
   return with_equality(digits, precision, [&](auto equal) {
-    if (auto p = x.elements<float>())
-      return unequal_ranges(p, y.elements<float>(), x.numel(), equal);
-    return unequal_ranges(x.elements<double>(), y.elements<double>(), x.numel(),
-                          equal);
+    if (auto p = newer.elements<float>())
+      return unequal_ranges(p, older.elements<float>(), newer.numel(), equal);
+    return unequal_ranges(newer.elements<double>(), older.elements<double>(),
+                          newer.numel(), equal);
   });
 }
 
@@ -191,14 +193,14 @@ std::vector<double> unchanged_percent(const at::Tensor& now,
                                       const element_samples& samples,
                                       rounding_digits digits,
                                       wire_precision precision) {
-  flat_view x{now};
-  flat_view y{before};
-  fused::check({0, x.numel()}, x, &y, &y + 1);
+  flat_view newer{now};
+  flat_view older{before};
+  fused::check({0, newer.numel()}, newer, &older, &older + 1);
   std::vector<double> result;
   result.reserve(samples.size());
   with_equality(digits, precision, [&](auto equal) {
     for (const auto& indices : samples)
-      result.push_back(percent(count_equal_at(x, y, indices, equal),
+      result.push_back(percent(count_equal_at(newer, older, indices, equal),
                                static_cast<int64_t>(indices.size())));
   });
   return result;
@@ -223,10 +225,10 @@ element_samples random_samples(std::span<const element_range> regions,
 void count_changes(const at::Tensor& now, const at::Tensor& before,
                    rounding_digits digits, const at::Tensor& counts,
                    wire_precision precision) {
-  flat_view x{now};
-  flat_view y{before};
-  auto n = x.numel();
-  fused::check({0, n}, x, &y, &y + 1);
+  flat_view newer{now};
+  flat_view older{before};
+  auto n = newer.numel();
+  fused::check({0, n}, newer, &older, &older + 1);
   flat_view totals{counts};
   if (totals.numel() != n || counts.scalar_type() != at::kInt
       || counts.device() != now.device())
@@ -240,10 +242,10 @@ void count_changes(const at::Tensor& now, const at::Tensor& before,
     auto count_elements = [&](auto* p, auto* q) {
       fused::loop(n, [=](int64_t i) { total[i] += equal(p[i], q[i]) ? 0 : 1; });
     };
-    if (auto p = x.elements<float>())
-      count_elements(p, y.elements<float>());
-    else if (auto q = x.elements<double>())
-      count_elements(q, y.elements<double>());
+    if (auto p = newer.elements<float>())
+      count_elements(p, older.elements<float>());
+    else if (auto q = newer.elements<double>())
+      count_elements(q, older.elements<double>());
     else
       counts.add_(
         equal(whole_tensor{now}, whole_tensor{before}).value.logical_not());
@@ -253,15 +255,17 @@ void count_changes(const at::Tensor& now, const at::Tensor& before,
 element_samples most_changed_samples(const at::Tensor& counts,
                                      std::span<const element_range> regions,
                                      double share) {
-  auto here = counts.cpu();
-  auto count = flat_view{here}.elements<int32_t>();
+  auto on_host = counts.cpu();
+  auto count = flat_view{on_host}.elements<int32_t>();
   if (count == nullptr)
     throw error("the change counts must be a vector of Int");
   element_samples result;
   for (const auto& region : regions) {
-    fused::check(region, here, nullptr, nullptr);
+    fused::check(region, on_host, nullptr, nullptr);
     auto indices = all_indices(region);
     auto size = sample_size(region, share);
+    // Break ties by index, so that the sample does not depend on the
+    // implementation of `nth_element`.
     auto more = [=](int64_t i, int64_t j) {
       return count[i] != count[j] ? count[i] > count[j] : i < j;
     };

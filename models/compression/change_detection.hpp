@@ -34,9 +34,9 @@ std::vector<element_range> change_regions(const parameter_layout& layout,
 /// 0.0005. NaN never compares equal.
 using rounding_digits = std::optional<double>;
 
-/// Returns a copy of the flat vector `x` with each element rounded to
-/// `precision`, in the dtype of `x`.
-at::Tensor at_precision(const at::Tensor& x, wire_precision precision);
+/// Returns a copy of the flat vector `input` with each element rounded to
+/// `precision`, in the dtype of `input`.
+at::Tensor at_precision(const at::Tensor& input, wire_precision precision);
 
 /// Returns the maximal ranges of elements in which `now`, rounded to
 /// `precision`, differs from `before`.

@@ -91,6 +91,7 @@ at::Tensor dct_basis(int64_t side) {
 /// Appends the codes of `values`, and sets the 2^bits `levels`, initially 0.
 void quantize_tensor(std::span<const double> values, int bits,
                      bit_writer& codes, std::span<double> levels) {
+  // Center the bins on the mean. Together they span six standard deviations.
   constexpr double range_in_deviations = 6;
   auto count = static_cast<double>(values.size());
   auto bins = static_cast<double>(levels.size());
@@ -101,6 +102,7 @@ void quantize_tensor(std::span<const double> values, int bits,
   auto width = squares > 0
                  ? range_in_deviations * std::sqrt(squares / (count - 1)) / bins
                  : 1;
+  // Assign each value to a bin. Outliers go into the first or the last bin.
   std::vector<double> members(levels.size());
   for (auto value : values) {
     auto bin = std::nearbyint((value - mean) / width + bins / 2);
@@ -110,6 +112,8 @@ void quantize_tensor(std::span<const double> values, int bits,
     levels[code] += value;
     ++members[code];
   }
+  // Decode each bin as the mean of its members, which minimizes the squared
+  // error.
   for (size_t code = 0; code < levels.size(); ++code)
     levels[code] /= std::max(1.0, members[code]);
 }
@@ -138,6 +142,7 @@ chunked_top_k::chunked_top_k(const parameter_layout& layout,
     if (entry.numel == 0)
       continue;
     auto [count, rows, columns] = entry.matrices();
+    // Sides that divide the matrix give equal chunks without padding.
     auto height = largest_divisor(rows, options.chunk);
     auto width = largest_divisor(columns, options.chunk);
     auto top_k = options.top_k;
@@ -189,6 +194,8 @@ at::Tensor chunked_top_k::from_chunks(const at::Tensor& chunks) const {
 // -- packing ------------------------------------------------------------------
 
 packed_chunks chunked_top_k::pack(const at::Tensor& vector) const {
+  // Select on the vector's device. Sort each chunk's indices, so that the
+  // receiver can rule out duplicates by checking their order.
   std::vector<at::Tensor> indices;
   std::vector<at::Tensor> values;
   for (const auto& tensor : grids_) {
@@ -198,6 +205,7 @@ packed_chunks chunked_top_k::pack(const at::Tensor& vector) const {
     indices.push_back(ascending.flatten());
     values.push_back(chunks.gather(1, ascending).flatten());
   }
+  // Indices are relative to their chunk, so a 64 x 64 chunk needs only 12 bits.
   auto all_indices = at::cat(indices).cpu();
   auto index = all_indices.data_ptr<int64_t>();
   bit_writer writer{index_bits_};
@@ -270,6 +278,8 @@ at::Tensor chunked_top_k::unpack_values(const packed_chunks& message) const {
   require_field("values", message.values, at::kByte,
                 bytes_for(kept_ * options_.bits));
   require_field("levels", message.levels, type, std::ssize(grids_) * bins);
+  // Each tensor has its own levels. Turn the codes into indices of the whole
+  // table, so that one lookup decodes all of them.
   auto choices = at::empty({kept_}, at::kLong);
   auto choice = choices.data_ptr<int64_t>();
   bit_reader codes{message.values};

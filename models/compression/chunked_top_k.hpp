@@ -11,6 +11,7 @@
 
 namespace caps {
 
+/// Options of `chunked_top_k`.
 struct chunked_top_k_options {
   /// The largest side of a chunk.
   int64_t chunk = 64;
@@ -41,7 +42,8 @@ struct packed_chunks {
 
 /// The kept elements of a vector: two tensors of shape [K].
 struct kept_elements {
-  /// int64, distinct; see `chunked_top_k::from_chunks`.
+  /// Distinct int64 indices into a vector that stores one chunk after another;
+  /// see `chunked_top_k::from_chunks`.
   at::Tensor positions;
   at::Tensor values;
 };
@@ -74,8 +76,9 @@ public:
   ///   or out of order
   kept_elements unpack(const packed_chunks& message) const;
 
-  /// Converts a vector of shape [P] that `kept_elements::positions` index, with
-  /// one chunk after another, to a parameter vector.
+  /// Converts a vector of shape [P] from chunk order to parameter order, and
+  /// inverts the DCT if one is used. Chunk order stores one chunk after
+  /// another; `kept_elements::positions` refer to it.
   at::Tensor from_chunks(const at::Tensor& chunks) const;
 
 private:

@@ -63,14 +63,14 @@ void visit_value(state_visitor& visitor, std::string_view name,
   visitor.leave();
 }
 
-void check_vector(const at::Tensor& x) {
-  flat_view view{x};
+void check_vector(const at::Tensor& input) {
+  flat_view view{input};
   check_type(view.tensor().scalar_type());
 }
 
-at::Tensor host_vector(const at::Tensor& x) {
-  check_vector(x);
-  return x.cpu();
+at::Tensor host_vector(const at::Tensor& input) {
+  check_vector(input);
+  return input.cpu();
 }
 
 size_t size_bytes(const compressed_vector& compressed) {
@@ -87,10 +87,11 @@ size_t size_bytes(const compressed_vector& compressed) {
 
 namespace {
 
-[[noreturn]] void refuse(const compressed_vector& x, std::string_view text) {
+[[noreturn]] void refuse(const compressed_vector& compressed,
+                         std::string_view text) {
   throw error(
-    fmt::format("invalid vector of {} elements compressed with {}: {}", x.numel,
-                to_text(x.kind), text));
+    fmt::format("invalid vector of {} elements compressed with {}: {}",
+                compressed.numel, to_text(compressed.kind), text));
 }
 
 /// Throws unless `part` is a contiguous 1-D host tensor of `type`.
@@ -107,18 +108,19 @@ void check_part(const compressed_vector& compressed, const char* name,
                        part.device().str(), c10::toString(type)));
 }
 
-void check_length(const compressed_vector& x, const char* name,
+void check_length(const compressed_vector& compressed, const char* name,
                   const at::Tensor& part, int64_t numel) {
   if (part.numel() != numel)
-    refuse(x,
+    refuse(compressed,
            fmt::format("it has {} {}, expected {}", part.numel(), name, numel));
 }
 
 /// Throws unless the values have dtype `type`, Half or BFloat16.
-void check_elements(const compressed_vector& x, at::ScalarType type) {
-  auto sent = x.values.defined() ? x.values.scalar_type() : type;
+void check_elements(const compressed_vector& compressed, at::ScalarType type) {
+  auto sent
+    = compressed.values.defined() ? compressed.values.scalar_type() : type;
   auto is_rounded = sent == at::kHalf || sent == at::kBFloat16;
-  check_part(x, "values", x.values, is_rounded ? sent : type);
+  check_part(compressed, "values", compressed.values, is_rounded ? sent : type);
 }
 
 /// Throws if there are more values than elements.
@@ -131,8 +133,9 @@ void check_selection(const compressed_vector& compressed, at::ScalarType type) {
     refuse(compressed, "too long for 32-bit indices");
 }
 
-int64_t blocks_of(const compressed_vector& x) {
-  return x.numel / x.block + (x.numel % x.block == 0 ? 0 : 1);
+int64_t blocks_of(const compressed_vector& compressed) {
+  return compressed.numel / compressed.block
+         + (compressed.numel % compressed.block == 0 ? 0 : 1);
 }
 
 template <class T>
@@ -168,18 +171,18 @@ void check_matrices(const compressed_vector& compressed, at::ScalarType type) {
   check_part(compressed, "values", compressed.values, type);
   check_part(compressed, "indices", compressed.indices, at::kByte);
   int64_t factors = 0;
-  for (const auto& y : unpack_shapes(compressed.indices, compressed.numel))
-    factors += y.factors_numel();
+  for (const auto& matrix : unpack_shapes(compressed.indices, compressed.numel))
+    factors += matrix.factors_numel();
   check_length(compressed, "values", compressed.values, factors);
 }
 
 void check_parts(const compressed_vector& compressed, at::ScalarType type) {
   check_elements(compressed, type);
   check_part(compressed, "indices", compressed.indices, at::kByte);
-  int64_t named = 0;
+  int64_t covered = 0;
   for (const auto& range : unpack_ranges(compressed.indices, compressed.numel))
-    named += range.numel;
-  check_length(compressed, "values", compressed.values, named);
+    covered += range.numel;
+  check_length(compressed, "values", compressed.values, covered);
 }
 
 /// Returns the value of a level in units of scale/127.
@@ -220,21 +223,22 @@ void decode_few_bits(const compressed_vector& compressed, bool add, T weight,
 
 /// Calls `f` with the elements that were sent, of type T or of 16 bits.
 template <class T, class F>
-void with_values(const compressed_vector& x, F f) {
-  if (x.values.scalar_type() == at::kHalf)
-    f(static_cast<const at::Half*>(x.values.data_ptr<at::Half>()));
-  else if (x.values.scalar_type() == at::kBFloat16)
-    f(static_cast<const at::BFloat16*>(x.values.data_ptr<at::BFloat16>()));
+void with_values(const compressed_vector& compressed, F f) {
+  if (compressed.values.scalar_type() == at::kHalf)
+    f(static_cast<const at::Half*>(compressed.values.data_ptr<at::Half>()));
+  else if (compressed.values.scalar_type() == at::kBFloat16)
+    f(static_cast<const at::BFloat16*>(
+      compressed.values.data_ptr<at::BFloat16>()));
   else
-    f(static_cast<const T*>(x.values.data_ptr<T>()));
+    f(static_cast<const T*>(compressed.values.data_ptr<T>()));
 }
 
 /// Returns the transmitted ranges.
-/// @pre `x` is of kind `none` or `parts`
-std::vector<element_range> ranges_of(const compressed_vector& x) {
-  if (x.kind == compression_kind::none)
-    return {{0, x.numel}};
-  return unpack_ranges(x.indices, x.numel);
+/// @pre `compressed` is of kind `none` or `parts`
+std::vector<element_range> ranges_of(const compressed_vector& compressed) {
+  if (compressed.kind == compression_kind::none)
+    return {{0, compressed.numel}};
+  return unpack_ranges(compressed.indices, compressed.numel);
 }
 
 /// Calls `f(range, values)` for each transmitted range.
@@ -248,10 +252,12 @@ void for_each_part(const compressed_vector& compressed, F f) {
   });
 }
 
-/// target = weight * decompressed x, plus target if `add`.
+/// Sets `target` to `weight` times the decompressed vector, or adds that
+/// product to `target` if `add` is true.
 template <class T>
 void decode(const compressed_vector& compressed, bool add, T weight,
             T* target) {
+  // Dense kinds write every element, so they need no pass to clear the target.
   if (compressed.kind == compression_kind::none) {
     with_values<T>(compressed, [&](auto value) {
       fused::loop(compressed.numel, [=](int64_t i) {
@@ -280,6 +286,7 @@ void decode(const compressed_vector& compressed, bool add, T weight,
     return decode_few_bits<4>(compressed, add, weight, target);
   if (compressed.kind == compression_kind::sign)
     return decode_few_bits<1>(compressed, add, weight, target);
+  // The remaining kinds only add to the target, so clear it first.
   if (!add)
     std::fill_n(target, compressed.numel, T{0});
   if (compressed.kind == compression_kind::low_rank)
@@ -293,6 +300,7 @@ void decode(const compressed_vector& compressed, bool add, T weight,
     });
     return;
   }
+  // Only top_k and random_k are left: one value per index.
   with_values<T>(compressed, [&](auto value) {
     for (auto i : indices_of(compressed))
       target[i] += weight * static_cast<T>(*value++);
@@ -302,6 +310,7 @@ void decode(const compressed_vector& compressed, bool add, T weight,
 void decode(const compressed_vector& compressed, bool add, double weight,
             const at::Tensor& target) {
   flat_view view{target};
+  // The loops above trust lengths and indices, which may come from the network.
   check(compressed, view.numel(), target.scalar_type());
   if (compressed.numel == 0)
     return;
@@ -315,12 +324,13 @@ void decode(const compressed_vector& compressed, bool add, double weight,
   if (auto p = view.elements<double>())
     return decode(compressed, add, weight, p);
   // Device memory is not directly addressable.
-  auto here = at::empty({compressed.numel}, target.options().device(at::kCPU));
-  decode(compressed, false, weight, here);
+  auto on_host
+    = at::empty({compressed.numel}, target.options().device(at::kCPU));
+  decode(compressed, false, weight, on_host);
   if (add)
-    target.add_(here.to(target.device()));
+    target.add_(on_host.to(target.device()));
   else
-    target.copy_(here);
+    target.copy_(on_host);
 }
 
 } // namespace
@@ -367,14 +377,16 @@ void check(const compressed_vector& compressed, int64_t numel,
                                  static_cast<int>(compressed.kind)));
 }
 
-std::vector<int32_t> indices_of(const compressed_vector& x) {
-  return x.kind == compression_kind::random_k
-           ? random_elements(x.seed, x.values.numel(), x.numel)
-           : unpack_indices(x.indices, x.values.numel(), x.numel);
+std::vector<int32_t> indices_of(const compressed_vector& compressed) {
+  return compressed.kind == compression_kind::random_k
+           ? random_elements(compressed.seed, compressed.values.numel(),
+                             compressed.numel)
+           : unpack_indices(compressed.indices, compressed.values.numel(),
+                            compressed.numel);
 }
 
-void decompress(const compressed_vector& x, const at::Tensor& target) {
-  decode(x, false, 1, target);
+void decompress(const compressed_vector& compressed, const at::Tensor& target) {
+  decode(compressed, false, 1, target);
 }
 
 void place_decompressed(const compressed_vector& compressed,
@@ -399,14 +411,14 @@ void place_decompressed(const compressed_vector& compressed,
   if (auto p = view.elements<double>())
     return place(p);
   // There may be millions of ranges, too many for a transfer each.
-  auto here = target.cpu();
-  place_decompressed(compressed, here);
-  target.copy_(here);
+  auto on_host = target.cpu();
+  place_decompressed(compressed, on_host);
+  target.copy_(on_host);
 }
 
-void add_decompressed(const compressed_vector& x, double factor,
+void add_decompressed(const compressed_vector& compressed, double factor,
                       const at::Tensor& target) {
-  decode(x, true, factor, target);
+  decode(compressed, true, factor, target);
 }
 
 } // namespace caps

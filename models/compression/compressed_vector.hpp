@@ -1,3 +1,6 @@
+// The format that all compressors produce, and its decoders. A receiver needs
+// only this header, whichever compressor the sender has used.
+
 #pragma once
 
 #include "models/tensor/state.hpp"
@@ -61,12 +64,12 @@ struct compressed_vector {
 void visit_value(state_visitor& visitor, std::string_view name,
                  compressed_vector& value);
 
-/// Throws `error` unless `x` is a contiguous 1-D tensor of float or double.
-void check_vector(const at::Tensor& x);
+/// Throws `error` unless `input` is a contiguous 1-D tensor of float or double.
+void check_vector(const at::Tensor& input);
 
-/// Returns `x` in host memory, copying only if necessary. Throws like
+/// Returns `input` in host memory, copying only if necessary. Throws like
 /// `check_vector`.
-at::Tensor host_vector(const at::Tensor& x);
+at::Tensor host_vector(const at::Tensor& input);
 
 /// Total size of the tensors and, if used, the seed.
 size_t size_bytes(const compressed_vector& compressed);
@@ -74,9 +77,8 @@ size_t size_bytes(const compressed_vector& compressed);
 /// Validates the kind, dtypes, lengths, indices and scales of `compressed`, in
 /// time linear in the indices and scales. Data from another process must pass
 /// this check before use.
-/// @throws error unless `compressed` encodes `numel` elements of `type` (float
-/// or
-///   double)
+/// @param type float or double
+/// @throws error unless `compressed` encodes `numel` elements of `type`
 void check(const compressed_vector& compressed, int64_t numel,
            at::ScalarType type);
 

@@ -9,14 +9,15 @@
 
 namespace caps {
 
-/// How much of a vector a compressor defers to later messages. It decides which
-/// runs warn of lost accuracy; see actors/protocols/compression.md.
+/// A rough grade of how much of a vector a compressor leaves out. The runtime
+/// uses it to warn of combinations that lose accuracy; see
+/// actors/protocols/compression.md.
 enum class compression_strength : uint8_t {
   /// Every element is sent, with 4 bits or more.
   mild,
-  /// As with signs, a low rank, or a selection of the elements.
+  /// For example signs, a low-rank approximation, or a subset of the elements.
   strong,
-  /// As with less than the largest tenth of the elements, or a random half.
+  /// For example top-k with a ratio below 0.1, or random-k below 0.5.
   extreme,
 };
 
@@ -28,8 +29,8 @@ public:
   virtual ~compressor() = default;
 
   /// Compresses a vector on any device. All randomness comes from `stream`.
-  /// @throws error unless `x` is a contiguous 1-D tensor of float or double
-  virtual compressed_vector compress(const at::Tensor& x,
+  /// @throws error unless `input` is a contiguous 1-D tensor of float or double
+  virtual compressed_vector compress(const at::Tensor& input,
                                      random_stream& stream) const = 0;
 
   /// Whether compression is lossless.

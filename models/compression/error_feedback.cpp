@@ -20,6 +20,7 @@ struct feedback_options {
   bool ef21 = false;
 };
 
+/// Adds a stream's state to a stateless compressor; see `with_error_feedback`.
 class feedback_compressor final : public stream_compressor {
 public:
   feedback_compressor(std::shared_ptr<const compressor> inner,
@@ -39,24 +40,26 @@ public:
   }
 
 private:
-  compressed_vector compress_gradient(const gradient_to_send& x,
+  compressed_vector compress_gradient(const gradient_to_send& update,
                                       random_stream& stream) override {
     if (options_.ef21)
-      return compress_change(x.values, stream);
-    return options_.error_feedback ? feedback_.compress(x.values, stream)
-                                   : inner_->compress(x.values, stream);
+      return compress_change(update.values, stream);
+    return options_.error_feedback ? feedback_.compress(update.values, stream)
+                                   : inner_->compress(update.values, stream);
   }
 
   bool feeds_back_errors() const override {
     return options_.error_feedback && !options_.ef21;
   }
 
-  compressed_vector compress_change(const at::Tensor& x,
+  /// EF21: sends the difference between the gradient and the receiver's
+  /// estimate.
+  compressed_vector compress_change(const at::Tensor& gradient,
                                     random_stream& stream) {
     if (!sum_.defined())
-      sum_ = at::zeros_like(x);
-    auto change = at::empty_like(x);
-    caps::difference(x, sum_, change);
+      sum_ = at::zeros_like(gradient);
+    auto change = at::empty_like(gradient);
+    caps::difference(gradient, sum_, change);
     auto result = inner_->compress(change, stream);
     add_decompressed(result, 1, sum_);
     return result;
@@ -64,6 +67,8 @@ private:
 
   compressed_vector compress_parameters(const at::Tensor& weights,
                                         random_stream& stream) override {
+    // A difference to the replica includes all earlier compression errors. A
+    // difference to the previous weights drops them.
     auto change = at::empty_like(weights);
     caps::difference(weights, options_.error_feedback ? copy_ : previous_,
                      change);
@@ -106,11 +111,13 @@ public:
   void describe(option_visitor& visitor) override {
     inner_->describe(visitor);
     visitor.boolean("error_feedback", options_.error_feedback,
-                    "error feedback: add the compression error to later "
-                    "messages instead of dropping it");
-    visitor.boolean("ef21", options_.ef21,
-                    "use EF21 for gradients: send deltas against an estimate "
-                    "that the servers accumulate (Richtarik et al. 2021)");
+                    "add each message's compression error to later messages "
+                    "instead of dropping it");
+    visitor.boolean(
+      "ef21", options_.ef21,
+      "compress the difference between the gradient and an estimate that the "
+      "servers accumulate, instead of the gradient itself (EF21: Richtarik et "
+      "al. 2021). Requires error_feedback");
   }
 
   std::unique_ptr<stream_compressor> make(const parameter_layout&,
@@ -147,16 +154,17 @@ private:
 
 } // namespace
 
-compressed_vector error_feedback::compress(const at::Tensor& x,
+compressed_vector error_feedback::compress(const at::Tensor& input,
                                            random_stream& stream) {
   if (inner_->is_exact())
-    return inner_->compress(x, stream);
+    return inner_->compress(input, stream);
   if (residual_.defined())
-    fused_pass(into(residual_), from(residual_, x),
+    fused_pass(into(residual_), from(residual_, input),
                [](auto kept, auto fresh) { return kept + fresh; });
   else
-    residual_ = at::clone(x);
+    residual_ = at::clone(input);
   auto result = inner_->compress(residual_, stream);
+  // Remove what the receiver will decode. The rest joins the next vector.
   add_decompressed(result, -1, residual_);
   return result;
 }

@@ -18,9 +18,9 @@ public:
   explicit error_feedback(std::shared_ptr<const compressor> inner)
     : inner_(std::move(inner)) {}
 
-  /// Compresses `x` plus the residual. All inputs must have the same shape,
+  /// Compresses `input` plus the residual. All inputs must have the same shape,
   /// dtype and device. Throws like `compressor::compress`.
-  compressed_vector compress(const at::Tensor& x, random_stream& stream);
+  compressed_vector compress(const at::Tensor& input, random_stream& stream);
 
   /// The accumulated error; read-only. Undefined before the first call and for
   /// lossless compressors.
@@ -45,6 +45,7 @@ std::unique_ptr<stream_compressor_factory>
 with_error_feedback(std::shared_ptr<compressor_factory> inner,
                     bool only_rounds = false);
 
+/// A quantizer that an all-reduce can apply to its chunks; see `rounding_of`.
 struct rounding_rule {
   const compressor_factory* quantizer = nullptr;
   bool error_feedback = true;

@@ -69,8 +69,10 @@ void set_external_format(uint64_t seed, external_format format) {
   externals().formats[seed] = std::move(format);
 }
 
-at::Tensor decode_external(const compressed_vector& x, at::ScalarType type) {
-  return external_format_of(x.seed).decode(x.values, x.numel, type);
+at::Tensor decode_external(const compressed_vector& compressed,
+                           at::ScalarType type) {
+  return external_format_of(compressed.seed)
+    .decode(compressed.values, compressed.numel, type);
 }
 
 } // namespace caps

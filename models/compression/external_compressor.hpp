@@ -7,9 +7,9 @@
 #include <functional>
 #include <vector>
 
-// Compressors whose code a scenario names, in plugins or Python. A vector is
-// decoded wherever it arrives, so the tables below belong to the process. All
-// functions are thread-safe.
+// Registers compressors that are not built in, but come from a plugin or from
+// Python. The registries are global to the process, because any node that
+// receives a vector must find its decoder. All functions are thread-safe.
 
 namespace caps {
 
@@ -33,6 +33,7 @@ registry<stream_compressor_factory> all_stream_compressors();
 using external_decoder = std::function<at::Tensor(
   const at::Tensor& bytes, int64_t numel, at::ScalarType type)>;
 
+/// Tells a receiver how to decode an external compressor's bytes.
 struct external_format {
   external_decoder decode;
   /// How the parts of the bytes grow with the length of the vector.
@@ -42,8 +43,9 @@ struct external_format {
   bool lists_parts = false;
 };
 
-/// Sets the format of the vectors of kind `external` that have this seed.
-/// A message can thus select only code that this process has already loaded.
+/// Registers a format. A vector of kind `external` names its format by this
+/// number, in `compressed_vector::seed`. A message can thus select only code
+/// that this process has already loaded.
 void set_external_format(uint64_t seed, external_format format);
 
 /// @throws error if no format has this seed
@@ -51,6 +53,7 @@ external_format external_format_of(uint64_t seed);
 
 /// Decodes a vector of kind `external` into host memory.
 /// @throws error if its format is unknown or its decoder fails
-at::Tensor decode_external(const compressed_vector& x, at::ScalarType type);
+at::Tensor decode_external(const compressed_vector& compressed,
+                           at::ScalarType type);
 
 } // namespace caps

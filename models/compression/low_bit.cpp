@@ -16,6 +16,7 @@ namespace caps {
 
 namespace {
 
+/// The scale and levels of `quantize4`.
 struct int4_levels {
   static constexpr int bits = 4;
   static constexpr auto kind = compression_kind::quantize4;
@@ -33,6 +34,7 @@ struct int4_levels {
   }
 };
 
+/// The scale and levels of `signs`.
 struct sign_levels {
   static constexpr int bits = 1;
   static constexpr auto kind = compression_kind::sign;
@@ -53,25 +55,27 @@ struct sign_levels {
   }
 };
 
+/// Quantizes block by block as `Levels` defines, and packs the levels into
+/// bytes.
 template <class Levels>
 class low_bit_compressor final : public compressor {
 public:
   explicit low_bit_compressor(int64_t block) : block_(block) {}
 
-  compressed_vector compress(const at::Tensor& x,
+  compressed_vector compress(const at::Tensor& input,
                              random_stream&) const override {
-    auto here = host_vector(x);
-    auto n = here.numel();
+    auto on_host = host_vector(input);
+    auto n = on_host.numel();
     auto blocks = (n + block_ - 1) / block_;
     compressed_vector result{.kind = Levels::kind,
                              .numel = n,
                              .values = at::empty({bytes_of(n)}, at::kByte),
-                             .scales = at::empty({blocks}, here.options()),
+                             .scales = at::empty({blocks}, on_host.options()),
                              .block = block_};
-    if (here.scalar_type() == at::kFloat)
-      pack<float>(here, result);
+    if (on_host.scalar_type() == at::kFloat)
+      pack<float>(on_host, result);
     else
-      pack<double>(here, result);
+      pack<double>(on_host, result);
     return result;
   }
 
@@ -94,8 +98,8 @@ private:
   }
 
   template <class T>
-  void pack(const at::Tensor& x, const compressed_vector& result) const {
-    auto in = x.data_ptr<T>();
+  void pack(const at::Tensor& input, const compressed_vector& result) const {
+    auto in = input.data_ptr<T>();
     auto out = result.values.data_ptr<uint8_t>();
     auto scale = result.scales.data_ptr<T>();
     for (int64_t first = 0; first < result.numel; first += block_, ++scale) {
@@ -111,6 +115,7 @@ private:
 
   template <class T>
   static void pack_block(const T* in, int64_t n, T scale, uint8_t* out) {
+    // Pack full bytes in a loop that vectorizes, then the partial last byte.
     auto whole = n / in_byte;
     fused::loop(whole, [=](int64_t k) {
       int byte = 0;
@@ -134,9 +139,9 @@ public:
   explicit low_bit_factory(std::string_view name) : name_(name) {}
 
   void describe(option_visitor& visitor) override {
-    visitor.integer("block", block_,
-                    {.min = low_bit_block_multiple, .max = int64_t{1} << 40},
-                    "elements per quantization block; a multiple of 8");
+    visitor.integer(
+      "block", block_, {.min = low_bit_block_multiple, .max = int64_t{1} << 40},
+      "number of consecutive elements that share one scale; a multiple of 8");
   }
 
   std::unique_ptr<compressor> make() const override {

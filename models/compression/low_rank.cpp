@@ -30,6 +30,7 @@ std::vector<matrix_factors> unpack_shapes(const at::Tensor& bytes,
     auto columns = reader.next();
     auto rank = reader.next();
     auto left = numel - end;
+    // The shapes are untrusted. Divide, because rows * columns could overflow.
     if (rows == 0 || columns == 0 || rows > left || columns > left / rows
         || rank > std::min(rows, columns))
       throw error(fmt::format("invalid packed matrix {}: {} rows, {} columns "
@@ -47,25 +48,27 @@ std::vector<matrix_factors> unpack_shapes(const at::Tensor& bytes,
 template <class T>
 void add_products(const compressed_vector& compressed, T weight, T* target) {
   auto value = static_cast<const T*>(compressed.values.data_ptr<T>());
-  for (const auto& y : unpack_shapes(compressed.indices, compressed.numel)) {
-    if (y.rank == 0)
-      fused::loop(y.numel(),
+  for (const auto& matrix :
+       unpack_shapes(compressed.indices, compressed.numel)) {
+    if (matrix.rank == 0)
+      fused::loop(matrix.numel(),
                   [=](int64_t i) { target[i] += weight * value[i]; });
     else
       fused::with_best_instructions([=] {
-        auto second = value + y.rank * y.rows;
-        for (int64_t row = 0; row < y.rows; ++row)
-          for (int64_t k = 0; k < y.rank; ++k) {
-            auto factor = weight * value[k * y.rows + row];
-            auto out = target + row * y.columns;
-            auto in = second + k * y.columns;
+        // Add the product row by row, without a temporary matrix.
+        auto second = value + matrix.rank * matrix.rows;
+        for (int64_t row = 0; row < matrix.rows; ++row)
+          for (int64_t k = 0; k < matrix.rank; ++k) {
+            auto factor = weight * value[k * matrix.rows + row];
+            auto out = target + row * matrix.columns;
+            auto in = second + k * matrix.columns;
             CAPS_INDEPENDENT_ITERATIONS
-            for (int64_t i = 0; i < y.columns; ++i)
+            for (int64_t i = 0; i < matrix.columns; ++i)
               out[i] += factor * in[i];
           }
       });
-    value += y.factors_numel();
-    target += y.numel();
+    value += matrix.factors_numel();
+    target += matrix.numel();
   }
 }
 

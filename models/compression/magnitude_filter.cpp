@@ -28,14 +28,17 @@ struct filter_state {
 
 /// Filters the remaining elements without data-dependent branches.
 template <class T>
-void filter_scalar(filter_state<T>& x) {
-  for (; x.next < x.n && x.count <= x.max_count; ++x.next) {
-    auto value = x.values[x.next];
+void filter_scalar(filter_state<T>& pass) {
+  for (; pass.next < pass.n && pass.count <= pass.max_count; ++pass.next) {
+    auto value = pass.values[pass.next];
     auto key = magnitude_key(value);
-    x.picked_indices[x.count]
-      = x.indices != nullptr ? x.indices[x.next] : static_cast<int32_t>(x.next);
-    x.picked_values[x.count] = value;
-    x.count += key >= x.keys.low && key <= x.keys.high ? 1 : 0;
+    // Always store, but advance only on a match. The next element overwrites a
+    // mismatch.
+    pass.picked_indices[pass.count] = pass.indices != nullptr
+                                        ? pass.indices[pass.next]
+                                        : static_cast<int32_t>(pass.next);
+    pass.picked_values[pass.count] = value;
+    pass.count += key >= pass.keys.low && key <= pass.keys.high ? 1 : 0;
   }
 }
 
@@ -50,10 +53,10 @@ using lane_row = std::array<int32_t, lanes>;
 
 constexpr std::array<lane_row, 1 << lanes> make_lane_rows() {
   std::array<lane_row, 1 << lanes> result{};
-  for (size_t set = 0; set < result.size(); ++set)
+  for (size_t mask = 0; mask < result.size(); ++mask)
     for (int32_t lane = 0, n = 0; lane < lanes; ++lane)
-      if ((set >> lane & 1) != 0)
-        result[set][static_cast<size_t>(n++)] = lane;
+      if ((mask >> lane & 1) != 0)
+        result[mask][static_cast<size_t>(n++)] = lane;
   return result;
 }
 
@@ -71,35 +74,38 @@ __m256i* lanes_at(void* first) {
 /// register. Computing a block's masks before any store measured 10% faster.
 template <bool HasIndices>
 [[gnu::target("avx2,popcnt")]] filter_state<float>
-filter_avx2(filter_state<float> x) {
+filter_avx2(filter_state<float> pass) {
   auto magnitude = _mm256_set1_epi32(0x7fff'ffff);
   // Bias by INT32_MIN, so that one signed comparison checks both bounds.
   constexpr auto least = uint32_t{1} << 31;
-  auto low = _mm256_set1_epi32(static_cast<int32_t>(x.keys.low + least));
+  auto low = _mm256_set1_epi32(static_cast<int32_t>(pass.keys.low + least));
   auto end = _mm256_set1_epi32(
-    static_cast<int32_t>(x.keys.high - x.keys.low + 1 + least));
+    static_cast<int32_t>(pass.keys.high - pass.keys.low + 1 + least));
   auto place = _mm256_setzero_si256();
-  // Copy to locals: the compiler must assume that stores alias `x`.
+  // Copy to locals: the compiler must assume that stores alias `pass`.
   auto [indices, values, n, keys, max_count, to_indices, to_values, next, count]
-    = x;
-  std::array<uint32_t, 4> sets;
-  constexpr auto block = static_cast<int64_t>(sets.size()) * lanes;
+    = pass;
+  std::array<uint32_t, 4> masks;
+  constexpr auto block = static_cast<int64_t>(masks.size()) * lanes;
   while (next + block <= n && count <= max_count) {
     read_ahead(values, next, next + block);
     if constexpr (HasIndices)
       read_ahead(indices, next, next + block);
+    // Compute one bit per element: whether its magnitude is in the range.
     auto from = values + next;
-    for (auto& set : sets) {
+    for (auto& mask : masks) {
       auto key
         = _mm256_and_si256(_mm256_loadu_si256(lanes_at(from)), magnitude);
       auto inside = _mm256_cmpgt_epi32(end, _mm256_sub_epi32(key, low));
-      set = static_cast<uint32_t>(
+      mask = static_cast<uint32_t>(
         _mm256_movemask_ps(_mm256_castsi256_ps(inside)));
       from += lanes;
     }
-    for (size_t i = 0; i < sets.size() && count <= max_count;
+    // Store all eight lanes, matches first, and advance by the number of
+    // matches.
+    for (size_t i = 0; i < masks.size() && count <= max_count;
          ++i, next += lanes) {
-      auto order = _mm256_loadu_si256(lanes_at(lane_rows[sets[i]].data()));
+      auto order = _mm256_loadu_si256(lanes_at(lane_rows[masks[i]].data()));
       auto value = _mm256_loadu_si256(lanes_at(values + next));
       auto index = HasIndices
                      ? _mm256_permutevar8x32_epi32(
@@ -108,42 +114,43 @@ filter_avx2(filter_state<float> x) {
       _mm256_storeu_si256(lanes_at(to_indices + count), index);
       _mm256_storeu_si256(lanes_at(to_values + count),
                           _mm256_permutevar8x32_epi32(value, order));
-      count += static_cast<size_t>(_mm_popcnt_u32(sets[i]));
+      count += static_cast<size_t>(_mm_popcnt_u32(masks[i]));
       place = _mm256_add_epi32(place, _mm256_set1_epi32(lanes));
     }
   }
-  x.next = next;
-  x.count = count;
-  return x;
+  pass.next = next;
+  pass.count = count;
+  return pass;
 }
 
 /// Filters sixteen elements at a time with the compress instruction.
 [[gnu::target("avx512f,popcnt")]] filter_state<float>
-filter_avx512(filter_state<float> x) {
+filter_avx512(filter_state<float> pass) {
   auto magnitude = _mm512_set1_epi32(0x7fff'ffff);
-  auto low = _mm512_set1_epi32(static_cast<int32_t>(x.keys.low));
+  auto low = _mm512_set1_epi32(static_cast<int32_t>(pass.keys.low));
   auto width
-    = _mm512_set1_epi32(static_cast<int32_t>(x.keys.high - x.keys.low));
+    = _mm512_set1_epi32(static_cast<int32_t>(pass.keys.high - pass.keys.low));
   auto places
     = _mm512_setr_epi32(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);
-  for (; x.next + wide_lanes <= x.n && x.count <= x.max_count;
-       x.next += wide_lanes) {
-    read_ahead(x.values, x.next, x.next + wide_lanes);
-    auto value = _mm512_loadu_si512(x.values + x.next);
+  for (; pass.next + wide_lanes <= pass.n && pass.count <= pass.max_count;
+       pass.next += wide_lanes) {
+    read_ahead(pass.values, pass.next, pass.next + wide_lanes);
+    auto value = _mm512_loadu_si512(pass.values + pass.next);
     auto key = _mm512_and_si512(value, magnitude);
     // Keys below `low` wrap around, so one unsigned comparison checks both
     // bounds.
-    auto set = _mm512_cmple_epu32_mask(_mm512_sub_epi32(key, low), width);
-    auto index
-      = x.indices != nullptr ? _mm512_loadu_si512(x.indices + x.next) : places;
-    _mm512_storeu_si512(x.picked_indices + x.count,
-                        _mm512_maskz_compress_epi32(set, index));
-    _mm512_storeu_si512(x.picked_values + x.count,
-                        _mm512_maskz_compress_epi32(set, value));
-    x.count += static_cast<size_t>(_mm_popcnt_u32(set));
+    auto mask = _mm512_cmple_epu32_mask(_mm512_sub_epi32(key, low), width);
+    auto index = pass.indices != nullptr
+                   ? _mm512_loadu_si512(pass.indices + pass.next)
+                   : places;
+    _mm512_storeu_si512(pass.picked_indices + pass.count,
+                        _mm512_maskz_compress_epi32(mask, index));
+    _mm512_storeu_si512(pass.picked_values + pass.count,
+                        _mm512_maskz_compress_epi32(mask, value));
+    pass.count += static_cast<size_t>(_mm_popcnt_u32(mask));
     places = _mm512_add_epi32(places, _mm512_set1_epi32(wide_lanes));
   }
-  return x;
+  return pass;
 }
 
 #endif
@@ -154,32 +161,34 @@ size_t filter_by_magnitude(const int32_t* indices, const float* values,
                            int64_t n, key_range<uint32_t> keys,
                            size_t max_count, int32_t* picked_indices,
                            float* picked_values) {
-  filter_state<float> x{indices,        values,       n, keys, max_count,
-                        picked_indices, picked_values};
+  filter_state<float> pass{indices,        values,       n, keys, max_count,
+                           picked_indices, picked_values};
 #ifdef __x86_64__
   switch (fused::best_instruction_set()) {
     case fused::instruction_set::avx512:
-      x = filter_avx512(x);
+      pass = filter_avx512(pass);
       break;
     case fused::instruction_set::avx2:
-      x = indices != nullptr ? filter_avx2<true>(x) : filter_avx2<false>(x);
+      pass = indices != nullptr ? filter_avx2<true>(pass)
+                                : filter_avx2<false>(pass);
       break;
     case fused::instruction_set::base:
       break;
   }
 #endif
-  filter_scalar(x);
-  return x.count;
+  // Finish the elements that the SIMD loop has left.
+  filter_scalar(pass);
+  return pass.count;
 }
 
 size_t filter_by_magnitude(const int32_t* indices, const double* values,
                            int64_t n, key_range<uint64_t> keys,
                            size_t max_count, int32_t* picked_indices,
                            double* picked_values) {
-  filter_state<double> x{indices,        values,       n, keys, max_count,
-                         picked_indices, picked_values};
-  filter_scalar(x);
-  return x.count;
+  filter_state<double> pass{indices,        values,       n, keys, max_count,
+                            picked_indices, picked_values};
+  filter_scalar(pass);
+  return pass.count;
 }
 
 } // namespace caps

@@ -1,3 +1,6 @@
+// The inner loop of top-k selection (selection.hpp), with AVX2 and AVX-512
+// variants.
+
 #pragma once
 
 #include "models/compression/magnitude.hpp"

@@ -46,9 +46,9 @@ struct index_writer {
 
   void write_until(const int32_t* last) {
     for (; index != last; ++index) {
-      auto here = static_cast<uint32_t>(*index);
-      write_leb128(here - next, [this](uint8_t group) { *to++ = group; });
-      next = here + 1;
+      auto current = static_cast<uint32_t>(*index);
+      write_leb128(current - next, [this](uint8_t group) { *to++ = group; });
+      next = current + 1;
     }
   }
 };
@@ -61,11 +61,11 @@ constexpr std::ptrdiff_t gap_lanes = 8;
 /// of all eight 16-bit lanes and the high byte of the masked lanes.
 constexpr auto make_byte_orders() {
   std::array<std::array<uint8_t, 2 * gap_lanes>, 1 << gap_lanes> result{};
-  for (size_t set = 0; set < result.size(); ++set)
+  for (size_t mask = 0; mask < result.size(); ++mask)
     for (size_t lane = 0, n = 0; lane < gap_lanes; ++lane) {
-      result[set][n++] = static_cast<uint8_t>(2 * lane);
-      if ((set >> lane & 1) != 0)
-        result[set][n++] = static_cast<uint8_t>(2 * lane + 1);
+      result[mask][n++] = static_cast<uint8_t>(2 * lane);
+      if ((mask >> lane & 1) != 0)
+        result[mask][n++] = static_cast<uint8_t>(2 * lane + 1);
     }
   return result;
 }
@@ -89,12 +89,12 @@ const Lanes* lanes_at(const void* first) {
     = _mm256_or_si256(_mm256_or_si256(low, flag), _mm256_slli_epi32(high, 8));
   auto numbers = _mm_packus_epi32(_mm256_castsi256_si128(both),
                                   _mm256_extracti128_si256(both, 1));
-  auto set
+  auto mask
     = static_cast<uint32_t>(_mm256_movemask_ps(_mm256_castsi256_ps(is_long)));
-  auto order = _mm_load_si128(lanes_at<__m128i>(&byte_orders[set]));
+  auto order = _mm_load_si128(lanes_at<__m128i>(&byte_orders[mask]));
   _mm_storeu_si128(static_cast<__m128i*>(static_cast<void*>(to)),
                    _mm_shuffle_epi8(numbers, order));
-  return to + gap_lanes + _mm_popcnt_u32(set);
+  return to + gap_lanes + _mm_popcnt_u32(mask);
 }
 
 /// Returns the gaps before eight indices. Reads `index[-1]`.
@@ -111,33 +111,34 @@ const Lanes* lanes_at(const void* first) {
 }
 
 /// Encodes gaps with AVX2 until a gap needs more than two bytes.
-[[gnu::target("avx2,popcnt")]] void write_short_gaps(index_writer& x) {
+[[gnu::target("avx2,popcnt")]] void write_short_gaps(index_writer& writer) {
   constexpr auto batch_size = 4 * gap_lanes;
   // The predecessor of the first index may be in an earlier batch.
-  x.write_until(x.index + 1);
-  for (; x.end - x.index >= batch_size; x.index += batch_size) {
-    auto a = gaps_at(x.index), b = gaps_at(x.index + gap_lanes);
-    auto c = gaps_at(x.index + 2 * gap_lanes),
-         d = gaps_at(x.index + 3 * gap_lanes);
+  writer.write_until(writer.index + 1);
+  for (; writer.end - writer.index >= batch_size; writer.index += batch_size) {
+    auto a = gaps_at(writer.index), b = gaps_at(writer.index + gap_lanes);
+    auto c = gaps_at(writer.index + 2 * gap_lanes),
+         d = gaps_at(writer.index + 3 * gap_lanes);
+    // The OR of 32 gaps shows whether all fit into one byte, or all into two.
     auto all = _mm256_or_si256(_mm256_or_si256(a, b), _mm256_or_si256(c, d));
     if (all_below(all, varint_group_bits)) {
       auto bytes = _mm256_packus_epi16(_mm256_packus_epi32(a, b),
                                        _mm256_packus_epi32(c, d));
       // AVX2 packs each 128-bit half separately.
       auto order = _mm256_setr_epi32(0, 4, 1, 5, 2, 6, 3, 7);
-      _mm256_storeu_si256(static_cast<__m256i*>(static_cast<void*>(x.to)),
+      _mm256_storeu_si256(static_cast<__m256i*>(static_cast<void*>(writer.to)),
                           _mm256_permutevar8x32_epi32(bytes, order));
-      x.to += batch_size;
+      writer.to += batch_size;
     } else if (all_below(all, 2 * varint_group_bits)) {
-      x.to = write_lanes(a, x.to);
-      x.to = write_lanes(b, x.to);
-      x.to = write_lanes(c, x.to);
-      x.to = write_lanes(d, x.to);
+      writer.to = write_lanes(a, writer.to);
+      writer.to = write_lanes(b, writer.to);
+      writer.to = write_lanes(c, writer.to);
+      writer.to = write_lanes(d, writer.to);
     } else {
       break;
     }
   }
-  x.next = static_cast<uint32_t>(x.index[-1]) + 1;
+  writer.next = static_cast<uint32_t>(writer.index[-1]) + 1;
 }
 
 #endif
@@ -175,16 +176,19 @@ index_packer::index_packer(int64_t count, int64_t numel)
     end_(bytes_.data_ptr<uint8_t>()) {}
 
 void index_packer::add(std::span<const int32_t> indices) {
-  index_writer x{indices.data(), indices.data() + indices.size(), next_, end_};
-  while (x.index != x.end) {
+  index_writer writer{indices.data(), indices.data() + indices.size(), next_,
+                      end_};
+  while (writer.index != writer.end) {
 #ifdef __x86_64__
     if (fused::best_instruction_set() != fused::instruction_set::base)
-      write_short_gaps(x);
+      write_short_gaps(writer);
 #endif
-    x.write_until(x.index + std::min(x.end - x.index, scalar_index_batch));
+    // Handle long gaps and the tail, then try the SIMD loop again.
+    writer.write_until(
+      writer.index + std::min(writer.end - writer.index, scalar_index_batch));
   }
-  next_ = x.next;
-  end_ = x.to;
+  next_ = writer.next;
+  end_ = writer.to;
 }
 
 at::Tensor index_packer::finish() const {

@@ -1,3 +1,5 @@
+// Builds compressed vectors that hold only some ranges of the elements.
+
 #pragma once
 
 #include "models/compression/compressed_vector.hpp"
@@ -10,13 +12,14 @@
 
 namespace caps {
 
-/// Gathers ascending, disjoint `ranges` of `x` into a vector of kind `parts`.
-compressed_vector pack_parts(const at::Tensor& x,
+/// Gathers ascending, disjoint `ranges` of `input` into a vector of kind
+/// `parts`.
+compressed_vector pack_parts(const at::Tensor& input,
                              const std::vector<element_range>& ranges,
                              const value_format& format);
 
-/// Compresses `x` by omitting runs of +0. `decompress` restores every bit.
+/// Compresses `input` by omitting runs of +0. `decompress` restores every bit.
 /// @throws error like `check_vector`
-compressed_vector omit_zero_runs(const at::Tensor& x);
+compressed_vector omit_zero_runs(const at::Tensor& input);
 
 } // namespace caps

@@ -29,6 +29,7 @@ powersgd_segments segments_of(const parameter_layout& layout, int64_t rank) {
   for (const auto& entry : layout.entries()) {
     auto [count, rows, columns] = entry.matrices();
     matrix_factors thin{rows, columns, std::min({rank, rows, columns})};
+    // Factorize only weights whose factors are smaller than the matrix itself.
     if (is_weight(entry.role) && thin.factors_numel() < thin.numel())
       result.insert(result.end(), static_cast<size_t>(count), thin);
     else if (!result.empty() && result.back().rank == 0)
@@ -41,19 +42,21 @@ powersgd_segments segments_of(const parameter_layout& layout, int64_t rank) {
   return {std::move(result), std::move(names)};
 }
 
-/// Orthonormalizes the rows of `x` by Gram-Schmidt. Linearly dependent rows
-/// become zero.
-void orthonormalize(const at::Tensor& x) {
+/// Orthonormalizes the rows of `matrix` by Gram-Schmidt. Linearly dependent
+/// rows become zero.
+void orthonormalize(const at::Tensor& matrix) {
   auto length_of
     = [](const at::Tensor& y) { return y.norm().item().toDouble(); };
-  for (int64_t i = 0; i < x.size(0); ++i) {
-    auto row = x.select(0, i);
+  for (int64_t i = 0; i < matrix.size(0); ++i) {
+    auto row = matrix.select(0, i);
     auto before = length_of(row);
     for (int64_t k = 0; k < i; ++k) {
-      auto other = x.select(0, k);
+      auto other = matrix.select(0, k);
       row.sub_(other, row.dot(other).item());
     }
     auto length = length_of(row);
+    // A row that has almost vanished is rounding noise, which must not be
+    // scaled up.
     constexpr double negligible = 1e-6;
     if (length > negligible * before)
       row.div_(length);
@@ -64,9 +67,9 @@ void orthonormalize(const at::Tensor& x) {
 
 /// Randomizes zero rows, which power iteration would leave at zero. They
 /// occur initially and after a rank-deficient input.
-void fill_empty_rows(const at::Tensor& x, random_stream& stream) {
-  for (int64_t i = 0; i < x.size(0); ++i) {
-    auto row = x.select(0, i);
+void fill_empty_rows(const at::Tensor& matrix, random_stream& stream) {
+  for (int64_t i = 0; i < matrix.size(0); ++i) {
+    auto row = matrix.select(0, i);
     if (row.any().item().toBool())
       continue;
     auto drawn = at::empty({row.numel()}, at::kDouble);
@@ -76,14 +79,15 @@ void fill_empty_rows(const at::Tensor& x, random_stream& stream) {
   }
 }
 
+/// PowerSGD for the messages of one sender; see `powersgd`.
 class powersgd_compressor final : public stream_compressor {
 public:
   powersgd_compressor(powersgd_segments segments, int64_t rank)
     : rank_(rank), matrices_(std::move(segments.matrices)),
       names_(std::move(segments.names)), shapes_(pack_shapes(matrices_)),
       second_(matrices_.size()) {
-    for (const auto& x : matrices_)
-      values_numel_ += x.factors_numel();
+    for (const auto& matrix : matrices_)
+      values_numel_ += matrix.factors_numel();
   }
 
   void start(const at::Tensor& weights) override {
@@ -108,14 +112,16 @@ public:
   }
 
 private:
-  compressed_vector compress_gradient(const gradient_to_send& x,
+  compressed_vector compress_gradient(const gradient_to_send& update,
                                       random_stream&) override {
     if (unsent_.defined())
-      fused_pass(into(unsent_), from(unsent_, x.values),
+      fused_pass(into(unsent_), from(unsent_, update.values),
                  [](auto kept, auto fresh) { return kept + fresh; });
     else
-      unsent_ = at::clone(x.values);
+      unsent_ = at::clone(update.values);
     auto result = compress(unsent_);
+    // Error feedback: keep what the approximation has missed for the next
+    // message.
     add_decompressed(result, -1, unsent_);
     return result;
   }
@@ -130,21 +136,24 @@ private:
     return result;
   }
 
-  compressed_vector compress(const at::Tensor& x) {
-    auto here = host_vector(x);
-    auto values = at::empty({values_numel_}, here.options());
+  compressed_vector compress(const at::Tensor& input) {
+    auto on_host = host_vector(input);
+    auto values = at::empty({values_numel_}, on_host.options());
     int64_t from = 0, to = 0;
     for (size_t i = 0; i < matrices_.size(); ++i) {
       const auto& shape = matrices_[i];
-      auto all = here.narrow(0, from, shape.numel());
+      auto all = on_host.narrow(0, from, shape.numel());
       auto sent = values.narrow(0, to, shape.factors_numel());
       if (shape.rank == 0) {
         sent.copy_(all);
       } else {
         if (!second_[i].defined())
-          second_[i] = at::zeros({shape.rank, shape.columns}, here.options());
-        // Keyed by message and matrix, so that slicing does not change it.
-        random_stream stream{record().bytes / x.nbytes(), -1, names_[i]};
+          second_[i]
+            = at::zeros({shape.rank, shape.columns}, on_host.options());
+        // Seed by the message's number and the matrix's name, so that the
+        // result does not depend on how the parameters are divided among
+        // servers.
+        random_stream stream{record().bytes / input.nbytes(), -1, names_[i]};
         fill_empty_rows(second_[i], stream);
         factorize(shape, all.view({shape.rows, shape.columns}), second_[i],
                   sent);
@@ -153,7 +162,7 @@ private:
       to += shape.factors_numel();
     }
     return {.kind = compression_kind::low_rank,
-            .numel = here.numel(),
+            .numel = on_host.numel(),
             .values = values,
             .indices = shapes_,
             .block = rank_};
@@ -164,6 +173,7 @@ private:
   static void factorize(const matrix_factors& shape, const at::Tensor& matrix,
                         at::Tensor& second, const at::Tensor& sent) {
     auto split = shape.rank * shape.rows;
+    // One power iteration, on the transposed factors P^T and Q^T.
     auto first = at::mm(second, matrix.t()).contiguous();
     orthonormalize(first);
     second = at::mm(first, matrix);
@@ -194,7 +204,8 @@ class powersgd_factory final : public stream_compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("rank", rank_, {.min = 1, .max = 1024},
-                    "rank of the approximation");
+                    "rank r of the approximation. An m x n matrix is sent as r "
+                    "(m + n) values, or in full if that is not larger");
   }
 
   std::unique_ptr<stream_compressor> make(const parameter_layout& layout,

@@ -30,8 +30,9 @@ std::optional<int64_t> powersgd_rank(const stream_compressor_factory& factory);
 ///
 /// An update has the shape of the layout's flat vector. `first` holds the P of
 /// all matrices and the tensors that are not compressed, and `second` all Q.
-/// Neither is empty, so that a proxy can stand for any target. Each result is
-/// on the device of the first argument.
+/// Both have at least one element, so that a proxy model's message sizes can be
+/// scaled to any target model. Each result is on the device of the first
+/// argument.
 class power_iteration {
 public:
   power_iteration(const parameter_layout& layout, int64_t rank);
@@ -39,20 +40,24 @@ public:
   int64_t first_numel() const noexcept { return first_numel_; }
   int64_t second_numel() const noexcept { return second_numel_; }
 
-  /// @param second of the previous iteration; undefined for none
-  /// @param seed of the columns of Q that are missing or zero; the same on all
-  /// nodes
+  /// Returns M_i Q, this node's input to the first all-reduce.
+  /// @param second Q of the previous iteration; undefined for none
+  /// @param seed draws the columns of Q that are missing or zero; must be the
+  ///   same on all nodes
   at::Tensor first_factors(const at::Tensor& update, const at::Tensor& second,
                            int64_t seed) const;
 
+  /// Returns P, given the result of the first all-reduce.
   at::Tensor orthonormalized(const at::Tensor& first) const;
 
+  /// Returns Q_i = M_i^T P, this node's input to the second all-reduce.
   at::Tensor second_factors(const at::Tensor& update,
                             const at::Tensor& first) const;
 
+  /// Returns P Q^T, with the uncompressed tensors copied from `first`.
   at::Tensor product(const at::Tensor& first, const at::Tensor& second) const;
 
-  /// Zero in the tensors that are not compressed.
+  /// Returns `update` minus the product, with zeros for uncompressed tensors.
   at::Tensor residual(const at::Tensor& update, const at::Tensor& first,
                       const at::Tensor& second) const;
 

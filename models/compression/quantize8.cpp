@@ -25,6 +25,7 @@ namespace {
 template <class T>
 constexpr T top_level = T{127} * (1 - std::numeric_limits<T>::epsilon());
 
+/// Rounding to the nearest level, with the interface of `stochastic_rounding`.
 struct nearest {
   void skip(int64_t) {}
 
@@ -40,6 +41,7 @@ struct nearest {
 template <class T, class Rounding>
 void round_tiny(const T* x, int64_t n, T scale, Rounding& round,
                 uint8_t* level) {
+  // Multiplying by a power of two is exact, so the levels stay the same.
   constexpr auto lift = T(0x1p64);
   std::array<T, 64> lifted;
   for (int64_t first = 0; first < n; first += std::ssize(lifted)) {
@@ -64,6 +66,8 @@ void round_blocks(const T* x, int64_t n, int64_t block, Rounding round,
       auto count = std::min(block, n - first);
       read_ahead(x, first, first + count);
       *scale = magnitude_of(largest_key(x + first, count));
+      // A zero or non-finite block gets the level of zero. The caller reports
+      // the latter.
       if (*scale == 0 || !(*scale <= largest)) {
         std::fill_n(level + first, count, uint8_t{128});
         round.skip(count);
@@ -80,24 +84,24 @@ public:
   quantize8_compressor(int64_t block, bool stochastic)
     : block_(block), stochastic_(stochastic) {}
 
-  compressed_vector compress(const at::Tensor& x,
+  compressed_vector compress(const at::Tensor& input,
                              random_stream& stream) const override {
-    check_vector(x);
+    check_vector(input);
     std::optional<stochastic_rounding::seeds> seeds;
     if (stochastic_)
       seeds = stochastic_rounding::draw_seeds(stream);
-    auto here = x.cpu();
-    auto n = here.numel();
+    auto on_host = input.cpu();
+    auto n = on_host.numel();
     auto blocks = n / block_ + (n % block_ == 0 ? 0 : 1);
     compressed_vector result{.kind = compression_kind::quantize8,
                              .numel = n,
                              .values = at::empty({n}, at::kByte),
-                             .scales = at::empty({blocks}, here.options()),
+                             .scales = at::empty({blocks}, on_host.options()),
                              .block = block_};
-    if (here.scalar_type() == at::kFloat)
-      quantize<float>(here, seeds, result);
+    if (on_host.scalar_type() == at::kFloat)
+      quantize<float>(on_host, seeds, result);
     else
-      quantize<double>(here, seeds, result);
+      quantize<double>(on_host, seeds, result);
     return result;
   }
 
@@ -105,10 +109,10 @@ public:
 
 private:
   template <class T>
-  void quantize(const at::Tensor& x,
+  void quantize(const at::Tensor& input,
                 const std::optional<stochastic_rounding::seeds>& seeds,
                 const compressed_vector& result) const {
-    auto in = x.data_ptr<T>();
+    auto in = input.data_ptr<T>();
     auto level = result.values.data_ptr<uint8_t>();
     auto scale = result.scales.data_ptr<T>();
     if (seeds)
@@ -116,6 +120,8 @@ private:
                    level);
     else
       round_blocks(in, result.numel, block_, nearest{}, scale, level);
+    // A NaN or infinity shows in its block's scale, so only the scales need a
+    // check.
     auto blocks = std::span{scale, static_cast<size_t>(result.scales.numel())};
     auto bad = std::ranges::find_if_not(
       blocks, [](T y) { return y <= std::numeric_limits<T>::max(); });
@@ -135,9 +141,11 @@ class quantize8_factory final : public compressor_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("block", block_, at_least(1),
-                    "elements per quantization block");
-    visitor.choice("rounding", rounding_, {"nearest", "stochastic"},
-                   "rounding mode: nearest, or stochastic (unbiased)");
+                    "number of consecutive elements that share one scale");
+    visitor.choice(
+      "rounding", rounding_, {"nearest", "stochastic"},
+      "how a value is rounded to a level. nearest has the smaller error; "
+      "stochastic rounds up or down at random and is unbiased");
   }
 
   std::unique_ptr<compressor> make() const override {

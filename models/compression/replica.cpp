@@ -23,6 +23,7 @@ void replica::apply(int64_t step, const compressed_vector& compressed) {
   apply_to_replica(compressed, whole_);
   if (compressed.kind != compression_kind::parts)
     return; // deltas commute
+  // A late update may have overwritten newer values, so apply those again.
   for (const auto& [newer, parts] : recent_)
     if (newer > step)
       apply_to_replica(parts, whole_);
@@ -35,9 +36,9 @@ void replica::apply(int64_t step, const compressed_vector& compressed) {
 void replica::visit_state(state_visitor& visitor) {
   visit_value(visitor, "whole", whole_);
   visit_list(visitor, "recent", recent_, {},
-             [&](const std::string& index, auto& x) {
-               visit_value(visitor, index + " step", x.first);
-               visit_value(visitor, index, x.second);
+             [&](const std::string& index, auto& update) {
+               visit_value(visitor, index + " step", update.first);
+               visit_value(visitor, index, update.second);
              });
 }
 

@@ -48,11 +48,11 @@ size_t sample_stride(size_t numel) {
 
 /// The keys of evenly spaced elements.
 template <class T>
-std::vector<magnitude_key_of<T>> sample_of(std::span<const T> x) {
+std::vector<magnitude_key_of<T>> sample_of(std::span<const T> input) {
   std::vector<magnitude_key_of<T>> result;
-  auto stride = sample_stride(x.size());
-  for (size_t i = 0; i < x.size(); i += stride)
-    result.push_back(magnitude_key(x[i]));
+  auto stride = sample_stride(input.size());
+  for (size_t i = 0; i < input.size(); i += stride)
+    result.push_back(magnitude_key(input[i]));
   return result;
 }
 
@@ -70,10 +70,10 @@ public:
 
   /// Selects the elements with a magnitude within `keys`. Returns false if they
   /// exceed the capacity.
-  bool take(std::span<const T> x, key_range<key> keys) {
-    count_
-      = filter_by_magnitude(nullptr, x.data(), std::ssize(x), keys, max_count_,
-                            indices_.get(), values_.template data_ptr<T>());
+  bool take(std::span<const T> input, key_range<key> keys) {
+    count_ = filter_by_magnitude(nullptr, input.data(), std::ssize(input), keys,
+                                 max_count_, indices_.get(),
+                                 values_.template data_ptr<T>());
     return count_ <= max_count_;
   }
 
@@ -103,13 +103,13 @@ struct ranked_key {
 /// Returns the minimum and maximum key.
 template <class Key>
 key_range<Key> range_of(const std::vector<Key>& keys) {
-  auto x = keys.data();
+  auto first_key = keys.data();
   auto n = std::ssize(keys);
   return fused::with_best_instructions([=] {
     key_range<Key> result{magnitude_key_max<Key>, 0};
     for (int64_t i = 0; i < n; ++i) {
-      result.low = std::min(result.low, x[i]);
-      result.high = std::max(result.high, x[i]);
+      result.low = std::min(result.low, first_key[i]);
+      result.high = std::max(result.high, first_key[i]);
     }
     return result;
   });
@@ -119,20 +119,23 @@ key_range<Key> range_of(const std::vector<Key>& keys) {
 /// selection.
 template <class Key>
 ranked_key<Key> key_of_rank(std::vector<Key> keys, size_t rank) {
-  constexpr int parts_log2 = 11;
+  constexpr int buckets_log2 = 11;
   auto [least, most] = range_of(keys);
   for (;;) {
+    // Count the keys in up to 2048 buckets of equal width.
     auto shift = std::max(0, static_cast<int>(std::bit_width(most - least))
-                               - parts_log2);
-    std::array<uint32_t, 1 << parts_log2> counts{};
+                               - buckets_log2);
+    std::array<uint32_t, 1 << buckets_log2> counts{};
     for (auto key : keys)
       ++counts[(key - least) >> shift];
-    auto part = (most - least) >> shift;
-    while (rank >= counts[part])
-      rank -= counts[part--];
-    least += part << shift;
+    // Walk down from the largest keys to the bucket that holds the rank.
+    auto bucket = (most - least) >> shift;
+    while (rank >= counts[bucket])
+      rank -= counts[bucket--];
+    least += bucket << shift;
     if (shift == 0)
-      return {least, counts[part] - rank - 1};
+      return {least, counts[bucket] - rank - 1};
+    // That bucket spans several key values, so repeat with only its keys.
     most = least + ((Key{1} << shift) - 1);
     size_t kept = 0;
     for (auto key : keys) {
@@ -151,30 +154,36 @@ struct candidates {
 };
 
 template <class T>
-candidates<T> candidates_of(std::span<const T> x, size_t count);
+candidates<T> candidates_of(std::span<const T> input, size_t count);
 
-/// Returns the `count`-th largest key of `x`. Most larger keys are expected to
-/// be at least `ceiling`.
+/// Returns the `count`-th largest key of `input`. Most larger keys are expected
+/// to be at least `ceiling`.
 template <class T>
 ranked_key<magnitude_key_of<T>>
-last_key(std::span<const T> x, magnitude_key_of<T> ceiling, size_t count) {
+last_key(std::span<const T> input, magnitude_key_of<T> ceiling, size_t count) {
+  // Keys at or above the ceiling are probably all in the top k. Then only the
+  // few below it need ranking.
   if (ceiling > 0) {
-    picked_elements<T> undecided{x.size()};
-    undecided.take(x, {0, ceiling - 1});
-    auto sure = x.size() - undecided.size();
-    if (sure < count && undecided.size() < x.size() / 2)
+    picked_elements<T> undecided{input.size()};
+    undecided.take(input, {0, ceiling - 1});
+    auto sure = input.size() - undecided.size();
+    if (sure < count && undecided.size() < input.size() / 2)
       return candidates_of<T>(undecided.values(), count - sure).last;
   }
-  return key_of_rank(keys_of(x), count - 1);
+  return key_of_rank(keys_of(input), count - 1);
 }
 
+/// Collects slightly more than the `count` largest elements, usually in one
+/// pass.
 template <class T>
-candidates<T> candidates_of(std::span<const T> x, size_t count) {
+candidates<T> candidates_of(std::span<const T> input, size_t count) {
   using key = magnitude_key_of<T>;
   constexpr auto top = magnitude_key_max<key>;
-  auto sample = sample_of(x);
+  // Estimate the k-th largest key by the key of the same relative rank in a
+  // sample.
+  auto sample = sample_of(input);
   auto size = static_cast<double>(sample.size());
-  auto share = static_cast<double>(count) / static_cast<double>(x.size());
+  auto share = static_cast<double>(count) / static_cast<double>(input.size());
   auto rank = size * share;
   // Three standard deviations of the rank in a random sample.
   auto slack = 3 * std::sqrt(rank + 1);
@@ -184,14 +193,17 @@ candidates<T> candidates_of(std::span<const T> x, size_t count) {
       return key{0};
     return key_of_rank(sample, static_cast<size_t>(std::max(r, 0.0))).key;
   };
+  // The true key probably lies between the sample's keys at rank - slack and
+  // rank + slack. Collect everything from the lower of them upward.
   auto ceiling = key_at(rank - slack);
   auto reach = rank + slack;
   for (auto max_count = 2 * reach;; max_count = size) {
     picked_elements<T> result{static_cast<size_t>(std::ceil(
-      std::min(max_count / size, 1.0) * static_cast<double>(x.size())))};
-    if (!result.take(x, {key_at(reach), top}))
+      std::min(max_count / size, 1.0) * static_cast<double>(input.size())))};
+    if (!result.take(input, {key_at(reach), top}))
       continue; // too many candidates: retry with full capacity
     if (result.size() < count) {
+      // The sample was misleading, so lower the threshold.
       reach *= 4;
       continue;
     }
@@ -211,16 +223,18 @@ size_t tie_cutoff(std::span<const T> values, magnitude_key_of<T> key,
   return place;
 }
 
+/// Narrows the candidates down to exactly `count` elements and packs their
+/// indices.
 template <class T>
-selection largest_of(std::span<const T> x, int64_t count) {
+selection largest_of(std::span<const T> input, int64_t count) {
   // Small enough that the indices are still in L1 cache when they are packed.
   constexpr size_t batch_size = 4096;
-  auto found = candidates_of<T>(x, static_cast<size_t>(count));
+  auto found = candidates_of<T>(input, static_cast<size_t>(count));
   auto indices = found.elements.indices();
   auto values = found.elements.values();
   auto last = found.last.key;
   std::array<int32_t, batch_size + filter_padding> chosen;
-  index_packer packed{count, static_cast<int64_t>(x.size())};
+  index_packer packed{count, static_cast<int64_t>(input.size())};
   // Compact in place, because this memory is already cached.
   auto result = found.elements.tensor();
   auto to = result.template data_ptr<T>();
@@ -234,10 +248,11 @@ selection largest_of(std::span<const T> x, int64_t count) {
       to += size;
     }
   };
-  // Ties favor lower indices.
-  auto all_equals = tie_cutoff(values, last, found.last.equals_after);
-  choose(0, all_equals, last);
-  choose(all_equals, values.size(), last + 1);
+  // Ties favor lower indices: elements equal to the k-th key are taken only
+  // before the cutoff.
+  auto cutoff = tie_cutoff(values, last, found.last.equals_after);
+  choose(0, cutoff, last);
+  choose(cutoff, values.size(), last + 1);
   return {packed.finish(), result.narrow(0, 0, count)};
 }
 
@@ -248,23 +263,23 @@ int64_t count_for_ratio(double share, int64_t numel) {
   return std::clamp<int64_t>(count, std::min<int64_t>(1, numel), numel);
 }
 
-selection largest_elements(const at::Tensor& x, int64_t count) {
-  flat_view vector{x};
+selection largest_elements(const at::Tensor& input, int64_t count) {
+  flat_view vector{input};
   check_count(count, vector.numel());
   if (count == 0)
-    return {pack_indices({}), at::empty({0}, x.scalar_type())};
+    return {pack_indices({}), at::empty({0}, input.scalar_type())};
   auto size = static_cast<size_t>(vector.numel());
-  const at::Tensor here = x.cpu();
+  const at::Tensor on_host = input.cpu();
   auto choose = [&]<class T>(T) {
-    return largest_of<T>({here.data_ptr<T>(), size}, count);
+    return largest_of<T>({on_host.data_ptr<T>(), size}, count);
   };
-  if (x.scalar_type() == at::kFloat)
+  if (input.scalar_type() == at::kFloat)
     return choose(float{});
-  if (x.scalar_type() == at::kDouble)
+  if (input.scalar_type() == at::kDouble)
     return choose(double{});
   throw error(
     fmt::format("selection requires a vector of float or double, got {}",
-                c10::toString(x.scalar_type())));
+                c10::toString(input.scalar_type())));
 }
 
 std::vector<int32_t> random_elements(uint64_t seed, int64_t count,
@@ -279,10 +294,13 @@ std::vector<int32_t> random_elements(uint64_t seed, int64_t count,
     word |= bit;
     return fresh;
   };
+  // Floyd's algorithm needs exactly `count` draws: if a draw from [0, i] is
+  // already taken, it takes i, which no earlier draw could reach.
   random_stream stream{seed};
   for (auto i = numel - count; i < numel; ++i)
     if (!mark(static_cast<int64_t>(stream.below(static_cast<uint64_t>(i + 1)))))
       mark(i);
+  // Reading the bitmap yields ascending indices without sorting.
   std::vector<int32_t> result;
   result.reserve(static_cast<size_t>(count));
   for (size_t k = 0; k < marks.size(); ++k)

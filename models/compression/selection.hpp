@@ -1,3 +1,5 @@
+// Chooses the elements that the top-k and random-k compressors send.
+
 #pragma once
 
 #include <ATen/core/Tensor.h>
@@ -28,12 +30,12 @@ struct selection {
 ///
 /// A strided sample yields a threshold, and one vectorized pass collects the
 /// candidates above it, slightly more than `count`. The pass repeats with a
-/// lower threshold if there are too few. For device tensors, only the sample
-/// and the candidates are copied to the host.
-/// @param x 1-D float or double tensor of at most `selection_numel_max`
+/// lower threshold if there are too few. A tensor on another device is
+/// first copied to the host.
+/// @param input 1-D float or double tensor of at most `selection_numel_max`
 ///   elements
-/// @throws error if `x` is invalid or `count` is outside [0, x.numel()]
-selection largest_elements(const at::Tensor& x, int64_t count);
+/// @throws error if `input` is invalid or `count` is outside [0, x.numel()]
+selection largest_elements(const at::Tensor& input, int64_t count);
 
 /// Samples `count` of `numel` indices uniformly without replacement, in
 /// ascending order. The result for a `seed` is the same on every machine. Uses

@@ -32,9 +32,9 @@ void check(const skip_threshold_options& options);
 bool adjusts_at(const skip_threshold_options& options, int64_t step);
 
 /// Returns the adjusted threshold. If the last `history_length` metrics never
-/// increase, training has plateaued and the threshold falls by `adjust_rate`,
-/// so that more is skipped. Otherwise it rises. As in CaPS-Learn, fewer than
-/// two metrics count as a plateau and NaN as an increase.
+/// increase, the threshold falls by `adjust_rate`, so that more is skipped.
+/// Otherwise it rises. As in CaPS-Learn, fewer than two metrics count as no
+/// increase, and NaN counts as an increase.
 /// @param metrics oldest first, such as validation accuracy per epoch
 double next_threshold(const skip_threshold_options& options, double threshold,
                       std::span<const double> metrics);

@@ -16,13 +16,14 @@ at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
   return at::tensor(positions, at::kLong).to(device);
 }
 
-at::Tensor gather_elements(const at::Tensor& x, const at::Tensor& positions) {
-  return at::index_select(x, 0, positions);
+at::Tensor gather_elements(const at::Tensor& flat,
+                           const at::Tensor& positions) {
+  return at::index_select(flat, 0, positions);
 }
 
 void scatter_elements(const at::Tensor& values, const at::Tensor& positions,
-                      const at::Tensor& x) {
-  x.index_copy_(0, positions, values);
+                      const at::Tensor& flat) {
+  flat.index_copy_(0, positions, values);
 }
 
 } // namespace caps

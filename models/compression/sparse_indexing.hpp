@@ -13,11 +13,11 @@ namespace caps {
 at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
                                at::Device device);
 
-/// Returns `x[positions]`.
-at::Tensor gather_elements(const at::Tensor& x, const at::Tensor& positions);
+/// Returns `flat[positions]`.
+at::Tensor gather_elements(const at::Tensor& flat, const at::Tensor& positions);
 
-/// Sets `x[positions] = values`.
+/// Sets `flat[positions] = values`.
 void scatter_elements(const at::Tensor& values, const at::Tensor& positions,
-                      const at::Tensor& x);
+                      const at::Tensor& flat);
 
 } // namespace caps

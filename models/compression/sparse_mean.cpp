@@ -14,6 +14,8 @@ at::Tensor sparse_mean(std::span<const kept_elements> updates, int64_t numel,
     for (const auto& [positions, values] : updates)
       sum.index_add_(0, positions, values);
   } else {
+    // A robust rule returns a kind of mean over all updates. Scale it to a sum,
+    // so that both cases share the division below.
     std::vector<at::Tensor> dense;
     for (const auto& [positions, values] : updates)
       dense.push_back(zeros().index_add_(0, positions, values));
@@ -23,6 +25,7 @@ at::Tensor sparse_mean(std::span<const kept_elements> updates, int64_t numel,
   }
   if (updates.size() == 1)
     return sum;
+  // Divide each coordinate by the number of updates that contain it.
   auto senders = zeros();
   for (const auto& [positions, values] : updates)
     senders.index_add_(0, positions, at::ones_like(values));

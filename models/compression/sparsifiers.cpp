@@ -17,26 +17,27 @@ interval<double> ratio_range() {
   return {.min = 0, .max = 1, .min_open = true};
 }
 
-/// factor * x[i] for the elements i in `indices`, in host memory.
-at::Tensor gather(const at::Tensor& x, const std::vector<int32_t>& indices,
+/// Returns `factor` times the elements at `indices`, in host memory.
+at::Tensor gather(const at::Tensor& input, const std::vector<int32_t>& indices,
                   double factor) {
-  if (!x.is_cpu())
-    return x.index_select(0, at::tensor(indices).to(x.device()))
+  if (!input.is_cpu())
+    return input.index_select(0, at::tensor(indices).to(input.device()))
       .cpu()
       .mul_(factor);
-  auto result = at::empty({static_cast<int64_t>(indices.size())}, x.options());
+  auto result
+    = at::empty({static_cast<int64_t>(indices.size())}, input.options());
   auto pick = [&]<class T>(const T* from, T* to) {
     for (auto i : indices)
       *to++ = static_cast<T>(factor) * from[i];
   };
-  if (x.scalar_type() == at::kFloat)
-    pick(x.data_ptr<float>(), result.data_ptr<float>());
+  if (input.scalar_type() == at::kFloat)
+    pick(input.data_ptr<float>(), result.data_ptr<float>());
   else
-    pick(x.data_ptr<double>(), result.data_ptr<double>());
+    pick(input.data_ptr<double>(), result.data_ptr<double>());
   return result;
 }
 
-/// At least one element is always sent.
+/// The fraction that is really sent, given that at least one element always is.
 double effective_ratio(double ratio, int64_t numel) {
   return std::max(ratio, 1 / static_cast<double>(numel));
 }
@@ -46,12 +47,13 @@ public:
   top_k_compressor(double share, value_format format)
     : ratio_(share), format_(std::move(format)) {}
 
-  compressed_vector compress(const at::Tensor& x,
+  compressed_vector compress(const at::Tensor& input,
                              random_stream&) const override {
-    check_vector(x);
-    auto chosen = largest_elements(x, count_for_ratio(ratio_, x.numel()));
+    check_vector(input);
+    auto chosen
+      = largest_elements(input, count_for_ratio(ratio_, input.numel()));
     return {.kind = compression_kind::top_k,
-            .numel = x.numel(),
+            .numel = input.numel(),
             .values = format_.encode(chosen.values),
             .indices = chosen.indices};
   }
@@ -82,17 +84,20 @@ public:
   random_k_compressor(double share, bool unbiased, value_format format)
     : ratio_(share), unbiased_(unbiased), format_(std::move(format)) {}
 
-  compressed_vector compress(const at::Tensor& x,
+  compressed_vector compress(const at::Tensor& input,
                              random_stream& stream) const override {
-    check_vector(x);
+    check_vector(input);
+    // The receiver derives the same indices from the seed, so they are not
+    // sent.
     auto seed = stream.next();
-    auto count = count_for_ratio(ratio_, x.numel());
-    auto factor = unbiased_ && count > 0 ? static_cast<double>(x.numel())
+    auto count = count_for_ratio(ratio_, input.numel());
+    auto factor = unbiased_ && count > 0 ? static_cast<double>(input.numel())
                                              / static_cast<double>(count)
                                          : 1;
-    auto values = gather(x, random_elements(seed, count, x.numel()), factor);
+    auto values
+      = gather(input, random_elements(seed, count, input.numel()), factor);
     return {.kind = compression_kind::random_k,
-            .numel = x.numel(),
+            .numel = input.numel(),
             .values = format_.encode(values),
             .seed = seed};
   }
@@ -140,9 +145,10 @@ public:
   void describe(option_visitor& visitor) override {
     visitor.real("ratio", ratio_, ratio_range(),
                  "fraction of elements to send, chosen at random");
-    visitor.boolean("unbiased", unbiased_,
-                    "rescale values to give an unbiased estimate; incompatible "
-                    "with error feedback");
+    visitor.boolean(
+      "unbiased", unbiased_,
+      "divide the sent values by the fraction that is sent, which gives an "
+      "unbiased estimate; incompatible with error feedback");
     format_.describe(visitor);
   }
 

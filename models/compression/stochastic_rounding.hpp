@@ -28,8 +28,8 @@ public:
 
   static seeds draw_seeds(random_stream& stream) {
     seeds result;
-    for (auto& x : result)
-      x = static_cast<uint32_t>(stream.next() >> 32) | 1; // 0 would stay 0
+    for (auto& seed : result)
+      seed = static_cast<uint32_t>(stream.next() >> 32) | 1; // 0 would stay 0
     return result;
   }
 
@@ -43,6 +43,7 @@ public:
       round_batch(x, steps, level);
     if (n == 0)
       return;
+    // Pad the tail to a full batch.
     std::array<T, batch_size> rest{};
     std::array<uint8_t, batch_size> rounded;
     std::copy_n(x, n, rest.begin());
@@ -53,8 +54,8 @@ public:
   /// Advances the generators as if `n` elements were rounded.
   void skip(int64_t n) {
     for (; n > 0; n -= batch_size)
-      for (auto& x : numbers_)
-        x = next_of(x);
+      for (auto& number : numbers_)
+        number = next_of(number);
   }
 
 private:

@@ -10,16 +10,17 @@
 
 namespace caps {
 
-compression_stats& compression_stats::operator+=(const compression_stats& x) {
-  bytes += x.bytes;
-  bytes_sent += x.bytes_sent;
-  for (const auto& [name, y] : x.layers) {
+compression_stats&
+compression_stats::operator+=(const compression_stats& other) {
+  bytes += other.bytes;
+  bytes_sent += other.bytes_sent;
+  for (const auto& [name, counts] : other.layers) {
     auto& own = layers[name];
-    own.elements += y.elements;
-    own.skipped += y.skipped;
+    own.elements += counts.elements;
+    own.skipped += counts.skipped;
   }
-  if (x.threshold)
-    threshold = x.threshold;
+  if (other.threshold)
+    threshold = other.threshold;
   return *this;
 }
 
@@ -27,10 +28,10 @@ void stream_compressor::visit_state(state_visitor& visitor) {
   visitor.enter("record");
   visit_value(visitor, "bytes", record_.bytes);
   visit_value(visitor, "bytes_sent", record_.bytes_sent);
-  for (auto& [name, x] : record_.layers) {
+  for (auto& [name, counts] : record_.layers) {
     visitor.enter(name);
-    visit_value(visitor, "elements", x.elements);
-    visit_value(visitor, "skipped", x.skipped);
+    visit_value(visitor, "elements", counts.elements);
+    visit_value(visitor, "skipped", counts.skipped);
     visitor.leave();
   }
   visit_value(visitor, "threshold", record_.threshold);
@@ -39,26 +40,32 @@ void stream_compressor::visit_state(state_visitor& visitor) {
   visit_own_state(visitor);
 }
 
-compressed_vector stream_compressor::encode_gradient(const gradient_to_send& x,
-                                                     random_stream& stream) {
-  auto values = x.values;
-  auto owed = std::exchange(discarded_, {});
-  if (owed.defined()) {
-    values = values.add(owed);
-    for (auto [offset, numel] : x.missing)
+compressed_vector
+stream_compressor::encode_gradient(const gradient_to_send& update,
+                                   random_stream& stream) {
+  // Resend what the receiver has discarded, except for tensors that still have
+  // no gradient.
+  auto values = update.values;
+  auto deferred = std::exchange(discarded_, {});
+  if (deferred.defined()) {
+    values = values.add(deferred);
+    for (auto [offset, numel] : update.missing)
       values.narrow(0, offset, numel).zero_();
   }
   auto result = compress_gradient(
-    {values, x.weights, x.learning_rate, {}, x.effect}, stream);
+    {values, update.weights, update.learning_rate, {}, update.effect}, stream);
   count(values, result);
-  if (x.missing.empty() || !feeds_back_errors())
+  if (update.missing.empty() || !feeds_back_errors())
     return result;
-  if (!owed.defined())
-    owed = at::zeros_like(values);
-  add_decompressed(result, 1, owed);
+  // The compressor may have sent old residuals for tensors without a gradient.
+  // The receiver discards those values, so keep them for a later message.
+  if (!deferred.defined())
+    deferred = at::zeros_like(values);
+  add_decompressed(result, 1, deferred);
   discarded_ = at::zeros_like(values);
-  for (auto [offset, numel] : x.missing)
-    discarded_.narrow(0, offset, numel).copy_(owed.narrow(0, offset, numel));
+  for (auto [offset, numel] : update.missing)
+    discarded_.narrow(0, offset, numel)
+      .copy_(deferred.narrow(0, offset, numel));
   return result;
 }
 
@@ -78,12 +85,13 @@ void stream_compressor::count(const at::Tensor& whole,
   record_.bytes_sent += size_bytes(sent);
 }
 
-void apply_to_replica(const compressed_vector& x, const at::Tensor& copy) {
+void apply_to_replica(const compressed_vector& compressed,
+                      const at::Tensor& copy) {
   count_passes(1, copy);
-  if (x.kind == compression_kind::parts)
-    place_decompressed(x, copy);
+  if (compressed.kind == compression_kind::parts)
+    place_decompressed(compressed, copy);
   else
-    add_decompressed(x, 1, copy);
+    add_decompressed(compressed, 1, copy);
 }
 
 compressor_choice::compressor_choice()
@@ -94,7 +102,9 @@ void compressor_choice::describe(option_visitor& visitor) {
   auto names = factories.names();
   auto before = name_;
   visitor.choice("compressor", name_, {names.begin(), names.end()},
-                 "message compressor; see `caps_runtime list compressors`");
+                 "method that compresses the protocol's messages. Its options "
+                 "go into the same table; see `caps_runtime list compressors`");
+  // The visitor may have chosen another compressor, which has other options.
   if (name_ != before)
     factory_ = factories.at(name_).factory();
   factory_->describe(visitor);

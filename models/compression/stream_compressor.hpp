@@ -35,17 +35,18 @@ struct compression_stats {
   /// Current skip threshold, in percent of unchanged elements.
   std::optional<double> threshold;
 
-  /// Merges the statistics of another stream, such as another slice's.
-  compression_stats& operator+=(const compression_stats& x);
+  /// Merges the statistics of another stream, such as that to another server.
+  compression_stats& operator+=(const compression_stats& other);
 };
 
 /// How an update g relates to its sender's weights w.
 enum class update_effect : uint8_t {
-  /// They will become w - learning_rate g.
+  /// The weights will become w - learning_rate g.
   sgd_step,
-  /// They have been w + learning_rate g, as for a pseudo-gradient.
+  /// The update is already applied, as a pseudo-gradient is: the weights were w
+  /// + learning_rate g before.
   applied,
-  /// For example, g is a gradient for an optimizer with state.
+  /// The effect is unknown, as for a gradient that goes into Adam.
   unknown,
 };
 
@@ -74,7 +75,7 @@ public:
   virtual void start(const at::Tensor& weights) = 0;
 
   /// Compresses a gradient. The receiver decodes it with `decompress`.
-  compressed_vector encode_gradient(const gradient_to_send& x,
+  compressed_vector encode_gradient(const gradient_to_send& update,
                                     random_stream& stream);
 
   /// Returns an update that the receiver passes to `apply_to_replica`.
@@ -103,7 +104,7 @@ protected:
   compression_stats& mutable_record() noexcept { return record_; }
 
 private:
-  virtual compressed_vector compress_gradient(const gradient_to_send& x,
+  virtual compressed_vector compress_gradient(const gradient_to_send& update,
                                               random_stream& stream) = 0;
 
   virtual compressed_vector compress_parameters(const at::Tensor& weights,
@@ -117,14 +118,16 @@ private:
   void count(const at::Tensor& whole, const compressed_vector& sent);
 
   compression_stats record_;
-  /// What the receiver has discarded; defined while gradients are missing.
+  /// The decoded values that the receiver has discarded because their tensors
+  /// had no gradient. Undefined if no gradient is missing.
   at::Tensor discarded_;
 };
 
 /// Applies the result of `encode_parameters` to a replica. Kind `parts`
 /// overwrites its ranges; all other kinds are added as deltas.
-/// @throws error if `x` does not match the length and dtype of `copy`
-void apply_to_replica(const compressed_vector& x, const at::Tensor& copy);
+/// @throws error if `compressed` does not match the length and dtype of `copy`
+void apply_to_replica(const compressed_vector& compressed,
+                      const at::Tensor& copy);
 
 /// The properties of a compressor that decide in which runs it can be used.
 struct compressor_traits {
@@ -165,8 +168,9 @@ public:
   /// gradient (EF21).
   virtual bool sums_gradients() const { return false; }
 
-  /// Whether it saves bytes by omitting ranges, which a ring then also omits
-  /// from the sums of its outputs. The sums are not rounded.
+  /// Whether the compressor saves bytes by omitting ranges. A ring all-reduce
+  /// then omits such ranges from its partial sums too, but does not round the
+  /// sums.
   virtual bool only_skips_ranges() const { return false; }
 };
 

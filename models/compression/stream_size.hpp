@@ -4,10 +4,12 @@
 
 namespace caps {
 
-/// The sizes of a compressed stream of gradients, in parameter vectors.
+/// The memory that a compressed stream of gradients needs, in multiples of the
+/// parameter vector's size.
 struct stream_size {
-  /// What the sender keeps, such as the error feedback.
+  /// The state that the sender keeps, such as the residual of error feedback.
   double state = 0;
+  /// One compressed message.
   double message = 1;
 };
 

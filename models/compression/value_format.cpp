@@ -19,15 +19,15 @@ bool any_infinite(const at::Tensor& half) {
 
 } // namespace
 
-at::Tensor to_half(const at::Tensor& x) {
-  auto result = x.to(at::kHalf);
-  return any_infinite(result) ? x : result;
+at::Tensor to_half(const at::Tensor& values) {
+  auto result = values.to(at::kHalf);
+  return any_infinite(result) ? values : result;
 }
 
 void value_format::describe(option_visitor& visitor) {
-  visitor.choice(
-    "precision", name_, {"full", "half", "bfloat16"},
-    "precision of transmitted values: full, half (float16) or bfloat16");
+  visitor.choice("precision", name_, {"full", "half", "bfloat16"},
+                 "number format of the transmitted values: full (the model's "
+                 "dtype), half (float16) or bfloat16");
 }
 
 wire_precision value_format::precision() const noexcept {
@@ -36,10 +36,10 @@ wire_precision value_format::precision() const noexcept {
   return name_ == "half" ? wire_precision::half : wire_precision::bfloat16;
 }
 
-at::Tensor value_format::encode(const at::Tensor& x) const {
+at::Tensor value_format::encode(const at::Tensor& values) const {
   if (precision() == wire_precision::bfloat16)
-    return x.to(at::kBFloat16);
-  return precision() == wire_precision::half ? to_half(x) : x;
+    return values.to(at::kBFloat16);
+  return precision() == wire_precision::half ? to_half(values) : values;
 }
 
 } // namespace caps

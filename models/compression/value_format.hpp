@@ -11,8 +11,9 @@
 namespace caps {
 
 /// Rounds a float or double host vector to the nearest float16 (11 significant
-/// bits). Returns `x` unchanged if a value overflows the float16 range (65504).
-at::Tensor to_half(const at::Tensor& x);
+/// bits). Returns `values` unchanged if a value overflows the float16 range
+/// (65504).
+at::Tensor to_half(const at::Tensor& values);
 
 /// Precision in which values are transmitted.
 enum class wire_precision : uint8_t { exact, half, bfloat16 };
@@ -32,7 +33,7 @@ public:
   wire_precision precision() const noexcept;
 
   /// Converts a host tensor to the wire precision.
-  at::Tensor encode(const at::Tensor& x) const;
+  at::Tensor encode(const at::Tensor& values) const;
 
 private:
   std::string name_ = "full";

@@ -15,12 +15,12 @@ namespace caps {
 inline constexpr int varint_group_bits = 7;
 inline constexpr uint64_t varint_continuation = 1U << varint_group_bits;
 
-/// Encodes `x`, calling `put(byte)` for each byte.
+/// Encodes `value`, calling `put(byte)` for each byte.
 template <class F>
-void write_leb128(uint64_t x, F put) {
-  for (; x >= varint_continuation; x >>= varint_group_bits)
-    put(static_cast<uint8_t>(x | varint_continuation));
-  put(static_cast<uint8_t>(x));
+void write_leb128(uint64_t value, F put) {
+  for (; value >= varint_continuation; value >>= varint_group_bits)
+    put(static_cast<uint8_t>(value | varint_continuation));
+  put(static_cast<uint8_t>(value));
 }
 
 /// Decodes a varint and advances `byte` past it. Returns `nullopt` if it is

@@ -14,6 +14,7 @@ adam::adam(const adam_options& options, const parameter_layout& layout)
 void adam::step(const at::Tensor& weights, const at::Tensor& gradient,
                 const at::Tensor& next) {
   count_passes(options_.amsgrad ? 9 : 7, weights);
+  // Keep moments that `write_state` has set before the first step.
   if (steps_ == 0)
     for (const auto& [name, vector] : state_vectors())
       if (!vector->defined())
@@ -32,16 +33,18 @@ void adam::step(const at::Tensor& weights, const at::Tensor& gradient,
   coefficient rate = learning_rate() / bias(options_.beta1);
   coefficient unbias = 1 / std::sqrt(bias(options_.beta2));
   for (const auto& [range, decays] : ranges_) {
-    auto pull = decays ? options_.weight_decay : 0;
-    coefficient add = options_.decoupled_decay ? 0 : pull;
+    // One rule covers both variants: Adam decays through `add`, AdamW through
+    // `shrink`, and the other coefficient is neutral.
+    auto decay = decays ? options_.weight_decay : 0;
+    coefficient add = options_.decoupled_decay ? 0 : decay;
     coefficient shrink
-      = options_.decoupled_decay ? 1 - learning_rate() * pull : 1;
+      = options_.decoupled_decay ? 1 - learning_rate() * decay : 1;
     auto moments = [=](auto w, auto g, auto m, auto s) {
       auto d = g + add * w;
       return std::make_tuple(keep1 * m + take1 * d,
                              keep2 * s + take2 * (d * d));
     };
-    auto moved = [=](auto w, auto m, auto s) {
+    auto updated = [=](auto w, auto m, auto s) {
       using std::sqrt;
       return shrink * w - rate * (m / (unbias * sqrt(s) + eps));
     };
@@ -52,14 +55,14 @@ void adam::step(const at::Tensor& weights, const at::Tensor& gradient,
                    using std::max;
                    auto [u, v] = moments(w, g, m, s);
                    auto top = max(largest, v);
-                   return std::make_tuple(moved(w, u, top), u, v, top);
+                   return std::make_tuple(updated(w, u, top), u, v, top);
                  });
     else
       fused_pass(range, into(next, mean_, square_),
                  from(weights, gradient, mean_, square_),
                  [=](auto w, auto g, auto m, auto s) {
                    auto [u, v] = moments(w, g, m, s);
-                   return std::make_tuple(moved(w, u, v), u, v);
+                   return std::make_tuple(updated(w, u, v), u, v);
                  });
   }
 }
@@ -88,10 +91,12 @@ adam_factory::adam_factory(bool decoupled_decay) {
 
 void adam_factory::describe(option_visitor& visitor) {
   visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
-  visitor.real("beta1", options_.beta1, between_open(0, 1),
-               "decay rate of the first moment estimate");
+  visitor.real(
+    "beta1", options_.beta1, between_open(0, 1),
+    "decay rate per step of the moving average of the gradient (first moment)");
   visitor.real("beta2", options_.beta2, between_open(0, 1),
-               "decay rate of the second moment estimate");
+               "decay rate per step of the moving average of the squared "
+               "gradient (second moment)");
   visitor.real("eps", options_.eps, positive(),
                "term added to the denominator for numerical stability");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
@@ -99,10 +104,12 @@ void adam_factory::describe(option_visitor& visitor) {
                                         : "weight decay (L2 penalty)");
   visitor.boolean("decay_weights_only", options_.decay_weights_only,
                   "exclude biases and normalization layers from weight decay");
-  visitor.boolean("amsgrad", options_.amsgrad, "use the AMSGrad variant");
+  visitor.boolean("amsgrad", options_.amsgrad,
+                  "divide by the largest second moment so far instead of the "
+                  "current one (AMSGrad)");
   visitor.boolean("bias_correction", options_.bias_correction,
-                  "correct the moment estimates for starting at zero; FedAdam "
-                  "does not");
+                  "divide the moment estimates by 1 - beta^t at step t, which "
+                  "corrects for their start at zero; set to false for FedAdam");
   if (options_.weight_decay == 0)
     visitor.mark_conflicting("decay_weights_only", "weight_decay is 0");
 }

@@ -29,6 +29,7 @@ custom_step_optimizer::custom_step_optimizer(
 }
 
 std::unique_ptr<optimizer> custom_step_optimizer::lend() {
+  // Copy by saving and restoring, because optimizers have no clone function.
   state_writer writer;
   rule_->visit_state(writer);
   state_reader reader{writer.contents(), "the optimizer"};
@@ -48,6 +49,7 @@ void custom_step_optimizer::take_back(std::unique_ptr<optimizer> lent,
 void custom_step_optimizer::step(const at::Tensor& weights,
                                  const at::Tensor& gradient,
                                  const at::Tensor& next) {
+  // Comparing norms detects a modified gradient without keeping a copy of it.
   auto expected = std::exchange(pending_norm_, std::nullopt);
   auto actual = caps::norm(gradient, {0, gradient.numel()});
   if (actual != expected && !std::isnan(actual)) // divergence has its own error

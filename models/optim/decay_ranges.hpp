@@ -13,9 +13,10 @@ struct decay_range {
   bool decays = true;
 };
 
-/// Splits the parameters into maximal ranges with and without weight decay.
-/// With `weights_only`, convolution and linear weights decay, but biases and
-/// normalization layers do not. Otherwise there is a single range.
+/// Splits the parameters into maximal ranges with and without weight decay, so
+/// that an optimizer needs one pass per range instead of one per tensor. With
+/// `weights_only`, only the roles for which `is_weight` holds decay. Otherwise
+/// there is a single range.
 std::vector<decay_range> decay_ranges(const parameter_layout& layout,
                                       bool weights_only);
 

@@ -38,24 +38,31 @@ void delayed_nesterov::step(const at::Tensor& weights,
   coefficient rate = learning_rate();
   coefficient share = 1 / count;
   coefficient beta = options_.momentum;
+  // The sum restarts through a factor of 0, which saves a pass to clear it.
   coefficient kept = summed_ == 0 ? 0 : 1;
-  auto taken = options_.activation;
+  auto activation = options_.activation;
+  // An intermediate step collects the gradient and leaves the momentum alone.
   if (++summed_ < options_.delay) {
-    fused_pass(all, into(next, sum_), from(weights, gradient, sum_, momentum_),
-               [=, pull = coefficient{taken * options_.momentum}](
-                 auto w, auto g, auto s, auto m) {
-                 return std::make_tuple(w - rate * (pull * m + share * g),
-                                        kept * s + g);
-               });
+    fused_pass(
+      all, into(next, sum_), from(weights, gradient, sum_, momentum_),
+      [=, momentum_scale = coefficient{activation * options_.momentum}](
+        auto w, auto g, auto s, auto m) {
+        return std::make_tuple(w - rate * (momentum_scale * m + share * g),
+                               kept * s + g);
+      });
     return;
   }
+  // Every N-th step adds the mean gradient to the momentum, and applies the
+  // part of the momentum that the intermediate steps leave over.
   summed_ = 0;
   fused_pass(
     all, into(next, momentum_), from(weights, gradient, sum_, momentum_),
-    [=, pull = coefficient{(1 - taken * (count - 1)) * options_.momentum}](
+    [=, momentum_scale
+        = coefficient{(1 - activation * (count - 1)) * options_.momentum}](
       auto w, auto g, auto s, auto m) {
-      auto changed = beta * m + share * (kept * s + g);
-      return std::make_tuple(w - rate * (pull * changed + share * g), changed);
+      auto next_m = beta * m + share * (kept * s + g);
+      return std::make_tuple(w - rate * (momentum_scale * next_m + share * g),
+                             next_m);
     });
 }
 

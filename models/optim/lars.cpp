@@ -38,6 +38,8 @@ double lars::step_parameter(const parameter_entry& entry, double local,
   coefficient decay = is_excluded(entry) ? 0 : options_.weight_decay;
   auto move = [=](auto w, auto g) { return rate * (g + decay * w); };
   element_range range{entry.offset, entry.numel};
+  // Measure the new weights while writing them, which saves the next step a
+  // pass.
   running_norm result{range};
   auto pass = [&](const auto& outs, const auto& ins, auto rule) {
     for_each_block(next, range, [&](element_range block) {
@@ -73,6 +75,9 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
   auto is_cached = norms_cached_for(weights);
   written_.reset();
   const auto& entries = layout_->entries();
+  // With tensor operations, as on a GPU, compute all norms up front. With CPU
+  // loops, take each norm just before the layer's update, which then finds the
+  // layer in the cache.
   std::vector<double> gradient_norms;
   if (w.element_wise()) {
     norms_.resize(entries.size());
@@ -87,13 +92,15 @@ void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
   for (size_t i = 0; i < entries.size(); ++i) {
     const auto& entry = entries[i];
     element_range range{entry.offset, entry.numel};
-    auto before = is_cached ? norms_[i] : norm(w, range);
+    auto weights_norm = is_cached ? norms_[i] : norm(w, range);
     double local = 1;
     if (!is_excluded(entry))
-      local = local_rate(before, gradient_norms.empty() ? norm(g, range)
-                                                        : gradient_norms[i]);
+      local
+        = local_rate(weights_norm, gradient_norms.empty() ? norm(g, range)
+                                                          : gradient_norms[i]);
     norms_[i] = step_parameter(entry, local, w, g, target);
   }
+  // Remember which tensor the cached norms belong to.
   if (target.element_wise()) {
     written_.emplace(next.getIntrusivePtr());
     version_ = next._version();
@@ -117,9 +124,9 @@ void lars_factory::describe(option_visitor& visitor) {
                "momentum factor");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
                "weight decay (L2 penalty)");
-  visitor.real(
-    "trust_coefficient", options_.trust_coefficient, positive(),
-    "trust coefficient: scales a layer's update relative to its weight norm");
+  visitor.real("trust_coefficient", options_.trust_coefficient, positive(),
+               "size of a layer's update as a fraction of the norm of its "
+               "weights, before lr and momentum are applied");
   visitor.boolean(
     "weights_only", options_.weights_only,
     "exclude biases and normalization layers from adaptation and weight decay");

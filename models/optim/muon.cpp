@@ -24,8 +24,10 @@ at::Tensor newton_schulz(at::Tensor x, int64_t steps) {
   constexpr double a = 3.4445, b = -4.7750, c = 2.0315, norm_min = 1e-7;
   if (x.size(0) > x.size(1)) // the transpose has the smaller Gram matrix
     return newton_schulz(x.t(), steps).t();
+  // The Frobenius norm bounds the singular values, so they start at 1 or below.
   x = x.div(x.norm().clamp_min(norm_min));
   for (int64_t i = 0; i < steps; ++i) {
+    // X = a X + (b G + c G G) X, with G = X X^T.
     auto gram = x.mm(x.t());
     x = at::addmm(x, at::addmm(gram, gram, gram, b, c), x, a);
   }
@@ -45,6 +47,8 @@ muon_matrices(const parameter_layout& model,
   auto result = model.entries();
   if (result.empty())
     return result;
+  // The user's patterns replace the default choice of AdamW for embeddings and
+  // output weights.
   for (const auto& pattern : adamw_patterns)
     for (auto i : model.matching(pattern, "optimizer.adamw_parameters"))
       result[i].role = parameter_role::other;
@@ -79,8 +83,8 @@ void muon::step(const at::Tensor& weights, const at::Tensor& gradient,
                      ? gradient.lerp(velocity_, options_.momentum)
                      : velocity_;
   auto matrices = direction.view({-1, shape_.rows, shape_.columns}).unbind();
-  for (auto& x : matrices)
-    x = newton_schulz(x, options_.ns_steps).flatten();
+  for (auto& matrix : matrices)
+    matrix = newton_schulz(matrix, options_.ns_steps).flatten();
   auto orthogonal = shape_.count == 1 ? matrices.front() : at::cat(matrices);
   coefficient shrink = 1 - learning_rate() * options_.weight_decay;
   coefficient rate = learning_rate() * scale_;
@@ -107,15 +111,18 @@ void muon_factory::describe(option_visitor& visitor) {
   visitor.boolean("nesterov", options_.nesterov, "use Nesterov momentum");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
                "decoupled weight decay of the hidden matrices");
-  visitor.integer("ns_steps", options_.ns_steps, {.min = 1, .max = 99},
-                  "number of Newton-Schulz iterations");
-  visitor.choice("adjust_lr", options_.adjust_lr,
-                 {"original", "match_rms_adamw"},
-                 "scaling of lr by matrix shape; match_rms_adamw suits a "
-                 "learning rate tuned for AdamW (Liu et al. 2025)");
+  visitor.integer(
+    "ns_steps", options_.ns_steps, {.min = 1, .max = 99},
+    "number of Newton-Schulz iterations that orthogonalize each update");
+  visitor.choice(
+    "adjust_lr", options_.adjust_lr, {"original", "match_rms_adamw"},
+    "how lr is scaled for each matrix. original: by sqrt(max(1, rows / "
+    "columns)). match_rms_adamw: by 0.2 sqrt(max(rows, columns)), which suits "
+    "a learning rate tuned for AdamW (Liu et al. 2025)");
   visitor.texts("adamw_parameters", adamw_parameters_,
-                "glob patterns of the matrices that use AdamW, as vectors "
-                "always do; empty: the roles embedding and output");
+                "glob patterns of the matrices that AdamW updates instead of "
+                "Muon. If empty, these are the matrices with the role "
+                "embedding or output. Vectors always use AdamW");
   prefixed_options adamw{"adamw_", visitor};
   adamw_.describe(adamw);
   if (options_.momentum == 0)
@@ -125,6 +132,8 @@ void muon_factory::describe(option_visitor& visitor) {
 std::unique_ptr<optimizer>
 muon_factory::make(std::shared_ptr<const parameter_layout> layout,
                    at::TensorOptions tensor_options) const {
+  // Select from the entire model: a slice may hold no matrix, or only part of
+  // one.
   auto matrices = muon_matrices(layout->whole_model(), adamw_parameters_);
   auto make_one = [&](std::shared_ptr<const parameter_layout> single)
     -> std::unique_ptr<optimizer> {

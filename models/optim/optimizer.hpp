@@ -33,8 +33,9 @@ public:
   /// Whether a step is exactly w - learning_rate g.
   virtual bool is_plain() const noexcept { return false; }
 
-  /// Describes a variant of SGD, for the warnings of unstable runs. Unset for
-  /// other rules, which are not checked.
+  /// Returns the hyperparameters from which the runtime warns of unstable
+  /// settings. Only variants of SGD return them; other optimizers are not
+  /// checked.
   virtual std::optional<sgd_dynamics> dynamics() const { return {}; }
 
   /// Whether the parameters may be split only between tensors. Only an
@@ -45,20 +46,23 @@ public:
   /// dynamic wraps the optimizer in a `per_tensor_optimizer`.
   virtual bool skips_tensors() const noexcept { return false; }
 
-  /// Whether `step` writes to tensors of its state that others may share.
+  /// Whether `step` overwrites its state tensors. If so, a caller that wants to
+  /// keep the earlier state must copy them.
   virtual bool updates_state_in_place() const noexcept { return true; }
 
   /// Saves or restores the optimizer state, including the learning rate.
   virtual void visit_state(state_visitor& visitor);
 
-  /// The names that torch.optim gives to the state with one value per
-  /// parameter, such as "exp_avg" or "momentum_buffer".
+  /// Returns the names of the state vectors that have one value per parameter.
+  /// They follow torch.optim, as in "exp_avg" or "momentum_buffer".
   virtual std::set<std::string> state_names();
 
-  /// Copies one of these to `result`, [P], except where it does not exist yet.
+  /// Copies the state vector `name` to `result`, of shape [P]. Elements whose
+  /// state does not exist yet are left unchanged.
   virtual void read_state(const std::string& name, const at::Tensor& result);
 
-  /// Replaces it with a copy of `value`, [P], also before the first step.
+  /// Replaces the state vector `name` with a copy of `value`, of shape [P].
+  /// This also works before the first step.
   virtual void write_state(const std::string& name, const at::Tensor& value);
 
   /// The learning rate of the last step, if the task's own code may set it.
@@ -66,23 +70,28 @@ public:
 
   /// The learning rate of the next step.
   double learning_rate() const noexcept { return learning_rate_; }
-  void learning_rate(double x) noexcept { learning_rate_ = x; }
+  void learning_rate(double rate) noexcept { learning_rate_ = rate; }
 
   /// Completed units of the learning rate schedule. A task's scheduler may also
   /// set other hyperparameters by it. Not part of the state.
   int64_t schedule_position() const noexcept { return schedule_position_; }
-  void schedule_position(int64_t x) noexcept { schedule_position_ = x; }
+  void schedule_position(int64_t position) noexcept {
+    schedule_position_ = position;
+  }
 
   /// The tensors without a gradient (`grad is None`) in the next steps. The
   /// node sets them with each gradient, and a group when it combines gradients.
   /// They describe the gradient, so `visit_state` leaves them out.
   const tensor_mask& missing_gradients() const noexcept { return missing_; }
-  void missing_gradients(tensor_mask x) noexcept { missing_ = std::move(x); }
+  void missing_gradients(tensor_mask mask) noexcept {
+    missing_ = std::move(mask);
+  }
 
 protected:
   explicit optimizer(double learning_rate) : learning_rate_(learning_rate) {}
 
-  /// Implements the access by name. A vector is undefined until it is needed.
+  /// Returns the state vectors by name. Override this to get `state_names`,
+  /// `read_state` and `write_state`. A vector is undefined until it is needed.
   virtual std::map<std::string, at::Tensor*> state_vectors() { return {}; }
 
   /// Returns a flag for each tensor of `layout`: whether a step along

@@ -1,3 +1,5 @@
+// Measures the size of an optimizer's state by taking one step on a tiny model.
+
 #pragma once
 
 #include "models/optim/optimizer.hpp"
@@ -21,10 +23,10 @@ double optimizer_vectors(const optimizer_maker& make,
 /// Overload for anything with a matching `make`.
 template <class Factory>
 double
-optimizer_vectors_of(const Factory& x,
+optimizer_vectors_of(const Factory& maker,
                      const std::shared_ptr<const parameter_layout>& layout
                      = nullptr) {
-  return optimizer_vectors(std::bind_front(&Factory::make, &x), layout);
+  return optimizer_vectors(std::bind_front(&Factory::make, &maker), layout);
 }
 
 } // namespace caps

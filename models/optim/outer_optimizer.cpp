@@ -44,6 +44,7 @@ void outer_optimizer_choice::describe(option_visitor& visitor,
   visitor.choice(key, name_, {names.begin(), names.end()},
                  "outer optimizer, applied to the pseudo-gradient; see "
                  "`caps_runtime list optimizers`");
+  // The visitor may have chosen another optimizer, which has other options.
   if (name_ != before)
     factory_ = registry_.at(name_).factory();
   prefixed_options own{key + '_', visitor};

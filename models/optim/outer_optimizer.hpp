@@ -16,7 +16,9 @@ public:
   explicit outer_optimizer_choice(const sgd_options& initial,
                                   std::string name = "sgd");
 
-  /// @param key replaces `outer`, for a further optimizer of a protocol
+  /// Declares the choice and the chosen optimizer's options.
+  /// @param key the option's name and prefix; change it if a protocol has a
+  ///   second optimizer
   void describe(option_visitor& visitor, const std::string& key = "outer");
 
   /// Throws `input_error` if options conflict.

@@ -9,7 +9,8 @@ per_tensor_optimizer::per_tensor_optimizer(
   std::shared_ptr<const parameter_layout> layout, double base_rate,
   const tensor_rule& make)
   : optimizer(base_rate), layout_(std::move(layout)) {
-  // The parts of a part share one copy of the whole model's layout.
+  // `part_of` copies the model's layout unless its argument is already a part.
+  // Going through `whole` makes one copy instead of one per tensor.
   auto whole = part_of(*layout_, 0, layout_->numel());
   for (const auto& entry : layout_->entries()) {
     auto rule = make(std::make_shared<parameter_layout>(
@@ -39,8 +40,8 @@ void per_tensor_optimizer::step(const at::Tensor& weights,
 }
 
 bool per_tensor_optimizer::is_plain() const noexcept {
-  return std::ranges::all_of(members_, [](const member& x) {
-    return x.rate_factor == 1 && x.rule->is_plain();
+  return std::ranges::all_of(members_, [](const member& part) {
+    return part.rate_factor == 1 && part.rule->is_plain();
   });
 }
 

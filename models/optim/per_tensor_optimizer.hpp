@@ -8,8 +8,9 @@
 
 namespace caps {
 
-/// Updates each parameter tensor with an optimizer of its own. Changing the
-/// learning rate scales all of theirs by the same factor.
+/// Updates each parameter tensor with a separate optimizer. Muon, parameter
+/// groups and models with missing gradients need this. Changing the learning
+/// rate scales the rates of all tensors by the same factor.
 ///
 /// Tensors without a gradient (`skipped_tensors`) get no weight decay, and
 /// their momentum and step count do not advance.
@@ -19,9 +20,9 @@ public:
   using tensor_rule = std::function<std::unique_ptr<optimizer>(
     std::shared_ptr<const parameter_layout>)>;
 
-  /// @param base_rate the learning rate at which each tensor has the one that
-  ///   its optimizer was created with
-  /// @pre no tensor is empty; all rates are 0 if `base_rate` is
+  /// @param base_rate the initial `learning_rate()`. A tensor's rate is its
+  ///   initial rate times `learning_rate() / base_rate`.
+  /// @pre no tensor is empty; if `base_rate` is 0, so are all tensors' rates
   per_tensor_optimizer(std::shared_ptr<const parameter_layout> layout,
                        double base_rate, const tensor_rule& make);
 
@@ -30,7 +31,7 @@ public:
 
   bool is_plain() const noexcept override;
 
-  /// Those of the tensor with the highest momentum.
+  /// Returns the dynamics of the optimizer with the highest momentum.
   std::optional<sgd_dynamics> dynamics() const override;
 
   bool needs_whole_tensors() const noexcept override;

@@ -37,17 +37,21 @@ class schedule_factory_base : public schedule_factory {
 public:
   void describe(option_visitor& visitor) final {
     describe_curve(visitor);
-    visitor.choice(
-      "unit", unit_, {std::begin(unit_names), std::end(unit_names)},
-      "time unit of the schedule; with training.steps, the default is step, "
-      "and with training.duration it is percent, a hundredth of that time");
+    visitor.choice("unit", unit_,
+                   {std::begin(unit_names), std::end(unit_names)},
+                   "unit in which the schedule counts progress. The default "
+                   "becomes step if training.steps is set. It becomes percent, "
+                   "a hundredth of the duration, if training.duration is set");
     visitor.integer("warmup", start_.length, at_least(0),
-                    "length of the linear warm-up, in schedule units");
-    visitor.real("warmup_start", start_.start, between(-1, 1),
-                 "initial learning rate factor; negative: 1/warmup, or 1 if "
-                 "warmup_multiplier is above 1");
+                    "length of the linear warm-up, in schedule units. The "
+                    "schedule itself starts after it; 0: no warm-up");
+    visitor.real(
+      "warmup_start", start_.start, between(-1, 1),
+      "factor on the learning rate at the start of the warm-up. A negative "
+      "value selects 1/warmup, or 1 if warmup_multiplier is above 1");
     visitor.real("warmup_multiplier", start_.multiplier, {.min = 1},
-                 "learning rate factor at the end of the warm-up");
+                 "factor on the learning rate at the end of the warm-up. It "
+                 "also applies to the rest of the schedule");
     if (start_.length == 0) {
       visitor.mark_ineffective("warmup_start", "warmup is 0");
       visitor.mark_ineffective("warmup_multiplier", "warmup is 0");
@@ -103,8 +107,9 @@ class constant_factory : public schedule_factory_base {
 class step_factory : public schedule_factory_base {
   void describe_curve(option_visitor& visitor) override {
     visitor.integer("step_size", step_size_, at_least(1),
-                    "decay period, in schedule units");
-    visitor.real("gamma", gamma_, positive(), "multiplicative decay factor");
+                    "number of schedule units between two decays");
+    visitor.real("gamma", gamma_, positive(),
+                 "factor by which each decay multiplies the learning rate");
   }
 
   schedule::curve make_curve() const override {
@@ -124,7 +129,8 @@ class step_factory : public schedule_factory_base {
 class exponential_factory : public schedule_factory_base {
   void describe_curve(option_visitor& visitor) override {
     visitor.real("gamma", gamma_, positive(),
-                 "multiplicative decay factor per unit");
+                 "factor by which the learning rate is multiplied after each "
+                 "schedule unit");
   }
 
   schedule::curve make_curve() const override {
@@ -140,21 +146,23 @@ class exponential_factory : public schedule_factory_base {
 class annealing_factory : public schedule_factory_base {
 protected:
   void describe_curve(option_visitor& visitor) override {
-    visitor.integer("length", length_, at_least(1),
-                    "length of the decay, in schedule units; in percent, the "
-                    "default is the rest of the run");
+    visitor.integer(
+      "length", length_, at_least(1),
+      "length of the decay after the warm-up, in schedule units. If the unit "
+      "is percent, the default is the rest of the run");
     visitor.real("end", end_, between(0, 1),
                  "final learning rate as a fraction of the base rate");
   }
 
-  /// `shape` maps 0...1 to 1...0.
+  /// Returns a curve that falls from 1 to `end_` and stays there.
+  /// @param shape maps the progress, from 0 to 1, to a value from 1 to 0
   template <class Shape>
   schedule::curve anneal(Shape shape) const {
     return [length = length_, end = end_, shape](int64_t t) {
       if (t >= length)
         return end;
-      auto x = static_cast<double>(t) / static_cast<double>(length);
-      return end + (1 - end) * shape(x);
+      auto progress = static_cast<double>(t) / static_cast<double>(length);
+      return end + (1 - end) * shape(progress);
     };
   }
 
@@ -177,7 +185,9 @@ class cosine_factory : public annealing_factory {
 class polynomial_factory : public annealing_factory {
   void describe_curve(option_visitor& visitor) override {
     annealing_factory::describe_curve(visitor);
-    visitor.real("power", power_, positive(), "exponent; 1 gives linear decay");
+    visitor.real(
+      "power", power_, positive(),
+      "exponent of the decay (1 - t/length)^power; 1 gives linear decay");
   }
 
   schedule::curve make_curve() const override {

@@ -12,8 +12,7 @@ namespace caps {
 
 /// Time unit of a learning rate schedule.
 enum class schedule_unit : uint8_t {
-  /// Passes over the node's shard, as in all reference implementations (whose
-  /// StepLR(410, 0.9) never decays within their 200 epochs).
+  /// Passes over the node's training data.
   epoch,
   /// Cycles of K local steps in which every edge exchanges once.
   round,

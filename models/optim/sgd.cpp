@@ -24,6 +24,7 @@ void sgd::step(const at::Tensor& weights, const at::Tensor& gradient,
   count_passes(options_.momentum != 0 ? 5 : 3, weights);
   if (ranges_.empty())
     ranges_.push_back({{0, weights.numel()}, true});
+  // The first step overwrites the velocity, so it need not be zeroed.
   auto first = !velocity_.defined();
   if (first && options_.momentum != 0)
     velocity_ = at::empty_like(weights);
@@ -32,6 +33,8 @@ void sgd::step(const at::Tensor& weights, const at::Tensor& gradient,
   for (const auto& [range, decays] : ranges_) {
     coefficient decay = decays ? options_.weight_decay : 0;
     auto pull = [=](auto w, auto g) { return g + decay * w; };
+    // Choose the variant outside the loop over the elements, which has no
+    // branches.
     if (options_.momentum == 0)
       fused_pass(range, into(next), from(weights, gradient),
                  [=](auto w, auto g) { return w - rate * pull(w, g); });
@@ -80,14 +83,18 @@ void sgd::visit_state(state_visitor& visitor) {
 void sgd_factory::describe(option_visitor& visitor) {
   visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
   visitor.real("momentum", options_.momentum, between_open(0, 1),
-               "momentum factor");
+               "momentum factor: the fraction of the momentum buffer that each "
+               "step keeps; 0: no momentum");
   visitor.real("dampening", options_.dampening, between(0, 1),
-               "dampening for momentum");
+               "the gradient enters the momentum buffer with the factor 1 - "
+               "dampening, except in the first step");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
-               "weight decay (L2 penalty)");
+               "L2 penalty: adds this multiple of the weights to the gradient");
   visitor.boolean("decay_weights_only", options_.decay_weights_only,
                   "exclude biases and normalization layers from weight decay");
-  visitor.boolean("nesterov", options_.nesterov, "use Nesterov momentum");
+  visitor.boolean(
+    "nesterov", options_.nesterov,
+    "use Nesterov momentum; requires momentum above 0 and dampening = 0");
   if (options_.momentum == 0)
     visitor.mark_ineffective("dampening", "momentum is 0");
   if (options_.weight_decay == 0)

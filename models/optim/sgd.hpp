@@ -55,11 +55,13 @@ public:
 private:
   std::map<std::string, at::Tensor*> state_vectors() override;
 
-  /// Steps over `range` along `direction(d, v)`, with `pull(w, g)` as d.
-  template <class Pull, class Direction>
+  /// Takes a step with momentum in `range`. In the equations above, `decayed(w,
+  /// g)` computes d, and `direction(d, v)` is the vector that the step
+  /// subtracts. `first` marks the step that initializes v.
+  template <class Decayed, class Direction>
   void step_along(element_range range, const at::Tensor& weights,
                   const at::Tensor& gradient, const at::Tensor& next,
-                  bool first, Pull pull, Direction direction);
+                  bool first, Decayed decayed, Direction direction);
 
   sgd_options options_;
   /// Empty before the first step if there is no layout.

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// How an optimizer moves whose steps are linear in the gradients, such as SGD.
-/// These numbers decide how much staleness it tolerates.
+/// The hyperparameters of an SGD-like optimizer, whose steps are linear in the
+/// gradients. They determine how stale its gradients may be, so the runtime
+/// uses them to warn of unstable settings.
 struct sgd_dynamics {
   double learning_rate = 0;
   double momentum = 0;

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// Terms against client drift that are constant during a round, so that a
-/// task's worker can apply them in each local step:
+/// Corrects local steps for client drift, as FedProx and SCAFFOLD do. The terms
+/// are constant during a round, so a Python executor can apply them in each
+/// step without calling the protocol:
 ///
 ///     w = optimizer_step(w, g + mu (w - center)) - learning_rate drift
 ///

@@ -6,6 +6,7 @@ namespace caps {
 
 namespace {
 
+/// Sets the wrapped optimizer's learning rate from a schedule before each step.
 class self_scheduling_optimizer final : public optimizer {
 public:
   self_scheduling_optimizer(std::unique_ptr<optimizer> rule, schedule rates,

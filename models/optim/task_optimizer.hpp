@@ -23,7 +23,8 @@ struct scheduled_optimizer {
                        std::function<int64_t()> position) const;
 };
 
-/// An optimizer that a task brings in place of the scenario's.
+/// Describes an optimizer that a Python task defines. It replaces the optimizer
+/// that the scenario configures.
 struct task_optimizer {
   /// Such as "AdamW with LambdaLR".
   std::string name{};
@@ -32,15 +33,19 @@ struct task_optimizer {
   /// Whether the update of one tensor depends on others, as through a global
   /// norm. It then cannot be split into optimizers for parts of the model.
   bool couples_tensors = false;
-  /// What one step of its scheduler stands for; unset if it has none.
+  /// The unit of progress by which the task's scheduler advances; unset if
+  /// there is no scheduler.
   std::optional<schedule_unit> unit{};
-  /// Returns it for a run of `length` scheduler steps.
-  /// @throws input_error if the scheduler fails within them
+  /// Returns the optimizer and its schedule for a run of `length` scheduler
+  /// steps.
+  /// @throws input_error if the scheduler fails within these steps
   std::function<scheduled_optimizer(int64_t length)> for_length{};
-  /// The highest initial momentum of a torch.optim.SGD in it; 0 without one.
+  /// The highest initial momentum of the task's torch.optim.SGD optimizers; 0
+  /// if it uses none.
   double sgd_momentum = 0;
 };
 
+/// The optimizers that a task defines, if any.
 struct task_optimizers {
   /// Replaces [optimizer].
   std::optional<task_optimizer> inner{};

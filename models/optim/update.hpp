@@ -1,3 +1,5 @@
+// Helpers with which nodes and protocols apply an optimizer.
+
 #pragma once
 
 #include "models/optim/optimizer.hpp"
@@ -5,8 +7,8 @@
 
 namespace caps {
 
-/// Calls `rule.step`. If it reports no memory traffic, that of plain SGD
-/// counts.
+/// Calls `rule.step` and counts its memory traffic. An optimizer that reports
+/// none is charged the three passes of plain SGD.
 void counted_step(optimizer& rule, const at::Tensor& weights,
                   const at::Tensor& gradient, const at::Tensor& next);
 

@@ -9,18 +9,23 @@
 
 namespace caps {
 
-/// Declares how the size of a tensor in a message follows the model. A run with
-/// a `target_model` multiplies the actual size by
-/// elements(target) / elements(proxy).
+/// Tells the runtime how the size of a message field depends on the model. A
+/// protocol declares this for runs with a `target_model`, which train a small
+/// proxy model but simulate the traffic of a large one. The simulated size is
+/// the actual size times elements(target) / elements(proxy).
 struct field_size {
-  /// The name of a field, or "kind/name" for one kind of message. The vector of
-  /// a group's `average` is "average/" and the handler that continues. State
-  /// that a joining node copies is "state/name". May be a glob pattern.
+  /// The field's name, or a glob pattern. Three qualified forms exist:
+  /// - "kind/name" is the field in one kind of message only.
+  /// - "average/handler" is the vector of a group's `average`, where `handler`
+  ///   is the handler that receives the result.
+  /// - "state/name" is state that a joining node copies.
   std::string name;
-  /// Returns the number of elements for a model. In a message to or from a
-  /// server, it gets the server's slice. Null if the size is fixed.
+  /// Returns the field's number of elements for a model's layout. For a message
+  /// to or from a parameter server, the argument is the layout of that server's
+  /// slice. Null if the size does not depend on the model.
   std::function<int64_t(const parameter_layout&)> elements{};
-  /// Whether to refuse a target of which only the parameter count is known.
+  /// Whether `elements` reads the shapes of tensors. If so, a target model that
+  /// is given only by its parameter count is refused.
   bool needs_shapes = true;
 
   /// The field has the same bytes for every model, like counts per class.

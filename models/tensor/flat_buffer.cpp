@@ -9,8 +9,9 @@ namespace caps {
 
 namespace {
 
-bool unshared(const at::Tensor& x) {
-  return x.use_count() == 1 && x.storage().use_count() == 1;
+/// Whether no other handle or view refers to the tensor's memory.
+bool unshared(const at::Tensor& tensor) {
+  return tensor.use_count() == 1 && tensor.storage().use_count() == 1;
 }
 
 } // namespace

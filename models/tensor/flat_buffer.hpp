@@ -7,10 +7,10 @@
 
 namespace caps {
 
-/// A copy-on-write flat tensor. A version that is shared with a message,
-/// gradient job or evaluation is never modified: writers get the current tensor
-/// only if it is unshared, and a new one otherwise. The last holder of an old
-/// version frees it.
+/// A copy-on-write flat tensor. It lets a node hand its parameters to a
+/// message, a gradient job or an evaluation without copying them. While anybody
+/// else holds the current version, a writer gets a new tensor instead, so
+/// shared versions never change. The last holder of an old version frees it.
 ///
 /// Not thread-safe, but other threads may hold and read shared versions.
 class flat_buffer {

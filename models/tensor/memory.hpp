@@ -1,3 +1,6 @@
+// Checks sizes against the available memory, so that an oversized scenario gets
+// an error message before anything is allocated.
+
 #pragma once
 
 #include <cstdint>
@@ -9,9 +12,9 @@ namespace caps {
 /// of `main`.
 void set_external_memory_limit(uint64_t bytes);
 
-/// Returns the memory limit in bytes of this process, or of that many processes
-/// like it together: the minimum of physical memory, `RLIMIT_AS` and the
-/// external limit.
+/// Returns the bytes that `processes` processes like this one may use together.
+/// This is the minimum of the physical memory, the external limit, and
+/// `processes` times `RLIMIT_AS`.
 uint64_t memory_limit_bytes(uint64_t processes = 1);
 
 /// Refuses a size from a scenario before it is allocated.

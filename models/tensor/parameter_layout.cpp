@@ -16,7 +16,8 @@ namespace caps {
 
 namespace {
 
-/// Above any model or target, and low enough for sums of bytes over tensors.
+/// Limit on the elements of one tensor. It exceeds any real model, but is low
+/// enough that adding up the bytes of a model's tensors does not overflow.
 constexpr int64_t tensor_numel_max = 10 * count_max;
 
 int64_t product(const std::vector<int64_t>& shape, size_t first = 0) {
@@ -112,9 +113,13 @@ uint64_t parameter_layout::digest() const {
 parameter_layout part_of(const parameter_layout& whole, int64_t offset,
                          int64_t numel) {
   parameter_layout result;
+  // Remember the entire model, because options match their name patterns
+  // against all of its tensors.
   result.whole_model_ = whole.whole_model_ != nullptr
                           ? whole.whole_model_
                           : std::make_shared<const parameter_layout>(whole);
+  // Keep each tensor's overlap with the range, at offsets relative to the
+  // slice.
   for (const auto& entry : whole.entries()) {
     auto first = std::max(entry.offset, offset);
     auto last = std::min(entry.offset + entry.numel, offset + numel);

@@ -1,3 +1,7 @@
+// Describes where each named tensor of a model lies in a node's flat vectors.
+// Protocols work on the flat vectors. Optimizers, compressors and checkpoints
+// use the layout when they need individual tensors.
+
 #pragma once
 
 #include <array>
@@ -38,7 +42,8 @@ inline constexpr std::array<std::string_view, 9> parameter_role_names{
   "matrix", "matrix_stack", "convolution", "embedding", "output",
   "bias",   "norm_weight",  "norm_bias",   "other"};
 
-/// Whether the role is not a bias, part of a normalization layer, or `other`.
+/// Whether the role is that of a matrix, a matrix stack, a convolution kernel,
+/// an embedding or an output weight.
 constexpr bool is_weight(parameter_role role) noexcept {
   return role <= parameter_role::output;
 }
@@ -89,8 +94,10 @@ struct parameter_entry {
   /// initialization scheme.
   std::optional<double> initial_std{};
 
-  /// Unless the role is `matrix_stack`, this is one matrix whose rows are the
-  /// first dimension. A vector or scalar is one row.
+  /// Returns the parameter's shape as matrices, for Muon and low-rank
+  /// compression. A `matrix_stack` has its matrices in the last two dimensions.
+  /// Any other tensor is one matrix whose rows are the first dimension, so [6,
+  /// 1, 5, 5] becomes 6 x 25. A vector or scalar is one row.
   matrix_shape matrices() const;
 };
 
@@ -104,24 +111,27 @@ struct buffer_entry {
   double initial = 0;
   /// Averaged, local or personal.
   tensor_policy policy = tensor_policy::averaged;
-  /// Whether it never leaves its node, because the scenario says so.
+  /// Whether the scenario declares that this buffer never leaves its node.
   bool is_private = false;
   /// False for integers and other values whose mean is invalid.
   bool is_averageable = true;
 };
 
-/// A tensor of the model that is in no vector of a node.
+/// A tensor that is not trained. The task holds its values, so it takes no
+/// space in the nodes' vectors.
 struct frozen_entry {
   std::string name;
   std::vector<int64_t> shape;
 };
 
-/// Maps a model's named parameters and buffers to ranges of their flat vectors.
+/// Maps a model's named parameters and buffers to ranges of two flat vectors.
 /// Nodes can exchange vectors only if their layouts are equal.
-///
-/// The parameters [P] are the shared ones. The buffers [B] are, in this order:
-/// the averaged ones; the counters, which are all that are local by default;
-/// and the private ones, which end with the personal parameters.
+/// The parameter vector, of shape [P], holds the shared parameters. The buffer
+/// vector, of shape [B], has three sections, in this order:
+/// - Averaged buffers, such as BatchNorm statistics.
+/// - Counters: the buffers whose policy is `local` by default.
+/// - Private buffers, which never leave their node. The personal parameters are
+///   stored at the end of this section.
 class parameter_layout {
 public:
   /// Appends a parameter and returns its index.

@@ -11,18 +11,20 @@ namespace caps {
 
 namespace {
 
+/// Moves each inner boundary to the nearest start of a tensor.
 void align_to_tensors(std::vector<int64_t>& boundaries,
                       const parameter_layout& layout, std::string_view key) {
   std::vector<int64_t> starts;
-  for (const auto& x : layout.entries())
-    if (x.numel > 0)
-      starts.push_back(x.offset);
+  for (const auto& entry : layout.entries())
+    if (entry.numel > 0)
+      starts.push_back(entry.offset);
   auto slices = std::ssize(boundaries) - 1;
   if (slices > std::ssize(starts))
     throw input_error(
       fmt::format("protocol.{1}: an optimizer or compressor needs whole "
                   "tensors, so this model allows at most {0} {1}",
                   starts.size(), key));
+  // Each search begins after the previous boundary, so that no slice is empty.
   auto start = starts.begin();
   for (int64_t i = 1; i < slices; ++i) {
     auto& boundary = boundaries[static_cast<size_t>(i)];

@@ -76,11 +76,11 @@ at::Tensor parameter_vector::all_buffers() const {
 
 at::Tensor keep_counters(const parameter_layout& layout, at::Tensor mean,
                          const at::Tensor& first) {
-  for (const auto& x : layout.buffers())
-    if (!x.is_averageable
-        || (x.policy == tensor_policy::local && !x.is_private))
-      mean.narrow(0, x.offset, x.numel)
-        .copy_(first.narrow(0, x.offset, x.numel));
+  for (const auto& buffer : layout.buffers())
+    if (!buffer.is_averageable
+        || (buffer.policy == tensor_policy::local && !buffer.is_private))
+      mean.narrow(0, buffer.offset, buffer.numel)
+        .copy_(first.narrow(0, buffer.offset, buffer.numel));
   return mean;
 }
 

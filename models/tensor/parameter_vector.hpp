@@ -53,8 +53,9 @@ public:
   flat_buffer& local() noexcept { return local_; }
   const flat_buffer& local() const noexcept { return local_; }
 
-  /// The start of `local`: the buffers that are local by default. A node that
-  /// has none of its own, such as a server, copies them from one other node.
+  /// Returns a copy of the counters: the buffers at the start of `local` whose
+  /// policy is local by default. A node that does not compute its own, such as
+  /// a server, copies them from one other node.
   at::Tensor counters() const;
   void set_counters(const at::Tensor& values);
 
@@ -69,8 +70,9 @@ private:
   flat_buffer local_;
 };
 
-/// Makes the `mean` of several nodes' buffers valid, in place: integers and
-/// counters get the values of the `first` node. Both have shape [B].
+/// Repairs the `mean` of several nodes' buffers in place and returns it.
+/// Integers and counters must not be averaged, so they get the values of the
+/// `first` node. Both tensors have shape [B].
 at::Tensor keep_counters(const parameter_layout& layout, at::Tensor mean,
                          const at::Tensor& first);
 

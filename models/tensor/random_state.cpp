@@ -12,6 +12,8 @@ namespace caps {
 
 void visit_random(state_visitor& visitor, std::string_view name,
                   random_stream& stream) {
+  // One path serves both directions: a saving visitor reads `words`, and a
+  // restoring visitor overwrites them.
   auto state = stream.save();
   std::vector<int64_t> words;
   for (auto word : state)

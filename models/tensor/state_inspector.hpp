@@ -6,17 +6,19 @@
 
 namespace caps {
 
-/// Collects state for display. Nothing is restored from it, so a type whose
-/// snapshot form is unreadable lists its plain values instead; see
-/// `is_inspector`. Tensors are not copied, and undefined ones are skipped.
+/// Collects the fields of a component's state in order to show them to the
+/// user. Tensors are not copied, and undefined ones are skipped.
+/// Nothing is ever restored from an inspector. A component may therefore test
+/// `is_inspector` and list more readable values than in a snapshot, such as
+/// seconds instead of nanoseconds.
 class state_inspector final : public state_visitor {
 public:
   struct field {
-    /// With the enclosing scopes, as in "outer.velocity".
+    /// The field's name with its enclosing scopes, as in "outer.velocity".
     std::string name;
     /// Set for state that the node keeps for each neighbor.
     std::optional<int64_t> neighbor_id;
-    /// A number has no dimensions.
+    /// The field's value. A single number is a 0-dimensional tensor.
     at::Tensor value;
     /// Whether `value` holds bytes that are not numbers.
     bool is_opaque = false;

@@ -55,27 +55,28 @@ void visit_value(state_visitor& visitor, std::string_view name,
     auto numbers = at::tensor(at::ArrayRef<double>{value}, at::kDouble);
     return visitor.tensor(name, numbers);
   }
+  // The visitor has no list of reals. Bit patterns keep the values exact.
   std::vector<int64_t> words;
-  for (auto x : value)
-    words.push_back(std::bit_cast<int64_t>(x));
+  for (auto number : value)
+    words.push_back(std::bit_cast<int64_t>(number));
   visitor.integers(name, words);
   value.clear();
-  for (auto x : words)
-    value.push_back(std::bit_cast<double>(x));
+  for (auto word : words)
+    value.push_back(std::bit_cast<double>(word));
 }
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::map<int64_t, int64_t>& value) {
   if (is_inspector(visitor)) {
     visitor.enter(name);
-    for (auto& [key, x] : value)
-      visitor.integer(std::to_string(key), x);
+    for (auto& [key, mapped] : value)
+      visitor.integer(std::to_string(key), mapped);
     return visitor.leave();
   }
   std::vector<int64_t> flat;
-  for (auto [key, x] : value) {
+  for (auto [key, mapped] : value) {
     flat.push_back(key);
-    flat.push_back(x);
+    flat.push_back(mapped);
   }
   visitor.integers(name, flat);
   value.clear();

@@ -16,8 +16,9 @@
 
 namespace caps {
 
-// Overloads that map common types onto the primitives of `state_visitor`. An
-// inspector gets only the elements of a container, without its size or keys.
+// Helpers for `visit_state` functions: they save or restore common types
+// through the few primitives of `state_visitor`. A `state_inspector` is shown
+// only the elements of a container, without extra fields for its size or keys.
 
 void visit_value(state_visitor& visitor, std::string_view name, bool& value);
 
@@ -104,8 +105,8 @@ void visit_list(state_visitor& visitor, std::string_view name, List& list,
   if (list.size() > n)
     list.resize(n, fresh);
   size_t i = 0;
-  for (auto& x : list)
-    element(std::to_string(i++), x);
+  for (auto& item : list)
+    element(std::to_string(i++), item);
   // Grow incrementally, because the stored size is untrusted.
   for (; i < n; ++i)
     element(std::to_string(i), list.emplace_back(fresh));
@@ -119,11 +120,12 @@ void visit_map(state_visitor& visitor, std::string_view name, Map& map,
                F element) {
   std::vector<int64_t> keys(map.size());
   std::ranges::transform(map, keys.begin(), &Map::value_type::first);
-  auto there = keys;
+  auto previous_keys = keys;
   visitor.enter(name);
   if (!is_inspector(visitor))
     visitor.integers("keys", keys);
-  if (keys != there)
+  // The keys differ only if the visitor has just restored them.
+  if (keys != previous_keys)
     map.clear();
   for (auto key : keys) {
     visitor.enter(std::to_string(key));

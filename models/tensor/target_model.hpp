@@ -6,8 +6,9 @@
 
 namespace caps {
 
-/// A model that is described but never allocated. A run trains a small proxy,
-/// while its messages and steps are charged as for the target.
+/// A large model whose time and traffic a run predicts without allocating it.
+/// The run trains a small proxy model, but simulates the message sizes and step
+/// times of this target.
 struct target_model {
   parameter_layout layout;
   /// False if `layout` was made up from a parameter count.

@@ -1,3 +1,5 @@
+// Controls how many threads the math libraries use within one operation.
+
 #pragma once
 
 namespace caps {

@@ -32,11 +32,13 @@ gradient_summary accumulate_gradient(gradient_tensors& tensors, size_t batches,
   auto total = compute(tensors, 0);
   if (batches == 1)
     return total;
+  // `compute` overwrites the gradient, so later batches get a scratch tensor.
   auto sum = std::exchange(tensors.gradient, at::empty_like(tensors.gradient));
   auto missing = tensors.missing;
   for (size_t i = 1; i < batches; ++i) {
     auto fraction = add_batch_summary(total, compute(tensors, i));
     intersect(missing, tensors.missing);
+    // A running mean needs no total, which is known only after the last batch.
     if (!sums_loss)
       sum.mul_(1 - fraction);
     sum.add_(tensors.gradient, sums_loss ? 1.0 : fraction);

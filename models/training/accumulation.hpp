@@ -1,3 +1,5 @@
+// Gradient accumulation and clipping, as used by `task::step_gradient`.
+
 #pragma once
 
 #include "models/training/gradient.hpp"
@@ -18,7 +20,7 @@ double add_batch_summary(gradient_summary& total, const gradient_summary& next);
 /// Accumulates the gradients of several mini-batches in `tensors.gradient`, of
 /// shape [P]. Batches are weighted by their samples, so the result is the
 /// gradient of one large batch. Buffers are updated by each batch in turn. A
-/// tensor's gradient is missing if it is in all batches.
+/// tensor is flagged in `tensors.missing` only if no batch gave it a gradient.
 /// @param sums_loss whether the loss is a sum over samples instead of a mean
 /// @returns the loss and metrics over all samples
 /// @pre batches > 0

@@ -26,14 +26,15 @@ model_prediction predict_batch(const net& model, const at::Tensor& weights,
           samples.target.to(weights.device())};
 }
 
-confusion_matrix confusion_of(const model_prediction& got) {
-  confusion_matrix result{got.output.size(1)};
-  auto predicted = got.output.argmax(1).to(at::kCPU, at::kLong).contiguous();
-  auto actual = got.target.to(at::kCPU, at::kLong).contiguous();
-  const auto* p = predicted.data_ptr<int64_t>();
-  const auto* a = actual.data_ptr<int64_t>();
+confusion_matrix confusion_of(const model_prediction& prediction) {
+  confusion_matrix result{prediction.output.size(1)};
+  auto predicted
+    = prediction.output.argmax(1).to(at::kCPU, at::kLong).contiguous();
+  auto actual = prediction.target.to(at::kCPU, at::kLong).contiguous();
+  const auto* predictions = predicted.data_ptr<int64_t>();
+  const auto* labels = actual.data_ptr<int64_t>();
   for (int64_t i = 0; i < actual.numel(); ++i)
-    result.add(a[i], p[i]);
+    result.add(labels[i], predictions[i]);
   return result;
 }
 

@@ -1,3 +1,5 @@
+// Runs a C++ model for inference, and compares its predictions with the labels.
+
 #pragma once
 
 #include "models/data/dataset.hpp"
@@ -33,7 +35,7 @@ model_prediction predict_batch(const net& model, const at::Tensor& weights,
 
 /// Returns the confusion matrix of the argmax predictions.
 /// @pre `got.output` holds logits of shape [n, classes]
-confusion_matrix confusion_of(const model_prediction& got);
+confusion_matrix confusion_of(const model_prediction& prediction);
 
 /// Returns the fraction of tokens [n, length] that have the largest of their
 /// logits [n, length, vocabulary].

@@ -27,17 +27,17 @@ confusion_matrix& confusion_matrix::operator+=(const confusion_matrix& other) {
   return *this;
 }
 
-int64_t confusion_matrix::actual(int64_t which) const {
+int64_t confusion_matrix::actual(int64_t class_index) const {
   int64_t result = 0;
   for (int64_t i = 0; i < classes_; ++i)
-    result += count(which, i);
+    result += count(class_index, i);
   return result;
 }
 
-int64_t confusion_matrix::predicted(int64_t which) const {
+int64_t confusion_matrix::predicted(int64_t class_index) const {
   int64_t result = 0;
   for (int64_t i = 0; i < classes_; ++i)
-    result += count(i, which);
+    result += count(i, class_index);
   return result;
 }
 
@@ -52,10 +52,11 @@ int64_t confusion_matrix::correct() const {
   return result;
 }
 
-class_metrics class_metrics_of(const confusion_matrix& counts, int64_t which) {
-  auto hits = counts.count(which, which);
-  auto actual = counts.actual(which);
-  auto predicted = counts.predicted(which);
+class_metrics class_metrics_of(const confusion_matrix& counts,
+                               int64_t class_index) {
+  auto hits = counts.count(class_index, class_index);
+  auto actual = counts.actual(class_index);
+  auto predicted = counts.predicted(class_index);
   return {share_of(hits, predicted), share_of(hits, actual),
           share_of(2 * hits, actual + predicted), actual};
 }
@@ -64,13 +65,13 @@ class_metrics mean_class_metrics(const confusion_matrix& counts,
                                  bool by_samples) {
   double precision = 0, recall = 0, f1 = 0, weights = 0;
   for (int64_t i = 0; i < counts.classes(); ++i) {
-    auto x = class_metrics_of(counts, i);
-    if (!x.f1)
+    auto scores = class_metrics_of(counts, i);
+    if (!scores.f1)
       continue; // the class does not occur
-    auto weight = by_samples ? static_cast<double>(x.samples) : 1.;
-    precision += weight * x.precision.value_or(0);
-    recall += weight * x.recall.value_or(0);
-    f1 += weight * *x.f1;
+    auto weight = by_samples ? static_cast<double>(scores.samples) : 1.;
+    precision += weight * scores.precision.value_or(0);
+    recall += weight * scores.recall.value_or(0);
+    f1 += weight * *scores.f1;
     weights += weight;
   }
   if (weights == 0)

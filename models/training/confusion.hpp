@@ -26,11 +26,11 @@ public:
     return counts_[place(actual, predicted)];
   }
 
-  /// Number of samples whose actual class is `which`.
-  int64_t actual(int64_t which) const;
+  /// Number of samples whose actual class is `class_index`.
+  int64_t actual(int64_t class_index) const;
 
-  /// Number of samples predicted as `which`.
-  int64_t predicted(int64_t which) const;
+  /// Number of samples predicted as `class_index`.
+  int64_t predicted(int64_t class_index) const;
 
   int64_t total() const;
 
@@ -60,7 +60,8 @@ struct class_metrics {
   int64_t samples = 0;
 };
 
-class_metrics class_metrics_of(const confusion_matrix& counts, int64_t which);
+class_metrics class_metrics_of(const confusion_matrix& counts,
+                               int64_t class_index);
 
 /// Averages over the classes that occur as labels or predictions. Undefined
 /// metrics count as 0, as in scikit-learn's `classification_report`. All

@@ -101,6 +101,8 @@ evaluation_sum combine(std::span<const evaluation_sum> sums) {
       counts[name] += sum.count;
     }
   }
+  // `to_evaluation` divides by the total count. Compensate for the parts that
+  // did not report a metric.
   for (const auto& [name, count] : counts)
     result.metrics[name] *= result.count / count;
   return result;

@@ -1,3 +1,7 @@
+// Computes a model's loss and accuracy. The samples are split into chunks that
+// can run in parallel. Each chunk yields sums, which are then added and
+// converted to means.
+
 #pragma once
 
 #include "models/data/dataset.hpp"

@@ -7,6 +7,7 @@ bool buffers_are_finite(const task& model, const at::Tensor& buffers) {
     return true;
   auto values = buffers.cpu();
   auto valid = values.isfinite();
+  // Accept values that still equal their initial ones, such as a mask's -inf.
   if (const auto& start = model.describe().start.buffers; start.defined())
     valid.logical_or_(values.eq(start));
   return valid.all().item<bool>();

@@ -58,7 +58,8 @@ bool clipped_sum::add(const at::Tensor& term) {
   auto values = term.to(sum_.options(), /*non_blocking=*/false, /*copy=*/true);
   auto norm = values.norm().item().toDouble();
   auto factor = norm > clip_norm_ ? clip_norm_ / norm : 1.0;
-  // Skipping a term that is not finite would show in the duration.
+  // A non-finite term is added with factor 0. Skipping it would take less time,
+  // which could reveal something about the data.
   sum_.add_(values.nan_to_num_(0.0, 0.0, 0.0),
             std::isfinite(norm) ? factor : 0.0);
   return norm <= clip_norm_;

@@ -14,14 +14,17 @@
 
 namespace caps {
 
-/// The randomness on which a privacy guarantee rests.
+/// The random generator for differential privacy. It draws the noise and
+/// samples the participants. The guarantee holds only if an attacker cannot
+/// predict its values.
 class private_random {
 public:
   /// Draws from OpenSSL's secure generator, so nobody can repeat the
   /// values. All functions then throw `error` if it fails.
   private_random() = default;
 
-  /// Draws from a seed, for simulations. That protects nobody.
+  /// Draws from a seed, so that simulations are reproducible. Anybody who knows
+  /// the seed can subtract the noise, so this gives no real privacy.
   explicit private_random(uint64_t seed) : seeded_(seed) {}
 
   /// The next 64 random bits.

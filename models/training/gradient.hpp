@@ -1,3 +1,6 @@
+// Computes the gradient of a C++ model on one batch: by the model's own formula
+// if it has one, and by autograd otherwise.
+
 #pragma once
 
 #include "models/data/dataset.hpp"

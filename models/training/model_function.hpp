@@ -7,13 +7,15 @@
 
 namespace caps {
 
-/// A call of a Python protocol's method in a worker of the task.
+/// A request to run a method of a Python protocol in the worker process that
+/// holds the model; see `training_session::call`.
 struct model_function {
   /// Tells the worker where the method is; see _worker/tasks/functions.py.
   std::string locator;
   std::vector<named_tensor> arguments{};
 };
 
+/// The values that a `model_function` has returned.
 struct function_result {
   std::vector<named_tensor> values{};
   /// Whether the function has stepped the optimizer.

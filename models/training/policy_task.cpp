@@ -22,13 +22,15 @@ namespace {
 
 /// Metadata of a file without frozen parameters: the checksum of their values.
 constexpr auto frozen_parameters_key = "frozen_parameters";
-/// Metadata of a PEFT model. Its parameters are an adapter, which stays whole.
+/// Metadata that marks a PEFT model. Its state dictionary is only the adapter,
+/// which is saved in full even if parts of it are frozen.
 constexpr auto peft_type_key = "peft_type";
 
 /// Copies ranges between a flat vector of the whole model and another vector.
 class range_map {
 public:
   void add(int64_t whole_offset, int64_t part_offset, int64_t numel) {
+    // Merge adjacent ranges, so that they take one copy.
     if (!ranges_.empty()) {
       auto& last = ranges_.back();
       if (last.whole + last.numel == whole_offset
@@ -41,13 +43,13 @@ public:
   }
 
   void scatter(const at::Tensor& part, const at::Tensor& whole) const {
-    for (const auto& x : ranges_)
-      copy(part, x.part, whole, x.whole, x.numel);
+    for (const auto& piece : ranges_)
+      copy(part, piece.part, whole, piece.whole, piece.numel);
   }
 
   void gather(const at::Tensor& whole, const at::Tensor& part) const {
-    for (const auto& x : ranges_)
-      copy(whole, x.whole, part, x.part, x.numel);
+    for (const auto& piece : ranges_)
+      copy(whole, piece.whole, part, piece.part, piece.numel);
   }
 
 private:
@@ -70,7 +72,8 @@ private:
       target.narrow(0, to, numel).copy_(source.narrow(0, from, numel));
       return;
     }
-    // Each BatchNorm layer has two short ranges, which cost less than a view.
+    // Ranges are often short: each BatchNorm layer has two. Copying their bytes
+    // directly costs less than creating tensor views.
     auto size = target.element_size();
     std::memcpy(static_cast<std::byte*>(target.data_ptr()) + to * size,
                 static_cast<std::byte*>(source.data_ptr()) + from * size,
@@ -124,31 +127,38 @@ tensor_placement::tensor_placement(const parameter_layout& whole,
   layout = subset_of(whole, shared_indices);
   personal_layout = subset_of(whole, personal_indices);
   frozen_layout = subset_of(whole, frozen_indices);
-  for (size_t i = 0; const auto& x : layout.entries())
-    shared.add(whole.entries()[shared_indices[i++]].offset, x.offset, x.numel);
+  // Only the shared parameters go into the vector that protocols exchange.
+  for (size_t i = 0; const auto& entry : layout.entries())
+    shared.add(whole.entries()[shared_indices[i++]].offset, entry.offset,
+               entry.numel);
+  // Sort the buffers into the sections that `parameter_layout` requires:
+  // averaged, counters, private.
   auto ordered = policies.buffers;
-  std::ranges::stable_sort(ordered, {}, [](const buffer_entry& x) {
-    return std::tuple{x.policy, x.is_private};
+  std::ranges::stable_sort(ordered, {}, [](const buffer_entry& entry) {
+    return std::tuple{entry.policy, entry.is_private};
   });
-  for (const auto& x : ordered) {
-    buffers.add(x.offset, layout.buffer_numel(), x.numel);
-    layout.add_buffer(x);
+  for (const auto& entry : ordered) {
+    buffers.add(entry.offset, layout.buffer_numel(), entry.numel);
+    layout.add_buffer(entry);
   }
-  for (size_t i = 0; const auto& x : personal_layout.entries()) {
+  // Personal parameters are stored as private buffers, so they are never sent.
+  for (size_t i = 0; const auto& entry : personal_layout.entries()) {
     auto offset = whole.entries()[personal_indices[i++]].offset;
-    personal.add(offset, layout.buffer_numel(), x.numel);
-    personal_gradient.add(offset, layout.numel() + x.offset, x.numel);
-    layout.add_buffer({.name = x.name,
-                       .shape = x.shape,
+    personal.add(offset, layout.buffer_numel(), entry.numel);
+    personal_gradient.add(offset, layout.numel() + entry.offset, entry.numel);
+    layout.add_buffer({.name = entry.name,
+                       .shape = entry.shape,
                        .policy = tensor_policy::personal,
                        .is_private = true});
   }
-  for (size_t i = 0; const auto& x : frozen_layout.entries()) {
-    frozen.add(whole.entries()[frozen_indices[i++]].offset, x.offset, x.numel);
-    layout.add_frozen({x.name, x.shape});
+  // Frozen parameters are the same on all nodes, so the layout only names them.
+  for (size_t i = 0; const auto& entry : frozen_layout.entries()) {
+    frozen.add(whole.entries()[frozen_indices[i++]].offset, entry.offset,
+               entry.numel);
+    layout.add_frozen({entry.name, entry.shape});
   }
-  for (const auto& x : whole.frozen())
-    layout.add_frozen(x);
+  for (const auto& entry : whole.frozen())
+    layout.add_frozen(entry);
   trained = std::move(shared_indices);
   trained.insert(trained.end(), personal_indices.begin(),
                  personal_indices.end());
@@ -161,6 +171,8 @@ preset_weights empty_vectors(const parameter_layout& layout,
           at::empty({layout.buffer_numel()}, buffer_options)};
 }
 
+/// Returns the description of `model` with the layout and the initial values
+/// that a node sees.
 task_description describe_node_model(const task& model,
                                      const tensor_placement& placement,
                                      preset_weights start) {
@@ -180,6 +192,9 @@ task_description describe_node_model(const task& model,
   return result;
 }
 
+/// Translates between a node's vectors and those of the wrapped model. Each
+/// call assembles the whole model from the shared, personal and frozen tensors,
+/// forwards to the wrapped task, and splits the results again.
 class policy_task final : public task {
 public:
   policy_task(std::shared_ptr<const task> model, tensor_placement placement,
@@ -258,6 +273,8 @@ public:
     auto result = model_->state_dict(whole.weights, whole.buffers);
     if (saves_frozen_ || result.metadata.contains(peft_type_key))
       return result;
+    // Save a checksum in place of the frozen parameters, so that loading can
+    // detect a different base model.
     if (std::erase_if(result.tensors,
                       [this](const auto& x) { return is_frozen(x.name); })
         > 0)
@@ -271,6 +288,7 @@ public:
     auto whole = assemble(weights, buffers);
     model_->load_state_dict(with_frozen(contents, origin, whole), origin,
                             whole.weights, whole.buffers);
+    // The frozen values are fixed for all nodes, so a file cannot replace them.
     if (!frozen_in(whole.weights).cpu().equal(frozen_.to(weights.dtype())))
       throw input_error(fmt::format(
         "{} has other values than the scenario for the parameters that "
@@ -303,6 +321,8 @@ private:
                          ? gradient
                          : at::empty(weights.sizes(), gradient.options());
     compute(whole);
+    // The node's gradient has room for the personal part only if the caller
+    // wants it.
     if (gradient.defined())
       placement_.shared.gather(whole.gradient, gradient);
     if (gradient.defined() && gradient.numel() > layout().numel())
@@ -311,6 +331,7 @@ private:
     if (!whole.weights.is_same(weights))
       keep_modified_weights(whole.weights, tensors);
     tensors.norm = whole.norm;
+    // Reorder the flags from the model's order of tensors to the node's.
     tensors.missing.clear();
     if (!whole.missing.empty())
       for (auto i : placement_.trained)
@@ -340,8 +361,9 @@ private:
 
   bool is_frozen(const std::string& name) const {
     return std::ranges::any_of(
-      placement_.frozen_layout.entries(), [&](const parameter_entry& x) {
-        return x.name == name || std::ranges::count(x.aliases, name) > 0;
+      placement_.frozen_layout.entries(), [&](const parameter_entry& entry) {
+        return entry.name == name
+               || std::ranges::count(entry.aliases, name) > 0;
       });
   }
 
@@ -364,9 +386,9 @@ private:
         "model.tensors and seed, or merge the file into its model.init_from",
         origin));
     auto own = model_->state_dict(whole.weights, whole.buffers);
-    for (const auto& x : own.tensors)
-      if (is_frozen(x.name))
-        contents.tensors.push_back(x);
+    for (const auto& tensor : own.tensors)
+      if (is_frozen(tensor.name))
+        contents.tensors.push_back(tensor);
     return contents;
   }
 
@@ -399,6 +421,8 @@ std::shared_ptr<const task> make_policy_task(std::shared_ptr<const task> model,
   };
   if (saved_start.empty())
     return make({});
+  // Only a task with these policies can load the file, but a task's initial
+  // values are fixed at construction. So load it with a temporary task.
   preset_weights start{
     at::zeros({placement.layout.numel()}, weights.options()),
     at::zeros({placement.layout.buffer_numel()}, weights.options())};

@@ -19,12 +19,14 @@ struct tensor_policies {
   bool saves_frozen = true;
 };
 
-/// Returns a task whose parameters [P] are only the shared ones of `model`, so
-/// that protocols need not know of policies. Its buffers are ordered by policy
-/// and end with the personal parameters. It keeps the frozen parameters itself.
+/// Wraps `model` in a task that applies the policies of `model.tensors`.
+/// The new task's parameter vector [P] holds only the shared parameters, so
+/// protocols work without knowing about policies. Its buffers are ordered by
+/// policy and end with the personal parameters. The task itself stores the
+/// frozen parameters, once for all nodes.
 /// @param weights initial values of all parameters of `model`, in host memory
-/// @param saved_start a file for which `omits_frozen_parameters` holds, with
-///   initial values for all other tensors; empty for none
+/// @param saved_start path of a checkpoint that omits the frozen parameters and
+///   gives the initial values of all other tensors; empty for none
 std::shared_ptr<const task>
 make_policy_task(std::shared_ptr<const task> model,
                  const tensor_policies& policies, const at::Tensor& weights,

@@ -1,3 +1,7 @@
+// The interface through which nodes train and evaluate a model, whether it is
+// written in C++ or in Python. In shapes, P counts the shared parameters, Q the
+// personal parameters and B the buffer elements.
+
 #pragma once
 
 #include "models/data/dataset.hpp"
@@ -21,7 +25,8 @@ namespace caps {
 /// The properties of a task that are fixed for a run.
 struct task_description {
   std::shared_ptr<const parameter_layout> layout{};
-  /// The personal parameters [Q], which end the buffers; null for none.
+  /// Layout of the personal parameters [Q], which are stored at the end of the
+  /// buffers; null if there are none.
   std::shared_ptr<const parameter_layout> personal{};
   /// Initial values; undefined tensors request random initialization.
   preset_weights start{};
@@ -45,7 +50,8 @@ struct task_description {
   bool has_workers = false;
 };
 
-/// A batch that a node will request later.
+/// A batch that a node will request later, announced so that it can be
+/// prefetched.
 struct upcoming_batch {
   std::vector<int64_t> samples;
   uint64_t dropout_seed = 0;
@@ -78,7 +84,8 @@ struct gradient_request {
 
 /// The mini-batches of one optimizer step.
 struct step_request {
-  /// All of one node; more than one with gradient accumulation.
+  /// The batches, all from the same node. There are several with gradient
+  /// accumulation.
   std::vector<gradient_request> batches{};
   /// Limit on the L2 norm of the accumulated gradient; 0 for none.
   double max_grad_norm = 0;
@@ -90,7 +97,8 @@ struct step_request {
   /// The steps that the node has counted so far.
   int64_t step = 0;
   bool measures_norm = false;
-  /// What a custom step advances; if null, it uses a new optimizer.
+  /// The optimizer that a task's own training step uses. If null, the step uses
+  /// a new optimizer.
   caps::optimizer* optimizer = nullptr;
   unshared_parameters unshared{};
 };
@@ -125,7 +133,7 @@ public:
   /// first steps. Further concurrent calls may have to wait.
   virtual void reserve(size_t /*threads*/) const {}
 
-  /// Draws initial values, for a task that describes none.
+  /// Draws initial values. Used if `describe().start` has none.
   virtual void initialize(initialization scheme, const at::Generator& generator,
                           const at::Tensor& weights,
                           const at::Tensor& buffers) const {

@@ -23,7 +23,8 @@ struct unshared_parameters {
   const parameter_layout* frozen = nullptr;
 };
 
-/// What a node learns of a step whose tensors stay in a worker.
+/// The report of one step that a worker took. The step's tensors stay in the
+/// worker.
 struct step_record {
   gradient_summary summary{};
   /// As in `gradient_tensors`, for the shared parameters.
@@ -35,24 +36,28 @@ struct step_record {
   std::chrono::nanoseconds time{0};
 };
 
-/// A node's model while it is in a worker. It ends with a last step or with
-/// one `call`; without these, `task::train` has no result.
+/// A handle to a node's model while a Python worker holds it. Keeping the model
+/// there for several steps avoids copying its tensors for each one.
+/// A session must end with a step that `is_last`, or with one `call`. Otherwise
+/// `task::train` returns no result.
 class training_session {
 public:
   virtual ~training_session() = default;
 
-  /// Takes the first of the `planned` steps, and as many others as fit into a
-  /// short time. Each has the same bits as `task::step_gradient` followed by
-  /// `optimizer::step`.
-  /// @param is_last whether the last of them, if it is taken, ends the session.
-  ///   `task::train` returns its gradient.
+  /// Takes at least the first of the `planned` steps, and as many more as fit
+  /// into a short time. Each step gives the same bits as `task::step_gradient`
+  /// followed by `optimizer::step`.
+  /// @param is_last whether the final planned step ends the session, if it is
+  ///   reached. `task::train` then returns that step's gradient.
+  /// @returns one record for each step that was taken
   virtual std::vector<step_record> steps(std::span<const session_step> planned,
                                          bool is_last) = 0;
 
-  /// Runs a function on the batches of `request`, at the current learning
+  /// Runs `function` on the batches of `request`, at the current learning
   /// rates.
-  /// @param seed of the random generators, if there is no batch
-  /// @returns the summary has the function's value "loss", or else no samples
+  /// @param seed seeds the random generators if there is no batch
+  /// @returns the function's result and a summary. The summary holds the
+  ///   returned value named "loss", or counts 0 samples if there is none.
   virtual std::pair<function_result, gradient_summary>
   call(const model_function& function, const step_request& request,
        uint64_t seed) = 0;
@@ -64,14 +69,15 @@ struct optimizer_part {
   const parameter_layout* layout;
 };
 
-/// The argument of `task::train`. If the worker is lost, both functions are
-/// called again.
+/// The argument of `task::train`. If the worker process is lost, the session
+/// starts over, so `optimizers` and `work` may be called more than once.
 struct training_request {
   /// The source of all batches; null if there are none.
   const dataset* data = nullptr;
   int64_t node = -1;
-  /// Returns optimizers in their state at the start: that of the shared
-  /// parameters, and then that of the personal ones, if they have their own.
+  /// Returns the optimizers in their state at the start of the session. The
+  /// first updates the shared parameters. A second one follows if the personal
+  /// parameters have their own.
   std::function<std::vector<optimizer_part>()> optimizers{};
   std::function<void(training_session&)> work{};
   step_correction correction{};

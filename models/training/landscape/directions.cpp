@@ -64,9 +64,9 @@ void draw(const parameter_layout& layout, const at::Tensor& origin,
     auto filters = view.count * view.rows;
     auto size = entry.numel / filters;
     for (int64_t i = 0; i < filters; ++i) {
-      auto at = entry.offset + i * size;
-      draw_filter(origin.data_ptr<Real>() + at, to.data_ptr<Real>() + at, size,
-                  stream);
+      auto offset = entry.offset + i * size;
+      draw_filter(origin.data_ptr<Real>() + offset,
+                  to.data_ptr<Real>() + offset, size, stream);
     }
   }
 }
@@ -78,9 +78,9 @@ void for_each_column_block(std::span<const at::Tensor> points, F f) {
   auto numel = points.front().numel();
   for (int64_t first = 0; first < numel; first += numel_at_once) {
     std::vector<at::Tensor> rows;
-    for (const auto& x : points)
+    for (const auto& point : points)
       rows.push_back(
-        x.narrow(0, first, std::min(numel_at_once, numel - first)));
+        point.narrow(0, first, std::min(numel_at_once, numel - first)));
     f(first, at::stack(rows).to(at::kDouble));
   }
 }
@@ -108,6 +108,8 @@ at::Tensor point_of(const parameter_plane& plane, double a, double b) {
 plane_point project(const parameter_plane& plane, const at::Tensor& weights) {
   auto displacement = at::empty_like(weights);
   difference(weights, plane.origin, displacement);
+  // Solve the 2 x 2 normal equations by Cramer's rule. If they are singular,
+  // project onto one nonzero direction.
   auto xx = inner_product(plane.first, plane.first);
   auto xy = inner_product(plane.first, plane.second);
   auto yy = inner_product(plane.second, plane.second);
@@ -147,7 +149,8 @@ principal_directions_of(std::span<const at::Tensor> points) {
   };
   if (points.size() < 3)
     throw refuse();
-  // Double-center the Gram matrix.
+  // Double centering gives the Gram matrix of the points minus their mean,
+  // without a centered copy of the points.
   auto products = gram_matrix(points);
   auto means = products.mean(0);
   auto centered
@@ -164,16 +167,19 @@ principal_directions_of(std::span<const at::Tensor> points) {
     if (!(value > rank_tolerance * total) || !(total > 0))
       throw refuse();
     explained = value / total;
-    auto shares = vectors.select(1, which);
+    auto coefficients = vectors.select(1, which);
     // Give the first point a positive coordinate.
-    if (shares[0].item<double>() < 0)
-      shares = shares.neg();
-    shares = (shares - shares.mean()) / std::sqrt(value);
-    auto x = at::empty_like(points.front());
+    if (coefficients[0].item<double>() < 0)
+      coefficients = coefficients.neg();
+    // The component is the combination of the centered points by the
+    // eigenvector. Dividing by the root of the eigenvalue gives it length 1.
+    coefficients = (coefficients - coefficients.mean()) / std::sqrt(value);
+    auto component = at::empty_like(points.front());
     for_each_column_block(points, [&](int64_t first, const at::Tensor& rows) {
-      x.narrow(0, first, rows.size(1)).copy_(at::matmul(shares, rows));
+      component.narrow(0, first, rows.size(1))
+        .copy_(at::matmul(coefficients, rows));
     });
-    return x;
+    return component;
   };
   result.first = direction(last, result.explained[0]);
   result.second = direction(last - 1, result.explained[1]);

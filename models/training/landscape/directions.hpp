@@ -1,3 +1,6 @@
+// Chooses the plane on which a loss landscape is plotted, and projects
+// parameter vectors onto it.
+
 #pragma once
 
 #include "messages/base/random_stream.hpp"
