@@ -83,13 +83,14 @@ void check(const compressed_vector& compressed, int64_t numel,
            at::ScalarType type);
 
 /// Returns the indices of the transmitted elements in ascending order.
-/// @pre `x` is valid and of kind `top_k` or `random_k`
-std::vector<int32_t> indices_of(const compressed_vector& x);
+/// @pre `compressed` is valid and of kind `top_k` or `random_k`
+std::vector<int32_t> indices_of(const compressed_vector& compressed);
 
-/// Decompresses `x` into `target`, which may be on any device. Omitted elements
-/// become zero.
-/// @throws error if `x` fails `check` for the length and dtype of `target`
-void decompress(const compressed_vector& x, const at::Tensor& target);
+/// Decompresses `compressed` into `target`, which may be on any device. Omitted
+/// elements become zero.
+/// @throws error if `compressed` fails `check` for the length and dtype of
+/// `target`
+void decompress(const compressed_vector& compressed, const at::Tensor& target);
 
 /// Overwrites only the transmitted elements of `target`.
 /// @throws error like `decompress`, or if the kind is neither `none` nor
@@ -97,10 +98,10 @@ void decompress(const compressed_vector& x, const at::Tensor& target);
 void place_decompressed(const compressed_vector& compressed,
                         const at::Tensor& target);
 
-/// Adds `factor` times the decompressed `x` to `target`, touching only the
-/// transmitted elements.
+/// Adds `factor` times the decompressed `compressed` to `target`, touching only
+/// the transmitted elements.
 /// @throws error like `decompress`
-void add_decompressed(const compressed_vector& x, double factor,
+void add_decompressed(const compressed_vector& compressed, double factor,
                       const at::Tensor& target);
 
 } // namespace caps

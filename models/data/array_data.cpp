@@ -17,26 +17,26 @@ namespace caps {
 namespace {
 
 /// Reads an array of shape [n] or [n, 1] as class labels or regression targets.
-labeled_samples read_label_array(const file_array& y, bool regression) {
-  if (y.shape.empty() || y.shape.size() > 2
-      || (y.shape.size() == 2 && y.shape[1] != 1))
+labeled_samples read_label_array(const file_array& array, bool regression) {
+  if (array.shape.empty() || array.shape.size() > 2
+      || (array.shape.size() == 2 && array.shape[1] != 1))
     throw data_error(
       fmt::format("{}: has the shape {}, expected one label for each sample",
-                  y.origin, shape_text(y.shape)));
-  check_finite_array(y);
+                  array.origin, shape_text(array.shape)));
+  check_finite_array(array);
   labeled_samples result;
-  with_type_of(y, [&](auto type) {
-    for (int64_t i = 0; i < y.size(); ++i) {
-      auto x = element_at<decltype(type)>(y.bytes.data(), i);
-      auto real = static_cast<double>(x);
+  with_type_of(array, [&](auto type) {
+    for (int64_t i = 0; i < array.size(); ++i) {
+      auto label = element_at<decltype(type)>(array.bytes.data(), i);
+      auto real = static_cast<double>(label);
       if (regression)
         result.targets.push_back(real);
-      else if (y.is_real() && !is_exact_integer(real))
+      else if (array.is_real() && !is_exact_integer(real))
         throw data_error(fmt::format(
           "{}: sample {} has label {}, but data.classes requires integers",
-          y.origin, i, real));
+          array.origin, i, real));
       else if constexpr (std::is_integral_v<decltype(type)>)
-        result.labels.push_back(std::to_string(x));
+        result.labels.push_back(std::to_string(label));
       else
         result.labels.push_back(std::to_string(std::llround(real)));
     }
@@ -55,6 +55,8 @@ std::vector<std::string> read_client_array(const file_array& ids,
   return read_label_array(ids, false).labels;
 }
 
+/// Loads the arrays x_train, y_train, x_test and y_test with a reader for one
+/// file format.
 class array_factory final : public dataset_factory {
 public:
   using reader = std::function<file_arrays(const std::string&)>;
@@ -64,18 +66,20 @@ public:
   void describe(option_visitor& visitor) override {
     options_.describe(visitor);
     visitor.boolean("regression", regression_,
-                    "integer labels are regression targets; floating-point "
-                    "labels are by default, unless classes is set");
+                    "treat integer labels as regression targets instead of "
+                    "classes. Floating-point labels are always regression "
+                    "targets, unless `classes` is set");
     if (regression_)
       visitor.mark_conflicting("classes", "regression has no classes");
-    visitor.choice(
-      "channels", channels_, {"auto", "first", "last"},
-      "image layout: first (NCHW) or last (NHWC); auto: last if dimension 3 "
-      "has size 4 or less and dimension 1 is larger than 4");
+    visitor.choice("channels", channels_, {"auto", "first", "last"},
+                   "position of the channel dimension in images: first (NCHW) "
+                   "or last (NHWC). auto chooses last if the last dimension "
+                   "has at most 4 entries and the second has more than 4");
     visitor.text(
       "client_id", client_id_,
-      "NAME of the integer arrays NAME_train and NAME_test of client "
-      "ids; each client becomes a node; empty: [partition] applies");
+      "assigns samples to nodes by client id. With the value NAME, the integer "
+      "arrays NAME_train and NAME_test hold each sample's id, and each client "
+      "becomes a node. If empty, [partition] divides the data");
   }
 
   dataset_pair make(const data_source& source) const override {
@@ -106,6 +110,7 @@ public:
 private:
   static constexpr int64_t channels_max = 4;
 
+  /// Reads the inputs, labels and client ids of `split`, "train" or "test".
   /// @param needs_clients whether the array of client ids is required
   labeled_samples read_split(const file_arrays& arrays, const std::string& path,
                              const std::string& split,
@@ -114,16 +119,17 @@ private:
       if (auto i = arrays.find(name); i != arrays.end())
         return i->second();
       std::vector<std::string> names;
-      for (const auto& [known, x] : arrays)
+      for (const auto& [known, unused] : arrays)
         names.push_back(known);
       throw data_error(fmt::format("{}: has no array '{}'; it has {}", path,
                                    name, names.empty() ? "none" : join(names)));
     };
-    auto x = load("x_" + split);
-    auto y = load("y_" + split);
+    auto inputs = load("x_" + split);
+    auto targets = load("y_" + split);
     auto result = read_label_array(
-      y, regression_ || (y.is_real() && options_.classes == 0));
-    result.samples = std::make_shared<array_samples>(x, has_channels_last(x));
+      targets, regression_ || (targets.is_real() && options_.classes == 0));
+    result.samples
+      = std::make_shared<array_samples>(inputs, has_channels_last(inputs));
     if (auto name = client_id_ + "_" + split;
         !client_id_.empty() && (needs_clients || arrays.contains(name)))
       result.clients = read_client_array(load(name), result.size());
@@ -159,6 +165,7 @@ private:
       warn(fmt::format(
         "skipped {}; only x_train, y_train, x_test and y_test are read",
         name_list(skipped)));
+    // Whole numbers stored as floats may have been meant as classes.
     const auto& targets = data.train.targets;
     if (!regression_ && !targets.empty()
         && std::ranges::all_of(targets, is_exact_integer))

@@ -113,6 +113,8 @@ size_t byte_source::inflate_some(std::span<uint8_t> out) {
     = [this] { return file_offset_ - static_cast<int64_t>(input_.size()); };
   auto requested = static_cast<uInt>(
     std::min<size_t>(out.size(), std::numeric_limits<uInt>::max()));
+  // zlib may consume input, such as a header, without producing any output.
+  // Loop until it does, because returning 0 means the end of the data.
   for (;;) {
     auto has_input = !input_.empty() || refill();
     if (inflater_->ended) {

@@ -50,7 +50,7 @@ private:
   struct inflater;
 
   struct close_file {
-    void operator()(std::FILE* x) const { std::fclose(x); }
+    void operator()(std::FILE* file) const { std::fclose(file); }
   };
 
   /// Decodes at least one byte into `out`; returns 0 at the end of the data.

@@ -1,3 +1,5 @@
+// The character-level tokenizer of the `text` dataset.
+
 #pragma once
 
 #include "models/data/token_sequence.hpp"

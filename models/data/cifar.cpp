@@ -25,6 +25,7 @@ struct label_kind {
   int64_t classes;
 };
 
+/// The files and the record format of CIFAR-10 or CIFAR-100.
 struct cifar_layout {
   dataset_search search;
   /// The bytes before the pixels, in order.

@@ -38,6 +38,7 @@ void check_label_range(const labeled_samples& samples, int64_t count) {
                     samples.samples->numbers().origin, i, label, count - 1));
 }
 
+/// Returns the label of each class index. `count` is `data.classes`, or 0.
 std::vector<std::string> order_classes(const raw_data& data,
                                        const label_set& labels, int64_t count,
                                        const std::string& origin) {
@@ -49,9 +50,12 @@ std::vector<std::string> order_classes(const raw_data& data,
                                     count, origin, names.size()));
     return names;
   }
+  // Sort integers by value. If they do not start at 0, as in {1, 2} or {-1, 1},
+  // number them consecutively.
   std::ranges::sort(names, {}, [](const auto& x) { return std::stoll(x); });
   if (count == 0 && names.front() != "0")
     return names;
+  // Otherwise each label is its own index, even if some indices never occur.
   int64_t last = count > 0 ? count - 1 : std::stoll(names.back());
   if (last >= classes_max)
     throw data_error(fmt::format("{}: class index {} is too large; for "
@@ -78,8 +82,12 @@ std::vector<std::string> fit_classes(raw_data& data, const split_rows& rows,
   auto test = labels_at(data.test ? *data.test : data.train, rows.test);
   auto all = train;
   all.insert(test.begin(), test.end());
+  // Loaded weights fix the meaning of each logit, so keep their order if
+  // possible.
   auto reuse = source.saved != nullptr
                && covers_labels(source.saved->class_names, all, class_count);
+  // A label that only the user's test file has is probably a mistake. In a
+  // random holdout it can happen by chance, which gets a warning below.
   auto unseen = only_in_first(test, train);
   if (data.test && !unseen.empty() && !reuse && class_count == 0)
     throw data_error(fmt::format(

@@ -1,3 +1,6 @@
+// Maps the labels in a user's data to class indices, the positions of the
+// model's logits.
+
 #pragma once
 
 #include "models/data/file_data.hpp"
@@ -7,7 +10,8 @@
 
 namespace caps {
 
-/// Labels that imply more classes are regression targets or identifiers.
+/// The largest number of classes. Labels beyond it are probably regression
+/// targets or identifiers.
 inline constexpr int64_t classes_max = 1'000'000;
 
 /// Chooses the label of each logit. Reuses the classes of `source.saved` if

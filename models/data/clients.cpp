@@ -19,6 +19,8 @@ client_table::add(std::span<const std::string> sample_ids) {
   std::unordered_map<std::string, int64_t> index;
   for (const auto& id : ids)
     index.emplace(id, std::ssize(index));
+  // Sort the new ids before numbering them, so that a client's node does not
+  // depend on the order of the samples.
   std::vector<std::string> added;
   for (const auto& id : sample_ids)
     if (index.try_emplace(id).second)
@@ -36,11 +38,11 @@ client_table::add(std::span<const std::string> sample_ids) {
 }
 
 void sort_client_ids(std::vector<std::string>& ids) {
-  auto are_numbers = std::ranges::all_of(ids, [](const std::string& x) {
-    return x.find_first_not_of("0123456789") == std::string::npos;
+  auto are_numbers = std::ranges::all_of(ids, [](const std::string& id) {
+    return id.find_first_not_of("0123456789") == std::string::npos;
   });
-  std::ranges::sort(ids, {}, [=](const std::string& x) {
-    return std::pair{are_numbers ? x.size() : 0, std::string_view{x}};
+  std::ranges::sort(ids, {}, [=](const std::string& id) {
+    return std::pair{are_numbers ? id.size() : 0, std::string_view{id}};
   });
 }
 
@@ -66,6 +68,8 @@ shards hold_out_per_client(shards& all, double fraction,
     int64_t count = std::llround(fraction * static_cast<double>(size));
     auto split
       = hold_out(size, std::min(std::max<int64_t>(count, 1), size - 1), stream);
+    // `hold_out` returns positions in the shard. Convert them to sample
+    // indices.
     for (auto* positions : {&split.train, &split.validation})
       for (auto& i : *positions)
         i = shard[static_cast<size_t>(i)];

@@ -1,3 +1,5 @@
+// Random crops and flips, shared by all image datasets.
+
 #pragma once
 
 #include "models/data/dataset.hpp"
@@ -35,6 +37,7 @@ inline crop_flip draw(const augmentation& augmentation, random_stream& stream) {
 template <class Real, class Value>
 void apply_crop_flip(Real* out, int64_t height, int64_t width, Real black,
                      const crop_flip& crop, const Value& value) {
+  // Only the output columns [first, last) have a source pixel inside the image.
   auto first = std::clamp<int64_t>(-crop.right, 0, width);
   auto last = std::clamp<int64_t>(width - crop.right, first, width);
   for (int64_t y = 0; y < height; ++y, out += width) {

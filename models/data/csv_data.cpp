@@ -33,11 +33,16 @@ public:
     std::optional<table_split> test;
     if (files.size() > 1)
       test.emplace(files.back(), table_, &train, data.warnings);
+    // Labels come first, because the split needs the number of rows and their
+    // clients.
     data.integer_labels = !table_.regression && train.has_numeric_labels()
                           && (!test || test->has_numeric_labels());
     data.train = train.read_labels(data.integer_labels);
     if (test)
       data.test = test->read_labels(data.integer_labels);
+    // Categories and fill values must come from training rows only, so split
+    // before encoding. `make_file_datasets` draws the same split again from the
+    // seed.
     auto rows = split_samples(data, options_, source);
     data.columns = source.saved != nullptr && train.fits(source.saved->columns)
                      ? source.saved->columns

@@ -11,8 +11,8 @@ namespace caps {
 
 namespace {
 
-std::vector<data_directory> places(const data_source& source,
-                                   const dataset_search& search) {
+std::vector<data_directory> search_directories(const data_source& source,
+                                               const dataset_search& search) {
   std::vector<data_directory> result;
   auto add = [&](const std::filesystem::path& base, bool chosen) {
     result.push_back({(base / search.name).string(), chosen});
@@ -34,7 +34,7 @@ std::vector<data_directory> places(const data_source& source,
 
 data_directory find_data(const data_source& source,
                          const dataset_search& search) {
-  auto candidates = places(source, search);
+  auto candidates = search_directories(source, search);
   for (const auto& place : candidates)
     if (find_file(place.path, search.probe))
       return place;

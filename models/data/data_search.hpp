@@ -1,3 +1,5 @@
+// Finds the files of published datasets, such as MNIST, on this host.
+
 #pragma once
 
 #include "models/data/dataset.hpp"

@@ -27,23 +27,25 @@ batch dataset::gather_on(c10::Device device, std::span<const int64_t> indices,
       check_sample(i);
     return copy->gather(indices, augmentation, stream);
   }
-  auto here = gather(indices, dtype, augmentation, stream);
-  return {here.input.to(device), here.target.to(device)};
+  auto on_host = gather(indices, dtype, augmentation, stream);
+  return {on_host.input.to(device), on_host.target.to(device)};
 }
 
 uint64_t dataset::digest() const {
   constexpr int64_t chunk_size = 256;
-  auto bytes_of = [](const at::Tensor& x) {
-    return std::span{static_cast<const std::byte*>(x.data_ptr()), x.nbytes()};
+  auto bytes_of = [](const at::Tensor& tensor) {
+    return std::span{static_cast<const std::byte*>(tensor.data_ptr()),
+                     tensor.nbytes()};
   };
+  // Hash in chunks, so that the whole dataset is never in memory as floats.
   std::vector<uint64_t> chunks;
   for (int64_t first = 0; first < size(); first += chunk_size) {
     std::vector<int64_t> indices(
       static_cast<size_t>(std::min(chunk_size, size() - first)));
     std::iota(indices.begin(), indices.end(), first);
-    auto x = gather(indices, at::kFloat);
-    chunks.push_back(hash_ranges(bytes_of(x.input.contiguous()),
-                                 bytes_of(x.target.contiguous())));
+    auto chunk = gather(indices, at::kFloat);
+    chunks.push_back(hash_ranges(bytes_of(chunk.input.contiguous()),
+                                 bytes_of(chunk.target.contiguous())));
   }
   return hash_ranges(chunks, shape().sample);
 }

@@ -94,7 +94,8 @@ public:
   /// data.
   virtual std::vector<double> black() const { return {}; }
 
-  /// Whether samples can be read without decoding or other preprocessing.
+  /// Whether `gather_on` may cache the whole dataset on a device. False if
+  /// samples must be decoded, or should be read only on demand.
   virtual bool is_decoded() const { return true; }
 
   /// A hash of every sample and target, in order. The default gathers them all.
@@ -132,7 +133,7 @@ public:
   }
 
 protected:
-  void loading(loading_options x) { loading_ = std::move(x); }
+  void loading(loading_options options) { loading_ = std::move(options); }
 
   /// Throws `error` if index `i` is out of range.
   void check_sample(int64_t i) const;
@@ -142,8 +143,8 @@ private:
   loading_options loading_;
 };
 
-/// Returns the source of a node's batches; null unless `data` forms them
-/// itself.
+/// Returns the source of a node's batches if `data` has its own sampler or is a
+/// stream. Otherwise returns null, and the node's `sampler` shuffles the shard.
 batch_source own_batches(std::shared_ptr<const dataset> data, int64_t node);
 
 /// The disjoint training and test splits of a dataset.

@@ -17,8 +17,8 @@ device_samples::device_samples(const dataset& samples, at::ScalarType type,
                                c10::Device device) {
   std::vector<int64_t> indices(static_cast<size_t>(samples.size()));
   std::iota(indices.begin(), indices.end(), 0);
-  auto here = samples.gather(indices, type);
-  all_ = {here.input.to(device), here.target.to(device)};
+  auto on_host = samples.gather(indices, type);
+  all_ = {on_host.input.to(device), on_host.target.to(device)};
   if (auto black = samples.black(); !black.empty())
     black_ = at::tensor(black).to(type).to(device).unsqueeze(1);
 }
@@ -40,6 +40,8 @@ batch device_samples::gather(std::span<const int64_t> indices,
                all_.target.index_select(0, chosen)};
   if (!augmentation.enabled())
     return result;
+  // Draw on the host, in the order of the CPU path, so that both give equal
+  // batches.
   std::vector<int64_t> positions;
   for (size_t i = 0; i < indices.size(); ++i) {
     auto place = draw(augmentation, *stream);
@@ -57,12 +59,14 @@ at::Tensor device_samples::crop_and_flip(const at::Tensor& images,
   auto channels = images.size(1);
   auto height = images.size(2);
   auto width = images.size(3);
-  auto whole = positions.options();
+  auto index_options = positions.options();
   // Source row and column of each output pixel.
-  auto row = at::arange(height, whole) + positions.narrow(1, 0, 1);
-  auto column = at::arange(width, whole).expand({count, width});
+  auto row = at::arange(height, index_options) + positions.narrow(1, 0, 1);
+  auto column = at::arange(width, index_options).expand({count, width});
   column = at::where(positions.narrow(1, 2, 1) == 1, width - 1 - column, column)
            + positions.narrow(1, 1, 1);
+  // Clamp the coordinates so that one gather can read all pixels. Those outside
+  // the image are then replaced with the padding value.
   auto is_inside = ((row >= 0) & (row < height)).unsqueeze(2)
                    & ((column >= 0) & (column < width)).unsqueeze(1);
   auto pixel = row.clamp(0, height - 1).unsqueeze(2) * width
@@ -80,8 +84,8 @@ const device_samples* device_copies::find(const dataset& samples,
                                           at::ScalarType type,
                                           c10::Device device) {
   std::scoped_lock guard{mutex_};
-  auto found = std::ranges::find_if(copies_, [&](const copy& x) {
-    return x.device == device && x.type == type;
+  auto found = std::ranges::find_if(copies_, [&](const copy& cached) {
+    return cached.device == device && cached.type == type;
   });
   if (found != copies_.end())
     return found->samples.get();

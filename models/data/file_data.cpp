@@ -17,8 +17,9 @@ namespace caps {
 namespace {
 
 /// Returns one value per channel, broadcasting a single value.
-std::vector<double> spread(const std::vector<double>& given,
-                           size_t channel_count, const char* name) {
+std::vector<double> broadcast_to_channels(const std::vector<double>& given,
+                                          size_t channel_count,
+                                          const char* name) {
   if (given.size() == channel_count)
     return given;
   if (given.size() == 1)
@@ -32,30 +33,31 @@ void override_statistics(std::vector<channel_statistics>& result,
                          const file_data_options& options) {
   auto channel_count = result.size();
   if (!options.mean.empty()) {
-    auto given = spread(options.mean, channel_count, "mean");
+    auto given = broadcast_to_channels(options.mean, channel_count, "mean");
     for (size_t c = 0; c < channel_count; ++c)
       result[c].mean = given[c];
   }
   if (!options.deviation.empty()) {
-    auto given = spread(options.deviation, channel_count, "std");
+    auto given = broadcast_to_channels(options.deviation, channel_count, "std");
     for (size_t c = 0; c < channel_count; ++c)
       result[c].deviation = given[c];
   }
 }
 
-std::vector<int64_t> all_rows(const labeled_samples& x) {
-  std::vector<int64_t> result(x.size());
+std::vector<int64_t> all_rows(const labeled_samples& split) {
+  std::vector<int64_t> result(split.size());
   std::iota(result.begin(), result.end(), 0);
   return result;
 }
 
-void check_sizes(const labeled_samples& x) {
-  const auto& numbers = x.samples->numbers();
-  if (static_cast<size_t>(numbers.size()) != x.size())
+void check_sizes(const labeled_samples& split) {
+  const auto& numbers = split.samples->numbers();
+  if (static_cast<size_t>(numbers.size()) != split.size())
     throw data_error(fmt::format("{}: has {} samples, but there are {} labels",
-                                 numbers.origin, numbers.size(), x.size()));
+                                 numbers.origin, numbers.size(), split.size()));
 }
 
+/// Holds out test samples from each client separately.
 split_rows split_each_client(const labeled_samples& samples,
                              double test_fraction, random_stream& stream) {
   client_table clients;
@@ -132,13 +134,13 @@ void check_standardized_range(const std::vector<channel_summary>& split,
                               const std::string& origin) {
   for (size_t c = 0; c < split.size(); ++c) {
     auto [mean, deviation] = transform.statistics[c];
-    for (auto x : {split[c].min, split[c].max})
-      if (!(std::abs(x - mean) / deviation
+    for (auto extreme : {split[c].min, split[c].max})
+      if (!(std::abs(extreme - mean) / deviation
             <= std::numeric_limits<float>::max()))
-        throw data_error(
-          fmt::format("{}: the value {} of feature '{}' overflows float32 when "
-                      "standardized with mean {} and standard deviation {}",
-                      origin, x, feature_names(transform)[c], mean, deviation));
+        throw data_error(fmt::format(
+          "{}: the value {} of feature '{}' overflows float32 when "
+          "standardized with mean {} and standard deviation {}",
+          origin, extreme, feature_names(transform)[c], mean, deviation));
   }
 }
 
@@ -155,10 +157,12 @@ bool distributions_differ(const channel_summary& train,
   return !test.is_constant() && std::max(ratio, 1 / ratio) > 20;
 }
 
-/// Detects a feature that only the test split holds constant, such as a column
-/// of placeholders. A rare feature can be constant by chance, but at least the
-/// fraction (standard deviation / range)^2 of the training values differs from
-/// any constant, which bounds that probability by about 0.001 here.
+/// Detects a feature that varies in the training split but is constant in the
+/// test split, such as a column of placeholders.
+/// A rare feature can be constant by chance. However, at least the fraction
+/// (standard deviation / range)^2 of the training values differs from any
+/// constant. If more than 7 such values are expected in the test split, the
+/// chance of seeing none is below exp(-7), about 0.001.
 bool lacks_variation(const channel_summary& train, const channel_summary& test,
                      size_t test_samples) {
   constexpr double expected_others_min = 7;
@@ -169,6 +173,8 @@ bool lacks_variation(const channel_summary& train, const channel_summary& test,
          > expected_others_min;
 }
 
+/// Warns of features and targets whose test values look unlike the training
+/// values.
 void compare_distributions(raw_data& data, const preprocessing& transform,
                            const std::vector<channel_summary>& train,
                            const std::vector<channel_summary>& test,
@@ -225,8 +231,10 @@ fit_features(raw_data& data, const std::vector<channel_summary>& fitted,
   auto result = std::make_shared<preprocessing>();
   result->divisor = data.train.samples->numbers().type == at::kByte ? 255 : 1;
   result->columns = std::move(data.columns);
-  for (const auto& x : fitted)
-    result->statistics.push_back(x.statistics);
+  for (const auto& channel : fitted)
+    result->statistics.push_back(channel.statistics);
+  // Saved statistics replace the measured ones, and the scenario's replace
+  // both.
   result->reuse_statistics(source.saved.get());
   override_statistics(result->statistics, options);
   return result;
@@ -236,25 +244,28 @@ fit_features(raw_data& data, const std::vector<channel_summary>& fitted,
 
 void file_data_options::describe(option_visitor& visitor) {
   visitor.integer("classes", classes, {.min = 0, .max = classes_max},
-                  "number of classes, for labels 0 to classes - 1; 0: infer "
-                  "it, and renumber labels that do not start at 0");
+                  "number of classes; integer labels must then be 0 to classes "
+                  "- 1. With 0, the number is inferred from the data, and "
+                  "labels that do not start at 0 are renumbered");
   visitor.real(
     "test_fraction", test_fraction, {0, 1, true, true},
     "fraction of samples held out for testing if the data has no test split");
-  visitor.reals(
-    "mean", mean, {},
-    "normalization mean: one value, or one per channel or feature (uint8 is "
-    "first scaled to [0, 1]); empty: computed from the training set");
+  visitor.reals("mean", mean, {},
+                "mean that is subtracted from the inputs: one value, or one "
+                "per channel or feature. uint8 data is first scaled to [0, 1]. "
+                "If empty, it is computed from the training set");
   visitor.reals(
     "std", deviation, positive(),
-    "normalization standard deviation; empty: computed from the training set");
-  visitor.boolean("fit_on_validation", fit_on_validation,
-                  "also fit the normalization, categories and fill values on "
-                  "the validation samples");
+    "standard deviation by which the inputs are divided: one value, or one per "
+    "channel or feature. If empty, it is computed from the training set");
+  visitor.boolean(
+    "fit_on_validation", fit_on_validation,
+    "include the validation samples when computing the normalization, the "
+    "categories and the values that replace missing ones");
 }
 
-bool is_exact_integer(double x) {
-  return x == std::trunc(x) && std::abs(x) < 0x1p53;
+bool is_exact_integer(double value) {
+  return value == std::trunc(value) && std::abs(value) < 0x1p53;
 }
 
 split_rows split_samples(const raw_data& data, const file_data_options& options,
@@ -297,6 +308,7 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   check_sizes(data.train);
   if (data.test)
     check_test_split(data, source.path);
+  // Without test files, both splits are rows of the same array.
   const auto& train = data.train;
   const auto& test = data.test ? *data.test : data.train;
   auto rows = split_samples(data, options, source);
@@ -304,6 +316,8 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   std::vector<std::string> class_names;
   if (!train.labels.empty())
     class_names = fit_classes(data, rows, options.classes, source);
+  // Fit the preprocessing on training rows only, so that no test data leaks
+  // into it.
   auto train_summary = summarize_channels(*train.samples, rows.train);
   auto fitted = rows_to_fit(rows, options, source);
   auto fitted_summary = fitted == rows.train
@@ -313,6 +327,8 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   transform->class_names = std::move(class_names);
   transform->json(source.path); // Fail now if it cannot be saved.
 
+  // Look for data that would train without an error but give misleading
+  // results.
   auto test_summary = summarize_channels(*test.samples, rows.test);
   check_standardized_range(train_summary, *transform, source.path);
   check_standardized_range(test_summary, *transform, source.path);
@@ -321,13 +337,15 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   if (std::ranges::all_of(train_summary, &channel_summary::is_constant))
     data.warnings.push_back(fmt::format(
       "{}: all training samples have the same features", source.path));
+  // Training clients are numbered first, so that their indices are the node
+  // ids.
   client_table clients;
   clients.train = clients.add(clients_of(train, rows.train));
   clients.test = clients.add(clients_of(test, rows.test));
-  auto make = [&](const labeled_samples& x, std::vector<int64_t> indices) {
+  auto make = [&](const labeled_samples& split, std::vector<int64_t> indices) {
     return std::make_shared<file_dataset>(
-      x.samples, std::move(indices), encode_targets(x, transform->class_names),
-      transform->statistics);
+      split.samples, std::move(indices),
+      encode_targets(split, transform->class_names), transform->statistics);
   };
   return {make(train, std::move(rows.train)),
           make(test, std::move(rows.test)),

@@ -23,7 +23,7 @@ struct labeled_samples {
 };
 
 /// Whether a floating-point label stands for exactly one integer.
-bool is_exact_integer(double x);
+bool is_exact_integer(double value);
 
 /// The output of a file reader.
 struct raw_data {

@@ -37,18 +37,19 @@ struct channel_strides {
 
 namespace {
 
-double max_magnitude(const channel_summary& x) {
-  return std::max(std::abs(x.min), std::abs(x.max));
+double max_magnitude(const channel_summary& summary) {
+  return std::max(std::abs(summary.min), std::abs(summary.max));
 }
 
-void extend_range(channel_summary& summary, double x) {
-  summary.min = std::min(summary.min, x);
-  summary.max = std::max(summary.max, x);
+void extend_range(channel_summary& summary, double value) {
+  summary.min = std::min(summary.min, value);
+  summary.max = std::max(summary.max, value);
 }
 
-/// Computes mean and variance in any unit. Values are divided by a power of
-/// two, which is exact and keeps their squares in range, and shifted by the
-/// first value, which avoids cancellation.
+/// Computes mean and variance accurately, however large or small the values
+/// are. Values are divided by a power of two, which is exact and keeps their
+/// squares in range. They are also shifted by the first value, which avoids
+/// cancellation.
 struct scaled_moments {
   double unit = 1;
   double shift = 0;
@@ -56,13 +57,13 @@ struct scaled_moments {
   double sum = 0;
   double squares = 0;
 
-  void add(double x) {
-    x /= unit;
+  void add(double value) {
+    value /= unit;
     if (count == 0)
-      shift = x;
+      shift = value;
     count += 1;
-    sum += x - shift;
-    squares += (x - shift) * (x - shift);
+    sum += value - shift;
+    squares += (value - shift) * (value - shift);
   }
 
   channel_statistics result() const {
@@ -72,11 +73,13 @@ struct scaled_moments {
   }
 };
 
+/// Computes the range, mean and standard deviation of each channel.
 /// @param for_each calls its argument with (channel, value) for every value
 template <class ForEach>
 std::vector<channel_summary> summarize_reals(size_t channel_count,
                                              const ForEach& for_each) {
   std::vector<channel_summary> result(channel_count);
+  // The first pass finds the range, which sets the scale for the second pass.
   for_each(
     [&](size_t c, auto x) { extend_range(result[c], static_cast<double>(x)); });
   std::vector<scaled_moments> moments(channel_count);
@@ -121,31 +124,33 @@ bool channel_summary::is_constant() const {
 
 channel_summary summarize_values(std::span<const double> values) {
   auto for_each = [&](auto&& f) {
-    for (auto x : values)
-      f(0, x);
+    for (auto value : values)
+      f(0, value);
   };
   return summarize_reals(1, for_each).front();
 }
 
 std::vector<channel_summary> summarize_channels(const array_samples& source,
                                                 std::span<const int64_t> rows) {
-  channel_strides walk{source};
-  auto channel_count = static_cast<size_t>(walk.channels);
+  channel_strides strides{source};
+  auto channel_count = static_cast<size_t>(strides.channels);
   auto for_each_number = [&](auto type, auto&& f) {
     for (auto row : rows) {
       auto begin = source.read(row);
-      for (int64_t c = 0; c < walk.channels; ++c)
-        for (int64_t k = 0; k < walk.plane; ++k)
+      for (int64_t c = 0; c < strides.channels; ++c)
+        for (int64_t k = 0; k < strides.plane; ++k)
           f(static_cast<size_t>(c),
-            element_at<decltype(type)>(begin, walk.first(c) + k * walk.step()));
+            element_at<decltype(type)>(begin,
+                                       strides.first(c) + k * strides.step()));
     }
   };
+  // Bytes need only one pass: their histogram gives the range and the moments.
   if (source.numbers().type == at::kByte) {
     std::vector<std::array<int64_t, 256>> counts(channel_count);
     for_each_number(uint8_t{}, [&](size_t c, uint8_t x) { ++counts[c][x]; });
     std::vector<channel_summary> result;
-    for (const auto& x : counts)
-      result.push_back(summarize_bytes(x));
+    for (const auto& histogram : counts)
+      result.push_back(summarize_bytes(histogram));
     return result;
   }
   return with_type_of(source.numbers(), [&](auto type) {
@@ -181,8 +186,8 @@ uint64_t file_dataset::digest() const {
 std::vector<double> file_dataset::black() const {
   std::vector<double> result;
   if (shape_.sample.size() == 3)
-    for (const auto& x : statistics_)
-      result.push_back((0 - x.mean) / x.deviation);
+    for (const auto& channel : statistics_)
+      result.push_back((0 - channel.mean) / channel.deviation);
   return result;
 }
 
@@ -230,42 +235,45 @@ void file_dataset::gather_into(Real* out, std::span<const int64_t> indices,
                                const byte_tables<Real>& tables,
                                const augmentation& augmentation,
                                random_stream* stream) const {
-  channel_strides walk{*source_};
+  channel_strides strides{*source_};
   auto height = shape_.sample.size() == 3 ? shape_.sample[1] : 1;
-  auto width = shape_.sample.size() == 3 ? shape_.sample[2] : walk.plane;
+  auto width = shape_.sample.size() == 3 ? shape_.sample[2] : strides.plane;
+  // Writes one channel. The strides also convert channels-last input to
+  // channels-first.
   auto fill
     = [&](int64_t c, Real black, const crop_flip& crop, const auto& value) {
-        auto first = walk.first(c);
-        auto step = walk.step();
+        auto first = strides.first(c);
+        auto step = strides.step();
         if (augmentation.enabled())
           apply_crop_flip(out, height, width, black, crop, [&](int64_t pixel) {
             return value(first + pixel * step);
           });
         else if (step == 1)
-          for (int64_t k = 0; k < walk.plane; ++k)
+          for (int64_t k = 0; k < strides.plane; ++k)
             out[k] = value(first + k);
         else
-          for (int64_t k = 0; k < walk.plane; ++k)
+          for (int64_t k = 0; k < strides.plane; ++k)
             out[k] = value(first + k * step);
-        out += walk.plane;
+        out += strides.plane;
       };
   for (auto i : indices) {
     auto begin = source_->read(rows_[static_cast<size_t>(i)]);
     auto crop
       = augmentation.enabled() ? draw(augmentation, *stream) : crop_flip{};
+    // Bytes are normalized by table lookup, and other dtypes by arithmetic.
     if (!tables.empty()) {
       auto bytes = reinterpret_cast<const uint8_t*>(begin);
-      for (int64_t c = 0; c < walk.channels; ++c) {
+      for (int64_t c = 0; c < strides.channels; ++c) {
         const auto& table = tables[static_cast<size_t>(c)];
         fill(c, table[0], crop, [&](int64_t k) { return table[bytes[k]]; });
       }
       continue;
     }
     with_type_of(source_->numbers(), [&](auto type) {
-      for (int64_t c = 0; c < walk.channels; ++c) {
+      for (int64_t c = 0; c < strides.channels; ++c) {
         const auto& own = statistics_[static_cast<size_t>(c)];
-        auto normalized = [&](double x) {
-          return static_cast<Real>((x - own.mean) / own.deviation);
+        auto normalized = [&](double raw) {
+          return static_cast<Real>((raw - own.mean) / own.deviation);
         };
         fill(c, normalized(0), crop, [&](int64_t k) {
           return normalized(

@@ -16,14 +16,14 @@ constexpr uint8_t type_byte = 8;
 
 int64_t read_extent(byte_source& source) {
   std::array<uint8_t, 4> raw{};
-  auto at = source.position();
+  auto offset = source.position();
   source.read(raw, "a dimension");
   int64_t result = 0;
   for (auto byte : raw)
     result = result * 256 + byte;
   if (result == 0)
     throw data_error(fmt::format("'{}' is empty: the dimension at byte {} is 0",
-                                 source.path(), at));
+                                 source.path(), offset));
   return result;
 }
 
@@ -50,6 +50,7 @@ idx_content read_idx(const std::string& path, size_t dimensions) {
     size *= extent;
     result.extents.push_back(extent);
   }
+  // Check the header's size against the file before allocating that much.
   source.expect(size, "content");
   result.bytes.resize(static_cast<size_t>(size));
   source.read(result.bytes, "content");

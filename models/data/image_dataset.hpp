@@ -32,12 +32,13 @@ template <class Real>
 using byte_tables = std::vector<std::array<Real, 256>>;
 
 template <class Real>
-byte_tables<Real> byte_values(const std::vector<channel_statistics>& xs) {
-  byte_tables<Real> result(xs.size());
-  for (size_t c = 0; c < xs.size(); ++c)
+byte_tables<Real> byte_values(const std::vector<channel_statistics>& channels) {
+  byte_tables<Real> result(channels.size());
+  for (size_t c = 0; c < channels.size(); ++c)
     for (size_t byte = 0; byte < 256; ++byte)
-      result[c][byte] = static_cast<Real>(
-        (static_cast<double>(byte) / 255 - xs[c].mean) / xs[c].deviation);
+      result[c][byte]
+        = static_cast<Real>((static_cast<double>(byte) / 255 - channels[c].mean)
+                            / channels[c].deviation);
   return result;
 }
 

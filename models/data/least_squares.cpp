@@ -17,10 +17,10 @@ public:
     visitor.integer("rows", rows_, at_least(1), "training samples per group");
     visitor.integer("test_rows", test_rows_, at_least(1),
                     "test samples per group");
-    visitor.integer(
-      "groups", groups_, at_least(1),
-      "consecutive groups of rows, each with its own solution; with as many "
-      "nodes, partition \"contiguous\" assigns one group to each");
+    visitor.integer("groups", groups_, at_least(1),
+                    "number of consecutive groups of rows, each with its own "
+                    "solution. If there are as many nodes as groups, the "
+                    "partition \"contiguous\" gives each node one group");
     visitor.integer("features", features_, at_least(1), "features per sample");
     visitor.real("spread", spread_, non_negative(),
                  "standard deviation of the groups' solutions around the "
@@ -49,8 +49,8 @@ private:
       common.push_back(stream.normal());
     std::vector<double> result;
     for (int64_t g = 0; g < groups_; ++g)
-      for (auto x : common)
-        result.push_back(x + spread_ * stream.normal());
+      for (auto component : common)
+        result.push_back(component + spread_ * stream.normal());
     return result;
   }
 

@@ -1,3 +1,6 @@
+// Lets a dataset form its own training batches, as a Python task does if it has
+// a sampler or reads a stream. A pass is one iteration over a node's data.
+
 #pragma once
 
 #include <algorithm>
@@ -16,20 +19,21 @@ struct batch_list {
   std::vector<int64_t> ends;
 };
 
-/// Returns the mini-batches of a node's pass over `samples`, at least one. A
-/// pure function. A batch of a stream is a single number: its position in the
-/// stream.
+/// Returns the mini-batches, at least one, of a node's pass over `samples`.
+/// Equal arguments must give equal batches. A stream has no sample indices, so
+/// each of its batches is represented by one number: the batch's position in
+/// the stream.
 using batch_source
   = std::function<batch_list(std::span<const int64_t> samples, int64_t pass)>;
 
-/// How a dataset wants its training batches drawn.
+/// Describes how a dataset's training batches are drawn.
 struct loading_options {
-  /// Whether it has its own sampler or batch sampler.
+  /// Whether the dataset has its own sampler or batch sampler.
   bool has_sampler = false;
   /// Whether that sampler also determines the batch sizes.
   bool has_batch_sampler = false;
-  /// If the nodes read streams, the samples per pass of each, or 0 where that
-  /// is unknown. The dataset then has one placeholder sample for each node.
+  /// For streams, each node's samples per pass, or 0 if unknown. The dataset
+  /// then has one placeholder sample per node. Empty for other data.
   std::vector<int64_t> stream_sizes{};
   /// Number of batches to announce in advance, so that they can be prefetched.
   int64_t lookahead = 0;

@@ -30,10 +30,10 @@ const part test_labels{"t10k-labels-idx1-ubyte", {10'000}, 0x80142c1fu};
 
 /// Returns the name variants of a file: with or without ".gz", and with a dot
 /// before "idx" as some extractors write it.
-std::vector<std::string> names_of(const part& x) {
-  auto dotted = x.name;
+std::vector<std::string> names_of(const part& file) {
+  auto dotted = file.name;
   dotted[dotted.rfind("-idx")] = '.';
-  return {x.name + ".gz", x.name, dotted + ".gz", dotted};
+  return {file.name + ".gz", file.name, dotted + ".gz", dotted};
 }
 
 class mnist_factory : public dataset_factory {
@@ -57,6 +57,7 @@ public:
     if (fashion_)
       class_names = {"T-shirt", "Trouser", "Pullover", "Dress", "Coat",
                      "Sandal",  "Shirt",   "Sneaker",  "Bag",   "Ankle boot"};
+    // To skip standardization, pass mean 0 and deviation 1 as saved statistics.
     preprocessing unit_range;
     unit_range.divisor = 255;
     unit_range.statistics.emplace_back();

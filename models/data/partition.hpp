@@ -1,3 +1,6 @@
+// Divides a training set: into training and validation samples, and into one
+// shard per node.
+
 #pragma once
 
 #include "models/data/dataset.hpp"

@@ -17,49 +17,53 @@ namespace {
 
 constexpr int attempts_max = 100;
 
-/// Returns `count` unnormalized Dirichlet proportions.
+/// Returns `count` independent Gamma(alpha) draws. Divided by their sum, they
+/// follow a Dirichlet distribution.
 std::vector<double> draw_proportions(size_t count, double alpha,
                                      random_stream& stream) {
   std::vector<double> result(count);
-  for (auto& x : result)
-    x = stream.gamma(alpha);
+  for (auto& proportion : result)
+    proportion = stream.gamma(alpha);
   // As alpha goes to 0 one part takes everything, and all gammas underflow.
   if (std::accumulate(result.begin(), result.end(), 0.0) <= 0)
     result[stream.below(count)] = 1;
   return result;
 }
 
-/// Zeroes the proportions of the shards that have their share of `total`
-/// samples, unless no positive one would be left.
-void exclude_full_shards(const shards& xs, size_t total,
+/// Sets the proportion to 0 for each shard that already has the mean size,
+/// `total` / nodes. Changes nothing if no positive proportion would remain.
+void exclude_full_shards(const shards& parts, size_t total,
                          std::vector<double>& proportions) {
   auto rest = proportions;
-  for (size_t i = 0; i < xs.size(); ++i)
-    if (xs[i].size() * xs.size() >= total)
+  for (size_t i = 0; i < parts.size(); ++i)
+    if (parts[i].size() * parts.size() >= total)
       rest[i] = 0;
   if (std::ranges::max(rest) > 0)
     proportions = std::move(rest);
 }
 
-size_t smallest(const shards& xs) {
-  auto result = xs.front().size();
-  for (const auto& x : xs)
-    result = std::min(result, x.size());
+size_t smallest(const shards& parts) {
+  auto result = parts.front().size();
+  for (const auto& shard : parts)
+    result = std::min(result, shard.size());
   return result;
 }
 
+/// Base of the Dirichlet partitions. Redraws the partition until every node has
+/// `min_samples`, at most 100 times.
 class skewed_partition : public partition_factory {
 public:
   explicit skewed_partition(const char* scheme, double alpha)
     : scheme_(scheme), alpha_(alpha) {}
 
   void describe(option_visitor& visitor) override {
-    visitor.real(
-      "alpha", alpha_, {.min = 0, .max = 1e12, .min_open = true},
-      "Dirichlet concentration: 0.1 is highly skewed, 100 nearly uniform");
-    visitor.integer(
-      "min_samples", min_samples_, at_least(1),
-      "minimum samples per node; the partition is redrawn until this holds");
+    visitor.real("alpha", alpha_, {.min = 0, .max = 1e12, .min_open = true},
+                 "concentration of the Dirichlet distribution. Smaller values "
+                 "make the nodes' data more different: 0.1 is highly skewed, "
+                 "and 100 is nearly uniform");
+    visitor.integer("min_samples", min_samples_, at_least(1),
+                    "minimum samples per node. The partition is drawn up to "
+                    "100 times until this holds; otherwise the run is refused");
   }
 
   shards make(const partition_request& request,
@@ -112,9 +116,10 @@ public:
 
   void describe(option_visitor& visitor) override {
     skewed_partition::describe(visitor);
-    visitor.boolean("self_balancing", self_balancing_,
-                    "a node that has at least the mean number of samples gets "
-                    "no further classes, as in NIID-Bench");
+    visitor.boolean(
+      "self_balancing", self_balancing_,
+      "evens out the shard sizes, as in NIID-Bench: a node that already has "
+      "the mean number of samples gets no further classes");
   }
 
 protected:

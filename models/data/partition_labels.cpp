@@ -42,13 +42,13 @@ public:
   }
 
 private:
-  static void truncate_to_smallest(shards& xs, random_stream& stream) {
-    auto smallest = xs.front().size();
-    for (const auto& x : xs)
-      smallest = std::min(smallest, x.size());
-    for (auto& x : xs) {
-      stream.shuffle(std::span{x});
-      x.resize(smallest);
+  static void truncate_to_smallest(shards& parts, random_stream& stream) {
+    auto smallest = parts.front().size();
+    for (const auto& shard : parts)
+      smallest = std::min(smallest, shard.size());
+    for (auto& shard : parts) {
+      stream.shuffle(std::span{shard});
+      shard.resize(smallest);
     }
   }
 
@@ -65,11 +65,14 @@ public:
     visitor.integer(
       "classes_per_node", classes_per_node_, at_least(1),
       "classes per node (node_per_classes in the reference code)");
-    visitor.integer("shift", shift_, at_least(0),
-                    "offset between the class windows of consecutive nodes "
-                    "(nshift_of_nodes in the reference code)");
-    visitor.real("lambda", lambda_, between_open(0, 1),
-                 "imbalance when a class is split among nodes; 0: equal parts");
+    visitor.integer(
+      "shift", shift_, at_least(0),
+      "number of classes by which each node's window is shifted from that of "
+      "the previous node (nshift_of_nodes in the reference code)");
+    visitor.real(
+      "lambda", lambda_, between_open(0, 1),
+      "imbalance when several nodes share a class: each gets a part in "
+      "proportion to a random weight between 1 - lambda and 1; 0: equal parts");
   }
 
   shards make(const partition_request& request,

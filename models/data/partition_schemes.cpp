@@ -33,6 +33,8 @@ shards split_by_weights(std::span<const int64_t> samples,
   double sum = 0;
   for (size_t i = 0; i < weights.size(); ++i) {
     sum += weights[i];
+    // Round the cumulative boundaries instead of the sizes, so that every
+    // sample lands in exactly one shard.
     auto cut = static_cast<size_t>(std::round(size * sum / total));
     auto last
       = i + 1 < weights.size() ? std::min(cut, samples.size()) : samples.size();
@@ -73,12 +75,12 @@ void require_classes(const partition_request& request,
                   scheme));
 }
 
-void require_nonempty_shards(const shards& xs, std::string_view scheme) {
-  for (size_t i = 0; i < xs.size(); ++i)
-    if (xs[i].empty())
+void require_nonempty_shards(const shards& parts, std::string_view scheme) {
+  for (size_t i = 0; i < parts.size(); ++i)
+    if (parts[i].empty())
       throw input_error(fmt::format("partition '{}' leaves node {} of {} "
                                     "without a sample",
-                                    scheme, i, xs.size()));
+                                    scheme, i, parts.size()));
 }
 
 } // namespace caps

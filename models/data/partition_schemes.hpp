@@ -42,6 +42,6 @@ void require_samples(const partition_request& request, int64_t parts,
 void require_classes(const partition_request& request, std::string_view scheme);
 
 /// Throws `input_error` if a shard is empty.
-void require_nonempty_shards(const shards& xs, std::string_view scheme);
+void require_nonempty_shards(const shards& parts, std::string_view scheme);
 
 } // namespace caps

@@ -13,9 +13,10 @@ namespace {
 class shards_partition : public partition_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("shards_per_node", shards_per_node_, at_least(1),
-                    "label-sorted shards per node; fewer shards give each node "
-                    "fewer classes");
+    visitor.integer(
+      "shards_per_node", shards_per_node_, at_least(1),
+      "the samples are sorted by label and cut into equal pieces, of which "
+      "each node gets this many. Fewer pieces give each node fewer classes");
   }
 
   shards make(const partition_request& request,
@@ -30,6 +31,7 @@ public:
                     request.nodes, shards_per_node_, request.samples.size()));
     auto parts = request.nodes * shards_per_node_;
     require_samples(request, parts, "shards");
+    // After sorting by label, each consecutive run holds only a few classes.
     std::vector<int64_t> order;
     for (const auto& members : samples_by_class(request))
       order.insert(order.end(), members.begin(), members.end());

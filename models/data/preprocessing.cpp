@@ -15,7 +15,8 @@ bool columns_match(const preprocessing& a, const preprocessing& b) {
   return a.columns.empty() || b.columns.empty() || a.columns == b.columns;
 }
 
-/// Likewise, class indices match any names.
+/// Whether two class lists agree. Plain indices ("0", "1", ...) match any
+/// names.
 bool classes_match(const std::vector<std::string>& a,
                    const std::vector<std::string>& b) {
   auto indices = index_names(std::ssize(a));
@@ -45,13 +46,14 @@ std::string preprocessing::json(const std::string& origin) const {
                         {"std", nlohmann::json::array()},
                         {"class_names", class_names},
                         {"columns", nlohmann::json::array()}};
-  for (const auto& x : statistics) {
-    result["mean"].push_back(x.mean);
-    result["std"].push_back(x.deviation);
+  for (const auto& channel : statistics) {
+    result["mean"].push_back(channel.mean);
+    result["std"].push_back(channel.deviation);
   }
-  for (const auto& x : columns)
-    result["columns"].push_back(
-      {{"name", x.name}, {"categories", x.categories}, {"fill", x.fill}});
+  for (const auto& column : columns)
+    result["columns"].push_back({{"name", column.name},
+                                 {"categories", column.categories},
+                                 {"fill", column.fill}});
   if (vocabulary.size > 0)
     result["vocabulary"] = {{"kind", vocabulary.kind},
                             {"size", vocabulary.size},
@@ -77,21 +79,21 @@ preprocessing preprocessing::parse(const std::string& text,
     object.at("divisor").get_to(result.divisor);
     object.at("class_names").get_to(result.class_names);
     for (size_t i = 0; i < object.at("mean").size(); ++i) {
-      auto& x = result.statistics.emplace_back();
-      object.at("mean").at(i).get_to(x.mean);
-      if (object.at("std").at(i).get_to(x.deviation) <= 0)
+      auto& channel = result.statistics.emplace_back();
+      object.at("mean").at(i).get_to(channel.mean);
+      if (object.at("std").at(i).get_to(channel.deviation) <= 0)
         throw malformed("std must be positive");
     }
     for (const auto& column : object.at("columns")) {
-      auto& x = result.columns.emplace_back();
-      column.at("name").get_to(x.name);
-      column.at("categories").get_to(x.categories);
-      column.at("fill").get_to(x.fill);
+      auto& encoding = result.columns.emplace_back();
+      column.at("name").get_to(encoding.name);
+      column.at("categories").get_to(encoding.categories);
+      column.at("fill").get_to(encoding.fill);
     }
-    if (auto x = object.find("vocabulary"); x != object.end()) {
-      x->at("kind").get_to(result.vocabulary.kind);
-      x->at("size").get_to(result.vocabulary.size);
-      x->at("characters").get_to(result.vocabulary.characters);
+    if (auto tokens = object.find("vocabulary"); tokens != object.end()) {
+      tokens->at("kind").get_to(result.vocabulary.kind);
+      tokens->at("size").get_to(result.vocabulary.size);
+      tokens->at("characters").get_to(result.vocabulary.characters);
     }
     return result;
   } catch (const nlohmann::json::exception& e) {

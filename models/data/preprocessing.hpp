@@ -1,3 +1,6 @@
+// Describes how raw data becomes model input. The description is saved with the
+// weights, so that a later run prepares its data in the same way.
+
 #pragma once
 
 #include <cstdint>

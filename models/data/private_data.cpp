@@ -98,34 +98,35 @@ std::string describe_features(const preprocessing& preprocessing) {
   return names.empty() ? "no columns" : "the columns " + name_list(names, 20);
 }
 
-std::string describe_targets(const preprocessing& x) {
-  return x.class_names.empty() ? "regression targets"
-                               : "the classes " + name_list(x.class_names, 20);
+std::string describe_targets(const preprocessing& transform) {
+  return transform.class_names.empty()
+           ? "regression targets"
+           : "the classes " + name_list(transform.class_names, 20);
 }
 
 /// Explains the first difference; empty if there is none.
 std::string schema_mismatch(const data_schema& expected,
                             const data_schema& found) {
-  const auto& a = expected.transform;
-  const auto& b = found.transform;
-  if (a.columns != b.columns)
-    return fmt::format("has {}, expected {}", describe_features(b),
-                       describe_features(a));
+  const auto& wanted = expected.transform;
+  const auto& actual = found.transform;
+  if (wanted.columns != actual.columns)
+    return fmt::format("has {}, expected {}", describe_features(actual),
+                       describe_features(wanted));
   if (expected.sample != found.sample)
     return fmt::format("has samples of shape {}, expected {}",
                        shape_text(found.sample), shape_text(expected.sample));
-  if (a.class_names != b.class_names)
+  if (wanted.class_names != actual.class_names)
     return fmt::format("has {}, expected {}; every class must occur in the "
                        "test set, data.classes or data.schema",
-                       describe_targets(b), describe_targets(a));
-  if (a.vocabulary != b.vocabulary)
+                       describe_targets(actual), describe_targets(wanted));
+  if (wanted.vocabulary != actual.vocabulary)
     return fmt::format("has a vocabulary of {} {}, expected {} {}",
-                       b.vocabulary.size, b.vocabulary.kind, a.vocabulary.size,
-                       a.vocabulary.kind);
-  if (a.divisor != b.divisor)
+                       actual.vocabulary.size, actual.vocabulary.kind,
+                       wanted.vocabulary.size, wanted.vocabulary.kind);
+  if (wanted.divisor != actual.divisor)
     return "has a different dtype than the run's other data; only uint8 is "
            "divided by 255, so use one dtype";
-  if (a.statistics != b.statistics)
+  if (wanted.statistics != actual.statistics)
     return "is standardized differently than data.schema specifies; remove "
            "data.mean and data.std, or data.schema";
   return {};
@@ -183,16 +184,19 @@ public:
                random_stream* stream) const override {
     std::vector<at::Tensor> inputs;
     std::vector<at::Tensor> targets;
+    // Gather each run of indices from the node that owns it. A training batch
+    // belongs to one node, so it needs no concatenation.
     for (auto i = indices.begin(); i != indices.end();) {
       auto node = node_of(*i);
       std::vector<int64_t> rows;
       for (; i != indices.end() && node_of(*i) == node; ++i)
         rows.push_back(*i - (ends_[node] - sizes_[node]));
-      auto x = part_of(node).samples->gather(rows, dtype, augmentation, stream);
+      auto gathered
+        = part_of(node).samples->gather(rows, dtype, augmentation, stream);
       if (rows.size() == indices.size())
-        return x;
-      inputs.push_back(x.input);
-      targets.push_back(x.target);
+        return gathered;
+      inputs.push_back(gathered.input);
+      targets.push_back(gathered.target);
     }
     return {at::cat(inputs), at::cat(targets)};
   }
@@ -218,18 +222,20 @@ private:
     return result;
   }
 
+  /// Returns a node's data, and loads it on first use. Each node has its own
+  /// lock, so that nodes can load in parallel.
   const part& part_of(size_t node) const {
-    auto& x = parts_.at(node);
-    std::lock_guard lock{x.mutex};
-    if (x.samples != nullptr)
-      return x;
+    auto& slot = parts_.at(node);
+    std::lock_guard lock{slot.mutex};
+    if (slot.samples != nullptr)
+      return slot;
     auto data = read(node);
     std::vector<int64_t> rows(static_cast<size_t>(data.train->size()));
     std::iota(rows.begin(), rows.end(), 0);
-    x.summary = {data.train->digest(), class_histogram(*data.train, rows),
-                 std::move(data.warnings)};
-    x.samples = std::move(data.train);
-    return x;
+    slot.summary = {data.train->digest(), class_histogram(*data.train, rows),
+                    std::move(data.warnings)};
+    slot.samples = std::move(data.train);
+    return slot;
   }
 
   dataset_pair read(size_t node) const {
@@ -258,7 +264,8 @@ private:
   mutable std::vector<part> parts_;
 };
 
-/// Standard normal features or uniform token ids, with targets of 0.
+/// Stands in for private data in `probe_data`: standard normal features or
+/// uniform token ids, with targets of 0.
 class random_dataset final : public dataset {
 public:
   random_dataset(data_shape shape, int64_t size)
@@ -340,6 +347,8 @@ dataset_pair load_private_data(std::shared_ptr<const dataset_factory> reader,
   if (source.path.empty() && options.schema.empty())
     throw input_error("data.node_path: set data.path to a test set, or set "
                       "data.schema, so that all nodes encode their data alike");
+  // All hosts must encode their data alike without seeing each other's samples.
+  // The schema therefore comes from the scenario or from the common test set.
   dataset_pair test;
   if (options.schema.empty())
     test = reader->make_split(source, "test");

@@ -1,3 +1,6 @@
+// Lists the datasets that `caps_runtime download` can fetch, and where they are
+// stored.
+
 #pragma once
 
 #include <filesystem>
@@ -7,6 +10,7 @@
 
 namespace caps {
 
+/// One file of a download.
 struct published_file {
   std::string name;
   /// As `sha256sum` prints it.

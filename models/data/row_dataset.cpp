@@ -12,8 +12,8 @@ namespace caps {
 
 namespace {
 
-std::vector<double> values_of(const at::Tensor& x) {
-  auto plain = x.detach().to(at::kCPU, at::kDouble).contiguous();
+std::vector<double> values_of(const at::Tensor& tensor) {
+  auto plain = tensor.detach().to(at::kCPU, at::kDouble).contiguous();
   auto first = plain.data_ptr<double>();
   return {first, first + plain.numel()};
 }

@@ -32,6 +32,8 @@ sampler::sampler(std::vector<int64_t> shard, const sampler_options& options,
                   : std::min(options.batch_size, samples_per_epoch());
   steps_per_epoch_ = samples_per_epoch() / batch_size_;
   last_batch_size_ = batch_size_;
+  // Leftover samples are dropped, join the last full batch, or form a shorter
+  // one.
   auto remainder = options.drop_last ? 0 : samples_per_epoch() % batch_size_;
   if (remainder == 1 && options.merge_single_sample) {
     ++last_batch_size_;
@@ -51,6 +53,8 @@ std::span<const int64_t> sampler::next() {
   if (source_)
     return next_of_source();
   auto step = step_in_epoch();
+  // The constructor has shuffled the first epoch. Keep the generator's state
+  // from before each shuffle, so that a snapshot can reproduce the order.
   if (at_epoch_start() && steps_ > 0) {
     epoch_stream_ = stream_.save();
     shuffle();
@@ -123,6 +127,8 @@ void sampler::visit_state(state_visitor& visitor) {
 
 void sampler::shuffle() {
   stream_.restore(epoch_stream_);
+  // Start from the shard's order, so that the result does not depend on earlier
+  // epochs.
   order_ = samples_;
   if (batch_size_ < samples_per_epoch())
     stream_.shuffle(std::span{order_});

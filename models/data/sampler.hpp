@@ -28,11 +28,13 @@ struct sampler_options {
 /// Returns the random stream for a node's sampler.
 random_stream shuffle_stream(uint64_t seed, int64_t node);
 
-/// Yields mini-batch indices from a node's shard indefinitely. Each epoch
-/// visits every sample once in a new random order; its last batch may be
-/// smaller. Full-batch epochs are not shuffled, because the order would affect
-/// only rounding. A `batch_source` replaces this order; its epochs may differ
-/// in length, and any function that needs the current one may throw its errors.
+/// Chooses the samples of each training step from a node's shard, without end.
+/// Each epoch visits every sample once in a new random order, and its last
+/// batch may be smaller. An epoch that is a single batch is not shuffled,
+/// because the order would affect only rounding.
+/// If a `batch_source` is given, it forms the batches instead, and epochs may
+/// differ in length. `next` and `steps_per_epoch` may then throw the source's
+/// errors.
 class sampler {
 public:
   /// Throws `input_error` for an empty shard or negative options.

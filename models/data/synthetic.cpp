@@ -50,7 +50,8 @@ public:
     visitor.integer("test", test_, at_least(1), "number of test images");
     visitor.integer("classes", classes_, at_least(1),
                     "number of classes, balanced in size");
-    visitor.integer("channels", channels_, at_least(1), "channels");
+    visitor.integer("channels", channels_, at_least(1),
+                    "number of channels per image");
     visitor.integer("height", height_, at_least(1), "image height in pixels");
     visitor.integer("width", width_, at_least(1), "image width in pixels");
     visitor.real("noise", noise_, between(0, 1e12),
@@ -99,11 +100,13 @@ private:
         for (auto i = pixel; i < result.size(); i += pixels())
           result[i] -= sum / n;
       }
+    // For n centered points, the mean squared pairwise distance is 2 squares /
+    // (n - 1).
     auto squares
       = std::inner_product(result.begin(), result.end(), result.begin(), 0.0);
     auto scale = std::sqrt(2 * std::max(n - 1, 1.0) / squares);
-    for (auto& x : result)
-      x *= scale;
+    for (auto& value : result)
+      value *= scale;
     return result;
   }
 
@@ -113,15 +116,17 @@ private:
     for (int64_t i = 0; i < count; ++i)
       result.labels.push_back(i % classes_);
     stream.shuffle(std::span{result.labels});
+    // Scale signal and noise together, so that the pixels fit into a byte at
+    // any noise.
     auto variance_of_means = 2.0 / static_cast<double>(pixels());
     auto level = contrast / std::sqrt(variance_of_means + noise_ * noise_);
     result.pixels.reserve(static_cast<size_t>(count) * pixels());
     for (auto label : result.labels) {
       auto mean = means.data() + static_cast<size_t>(label) * pixels();
       for (size_t k = 0; k < pixels(); ++k) {
-        auto x = gray + level * (mean[k] + noise_ * stream.normal());
+        auto intensity = gray + level * (mean[k] + noise_ * stream.normal());
         result.pixels.push_back(
-          static_cast<uint8_t>(std::clamp(std::round(x), 0.0, 255.0)));
+          static_cast<uint8_t>(std::clamp(std::round(intensity), 0.0, 255.0)));
       }
     }
     return result;

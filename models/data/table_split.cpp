@@ -16,7 +16,8 @@ namespace caps {
 
 namespace {
 
-/// 8 GiB. One-hot encoding an identifier column takes quadratic memory.
+/// Limit on the values of one encoded column: 8 GiB of doubles. One-hot
+/// encoding a column of identifiers would take memory quadratic in the rows.
 constexpr size_t one_hot_cells_max = size_t{1} << 30;
 
 bool is_among(const std::vector<std::string>& names, std::string_view name) {
@@ -39,8 +40,8 @@ std::optional<T> parse_field(std::string_view text) {
   return result;
 }
 
-size_t feature_count(const column_encoding& x) {
-  return std::max<size_t>(1, x.categories.size());
+size_t feature_count(const column_encoding& encoding) {
+  return std::max<size_t>(1, encoding.categories.size());
 }
 
 } // namespace
@@ -51,24 +52,29 @@ void table_options::describe(option_visitor& visitor) {
                "spaces and tabs");
   visitor.choice("decimal", decimal, {".", ","}, "the decimal separator");
   visitor.boolean("header", header,
-                  "the first line holds the column names; otherwise they are "
-                  "\"0\", \"1\", ...");
+                  "whether the first line holds the column names. If false, "
+                  "the columns are named \"0\", \"1\", ...");
   visitor.text("label", label,
-               "the label column; empty for the last one that is not dropped");
+               "name of the label column. If empty, it is the last column that "
+               "is neither dropped nor the client id");
   visitor.text("client_id", client_id,
-               "the column of client ids, which is not a feature; each client "
-               "becomes a node; empty: [partition] applies");
+               "name of the column that assigns each row to a client. Each "
+               "client becomes a node, and the column is not a feature. If "
+               "empty, [partition] divides the data");
   visitor.boolean("regression", regression,
-                  "labels are regression targets, not classes");
+                  "treat the labels as regression targets instead of classes");
   visitor.texts("drop_columns", drop_columns, "columns to ignore");
   visitor.texts("categorical", categorical,
                 "feature columns to one-hot encode");
-  visitor.choice("missing", missing, {"error", "drop", "mean", "median"},
-                 "policy for missing values: refuse the file, drop the row, or "
-                 "impute from the training split (a missing category is then "
-                 "a category, and rows without a label are dropped)");
-  visitor.texts("missing_values", missing_values,
-                "fields that count as missing, besides empty ones");
+  visitor.choice(
+    "missing", missing, {"error", "drop", "mean", "median"},
+    "how missing values are handled. error: refuse the file. drop: drop the "
+    "row. mean, median: fill in that statistic of the training split. With "
+    "mean or median, a missing category becomes a category of its own, and "
+    "rows without a label are dropped");
+  visitor.texts(
+    "missing_values", missing_values,
+    "texts that stand for a missing value. An empty field always does");
 }
 
 void table_options::check() const {
@@ -108,6 +114,7 @@ table_split::table_split(const std::string& path, const table_options& options,
   }
 }
 
+/// Chooses the label and the feature columns of a training file.
 void table_split::select_columns() {
   std::set<size_t> dropped;
   for (const auto& name : options_.drop_columns)
@@ -135,6 +142,7 @@ void table_split::select_columns() {
         name));
 }
 
+/// Finds the training file's columns in this test file, by name.
 void table_split::match_columns(const table_split& train) {
   const auto& expected = train.table_.columns();
   auto mismatch = [&](const std::string& name) {
@@ -161,6 +169,7 @@ void table_split::match_columns(const table_split& train) {
 }
 
 void table_split::select_rows() {
+  // A label cannot be imputed, so every policy requires it.
   std::vector<size_t> required{label_};
   if (options_.missing == "error" || options_.missing == "drop")
     required.insert(required.end(), features_.begin(), features_.end());
@@ -200,6 +209,8 @@ void table_split::warn_if_header_is_data() const {
   if (!options_.header
       || (names == index_names(std::ssize(names)) && !may_be_data))
     return;
+  // The first line is suspect if its label also occurs in a row, or if all of
+  // its feature names are numbers or missing values.
   auto is_label_value
     = [&](size_t row) { return value(row, label_) == names[label_]; };
   auto is_feature_value = [&](size_t c) {
@@ -212,6 +223,8 @@ void table_split::warn_if_header_is_data() const {
          "is, set data.header = false");
 }
 
+/// Warns of columns of strictly rising or falling integers. If the file is
+/// sorted by class, such a row index reveals the label.
 void table_split::warn_of_identifiers() const {
   constexpr size_t rows_min = 10;
   if (rows_.size() < rows_min || features_.size() < 2)
@@ -233,15 +246,17 @@ void table_split::warn_of_identifiers() const {
 }
 
 /// Two stray quotes in a column are valid CSV, but turn the rows between them
-/// into one field. Unlike free text, it has a row's delimiters for each
-/// newline.
+/// into one field. Such a field has exactly one row's delimiters per newline.
+/// If any multiline field has another count, the file holds free text and gets
+/// no warning.
 void table_split::warn_of_stray_quotes() const {
   auto width = table_.columns().size();
   std::optional<size_t> first;
   for (size_t row = 0; row < table_.rows(); ++row)
     for (size_t c = 0; c < width; ++c) {
-      auto count = [&](char x) {
-        return static_cast<size_t>(std::ranges::count(table_.field(row, c), x));
+      auto count = [&](char character) {
+        return static_cast<size_t>(
+          std::ranges::count(table_.field(row, c), character));
       };
       auto newlines = count('\n');
       if (newlines == 0)
@@ -277,32 +292,32 @@ std::optional<double> table_split::parse_real(std::string_view text) const {
 
 double table_split::number(size_t row, size_t column) const {
   auto text = value(row, column);
-  auto x = parse_real(text);
-  if (x && std::isfinite(*x))
-    return *x;
+  auto parsed = parse_real(text);
+  if (parsed && std::isfinite(*parsed))
+    return *parsed;
   if (text == "True" || text == "TRUE" || text == "true")
     return 1;
   if (text == "False" || text == "FALSE" || text == "false")
     return 0;
-  auto hint = x                  ? "data.missing_values"
+  auto hint = parsed             ? "data.missing_values"
               : column == label_ ? "data.label and data.decimal"
                                  : "data.categorical, data.drop_columns, "
                                    "data.missing_values and data.decimal";
   table_.fail(row, column,
               fmt::format("expected a {}number, found '{}'; see {}",
-                          x ? "finite " : "", text, hint));
+                          parsed ? "finite " : "", text, hint));
 }
 
 int64_t table_split::integer_label(size_t row) const {
   if (auto exact = parse_field<int64_t>(value(row, label_)))
     return *exact;
-  auto x = number(row, label_);
-  if (!is_exact_integer(x))
+  auto parsed = number(row, label_);
+  if (!is_exact_integer(parsed))
     table_.fail(row, label_,
                 fmt::format("expected a class, found {}; for regression set "
                             "data.regression = true",
                             value(row, label_)));
-  return static_cast<int64_t>(x);
+  return static_cast<int64_t>(parsed);
 }
 
 bool table_split::is_categorical(size_t column) const {
@@ -344,28 +359,29 @@ labeled_samples table_split::read_labels(bool as_integers) const {
 
 double table_split::fill_value(size_t column,
                                const std::vector<int64_t>& samples) const {
-  std::vector<double> xs;
+  std::vector<double> present;
   for (auto i : samples)
     if (auto row = rows_[static_cast<size_t>(i)]; !value(row, column).empty())
-      xs.push_back(number(row, column));
-  if (xs.empty())
+      present.push_back(number(row, column));
+  if (present.empty())
     throw data_error(
       fmt::format("{}: column '{}' has no values in the training "
                   "split; add it to data.drop_columns",
                   table_.path(), table_.columns()[column]));
   if (options_.missing != "median")
-    return summarize_values(xs).statistics.mean;
-  std::ranges::sort(xs);
-  return std::midpoint(xs[(xs.size() - 1) / 2], xs[xs.size() / 2]);
+    return summarize_values(present).statistics.mean;
+  std::ranges::sort(present);
+  return std::midpoint(present[(present.size() - 1) / 2],
+                       present[present.size() / 2]);
 }
 
 std::vector<column_encoding>
 table_split::fit(const std::vector<int64_t>& samples) const {
   std::vector<column_encoding> result;
   for (auto c : features_) {
-    auto& x = result.emplace_back(column_encoding{table_.columns()[c]});
+    auto& encoding = result.emplace_back(column_encoding{table_.columns()[c]});
     if (!is_categorical(c)) {
-      x.fill = fill_value(c, samples);
+      encoding.fill = fill_value(c, samples);
       continue;
     }
     std::set<std::string> seen;
@@ -374,8 +390,8 @@ table_split::fit(const std::vector<int64_t>& samples) const {
     if (seen.size() > one_hot_cells_max / rows_.size())
       throw input_error(fmt::format("data.categorical: '{}' has too many "
                                     "categories ({}) for one-hot encoding",
-                                    x.name, seen.size()));
-    x.categories.assign(seen.begin(), seen.end());
+                                    encoding.name, seen.size()));
+    encoding.categories.assign(seen.begin(), seen.end());
   }
   return result;
 }
@@ -383,10 +399,10 @@ table_split::fit(const std::vector<int64_t>& samples) const {
 bool table_split::fits(const std::vector<column_encoding>& columns) const {
   return columns.size() == features_.size()
          && std::ranges::all_of(features_, [&](size_t c) {
-              auto x = std::ranges::find(columns, table_.columns()[c],
-                                         &column_encoding::name);
-              return x != columns.end()
-                     && x->categories.empty() != is_categorical(c);
+              auto encoding = std::ranges::find(columns, table_.columns()[c],
+                                                &column_encoding::name);
+              return encoding != columns.end()
+                     && encoding->categories.empty() != is_categorical(c);
             });
 }
 
@@ -427,8 +443,8 @@ void table_split::encode_one_hot(const column_encoding& encoding, double* out,
 std::shared_ptr<const array_samples>
 table_split::encode(const std::vector<column_encoding>& columns) const {
   size_t width = 0;
-  for (const auto& x : columns)
-    width += feature_count(x);
+  for (const auto& column : columns)
+    width += feature_count(column);
   auto matrix = std::make_shared<std::vector<double>>(rows_.size() * width);
   auto out = matrix->data();
   for (const auto& column : columns) {

@@ -22,6 +22,7 @@ namespace {
 constexpr int64_t vocabulary_size_max = 1 << 24;
 constexpr double text_test_fraction = 0.1;
 
+/// The tokenized files of a text dataset.
 struct corpus {
   /// The training tokens, then the test tokens if they are separate.
   std::vector<token_sequence> splits;
@@ -69,18 +70,18 @@ void warn_of_skipped_files(const std::string& path,
 }
 
 /// Reports test files that seem to have another alphabet or tokenizer.
-void warn_of_unseen_tokens(const corpus& x,
+void warn_of_unseen_tokens(const corpus& content,
                            std::vector<std::string>& warnings) {
-  const auto& train = x.splits.front();
-  const auto& test = x.splits.back();
-  std::vector<bool> seen(static_cast<size_t>(x.vocabulary.size));
+  const auto& train = content.splits.front();
+  const auto& test = content.splits.back();
+  std::vector<bool> seen(static_cast<size_t>(content.vocabulary.size));
   for (int64_t i = 0, count = train.size(); i < count; ++i)
     seen[static_cast<size_t>(train[i])] = true;
   int64_t unseen = 0;
   for (int64_t i = 0, count = test.size(); i < count; ++i)
     unseen += !seen[static_cast<size_t>(test[i])];
   // A small corpus lacks many of the rare tokens of a subword vocabulary.
-  auto tolerated = x.vocabulary.kind == "ids" ? test.size() / 5 : 0;
+  auto tolerated = content.vocabulary.kind == "ids" ? test.size() / 5 : 0;
   if (unseen > tolerated)
     warnings.push_back(
       fmt::format("{}: {} of {} tokens do not occur in the training split",
@@ -108,6 +109,7 @@ int64_t largest_token_id(const token_sequence& tokens, int64_t limit) {
   return result;
 }
 
+/// Tokenizes UTF-8 files character by character.
 /// @param characters the vocabulary; empty to take it from the files
 corpus character_corpus(const std::vector<std::string>& files,
                         std::vector<std::string> characters) {
@@ -119,7 +121,8 @@ corpus character_corpus(const std::vector<std::string>& files,
   return result;
 }
 
-/// @param size of the vocabulary; 0 to take it from the files
+/// Reads files of bytes or token ids.
+/// @param size the size of the vocabulary; 0 to take it from the files
 corpus binary_corpus(const std::vector<std::string>& files,
                      const std::string& format, int64_t size) {
   corpus result{{}, {format == "bytes" ? "bytes" : "ids", size, {}}};
@@ -135,18 +138,19 @@ corpus binary_corpus(const std::vector<std::string>& files,
 class text_factory : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.choice(
-      "format", format_,
-      {"auto", "characters", "bytes", "uint16", "uint32", "npy"},
-      "tokens are UTF-8 characters, bytes, or ids in a raw little-endian or "
-      "NumPy "
-      "file; auto: uint16 for .bin, npy for .npy, otherwise characters");
+    visitor.choice("format", format_,
+                   {"auto", "characters", "bytes", "uint16", "uint32", "npy"},
+                   "how the file is read as tokens. characters: UTF-8 text. "
+                   "bytes: one token per byte. uint16, uint32: raw "
+                   "little-endian token ids. npy: a NumPy array of ids. auto: "
+                   "uint16 for .bin, npy for .npy, otherwise characters");
     visitor.integer("context_length", context_length_,
                     {.min = 1, .max = 1 << 16}, "tokens per sample");
-    visitor.integer("vocabulary_size", vocabulary_size_,
-                    {.min = 0, .max = vocabulary_size_max},
-                    "number of ids of a token file; 0: as saved in "
-                    "model.init_from, or the largest id plus 1");
+    visitor.integer(
+      "vocabulary_size", vocabulary_size_,
+      {.min = 0, .max = vocabulary_size_max},
+      "number of different ids in a token file. With 0, it is taken from "
+      "model.init_from, or else is the largest id plus 1");
     visitor.real("test_fraction", test_fraction_, {0, 1, true, true},
                  "fraction at the end of the text that is held out if there is "
                  "no test file");
@@ -193,6 +197,7 @@ private:
   corpus read(const std::vector<std::string>& files,
               const data_source& source) const {
     auto format = format_ == "auto" ? corpus_format(files[0]) : format_;
+    // Loaded weights fix the meaning of each id, so reuse their vocabulary.
     auto saved = source.saved ? source.saved->vocabulary : token_vocabulary{};
     if (format != "characters" && format != "bytes")
       return binary_corpus(

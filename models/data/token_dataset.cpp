@@ -21,6 +21,8 @@ batch token_dataset::gather(std::span<const int64_t> indices, at::ScalarType,
                             random_stream*) const {
   if (augmentation.enabled())
     throw input_error("crop and flip require images, but the samples are text");
+  // A window has one extra token, because the targets are the inputs shifted by
+  // one.
   auto windows = at::empty({std::ssize(indices), length_ + 1}, at::kLong);
   auto out = windows.data_ptr<int64_t>();
   for (auto i : indices) {

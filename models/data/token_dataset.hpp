@@ -31,7 +31,7 @@ public:
                const augmentation& transform,
                random_stream* stream) const override;
 
-  /// Ids are widened batch by batch, which keeps the corpus off the device.
+  /// False, so that the corpus is not cached on a device as int64 ids.
   bool is_decoded() const override { return false; }
 
   uint64_t digest() const override { return digest_; }

@@ -1,3 +1,6 @@
+// Reads the arrays of NumPy and safetensors files for datasets, without copying
+// them where possible.
+
 #pragma once
 
 #include <c10/core/ScalarType.h>

@@ -30,10 +30,10 @@ constexpr std::string_view npy_magic{"\x93NUMPY"};
 /// Returns the header text that follows `key`.
 std::string_view value_of(std::string_view header, std::string_view key,
                           const std::string& origin) {
-  auto at = header.find(fmt::format("'{}':", key));
-  if (at == std::string_view::npos)
+  auto position = header.find(fmt::format("'{}':", key));
+  if (position == std::string_view::npos)
     fail_npy(origin, fmt::format("the header is missing '{}'", key));
-  header.remove_prefix(at + key.size() + 3);
+  header.remove_prefix(position + key.size() + 3);
   auto first = header.find_first_not_of(' ');
   header.remove_prefix(std::min(first, header.size()));
   return header;
@@ -53,10 +53,10 @@ void convert_npy(file_array& array) {
 }
 
 /// Keeps uint64 values as int64 if they all fit.
-void convert_uint64(file_array& x) {
-  for (int64_t i = 0, count = x.numel(); i < count; ++i)
-    if (element_at<int64_t>(x.bytes.data(), i) < 0)
-      return convert_npy<uint64_t, double>(x);
+void convert_uint64(file_array& array) {
+  for (int64_t i = 0, count = array.numel(); i < count; ++i)
+    if (element_at<int64_t>(array.bytes.data(), i) < 0)
+      return convert_npy<uint64_t, double>(array);
 }
 
 struct npy_dtype {
@@ -88,6 +88,8 @@ void reorder_npy(file_array& array, size_t element_size, bool fortran_order,
                  bool big_endian) {
   auto bytes = std::make_shared<std::vector<std::byte>>(array.bytes.size());
   auto out = bytes->data();
+  // Fortran order has the same coordinates with the axes' significance
+  // reversed.
   auto fortran_index = [&](size_t c_index) {
     size_t result = 0;
     for (auto axis = array.shape.rbegin(); axis != array.shape.rend(); ++axis) {
@@ -192,6 +194,7 @@ file_array parse_npy(std::span<const std::byte> content, std::string origin,
   auto big_endian = descr.starts_with("'>");
   auto fortran_order
     = value_of(header, "fortran_order", origin).starts_with("True");
+  // Later reads are unchecked, so the shape must match the data exactly.
   auto size = size_of(result.shape, dtype.size);
   if (!size || *size != text.size() - begin)
     fail_npy(origin,

@@ -26,6 +26,8 @@ uLong crc32_of(std::span<const std::byte> bytes) {
   return crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size());
 }
 
+/// Lists the arrays of an .npz file. Each returned loader keeps the archive
+/// open.
 class npz_reader : public std::enable_shared_from_this<npz_reader> {
 public:
   explicit npz_reader(const std::string& path)
@@ -79,6 +81,8 @@ private:
       throw corrupt();
     if (info.compression_method != 0)
       return inflate_member(origin, info);
+    // An uncompressed member can be used straight from the mapped file. Open it
+    // only to learn its position.
     int method = 0;
     if (unzOpenCurrentFile2(archive_, &method, nullptr, 1) != UNZ_OK)
       throw corrupt();
@@ -95,6 +99,7 @@ private:
 
   file_array inflate_member(const std::string& origin,
                             const unz_file_info64& info) {
+    // Refuse a corrupt size before allocating that much.
     if (info.uncompressed_size / deflate_ratio_max > info.compressed_size)
       throw data_error(
         fmt::format("{}: is corrupt: impossible uncompressed size of {} bytes",

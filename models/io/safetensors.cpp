@@ -34,16 +34,16 @@ std::span<const std::byte> bytes_of(std::string_view text) {
   return std::as_bytes(std::span{text.data(), text.size()});
 }
 
-std::span<std::byte> bytes_of(at::Tensor& x) {
-  return {static_cast<std::byte*>(x.data_ptr()), x.nbytes()};
+std::span<std::byte> bytes_of(at::Tensor& tensor) {
+  return {static_cast<std::byte*>(tensor.data_ptr()), tensor.nbytes()};
 }
 
 /// The checksum of a header, its own digits counted as zeros.
 uint64_t header_checksum(std::string text) {
-  auto at = text.find(checksum_prefix);
-  if (at != std::string::npos)
-    text.replace(at + checksum_prefix.size(), checksum_digits, checksum_digits,
-                 '0');
+  auto position = text.find(checksum_prefix);
+  if (position != std::string::npos)
+    text.replace(position + checksum_prefix.size(), checksum_digits,
+                 checksum_digits, '0');
   return checksum(bytes_of(text));
 }
 
@@ -118,8 +118,8 @@ public:
 
   uint64_t size() const override {
     uint64_t result = 0;
-    for (auto x : pieces_)
-      result += x.size();
+    for (auto piece : pieces_)
+      result += piece.size();
     return result;
   }
 
@@ -178,6 +178,7 @@ private:
       throw data_error(fmt::format(
         "{}: the file ends at byte {}, within the {}-byte header length", name_,
         size, header_length_bytes));
+    // Bound the header's length before allocating memory for it.
     std::array<std::byte, header_length_bytes> prefix{};
     read(prefix);
     uint64_t length = 0;
@@ -215,6 +216,8 @@ private:
                                    "corrupt: its checksum is {}, expected {}",
                                    name_, header_length_bytes, data_start_ - 1,
                                    found, digits.substr(0, checksum_digits)));
+    // The checksums belong to the file format, so callers do not see them as
+    // metadata.
     expected_ = digits.substr(checksum_digits);
     header_.metadata.erase(i);
   }
@@ -260,14 +263,16 @@ private:
 };
 
 /// Returns contiguous host tensors, sorted by descending element size.
-std::vector<named_tensor> in_file_order(const std::vector<named_tensor>& xs) {
+std::vector<named_tensor>
+in_file_order(const std::vector<named_tensor>& tensors) {
   std::vector<named_tensor> result;
   std::set<std::string_view> names;
-  for (const auto& x : xs) {
-    if (!names.insert(x.name).second || x.name == "__metadata__")
+  for (const auto& tensor : tensors) {
+    if (!names.insert(tensor.name).second || tensor.name == "__metadata__")
       throw input_error(fmt::format(
-        "a tensor file cannot hold two tensors named '{}'", x.name));
-    result.push_back({x.name, x.value.detach().to(at::kCPU).contiguous()});
+        "a tensor file cannot hold two tensors named '{}'", tensor.name));
+    result.push_back(
+      {tensor.name, tensor.value.detach().to(at::kCPU).contiguous()});
   }
   std::stable_sort(result.begin(), result.end(),
                    [](const named_tensor& a, const named_tensor& b) {
@@ -281,18 +286,20 @@ std::string checked_header(std::vector<named_tensor>& tensors,
                            std::map<std::string, std::string> metadata) {
   safetensors_header header;
   block_checksums blocks;
-  int64_t at = 0;
+  int64_t offset = 0;
   for (auto& [name, value] : tensors) {
-    auto end = at + static_cast<int64_t>(value.nbytes());
+    auto end = offset + static_cast<int64_t>(value.nbytes());
     header.tensors.push_back(
-      {name, value.scalar_type(), value.sizes().vec(), at, end});
+      {name, value.scalar_type(), value.sizes().vec(), offset, end});
     blocks.update(bytes_of(value));
-    at = end;
+    offset = end;
   }
   blocks.finish();
+  // The header contains its own checksum. Hash it with zeros in that place,
+  // then fill in the digits.
   std::string digits(checksum_digits, '0');
-  for (auto x : blocks.values())
-    digits += checksum_text(x);
+  for (auto block_checksum : blocks.values())
+    digits += checksum_text(block_checksum);
   metadata[checksum_key] = digits;
   header.metadata = std::move(metadata);
   auto text = format_header(header);
@@ -313,14 +320,14 @@ void format(const tensor_file& contents, const std::string& name, B begin,
       "cannot write {}: its header would have {} bytes, but the limit is {}",
       name, header.size(), header_text_bytes_max));
   auto size = header_length_bytes + header.size();
-  for (const auto& x : tensors)
-    size += x.value.nbytes();
+  for (const auto& tensor : tensors)
+    size += tensor.value.nbytes();
   begin(size);
   auto length = static_cast<uint64_t>(header.size());
   write(std::as_bytes(std::span{&length, 1}));
   write(bytes_of(header));
-  for (auto& x : tensors)
-    write(bytes_of(x.value));
+  for (auto& tensor : tensors)
+    write(bytes_of(tensor.value));
 }
 
 tensor_file read_all(reader in) {

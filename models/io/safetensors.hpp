@@ -1,3 +1,6 @@
+// Reads and writes safetensors files, the format of checkpoints and of saved
+// state.
+
 #pragma once
 
 #include "messages/base/atomic_file.hpp"

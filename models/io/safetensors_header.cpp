@@ -66,8 +66,8 @@ public:
       fail_expected(header_length_bytes + rest, "the end of the header");
     check_offsets(data_bytes);
     safetensors_header result;
-    for (auto& x : slots_)
-      result.tensors.push_back(std::move(x.slot));
+    for (auto& located : slots_)
+      result.tensors.push_back(std::move(located.slot));
     result.metadata = std::move(metadata_);
     return result;
   }
@@ -83,6 +83,8 @@ public:
     if (!keys_.back().insert(name).second)
       fail(offset, fmt::format("duplicate key '{}'", name));
     key_ = name;
+    // A top-level key names a tensor or the metadata. A nested key determines
+    // which kind of value must follow.
     if (keys_.size() == 1) {
       expected_ = value_kind::object;
       in_metadata_ = name == metadata_key;
@@ -226,24 +228,27 @@ private:
     check_size(slot, offset);
   }
 
-  void check_size(const tensor_slot& x, size_t offset) const {
+  void check_size(const tensor_slot& slot, size_t offset) const {
     // Check before each multiplication to avoid overflow, even for empty
     // tensors.
-    auto size = x.end - x.begin;
-    auto empty = std::find(x.shape.begin(), x.shape.end(), 0) != x.shape.end();
+    auto size = slot.end - slot.begin;
+    auto empty
+      = std::find(slot.shape.begin(), slot.shape.end(), 0) != slot.shape.end();
     auto limit = empty ? std::numeric_limits<int64_t>::max() : size;
-    auto bytes = static_cast<int64_t>(c10::elementSize(x.dtype));
+    auto bytes = static_cast<int64_t>(c10::elementSize(slot.dtype));
     auto fits = bytes <= limit;
-    for (auto extent : x.shape) {
+    for (auto extent : slot.shape) {
       extent = std::max<int64_t>(extent, 1);
       fits = fits && extent <= limit / bytes;
       bytes = fits ? bytes * extent : bytes;
     }
     if (!fits || size != (empty ? 0 : bytes))
-      fail(offset, fmt::format("'{}' is {} {} but has {} bytes", x.name,
-                               dtype_name(x.dtype), shape_text(x.shape), size));
+      fail(offset,
+           fmt::format("'{}' is {} {} but has {} bytes", slot.name,
+                       dtype_name(slot.dtype), shape_text(slot.shape), size));
   }
 
+  /// Checks that the tensors cover the data exactly, without gaps or overlaps.
   void check_offsets(uint64_t data_bytes) {
     std::stable_sort(slots_.begin(), slots_.end(),
                      [](const auto& a, const auto& b) {
@@ -290,16 +295,16 @@ private:
 
 } // namespace
 
-std::string format_header(const safetensors_header& x) {
+std::string format_header(const safetensors_header& header) {
   std::string text = "{";
-  if (!x.metadata.empty()) {
+  if (!header.metadata.empty()) {
     text += json_string(metadata_key) + ":{";
-    for (const auto& [key, value] : x.metadata)
+    for (const auto& [key, value] : header.metadata)
       text += json_string(key) + ':' + json_string(value) + ',';
     text.back() = '}';
     text += ',';
   }
-  for (const auto& slot : x.tensors) {
+  for (const auto& slot : header.tensors) {
     text += json_string(slot.name);
     text += fmt::format(R"(:{{"dtype":"{}","shape":[{}],)",
                         dtype_name(slot.dtype), fmt::join(slot.shape, ","));
@@ -318,9 +323,9 @@ safetensors_header parse_header(std::string_view text, const std::string& file,
 }
 
 std::string_view dtype_name(at::ScalarType dtype) {
-  for (const auto& x : dtypes)
-    if (x.dtype == dtype)
-      return x.name;
+  for (const auto& entry : dtypes)
+    if (entry.dtype == dtype)
+      return entry.name;
   throw input_error(fmt::format("safetensors files do not support dtype {}",
                                 c10::toString(dtype)));
 }

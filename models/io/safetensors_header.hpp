@@ -40,7 +40,7 @@ inline constexpr size_t header_length_bytes = 8;
 inline constexpr uint64_t header_text_bytes_max = 100'000'000;
 
 /// Returns the header's JSON, padded to a multiple of eight bytes.
-std::string format_header(const safetensors_header& x);
+std::string format_header(const safetensors_header& header);
 
 /// Parses a header that is followed by `data_bytes` of tensor data.
 /// @throws data_error naming `file` and the offset for invalid JSON, unknown or

@@ -23,12 +23,14 @@ namespace {
 /// Metadata key of the names of undefined tensors, one per line.
 constexpr const char* undefined_key = "caps.undefined";
 
-/// Followed by the name of a tensor that `looks_like_list`.
+/// Lists and bytes are stored as 1-D int64 or uint8 tensors. A real tensor of
+/// that form is marked by a metadata key with this prefix and its name.
 constexpr const char* tensor_key_prefix = "caps.tensor.";
 
-bool looks_like_list(const at::Tensor& x) {
-  return x.dim() == 1
-         && (x.scalar_type() == at::kByte || x.scalar_type() == at::kLong);
+bool looks_like_list(const at::Tensor& value) {
+  return value.dim() == 1
+         && (value.scalar_type() == at::kByte
+             || value.scalar_type() == at::kLong);
 }
 
 template <class T>
@@ -39,10 +41,10 @@ at::Tensor vector_tensor(const T* data, size_t size, at::ScalarType dtype) {
   return result;
 }
 
-/// "F32 [3, 2]".
-std::string kind_text(const at::Tensor& x) {
-  return fmt::format("{} {}", dtype_name(x.scalar_type()),
-                     shape_text(x.sizes().vec()));
+/// Formats a tensor's dtype and shape, as in "F32 [3, 2]".
+std::string kind_text(const at::Tensor& value) {
+  return fmt::format("{} {}", dtype_name(value.scalar_type()),
+                     shape_text(value.sizes().vec()));
 }
 
 } // namespace
@@ -108,8 +110,8 @@ bool is_list_or_bytes(const tensor_file& state, const std::string& name,
 state_reader::state_reader(tensor_file contents, std::string origin,
                            c10::Device device)
   : origin_(std::move(origin)), device_(device) {
-  for (auto& x : contents.tensors)
-    tensors_.emplace(std::move(x.name), std::move(x.value));
+  for (auto& entry : contents.tensors)
+    tensors_.emplace(std::move(entry.name), std::move(entry.value));
   std::string_view names = contents.metadata[undefined_key];
   while (!names.empty()) {
     auto end = std::min(names.find('\n'), names.size());
@@ -140,15 +142,15 @@ void state_reader::real(std::string_view name, double& value) {
 }
 
 void state_reader::bytes(std::string_view name, std::string& value) {
-  auto x = take(full(name), at::kByte, 1);
-  value.assign(static_cast<const char*>(x.data_ptr()), x.nbytes());
+  auto saved = take(full(name), at::kByte, 1);
+  value.assign(static_cast<const char*>(saved.data_ptr()), saved.nbytes());
 }
 
 void state_reader::integers(std::string_view name,
                             std::vector<int64_t>& value) {
-  auto x = take(full(name), at::kLong, 1);
-  auto first = x.data_ptr<int64_t>();
-  value.assign(first, first + x.numel());
+  auto saved = take(full(name), at::kLong, 1);
+  auto first = saved.data_ptr<int64_t>();
+  value.assign(first, first + saved.numel());
 }
 
 bool state_reader::holds_component(std::string_view name) const {
@@ -166,13 +168,14 @@ void state_reader::finish() const {
 
 at::Tensor state_reader::take(const std::string& name, at::ScalarType dtype,
                               int64_t dimensions) {
-  auto x = take(name);
-  if (!x.defined() || x.scalar_type() != dtype || x.dim() != dimensions)
+  auto saved = take(name);
+  if (!saved.defined() || saved.scalar_type() != dtype
+      || saved.dim() != dimensions)
     throw input_error(fmt::format(
       "{} stores '{}' as {}, expected {} with {} dimensions", origin_, name,
-      x.defined() ? kind_text(x) : "an undefined tensor", dtype_name(dtype),
-      dimensions));
-  return x;
+      saved.defined() ? kind_text(saved) : "an undefined tensor",
+      dtype_name(dtype), dimensions));
+  return saved;
 }
 
 at::Tensor state_reader::take(const std::string& name) {
@@ -201,6 +204,8 @@ void visit_named_values(state_visitor& visitor, std::string_view name,
     return;
   std::map<std::string, double> visited;
   visit_added(visitor, name, [&] {
+    // The names are unknown before restoring, so they cannot be field names.
+    // Store them as one quoted text beside the list of values.
     std::stringstream names;
     std::vector<double> numbers;
     for (const auto& [key, number] : values) {

@@ -7,8 +7,9 @@
 
 #include <memory>
 
-// Optimizers and compressors, including those of plugins, report their size by
-// running on small tensors and saving their state.
+// Helpers for measuring how much state an optimizer or compressor keeps: run it
+// on a small tensor, save its state, and count the elements. This also works
+// for plugins, which need not declare a size.
 
 namespace caps {
 
@@ -23,12 +24,12 @@ inline at::Tensor probe_vector(const parameter_layout& layout) {
   return at::linspace(1, 2, layout.numel(), at::kFloat);
 }
 
-/// Returns the size of the state of `x` that has the dtype of `like`, relative
-/// to `like`.
+/// Returns the size of the state of `component`, in multiples of the size of
+/// `like`. Only tensors with the dtype of `like` count.
 template <class Component>
-double vectors_in(Component& x, const at::Tensor& like) {
+double vectors_in(Component& component, const at::Tensor& like) {
   state_writer writer;
-  x.visit_state(writer);
+  component.visit_state(writer);
   int64_t numel = 0;
   for (const auto& [name, value] : writer.contents().tensors)
     if (value.dtype() == like.dtype())

@@ -33,11 +33,11 @@ void for_each_view(const parameter_layout& layout, const at::Tensor& weights,
 void compare_names(const std::vector<std::string>& missing,
                    const std::vector<std::string>& surplus,
                    const std::string& origin) {
-  auto list = [](const std::vector<std::string>& xs) {
+  auto list = [](const std::vector<std::string>& names) {
     constexpr size_t shown_max = 4;
-    auto count = static_cast<std::ptrdiff_t>(std::min(xs.size(), shown_max));
-    std::vector<std::string> shown{xs.begin(), xs.begin() + count};
-    auto more = xs.size() - shown.size();
+    auto count = static_cast<std::ptrdiff_t>(std::min(names.size(), shown_max));
+    std::vector<std::string> shown{names.begin(), names.begin() + count};
+    auto more = names.size() - shown.size();
     return join(shown) + (more > 0 ? fmt::format(" and {} more", more) : "");
   };
   if (!missing.empty())
@@ -95,10 +95,11 @@ void import_weights(const parameter_layout& layout, const tensor_file& contents,
                     const std::string& origin, const at::Tensor& weights,
                     const at::Tensor& buffers) {
   tensors_by_name found;
-  for (const auto& x : contents.tensors)
-    if (!x.name.ends_with(".num_batches_tracked"))
-      found.emplace(x.name, &x.value);
+  for (const auto& tensor : contents.tensors)
+    if (!tensor.name.ends_with(".num_batches_tracked"))
+      found.emplace(tensor.name, &tensor.value);
   resolve_aliases(layout, origin, found);
+  // Check every tensor before copying any, so that a bad file changes nothing.
   std::vector<std::pair<at::Tensor, const at::Tensor*>> copies;
   std::vector<std::string> missing;
   for_each_view(

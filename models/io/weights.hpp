@@ -1,3 +1,5 @@
+// Converts between a node's flat vectors and a PyTorch state dictionary.
+
 #pragma once
 
 #include "models/io/safetensors.hpp"

@@ -6,31 +6,33 @@
 
 namespace caps {
 
-flat_view::flat_view(const at::Tensor& x) : tensor_(&x), device_(at::kCPU) {
-  if (!x.defined())
+flat_view::flat_view(const at::Tensor& source)
+  : tensor_(&source), device_(at::kCPU) {
+  if (!source.defined())
     throw error("an update got an undefined tensor");
-  if (x.dim() != 1 || !x.is_contiguous())
+  if (source.dim() != 1 || !source.is_contiguous())
     throw error(fmt::format("an update requires a flat contiguous tensor, got "
                             "{} dimensions and {} elements",
-                            x.dim(), x.numel()));
-  numel_ = x.numel();
-  dtype_ = x.scalar_type();
-  device_ = x.device();
+                            source.dim(), source.numel()));
+  numel_ = source.numel();
+  dtype_ = source.scalar_type();
+  device_ = source.device();
   if (device_.is_cpu())
-    elements_ = x.data_ptr();
+    elements_ = source.data_ptr();
 }
 
 namespace fused {
 
 void refuse(element_range range, const flat_view& first, const flat_view* begin,
             const flat_view* end) {
-  auto text = [](const flat_view& x) {
-    return fmt::format("{} elements of {} on {}", x.numel(),
-                       c10::toString(x.tensor().scalar_type()),
-                       x.tensor().device().str());
+  auto text = [](const flat_view& view) {
+    return fmt::format("{} elements of {} on {}", view.numel(),
+                       c10::toString(view.tensor().scalar_type()),
+                       view.tensor().device().str());
   };
-  auto other = std::find_if(
-    begin, end, [&](const flat_view& x) { return !first.is_compatible(x); });
+  auto other = std::find_if(begin, end, [&](const flat_view& view) {
+    return !first.is_compatible(view);
+  });
   auto last = range.offset + range.numel;
   if (range.offset < 0 || range.numel < 0 || last > first.numel()
       || other == end)

@@ -26,9 +26,9 @@ namespace caps {
 /// must outlive the view.
 class flat_view {
 public:
-  /// Throws `error` unless `x` is 1-D and contiguous.
+  /// Throws `error` unless `source` is 1-D and contiguous.
   /// NOLINTNEXTLINE(google-explicit-constructor): a view of the tensor.
-  flat_view(const at::Tensor& x);
+  flat_view(const at::Tensor& source);
 
   int64_t numel() const noexcept { return numel_; }
   const at::Tensor& tensor() const noexcept { return *tensor_; }
@@ -85,16 +85,16 @@ inline void check(element_range range, const flat_view& first,
                   const flat_view* begin, const flat_view* end) {
   auto fits = range.offset >= 0 && range.numel >= 0
               && range.offset + range.numel <= first.numel();
-  for (auto x = begin; x != end; ++x)
-    fits = fits && first.is_compatible(*x);
+  for (auto view = begin; view != end; ++view)
+    fits = fits && first.is_compatible(*view);
   if (!fits)
     refuse(range, first, begin, end);
 }
 
 /// Bumps the tensor's version counter like an in-place operation, so that
 /// autograd and LARS detect the change.
-inline void mark_written(const flat_view& x) {
-  x.tensor().unsafeGetTensorImpl()->bump_version();
+inline void mark_written(const flat_view& view) {
+  view.tensor().unsafeGetTensorImpl()->bump_version();
 }
 
 /// Returns each view's data pointer, advanced by `offset`.
@@ -103,8 +103,8 @@ std::array<T*, N> elements_from(int64_t offset,
                                 const std::array<flat_view, N>& views) {
   std::array<T*, N> result{};
   std::transform(
-    views.begin(), views.end(), result.begin(), [=](const flat_view& x) {
-      return x.template elements<std::remove_const_t<T>>() + offset;
+    views.begin(), views.end(), result.begin(), [=](const flat_view& view) {
+      return view.template elements<std::remove_const_t<T>>() + offset;
     });
   return result;
 }
@@ -143,7 +143,9 @@ void run_elements(element_range range, const std::array<flat_view, Outs>& outs,
   auto run = [&](element_range part) {
     loop(part, element_rule<T>(part, outs, ins, rule));
   };
-  // Large models have single precision, and each variant costs build time.
+  // Large vectors bypass the cache in their aligned middle part. This is
+  // compiled only for float, because large models use it and each variant costs
+  // build time.
   if constexpr (std::is_same_v<T, float>) {
     if (is_long<T>(outs[0].numel(), range)) {
       auto head = unaligned_head(range);
@@ -159,12 +161,12 @@ void run_elements(element_range range, const std::array<flat_view, Outs>& outs,
     }
   }
   run(range);
-  for (const auto& x : outs)
-    mark_written(x);
+  for (const auto& view : outs)
+    mark_written(view);
 }
 
-inline at::Tensor part_of(const flat_view& x, element_range range) {
-  return x.tensor().narrow(0, range.offset, range.numel);
+inline at::Tensor part_of(const flat_view& view, element_range range) {
+  return view.tensor().narrow(0, range.offset, range.numel);
 }
 
 /// Copies each of a rule's results to `range` of its output.
@@ -258,6 +260,7 @@ void counting_pass(std::span<const element_range> ranges,
                    const std::array<flat_view, Outs>& outs,
                    const std::array<flat_view, Ins>& ins, const Rule& rule,
                    Take take) {
+  // Check the bounds once, for a range that spans all the others.
   element_range whole;
   for (const auto& range : ranges) {
     whole.offset = std::min(whole.offset, range.offset);
@@ -270,8 +273,8 @@ void counting_pass(std::span<const element_range> ranges,
   auto run_elements = [&]<class T>(T) {
     fused::count<T>(ranges, fused::counting_rule<T>(outs, ins, rule, out, in),
                     take);
-    for (const auto& x : outs)
-      fused::mark_written(x);
+    for (const auto& view : outs)
+      fused::mark_written(view);
   };
   if (ins[0].template elements<float>() != nullptr)
     run_elements(float{});
@@ -298,6 +301,8 @@ template <class Body>
 void for_each_block(const flat_view& like, element_range whole, Body body) {
   auto end = whole.offset + whole.numel;
   auto last = end;
+  // The first block includes the unaligned head, so that all others start
+  // aligned.
   if (like.element_wise())
     last = std::min(end, whole.offset + fused::unaligned_head(whole)
                            + fused_block_numel);

@@ -50,6 +50,8 @@ void linear_sum(element_range range, const flat_view& target,
   sum_at_once(range, target, terms.first(first));
   terms = terms.subspan(first);
   while (!terms.empty()) {
+    // The partial sum takes the first place, which leaves three for new terms.
+    // The copies of terms[0] are placeholders: a term has no default value.
     std::array<linear_term, terms_at_once> group{linear_term{1, target},
                                                  terms[0], terms[0], terms[0]};
     auto count = std::min(terms.size(), terms_at_once - 1);
@@ -63,6 +65,8 @@ void linear_sum(const flat_view& target, std::span<const linear_term> terms) {
   element_range whole{0, target.numel()};
   if (terms.size() <= terms_at_once)
     return linear_sum(whole, target, terms);
+  // More terms need several passes. Going block by block keeps the target in
+  // the cache.
   for_each_block(target, whole, [&](element_range block) {
     linear_sum(block, target, terms);
   });

@@ -1,3 +1,6 @@
+// Rounds values to 16-bit precision without changing their type, so that a
+// fused pass can compute what a receiver would decode.
+
 #pragma once
 
 #include "models/kernels/rule_values.hpp"

@@ -56,20 +56,22 @@ template <class T>
 double norm_of(const T* start, element_range range) {
   auto head = fused::unaligned_head(range);
   auto quarter = quarter_of(range);
-  auto x = start + range.offset + head;
+  auto aligned = start + range.offset + head;
   auto n = range.numel - head;
   std::array<lane_sums, 4> sums{};
-  block_squares<T>::add_rest(x - head, head, sums[0]);
+  block_squares<T>::add_rest(aligned - head, head, sums[0]);
   int64_t i = 0;
-  // While all four quarters have a whole block left.
+  // Interleave the four quarters while each has a whole block left.
   for (; 3 * quarter + i + fused_block_numel <= n; i += fused_block_numel)
-    add_squares(std::array{x + i, x + quarter + i, x + 2 * quarter + i,
-                           x + 3 * quarter + i},
+    add_squares(std::array{aligned + i, aligned + quarter + i,
+                           aligned + 2 * quarter + i,
+                           aligned + 3 * quarter + i},
                 fused_block_numel, sums.data());
+  // The last quarter may be shorter, so finish the blocks one at a time.
   for (; i < quarter; i += fused_block_numel)
     for (int64_t k = 0; k < 4; ++k)
       if (auto left = n - k * quarter - i; left > 0)
-        add_squares(std::array{x + k * quarter + i},
+        add_squares(std::array{aligned + k * quarter + i},
                     std::min(left, fused_block_numel),
                     &sums[static_cast<size_t>(k)]);
   return root_of(sums);
@@ -77,27 +79,28 @@ double norm_of(const T* start, element_range range) {
 
 } // namespace
 
-double norm(const flat_view& x, element_range range) {
-  fused::check(range, x, nullptr, nullptr);
-  if (auto p = x.elements<float>())
+double norm(const flat_view& input, element_range range) {
+  fused::check(range, input, nullptr, nullptr);
+  if (auto p = input.elements<float>())
     return norm_of(p, range);
-  if (auto p = x.elements<double>())
+  if (auto p = input.elements<double>())
     return norm_of(p, range);
-  return norms(x, {&range, 1}).front();
+  return norms(input, {&range, 1}).front();
 }
 
-std::vector<double> norms(const flat_view& x,
+std::vector<double> norms(const flat_view& input,
                           std::span<const element_range> ranges) {
   std::vector<double> result(ranges.size());
-  if (x.element_wise() || ranges.empty()) {
-    std::ranges::transform(ranges, result.begin(),
-                           [&](element_range range) { return norm(x, range); });
+  if (input.element_wise() || ranges.empty()) {
+    std::ranges::transform(ranges, result.begin(), [&](element_range range) {
+      return norm(input, range);
+    });
     return result;
   }
   std::vector<at::Tensor> parts;
   for (const auto& range : ranges) {
-    fused::check(range, x, nullptr, nullptr);
-    parts.push_back(fused::part_of(x, range));
+    fused::check(range, input, nullptr, nullptr);
+    parts.push_back(fused::part_of(input, range));
     // Half precision is too coarse for the sum.
     if (parts.back().scalar_type() != at::kDouble)
       parts.back() = parts.back().to(at::kFloat);

@@ -1,3 +1,6 @@
+// Euclidean norms with a fixed summation order, so that their bits do not
+// depend on the CPU's instruction set.
+
 #pragma once
 
 #include "models/kernels/fused_pass.hpp"
@@ -9,14 +12,15 @@
 
 namespace caps {
 
-/// Returns the Euclidean norm of `x` over `range`. The summation order depends
-/// only on the range; sums use the element type within blocks and double across
-/// blocks. Propagates NaN, and is infinite if the squares overflow.
-double norm(const flat_view& x, element_range range);
+/// Returns the Euclidean norm of `input` over `range`. The summation order
+/// depends only on the range; sums use the element type within blocks and
+/// double across blocks. Propagates NaN, and is infinite if the squares
+/// overflow.
+double norm(const flat_view& input, element_range range);
 
 /// Returns the norms of several ranges, with at most one device
 /// synchronization.
-std::vector<double> norms(const flat_view& x,
+std::vector<double> norms(const flat_view& input,
                           std::span<const element_range> ranges);
 
 namespace detail {
@@ -81,8 +85,8 @@ public:
       run<float>(block, outs, ins, rule);
     else
       run<double>(block, outs, ins, rule);
-    for (const auto& x : outs)
-      fused::mark_written(x);
+    for (const auto& view : outs)
+      fused::mark_written(view);
   }
 
   double result() const;
@@ -91,6 +95,9 @@ private:
   template <class T, size_t Outs, size_t Ins, class Rule>
   void run(element_range block, const std::array<flat_view, Outs>& outs,
            const std::array<flat_view, Ins>& ins, const Rule& rule) {
+    // Follow the summation order of `norm`: one set of sums per quarter of the
+    // range, and within a block the unaligned head, the full strides, then the
+    // rest.
     auto head = fused::unaligned_head(block);
     auto quarter = (block.offset + head - first_) / quarter_;
     auto& sums = sums_[static_cast<size_t>(quarter)];

@@ -68,8 +68,8 @@ public:
   streaming_pass(const std::array<T*, Outs>& out,
                  const std::array<const T*, Ins>& in, MakeBody make_body)
     : out_(out), in_(in), make_body_(make_body) {
-    std::ranges::transform(out, non_temporal_.begin(), [&](const T* x) {
-      return std::ranges::find(in, x) == in.end();
+    std::ranges::transform(out, non_temporal_.begin(), [&](const T* output) {
+      return std::ranges::find(in, output) == in.end();
     });
   }
 
@@ -87,13 +87,16 @@ public:
 private:
   template <instruction_set set>
   void run_chunk(int64_t first) const {
+    // Compute write-only outputs into a small buffer, from which whole cache
+    // lines are streamed out. Outputs that were just read are in the cache, and
+    // are written directly.
     alignas(line_bytes) std::array<std::array<T, staged_numel>, Outs> results;
     auto out = out_;
     auto in = in_;
     for (size_t k = 0; k < Outs; ++k)
       out[k] = non_temporal_[k] ? results[k].data() : out_[k] + first;
-    for (auto& x : in)
-      x += first;
+    for (auto& input : in)
+      input += first;
     auto body = make_body_(out, in);
     CAPS_INDEPENDENT_ITERATIONS
     for (int64_t i = 0; i < staged_numel; ++i)
@@ -122,8 +125,8 @@ int64_t run_streaming_pass([[maybe_unused]] int64_t numel,
                            [[maybe_unused]] const std::array<const T*, Ins>& in,
                            [[maybe_unused]] MakeBody make_body) {
 #ifdef __x86_64__
-  auto at_line = [](const T* x) {
-    return reinterpret_cast<uintptr_t>(x) % line_bytes == 0;
+  auto at_line = [](const T* output) {
+    return reinterpret_cast<uintptr_t>(output) % line_bytes == 0;
   };
   auto set = best_instruction_set();
   if (set != instruction_set::base && std::ranges::all_of(out, at_line)) {

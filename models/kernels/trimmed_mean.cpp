@@ -49,11 +49,13 @@ public:
     }
   }
 
+  /// Returns the trimmed mean of coordinate `k`, after `sort`.
   /// @param fallback the result if no value of the coordinate is finite
   T trimmed_mean(size_t k, int64_t trim, T fallback) const {
     int64_t count = finite_[k];
     if (count == 0)
       return fallback;
+    // Keep at least the middle one or two values, which gives the median.
     auto first = std::min(trim, (count - 1) / 2);
     auto sum = 0.0;
     for (auto row = first; row < count - first; ++row)

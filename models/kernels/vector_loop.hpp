@@ -114,6 +114,7 @@ void count(std::span<const element_range> ranges, Body body, Take take) {
       auto first = ranges[k].offset;
       auto end = first + ranges[k].numel;
       while (first < end) {
+        // Count block by block, so that the narrow counter cannot overflow.
         auto last = std::min(end, first + fused_block_numel);
         counter part = 0;
         CAPS_INDEPENDENT_ITERATIONS
@@ -129,15 +130,17 @@ void count(std::span<const element_range> ranges, Body body, Take take) {
 
 } // namespace fused
 
-/// Prefetches the memory two pages ahead of the elements [first, end) of `x`,
-/// because hardware prefetchers stop at page boundaries. Measured to save 10 to
-/// 20% in compute-heavy passes. Prefetching past the end is harmless.
+/// Prefetches the memory two pages ahead of the elements [first, end) of
+/// `values`, because hardware prefetchers stop at page boundaries. Measured to
+/// save 10 to 20% in compute-heavy passes. Prefetching past the end is
+/// harmless.
 template <class T>
-void read_ahead(const T* x, int64_t first, int64_t end) {
+void read_ahead(const T* values, int64_t first, int64_t end) {
   constexpr ptrdiff_t line_bytes = 64;
   constexpr ptrdiff_t distance_bytes = 8192;
-  auto last = reinterpret_cast<const char*>(x + end) + distance_bytes;
-  for (auto line = reinterpret_cast<const char*>(x + first) + distance_bytes;
+  auto last = reinterpret_cast<const char*>(values + end) + distance_bytes;
+  for (auto line
+       = reinterpret_cast<const char*>(values + first) + distance_bytes;
        line < last; line += line_bytes)
     __builtin_prefetch(line);
 }

@@ -10,8 +10,8 @@ void assemble(std::span<const vector_slice> parts, flat_buffer& whole) {
     return;
   }
   whole.renew([&](const at::Tensor& next) {
-    for (const auto& x : parts)
-      next.narrow(0, x.range.offset, x.range.numel).copy_(x.values);
+    for (const auto& part : parts)
+      next.narrow(0, part.range.offset, part.range.numel).copy_(part.values);
   });
 }
 

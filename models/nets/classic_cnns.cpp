@@ -24,43 +24,44 @@ void lenet5_options::describe(option_visitor& visitor) {
 std::shared_ptr<const net> make_lenet5(const data_shape& data,
                                        const lenet5_options& options) {
   constexpr int64_t field = 32;
-  net_builder b{"lenet5", data};
-  b.expect_images(options.padding ? 12 : 16);
+  net_builder builder{"lenet5", data};
+  builder.expect_images(options.padding ? 12 : 16);
   auto is_small = std::min(data.sample[1], data.sample[2]) < field;
   auto padding = options.padding && is_small ? 2 : 0;
-  b.conv("conv1", {.filters = 6, .kernel = {.size = 5, .padding = padding}});
-  b.relu().max_pool({.size = 2, .stride = 2});
-  b.conv("conv2", {.filters = 16, .kernel = {.size = 5}});
-  b.relu().max_pool({.size = 2, .stride = 2});
-  b.flatten();
-  b.linear("fc1", 120).relu();
-  b.linear("fc2", 84).relu();
-  b.linear("fc3", data.classes);
-  return b.finish();
+  builder.conv("conv1",
+               {.filters = 6, .kernel = {.size = 5, .padding = padding}});
+  builder.relu().max_pool({.size = 2, .stride = 2});
+  builder.conv("conv2", {.filters = 16, .kernel = {.size = 5}});
+  builder.relu().max_pool({.size = 2, .stride = 2});
+  builder.flatten();
+  builder.linear("fc1", 120).relu();
+  builder.linear("fc2", 84).relu();
+  builder.linear("fc3", data.classes);
+  return builder.finish();
 }
 
 std::shared_ptr<const net> make_cnn1(const data_shape& data) {
-  net_builder b{"cnn1", data};
-  b.expect_images(6);
-  b.conv("conv1", {.filters = 32, .kernel = {.size = 3}}).relu();
-  b.conv("conv2", {.filters = 64, .kernel = {.size = 3}}).relu();
-  b.max_pool(pool_2x2).dropout(features_drop_rate).flatten();
-  b.linear("fc1", 128).relu().dropout(hidden_drop_rate);
-  b.linear("fc2", data.classes);
-  return b.finish();
+  net_builder builder{"cnn1", data};
+  builder.expect_images(6);
+  builder.conv("conv1", {.filters = 32, .kernel = {.size = 3}}).relu();
+  builder.conv("conv2", {.filters = 64, .kernel = {.size = 3}}).relu();
+  builder.max_pool(pool_2x2).dropout(features_drop_rate).flatten();
+  builder.linear("fc1", 128).relu().dropout(hidden_drop_rate);
+  builder.linear("fc2", data.classes);
+  return builder.finish();
 }
 
 std::shared_ptr<const net> make_cnn2(const data_shape& data) {
-  net_builder b{"cnn2", data};
-  b.expect_images(4);
-  b.conv("conv1", {.filters = 32, .kernel = {.size = 3, .padding = 1}});
-  b.relu().max_pool(pool_2x2);
-  b.conv("conv2", {.filters = 64, .kernel = {.size = 3, .padding = 1}});
-  b.relu().max_pool(pool_2x2);
-  b.dropout(features_drop_rate).flatten();
-  b.linear("fc1", 512).relu().dropout(hidden_drop_rate);
-  b.linear("fc2", data.classes);
-  return b.finish();
+  net_builder builder{"cnn2", data};
+  builder.expect_images(4);
+  builder.conv("conv1", {.filters = 32, .kernel = {.size = 3, .padding = 1}});
+  builder.relu().max_pool(pool_2x2);
+  builder.conv("conv2", {.filters = 64, .kernel = {.size = 3, .padding = 1}});
+  builder.relu().max_pool(pool_2x2);
+  builder.dropout(features_drop_rate).flatten();
+  builder.linear("fc1", 512).relu().dropout(hidden_drop_rate);
+  builder.linear("fc2", data.classes);
+  return builder.finish();
 }
 
 void alexnet_options::describe(option_visitor& visitor) {
@@ -70,26 +71,26 @@ void alexnet_options::describe(option_visitor& visitor) {
 
 std::shared_ptr<const net> make_alexnet(const data_shape& data,
                                         const alexnet_options& options) {
-  net_builder b{"alexnet", data};
-  b.expect_images(15);
+  net_builder builder{"alexnet", data};
+  builder.expect_images(15);
   // Indices follow `nn.Sequential`, which also counts ReLU and pooling.
   auto conv = [&](const char* name, int64_t filters, int64_t stride = 1) {
-    b.conv(name, {.filters = filters,
-                  .kernel = {.size = 3, .stride = stride, .padding = 1}});
-    b.relu();
+    builder.conv(name, {.filters = filters,
+                        .kernel = {.size = 3, .stride = stride, .padding = 1}});
+    builder.relu();
   };
   conv("features.0", 64, 2);
-  b.max_pool(pool_2x2);
+  builder.max_pool(pool_2x2);
   conv("features.3", 192);
-  b.max_pool(pool_2x2);
+  builder.max_pool(pool_2x2);
   conv("features.6", 384);
   conv("features.8", 256);
   conv("features.10", 256);
-  b.max_pool(pool_2x2).flatten();
-  b.dropout(options.dropout).linear("classifier.1", hidden_units).relu();
-  b.dropout(options.dropout).linear("classifier.4", hidden_units).relu();
-  b.linear("classifier.6", data.classes);
-  return b.finish();
+  builder.max_pool(pool_2x2).flatten();
+  builder.dropout(options.dropout).linear("classifier.1", hidden_units).relu();
+  builder.dropout(options.dropout).linear("classifier.4", hidden_units).relu();
+  builder.linear("classifier.6", data.classes);
+  return builder.finish();
 }
 
 } // namespace caps

@@ -1,3 +1,5 @@
+// The built-in small convolutional networks: LeNet-5, CNN1, CNN2 and AlexNet.
+
 #pragma once
 
 #include "messages/base/options.hpp"

@@ -20,6 +20,8 @@ namespace {
 
 constexpr double gpt_initial_std = 0.02;
 
+/// Causal self-attention followed by a two-layer perceptron. Each has a layer
+/// normalization before it and a residual connection around it.
 class transformer_block {
 public:
   transformer_block(parameter_layout& layout, const std::string& name,
@@ -107,6 +109,8 @@ void set_gpt_initialization(parameter_layout& layout, int64_t layers) {
 
 int64_t gpt_multiply_adds(const data_shape& data, const gpt_options& options) {
   auto length = data.sample[0];
+  // Per token and block: 4 width^2 for the attention's projections and 8
+  // width^2 for the perceptron, plus the attention's scores and weighted sum.
   auto projections = 12 * options.width * options.width;
   auto attention = 2 * length * options.width;
   return length
@@ -138,10 +142,12 @@ public:
     const auto& tokens = pass.parameters[tokens_];
     auto positions = pass.parameters[positions_].narrow(0, 0, length);
     auto x = dropout_(pass, at::embedding(tokens, input).add(positions));
+    // Negative infinity above the diagonal hides later tokens from the softmax.
     auto causal_mask
       = at::full({length, length}, -infinity, x.options()).triu(1);
     for (const auto& block : blocks_)
       x = block(pass, x, causal_mask);
+    // The output layer shares its weight with the token embedding.
     return at::linear(norm_(pass, x), tokens);
   }
 

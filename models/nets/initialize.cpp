@@ -15,22 +15,22 @@ namespace {
 /// LibTorch's layers, whose Kaiming initialization with a = sqrt(5) has the
 /// bound 1/sqrt(fan_in).
 void draw(const parameter_entry& entry, initialization scheme,
-          const at::Generator& generator, at::Tensor& x) {
+          const at::Generator& generator, at::Tensor& values) {
   if (entry.initial_std) {
-    x.normal_(0, *entry.initial_std, generator);
+    values.normal_(0, *entry.initial_std, generator);
     return;
   }
   auto fan_in = static_cast<double>(entry.fan_in);
   auto role = entry.default_role;
   auto is_he = scheme == initialization::he;
   if (role == parameter_role::norm_weight)
-    x.fill_(1);
+    values.fill_(1);
   else if (role == parameter_role::norm_bias || (is_he && !is_weight(role)))
-    x.zero_();
+    values.zero_();
   else if (is_he)
-    x.normal_(0, std::sqrt(2 / fan_in), generator);
+    values.normal_(0, std::sqrt(2 / fan_in), generator);
   else
-    x.uniform_(-1 / std::sqrt(fan_in), 1 / std::sqrt(fan_in), generator);
+    values.uniform_(-1 / std::sqrt(fan_in), 1 / std::sqrt(fan_in), generator);
 }
 
 } // namespace
@@ -41,6 +41,7 @@ void initialize(const parameter_layout& layout, initialization scheme,
   if (!generator.defined()) // LibTorch would use its global generator
     throw error("cannot initialize parameters without a random generator");
   at::NoGradGuard no_grad;
+  // Draw in host memory, so that the values do not depend on the device.
   auto host = [](const at::Tensor& like) {
     return like.is_cpu()
              ? like

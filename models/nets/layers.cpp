@@ -29,19 +29,20 @@ constexpr double norm_momentum = 0.1;
 constexpr bool with_cudnn = false;
 
 /// Computes `at::conv2d` as a matrix product with the image patches (im2col).
-at::Tensor im2col_conv2d(const at::Tensor& x, const at::Tensor& weight,
+at::Tensor im2col_conv2d(const at::Tensor& input, const at::Tensor& weight,
                          const at::Tensor& bias, const window& kernel) {
   auto [size, stride, padding] = kernel;
   // This is faster than the operator's own padding.
-  auto padded = at::constant_pad_nd(x, {padding, padding, padding, padding});
+  auto padded
+    = at::constant_pad_nd(input, {padding, padding, padding, padding});
   return at::thnn_conv2d(padded, weight, {size, size}, bias, {stride, stride},
                          {0, 0});
 }
 
 } // namespace
 
-std::string to_text(const image_shape& x) {
-  return fmt::format("{} x {} x {}", x.channels, x.height, x.width);
+std::string to_text(const image_shape& shape) {
+  return fmt::format("{} x {} x {}", shape.channels, shape.height, shape.width);
 }
 
 int64_t window::positions(int64_t extent) const noexcept {
@@ -59,8 +60,8 @@ linear::linear(parameter_layout& layout, const std::string& name,
 }
 
 at::Tensor linear::operator()(const forward_pass& pass,
-                              const at::Tensor& x) const {
-  return at::linear(x, pass.parameters[weight_],
+                              const at::Tensor& input) const {
+  return at::linear(input, pass.parameters[weight_],
                     bias_ ? pass.parameters[*bias_] : at::Tensor{});
 }
 
@@ -79,14 +80,14 @@ conv2d::conv2d(parameter_layout& layout, const std::string& name,
     multiply_adds_(out_.numel() * in.channels * kernel_.size * kernel_.size) {}
 
 at::Tensor conv2d::operator()(const forward_pass& pass,
-                              const at::Tensor& x) const {
+                              const at::Tensor& input) const {
   const auto& weight = pass.parameters[weight_];
   auto bias = has_bias_ ? pass.parameters[bias_] : at::Tensor{};
   // oneDNN's backward pass pads a single channel to eight, which makes training
   // this layer up to 2.4 times slower. Its forward pass alone is faster.
-  if (pass.training && x.size(1) == 1 && !x.is_cuda())
-    return im2col_conv2d(x, weight, bias, kernel_);
-  return at::conv2d(x, weight, bias, {kernel_.stride, kernel_.stride},
+  if (pass.training && input.size(1) == 1 && !input.is_cuda())
+    return im2col_conv2d(input, weight, bias, kernel_);
+  return at::conv2d(input, weight, bias, {kernel_.stride, kernel_.stride},
                     {kernel_.padding, kernel_.padding});
 }
 
@@ -99,13 +100,13 @@ batch_norm::batch_norm(parameter_layout& layout, const std::string& name,
     running_var_(layout.add_buffer(name + ".running_var", {channels}, 1)) {}
 
 at::Tensor batch_norm::operator()(const forward_pass& pass,
-                                  const at::Tensor& x) const {
-  if (pass.training && x.numel() == x.size(1))
+                                  const at::Tensor& input) const {
+  if (pass.training && input.numel() == input.size(1))
     throw input_error(
       fmt::format("batch normalization cannot train on one value per channel: "
                   "the input has shape {}; use a larger batch or larger images",
-                  shape_text(x.sizes().vec())));
-  return at::batch_norm(x, pass.parameters[weight_], pass.parameters[bias_],
+                  shape_text(input.sizes().vec())));
+  return at::batch_norm(input, pass.parameters[weight_], pass.parameters[bias_],
                         pass.buffers[running_mean_], pass.buffers[running_var_],
                         pass.training, norm_momentum, norm_epsilon, with_cudnn);
 }
@@ -118,8 +119,8 @@ group_norm::group_norm(parameter_layout& layout, const std::string& name,
     groups_(groups) {}
 
 at::Tensor group_norm::operator()(const forward_pass& pass,
-                                  const at::Tensor& x) const {
-  return at::group_norm(x, groups_, pass.parameters[weight_],
+                                  const at::Tensor& input) const {
+  return at::group_norm(input, groups_, pass.parameters[weight_],
                         pass.parameters[bias_], norm_epsilon, with_cudnn);
 }
 
@@ -132,22 +133,23 @@ layer_norm::layer_norm(parameter_layout& layout, const std::string& name,
 }
 
 at::Tensor layer_norm::operator()(const forward_pass& pass,
-                                  const at::Tensor& x) const {
-  return at::layer_norm(x, {x.size(-1)}, pass.parameters[weight_],
+                                  const at::Tensor& input) const {
+  return at::layer_norm(input, {input.size(-1)}, pass.parameters[weight_],
                         bias_ ? pass.parameters[*bias_] : at::Tensor{},
                         norm_epsilon, with_cudnn);
 }
 
 at::Tensor dropout::operator()(const forward_pass& pass,
-                               const at::Tensor& x) const {
+                               const at::Tensor& input) const {
   if (!pass.training || rate_ == 0)
-    return x;
+    return input;
   // LibTorch would fall back on its global generator.
   if (!pass.generator.defined())
     throw error(fmt::format(
       "dropout with rate {} needs a random generator and got none", rate_));
   auto keep_probability = 1 - rate_;
-  auto shape = x.sizes().vec();
+  auto shape = input.sizes().vec();
+  // One mask value per channel is broadcast over its pixels.
   if (unit_ == unit::channel)
     std::fill(shape.begin() + 2, shape.end(), 1);
   // Sample on the generator's device, so that the mask is the same for all
@@ -155,7 +157,7 @@ at::Tensor dropout::operator()(const forward_pass& pass,
   auto mask
     = at::empty(shape, at::device(pass.generator.device()).dtype(at::kFloat));
   mask.uniform_(0, 1, pass.generator).lt_(keep_probability);
-  return at::mul(x, mask.to(x.options()).div_(keep_probability));
+  return at::mul(input, mask.to(input.options()).div_(keep_probability));
 }
 
 } // namespace caps

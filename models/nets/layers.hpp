@@ -25,8 +25,8 @@ struct image_shape {
   int64_t numel() const noexcept { return channels * height * width; }
 };
 
-/// "3 x 32 x 32".
-std::string to_text(const image_shape& x);
+/// Formats a shape, as in "3 x 32 x 32".
+std::string to_text(const image_shape& shape);
 
 /// A square convolution or pooling window.
 struct window {
@@ -48,7 +48,8 @@ public:
   linear(parameter_layout& layout, const std::string& name, int64_t inputs,
          int64_t outputs, bool bias = true);
 
-  at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
+  at::Tensor operator()(const forward_pass& pass,
+                        const at::Tensor& input) const;
 
   /// Multiply-adds per sample.
   int64_t multiply_adds() const noexcept { return multiply_adds_; }
@@ -74,7 +75,8 @@ public:
   conv2d(parameter_layout& layout, const std::string& name,
          const image_shape& in, const options& config);
 
-  at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
+  at::Tensor operator()(const forward_pass& pass,
+                        const at::Tensor& input) const;
 
   const image_shape& out() const noexcept { return out_; }
 
@@ -98,7 +100,8 @@ public:
              int64_t channels);
 
   /// Throws `input_error` when training on a single value per channel.
-  at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
+  at::Tensor operator()(const forward_pass& pass,
+                        const at::Tensor& input) const;
 
 private:
   size_t weight_;
@@ -114,7 +117,8 @@ public:
   group_norm(parameter_layout& layout, const std::string& name,
              int64_t channels, int64_t groups);
 
-  at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
+  at::Tensor operator()(const forward_pass& pass,
+                        const at::Tensor& input) const;
 
 private:
   size_t weight_;
@@ -128,7 +132,8 @@ public:
   layer_norm(parameter_layout& layout, const std::string& name,
              int64_t features, bool bias);
 
-  at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
+  at::Tensor operator()(const forward_pass& pass,
+                        const at::Tensor& input) const;
 
 private:
   size_t weight_;
@@ -154,7 +159,8 @@ public:
     : rate_(rate), unit_(what) {}
 
   /// Throws `error` if dropout is active and the pass has no generator.
-  at::Tensor operator()(const forward_pass& pass, const at::Tensor& x) const;
+  at::Tensor operator()(const forward_pass& pass,
+                        const at::Tensor& input) const;
 
 private:
   double rate_;

@@ -68,9 +68,12 @@ make_least_squares(const data_shape& data,
 }
 
 void least_squares_options::describe(option_visitor& visitor) {
-  visitor.integers("weight", weight, at_least(1),
-                   "shape of fc.weight, to which fc.bias of its first "
-                   "dimension is added; [] for one row");
+  visitor.integers(
+    "weight", weight, at_least(1),
+    "splits the coefficients into two tensors, for rules that scale by layer: "
+    "fc.weight of this shape, and fc.bias of its first dimension. Their sizes "
+    "must add up to the number of features. If empty, fc.weight is one row of "
+    "all features");
   visitor.boolean("intercept", intercept, "add fc.bias to the prediction");
   if (!weight.empty())
     visitor.mark_ineffective(

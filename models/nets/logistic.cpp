@@ -31,21 +31,24 @@ public:
 
   /// Adds one sample's loss and gradient, scaled by `weight`.
   void add(std::span<const T> sample, size_t target, T weight,
-           gradient_summary& to) {
+           gradient_summary& summary) {
     for (size_t c = 0; c < classes_; ++c) {
       auto sum = bias(weights_)[c];
       for (size_t i = 0; i < features_; ++i)
         sum += row(weights_, c)[i] * sample[i];
       logits_[c] = sum;
     }
+    // Subtract the largest logit, so that the exponentials cannot overflow.
     auto highest = std::ranges::max_element(logits_) - logits_.begin();
     auto shift = logits_[static_cast<size_t>(highest)];
-    auto own = logits_[target] - shift;
+    auto target_logit = logits_[target] - shift;
     T sum = 0;
-    for (auto& x : logits_)
-      sum += x = std::exp(x - shift);
-    to.loss += static_cast<double>(weight * (std::log(sum) - own));
-    to.correct += static_cast<size_t>(highest) == target ? 1 : 0;
+    for (auto& logit : logits_)
+      sum += logit = std::exp(logit - shift);
+    summary.loss
+      += static_cast<double>(weight * (std::log(sum) - target_logit));
+    summary.correct += static_cast<size_t>(highest) == target ? 1 : 0;
+    // The derivative by a logit is its probability minus the one-hot target.
     for (size_t c = 0; c < classes_; ++c) {
       auto error = weight * (logits_[c] / sum - (c == target ? 1 : 0));
       for (size_t i = 0; i < features_; ++i)
@@ -55,12 +58,12 @@ public:
   }
 
 private:
-  static std::span<T> values_of(const at::Tensor& x) {
-    return {x.data_ptr<T>(), static_cast<size_t>(x.numel())};
+  static std::span<T> values_of(const at::Tensor& flat) {
+    return {flat.data_ptr<T>(), static_cast<size_t>(flat.numel())};
   }
 
-  T* row(std::span<T> x, size_t c) const { return &x[c * features_]; }
-  T* bias(std::span<T> x) const { return &x[classes_ * features_]; }
+  T* row(std::span<T> flat, size_t c) const { return &flat[c * features_]; }
+  T* bias(std::span<T> flat) const { return &flat[classes_ * features_]; }
 
   size_t features_;
   size_t classes_;
@@ -85,6 +88,7 @@ gradient_summary gradient_of(const at::Tensor& weights, const at::Tensor& input,
   return result;
 }
 
+/// Adds a closed-form gradient to the logistic model that `net_builder` made.
 class small_logistic final : public net {
 public:
   explicit small_logistic(std::shared_ptr<const net> general)
@@ -117,9 +121,9 @@ private:
 } // namespace
 
 std::shared_ptr<const net> make_logistic(const data_shape& data) {
-  net_builder b{"logistic", data};
-  b.flatten().linear("fc", data.classes);
-  auto result = b.finish();
+  net_builder builder{"logistic", data};
+  builder.flatten().linear("fc", data.classes);
+  auto result = builder.finish();
   if (result->layout().numel() > small_max)
     return result;
   return std::make_shared<small_logistic>(std::move(result));

@@ -54,13 +54,15 @@ private:
 } // namespace
 
 void loss_options::describe(option_visitor& visitor) {
-  visitor.choice("loss", kind,
-                 {"default", "cross_entropy", "binary_cross_entropy", "mse"},
-                 "loss function; default: the model's (cross entropy for "
-                 "classification); binary_cross_entropy: one-vs-rest; mse: "
-                 "mean squared error, with one-hot targets for classes");
-  visitor.real("label_smoothing", label_smoothing, between_open(0, 1),
-               "label smoothing factor (Szegedy et al. 2016)");
+  visitor.choice(
+    "loss", kind, {"default", "cross_entropy", "binary_cross_entropy", "mse"},
+    "the loss function. default: the model's own, which is cross entropy for "
+    "classifiers. binary_cross_entropy: one yes-or-no decision per class. mse: "
+    "mean squared error, against one-hot targets if the data has classes");
+  visitor.real(
+    "label_smoothing", label_smoothing, between_open(0, 1),
+    "fraction of each target's probability that is spread evenly over all "
+    "classes (Szegedy et al. 2016); only with cross entropy");
   if (kind == "mse" || kind == "binary_cross_entropy")
     visitor.mark_conflicting("label_smoothing",
                              "it applies only to cross entropy");

@@ -43,8 +43,9 @@ using place = std::conditional_t<sizeof(Real) == 4, int32_t, int64_t>;
   _Pragma("GCC unroll 1")
 #endif
 
-/// Calls `body(i)` for i in [0, n), possibly twice. For short rows, an
-/// overlapping last block is cheaper than a scalar tail.
+/// Calls `body(i)` for each i in [0, n), in blocks of a fixed size. The last
+/// block may overlap the previous one, which for short rows is cheaper than a
+/// scalar tail. `body` must therefore tolerate a second call with the same i.
 template <class Body>
 void for_row(int64_t n, Body body) {
   auto in_blocks = [&]<int64_t Size>(std::integral_constant<int64_t, Size>) {
@@ -104,6 +105,8 @@ void pool(const pool_2x2_sizes& sizes, const Real* in, Real* out,
 template <class Real>
 void unpool(const pool_2x2_sizes& sizes, const Real* in,
             const place<Real>* choice, Real* out) {
+  // An odd last row or column is in no window, so the loop below does not write
+  // it.
   if (sizes.height != 2 * sizes.rows || sizes.width != 2 * sizes.columns)
     std::fill_n(out, sizes.planes * sizes.height * sizes.width, Real{0});
   for_each_row(sizes, [=](int64_t first, int64_t top) {
@@ -126,19 +129,20 @@ void unpool(const pool_2x2_sizes& sizes, const Real* in,
 
 /// Calls `f` with a value of the tensor's element type.
 template <class F>
-void dispatch_real(const at::Tensor& x, F f) {
-  if (x.scalar_type() == at::kFloat)
+void dispatch_real(const at::Tensor& input, F f) {
+  if (input.scalar_type() == at::kFloat)
     f(float{});
   else
     f(double{});
 }
 
+/// Connects `pool` and `unpool` to autograd.
 class max_pool_2x2 : public torch::autograd::Function<max_pool_2x2> {
 public:
   using context = torch::autograd::AutogradContext;
 
-  static at::Tensor forward(context* memory, const at::Tensor& x) {
-    auto in = x.contiguous();
+  static at::Tensor forward(context* ctx, const at::Tensor& input) {
+    auto in = input.contiguous();
     pool_2x2_sizes sizes{in.sizes()};
     auto out = at::empty({in.size(0), in.size(1), sizes.rows, sizes.columns},
                          in.options());
@@ -148,17 +152,16 @@ public:
       pool(sizes, in.data_ptr<Real>(), out.data_ptr<Real>(),
            choice.data_ptr<place<Real>>());
     });
-    memory->save_for_backward({choice});
-    memory->saved_data["shape"] = in.sizes();
+    ctx->save_for_backward({choice});
+    ctx->saved_data["shape"] = in.sizes();
     return out;
   }
 
   static torch::autograd::variable_list
-  backward(context* memory, const torch::autograd::variable_list& gradients) {
+  backward(context* ctx, const torch::autograd::variable_list& gradients) {
     auto in = gradients.front().contiguous();
-    auto choice = memory->get_saved_variables().front();
-    auto out
-      = at::empty(memory->saved_data["shape"].toIntVector(), in.options());
+    auto choice = ctx->get_saved_variables().front();
+    auto out = at::empty(ctx->saved_data["shape"].toIntVector(), in.options());
     dispatch_real(in, [&]<class Real>(Real) {
       unpool(pool_2x2_sizes{out.sizes()}, in.data_ptr<Real>(),
              choice.data_ptr<place<Real>>(), out.data_ptr<Real>());
@@ -169,12 +172,12 @@ public:
 
 } // namespace
 
-at::Tensor max_pool(const at::Tensor& x, const window& geometry) {
-  auto type = x.scalar_type();
+at::Tensor max_pool(const at::Tensor& input, const window& geometry) {
+  auto type = input.scalar_type();
   if (geometry.size == 2 && geometry.stride == 2 && geometry.padding == 0
-      && x.device().is_cpu() && (type == at::kFloat || type == at::kDouble))
-    return max_pool_2x2::apply(x);
-  return at::max_pool2d(x, {geometry.size, geometry.size},
+      && input.device().is_cpu() && (type == at::kFloat || type == at::kDouble))
+    return max_pool_2x2::apply(input);
+  return at::max_pool2d(input, {geometry.size, geometry.size},
                         {geometry.stride, geometry.stride},
                         {geometry.padding, geometry.padding});
 }

@@ -10,6 +10,6 @@ namespace caps {
 /// forward and backward pass. Non-overlapping 2 x 2 windows on float or double
 /// CPU tensors use a vectorized kernel, because LibTorch's branching scalar
 /// loop took a third of a LeNet-5 gradient.
-at::Tensor max_pool(const at::Tensor& x, const window& geometry);
+at::Tensor max_pool(const at::Tensor& input, const window& geometry);
 
 } // namespace caps

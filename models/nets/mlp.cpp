@@ -37,7 +37,8 @@ private:
 } // namespace
 
 void mlp_options::describe(option_visitor& visitor) {
-  visitor.integers("hidden", hidden, at_least(1), "hidden layer sizes");
+  visitor.integers("hidden", hidden, at_least(1),
+                   "number of units in each hidden layer, from first to last");
   visitor.real("dropout", dropout, between_open(0, 1),
                "dropout probability after each hidden layer");
   visitor.boolean("batch_norm", batch_norm,
@@ -50,21 +51,21 @@ void mlp_options::describe(option_visitor& visitor) {
 
 std::shared_ptr<const net> make_mlp(const data_shape& data,
                                     const mlp_options& options) {
-  net_builder b{"mlp", data, /*supports_regression=*/true};
-  b.flatten();
+  net_builder builder{"mlp", data, /*supports_regression=*/true};
+  builder.flatten();
   auto number = 1;
   for (auto units : options.hidden) {
-    b.linear(fmt::format("fc{}", number), units);
+    builder.linear(fmt::format("fc{}", number), units);
     if (options.batch_norm)
-      b.batch_norm(fmt::format("bn{}", number));
-    b.relu().dropout(options.dropout);
+      builder.batch_norm(fmt::format("bn{}", number));
+    builder.relu().dropout(options.dropout);
     ++number;
   }
   auto regression = data.classes == 0;
-  b.linear(fmt::format("fc{}", number), regression ? 1 : data.classes);
+  builder.linear(fmt::format("fc{}", number), regression ? 1 : data.classes);
   if (regression)
-    return std::make_shared<regression_net>(b.finish());
-  return b.finish();
+    return std::make_shared<regression_net>(builder.finish());
+  return builder.finish();
 }
 
 } // namespace caps

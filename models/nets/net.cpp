@@ -8,14 +8,14 @@ at::Tensor net::loss(const at::Tensor& output, const at::Tensor& target) const {
   return at::cross_entropy_loss(output.flatten(0, -2), target.flatten());
 }
 
-net_summary summarize(const net& x, at::ScalarType dtype) {
+net_summary summarize(const net& model, at::ScalarType dtype) {
   auto size = static_cast<int64_t>(c10::elementSize(dtype));
   net_summary result;
-  result.parameters = x.layout().numel();
-  result.buffers = x.layout().buffer_numel();
+  result.parameters = model.layout().numel();
+  result.buffers = model.layout().buffer_numel();
   result.bytes = (result.parameters + result.buffers) * size;
   result.parameter_bytes = result.parameters * size;
-  result.multiply_adds = x.multiply_adds();
+  result.multiply_adds = model.multiply_adds();
   return result;
 }
 

@@ -1,3 +1,6 @@
+// The interface of models written in C++. `make_native_task` turns such a model
+// into the `task` that nodes train.
+
 #pragma once
 
 #include "messages/base/options.hpp"
@@ -157,7 +160,7 @@ struct net_summary {
   int64_t multiply_adds = 0;
 };
 
-/// Summarizes `x` for parameters of type `dtype`.
-net_summary summarize(const net& x, at::ScalarType dtype);
+/// Summarizes `model` for parameters of type `dtype`.
+net_summary summarize(const net& model, at::ScalarType dtype);
 
 } // namespace caps

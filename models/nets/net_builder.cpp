@@ -20,9 +20,9 @@ namespace caps {
 /// A sequential model.
 class net_builder::chain final : public net {
 public:
-  chain(std::shared_ptr<const parameter_layout> layout, layers xs,
+  chain(std::shared_ptr<const parameter_layout> layout, layers sequence,
         int64_t multiply_adds)
-    : net(std::move(layout)), layers_(std::move(xs)),
+    : net(std::move(layout)), layers_(std::move(sequence)),
       multiply_adds_(multiply_adds) {}
 
   at::Tensor forward(const forward_pass& pass,
@@ -73,10 +73,10 @@ net_builder& net_builder::conv(std::string_view name,
                                const conv2d::options& options) {
   std::string full{name};
   expect_fit(full, options.kernel);
-  conv2d x{*layout_, full, in(), options};
-  shape_ = {x.out().channels, x.out().height, x.out().width};
-  multiply_adds_ += x.multiply_adds();
-  return append(x, true);
+  conv2d added{*layout_, full, in(), options};
+  shape_ = {added.out().channels, added.out().height, added.out().width};
+  multiply_adds_ += added.multiply_adds();
+  return append(added, true);
 }
 
 net_builder& net_builder::batch_norm(std::string_view name) {
@@ -117,8 +117,8 @@ net_builder& net_builder::max_pool(const window& geometry) {
   if (then_relu)
     layers_.pop_back();
   append(
-    [geometry](const forward_pass&, const at::Tensor& x) {
-      return caps::max_pool(x, geometry);
+    [geometry](const forward_pass&, const at::Tensor& input) {
+      return caps::max_pool(input, geometry);
     },
     true);
   return then_relu ? relu() : *this;
@@ -152,13 +152,15 @@ net_builder& net_builder::channel_dropout(double rate) {
 
 net_builder& net_builder::linear(std::string_view name, int64_t outputs) {
   assert(shape_.size() == 1);
-  caps::linear x{*layout_, std::string{name}, shape_.front(), outputs};
+  caps::linear added{*layout_, std::string{name}, shape_.front(), outputs};
   shape_ = {outputs};
-  multiply_adds_ += x.multiply_adds();
-  return append(x, true);
+  multiply_adds_ += added.multiply_adds();
+  return append(added, true);
 }
 
 net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
+  // Set the earlier layers aside, and build each branch from the same input
+  // shape.
   auto before = std::exchange(layers_, {});
   auto start = shape_;
   fresh_ = false; // the other branch reads it too
@@ -175,14 +177,15 @@ net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
       fmt::format("model '{}' adds branches of shapes {} and {}", model_,
                   shape_text(end), shape_text(shape_)));
   return append(
-    [left, right](const forward_pass& pass, const at::Tensor& x) {
-      return at::add(apply(left, pass, x), apply(right, pass, x));
+    [left, right](const forward_pass& pass, const at::Tensor& input) {
+      return at::add(apply(left, pass, input), apply(right, pass, input));
     },
     true);
 }
 
 std::shared_ptr<const net> net_builder::finish() {
-  // Layers run in the order of their parameters.
+  // The last weight belongs to the output layer, because layers register their
+  // parameters in the order in which they run.
   const auto& entries = layout_->entries();
   for (auto i = entries.size(); i-- > 0;)
     if (is_weight(entries[i].role)) {
@@ -193,15 +196,15 @@ std::shared_ptr<const net> net_builder::finish() {
                                  multiply_adds_);
 }
 
-at::Tensor net_builder::apply(const layers& xs, const forward_pass& pass,
-                              at::Tensor x) {
-  for (const auto& f : xs)
-    x = f(pass, x);
-  return x;
+at::Tensor net_builder::apply(const layers& sequence, const forward_pass& pass,
+                              at::Tensor activations) {
+  for (const auto& f : sequence)
+    activations = f(pass, activations);
+  return activations;
 }
 
-net_builder& net_builder::append(layer x, bool fresh) {
-  layers_.push_back(std::move(x));
+net_builder& net_builder::append(layer next, bool fresh) {
+  layers_.push_back(std::move(next));
   fresh_ = fresh;
   after_relu_ = false;
   return *this;
@@ -214,12 +217,13 @@ image_shape net_builder::in() const {
 
 void net_builder::expect_fit(const std::string& description,
                              const window& geometry) const {
-  auto x = in();
-  if (geometry.positions(x.height) < 1 || geometry.positions(x.width) < 1)
+  auto input = in();
+  if (geometry.positions(input.height) < 1
+      || geometry.positions(input.width) < 1)
     throw input_error(fmt::format(
       "model '{0}' does not fit the data: {1} has a window of {2} x {2} and "
       "its input is only {3}",
-      model_, description, geometry.size, to_text(x)));
+      model_, description, geometry.size, to_text(input)));
 }
 
 } // namespace caps

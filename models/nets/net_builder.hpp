@@ -75,10 +75,11 @@ private:
 
   class chain;
 
-  static at::Tensor apply(const layers& xs, const forward_pass& pass,
-                          at::Tensor x);
+  static at::Tensor apply(const layers& sequence, const forward_pass& pass,
+                          at::Tensor activations);
 
-  net_builder& append(layer x, bool fresh);
+  /// @param fresh whether the following layer may overwrite this layer's output
+  net_builder& append(layer next, bool fresh);
   image_shape in() const;
   void expect_fit(const std::string& description, const window& geometry) const;
 

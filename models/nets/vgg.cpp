@@ -20,7 +20,8 @@ void vgg_options::describe(option_visitor& visitor) {
   visitor.integer("group_channels", group_channels, at_least(1),
                   "channels per group when norm is group");
   visitor.integers("hidden", hidden, at_least(1),
-                   "hidden layer sizes of the classifier");
+                   "number of units in each hidden layer of the classifier. If "
+                   "empty, the classifier is one linear layer");
   visitor.real("dropout", dropout, between_open(0, 1),
                "dropout probability after each hidden layer");
   if (norm != "group")
@@ -33,8 +34,8 @@ std::shared_ptr<const net> make_vgg(const std::string& model,
                                     const vgg_depth& depth,
                                     const data_shape& data,
                                     const vgg_options& options) {
-  net_builder b{model, data};
-  b.expect_images(32);
+  net_builder builder{model, data};
+  builder.expect_images(32);
   // Indices follow `nn.Sequential`, which also counts ReLU and pooling.
   auto name = [i = 0](int step) mutable {
     auto result = fmt::format("features.{}", i);
@@ -44,26 +45,26 @@ std::shared_ptr<const net> make_vgg(const std::string& model,
   for (size_t stage = 0; stage < depth.size(); ++stage) {
     for (int64_t i = 0; i < depth[stage]; ++i) {
       auto plain = options.norm == "none";
-      b.conv(name(plain ? 2 : 1), {.filters = stage_channels[stage],
-                                   .kernel = {.size = 3, .padding = 1}});
+      builder.conv(name(plain ? 2 : 1), {.filters = stage_channels[stage],
+                                         .kernel = {.size = 3, .padding = 1}});
       if (options.norm == "batch")
-        b.batch_norm(name(2));
+        builder.batch_norm(name(2));
       else if (!plain)
-        b.group_norm(name(2), options.group_channels);
-      b.relu();
+        builder.group_norm(name(2), options.group_channels);
+      builder.relu();
     }
-    b.max_pool({.size = 2, .stride = 2});
+    builder.max_pool({.size = 2, .stride = 2});
     name(1);
   }
-  b.flatten();
+  builder.flatten();
   auto last = options.hidden.empty() ? std::string{"classifier"}
                                      : std::string{"classifier.0"};
   for (size_t i = 0; i < options.hidden.size(); ++i) {
-    b.linear(last, options.hidden[i]).relu().dropout(options.dropout);
+    builder.linear(last, options.hidden[i]).relu().dropout(options.dropout);
     last = fmt::format("classifier.{}", 3 * (i + 1));
   }
-  b.linear(last, data.classes);
-  return b.finish();
+  builder.linear(last, data.classes);
+  return builder.finish();
 }
 
 } // namespace caps

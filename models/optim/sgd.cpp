@@ -32,38 +32,38 @@ void sgd::step(const at::Tensor& weights, const at::Tensor& gradient,
   coefficient momentum = options_.momentum;
   for (const auto& [range, decays] : ranges_) {
     coefficient decay = decays ? options_.weight_decay : 0;
-    auto pull = [=](auto w, auto g) { return g + decay * w; };
+    auto decayed = [=](auto w, auto g) { return g + decay * w; };
     // Choose the variant outside the loop over the elements, which has no
     // branches.
     if (options_.momentum == 0)
       fused_pass(range, into(next), from(weights, gradient),
-                 [=](auto w, auto g) { return w - rate * pull(w, g); });
+                 [=](auto w, auto g) { return w - rate * decayed(w, g); });
     else if (options_.nesterov)
-      step_along(range, weights, gradient, next, first, pull,
+      step_along(range, weights, gradient, next, first, decayed,
                  [=](auto d, auto v) { return d + momentum * v; });
     else
-      step_along(range, weights, gradient, next, first, pull,
+      step_along(range, weights, gradient, next, first, decayed,
                  [](auto, auto v) { return v; });
   }
 }
 
-template <class Pull, class Direction>
+template <class Decayed, class Direction>
 void sgd::step_along(element_range range, const at::Tensor& weights,
                      const at::Tensor& gradient, const at::Tensor& next,
-                     bool first, Pull pull, Direction direction) {
+                     bool first, Decayed decayed, Direction direction) {
   coefficient rate = learning_rate();
   coefficient momentum = options_.momentum;
   coefficient fresh = 1 - options_.dampening;
   if (first)
     fused_pass(range, into(next, velocity_), from(weights, gradient),
                [=](auto w, auto g) {
-                 auto d = pull(w, g);
+                 auto d = decayed(w, g);
                  return std::make_tuple(w - rate * direction(d, d), d);
                });
   else
     fused_pass(range, into(next, velocity_), from(weights, gradient, velocity_),
                [=](auto w, auto g, auto v) {
-                 auto d = pull(w, g);
+                 auto d = decayed(w, g);
                  auto u = momentum * v + fresh * d;
                  return std::make_tuple(w - rate * direction(d, u), u);
                });

@@ -46,23 +46,23 @@ std::string describe_gpus() {
                      count_gpus() == 1 ? "" : "s");
 }
 
-c10::Device with_deterministic_kernels(c10::Device x) {
+c10::Device with_deterministic_kernels(c10::Device device) {
   // cuBLAS reads this at startup and needs it for deterministic reductions.
   ::setenv("CUBLAS_WORKSPACE_CONFIG", ":4096:8", 0);
   auto& settings = at::globalContext();
   settings.setBenchmarkCuDNN(false);
   settings.setDeterministicCuDNN(true);
   settings.setDeterministicAlgorithms(true, true);
-  return x;
+  return device;
 }
 
 /// Resolves a LibTorch device name if a test tensor can be created and read
 /// there.
 std::optional<c10::Device> other_device(const std::string& name) {
   try {
-    auto there = at::zeros({1}, c10::Device{name});
-    there.item();
-    return there.device(); // includes the device index
+    auto probe = at::zeros({1}, c10::Device{name});
+    probe.item();
+    return probe.device(); // includes the device index
   } catch (const c10::Error&) {
     return std::nullopt;
   }

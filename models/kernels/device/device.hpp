@@ -1,3 +1,5 @@
+// Selects the CPU or GPU on which a run computes.
+
 #pragma once
 
 #include <c10/core/Device.h>

@@ -53,12 +53,14 @@ std::function<void()> on_thread_stream(c10::Device device,
                                        std::function<void()> work) {
   if (device.is_cpu() || !stream_of_thread(device))
     return work;
+  // The inputs of `work` may still be pending on the caller's stream. Record an
+  // event there, for the executing thread's stream to wait on.
   auto before = std::make_shared<c10::Event>(device.type());
   c10::impl::VirtualGuardImpl guard{device.type()};
   before->record(guard.getStream(device));
   return [device, before = std::move(before), work = std::move(work)] {
     auto stream = stream_of_thread(device).value();
-    stream_switch here{stream};
+    stream_switch on_stream{stream};
     before->block(stream);
     try {
       work();
