@@ -132,7 +132,7 @@ std::string schema_mismatch(const data_schema& expected,
   return {};
 }
 
-/// Reads one split and verifies that it was encoded as `schema` specifies.
+/// Reads one split and checks that it was encoded as `schema` specifies.
 dataset_pair read_with_schema(const dataset_factory& reader,
                               const std::string& path, const std::string& split,
                               const data_schema& schema) {

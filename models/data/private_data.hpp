@@ -59,7 +59,7 @@ dataset_pair load_private_data(std::shared_ptr<const dataset_factory> reader,
                                const private_data_options& options,
                                const data_source& source);
 
-/// Samples for trial computations that must not read private data: the training
+/// Returns samples for dry runs that must not read private data: the training
 /// set unless it is private, else the test set, else random samples.
 std::shared_ptr<const dataset> probe_data(const dataset_pair& data);
 

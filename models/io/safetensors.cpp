@@ -196,7 +196,7 @@ private:
     load_checksums(text, verification);
   }
 
-  /// Verifies the header checksum and stores the block checksums.
+  /// Checks the header checksum and stores the block checksums.
   void load_checksums(const std::string& text, checksums verification) {
     auto i = header_.metadata.find(checksum_key);
     if (i == header_.metadata.end()) {

@@ -99,9 +99,12 @@ void adam_factory::describe(option_visitor& visitor) {
                "gradient (second moment)");
   visitor.real("eps", options_.eps, positive(),
                "term added to the denominator for numerical stability");
-  visitor.real("weight_decay", options_.weight_decay, non_negative(),
-               options_.decoupled_decay ? "decoupled weight decay coefficient"
-                                        : "weight decay (L2 penalty)");
+  visitor.real(
+    "weight_decay", options_.weight_decay, non_negative(),
+    options_.decoupled_decay
+      ? "decoupled weight decay: each step multiplies the weights by 1 - lr "
+        "weight_decay"
+      : "L2 penalty: adds this multiple of the weights to the gradient");
   visitor.boolean("decay_weights_only", options_.decay_weights_only,
                   "exclude biases and normalization layers from weight decay");
   visitor.boolean("amsgrad", options_.amsgrad,

@@ -11,9 +11,9 @@ namespace caps {
 /// The optimizer of a node whose task has its own training step.
 ///
 /// That step applies the task's optimizers within the gradient computation,
-/// which borrows them from here. It returns the old minus the new parameters as
-/// a pseudo-gradient, and `step` subtracts that. A protocol must therefore pass
-/// it on unchanged.
+/// to which this class passes them. It returns the old minus the new parameters
+/// as a pseudo-gradient, and `step` subtracts that. A protocol must therefore
+/// pass it on unchanged.
 class custom_step_optimizer final : public optimizer {
 public:
   /// @param make creates the task's optimizer

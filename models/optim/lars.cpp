@@ -121,9 +121,10 @@ void lars::visit_state(state_visitor& visitor) {
 void lars_factory::describe(option_visitor& visitor) {
   visitor.real("lr", options_.learning_rate, non_negative(), "learning rate");
   visitor.real("momentum", options_.momentum, between_open(0, 1),
-               "momentum factor");
+               "momentum factor: the fraction of the momentum buffer that each "
+               "step keeps; 0: no momentum");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
-               "weight decay (L2 penalty)");
+               "L2 penalty: adds this multiple of the weights to the gradient");
   visitor.real("trust_coefficient", options_.trust_coefficient, positive(),
                "size of a layer's update as a fraction of the norm of its "
                "weights, before lr and momentum are applied");

@@ -107,7 +107,8 @@ void muon_factory::describe(option_visitor& visitor) {
                "learning rate of the hidden matrices; a schedule scales "
                "adamw_lr by the same factor");
   visitor.real("momentum", options_.momentum, between_open(0, 1),
-               "momentum factor");
+               "momentum factor: the fraction of the momentum buffer that each "
+               "step keeps; 0: no momentum");
   visitor.boolean("nesterov", options_.nesterov, "use Nesterov momentum");
   visitor.real("weight_decay", options_.weight_decay, non_negative(),
                "decoupled weight decay of the hidden matrices");

@@ -15,7 +15,7 @@ struct tensor_policies {
   /// The model's buffers with their new `policy` and `is_private`.
   std::vector<buffer_entry> buffers;
   /// Whether `task::state_dict` includes the frozen parameters. Otherwise its
-  /// metadata has their checksum, which `task::load_state_dict` verifies.
+  /// metadata has their checksum, which `task::load_state_dict` checks.
   bool saves_frozen = true;
 };
 

@@ -65,7 +65,7 @@ struct gradient_request {
   caps::augmentation augmentation{};
   uint64_t augmentation_seed = 0;
   uint64_t dropout_seed = 0;
-  /// The node that drew the batch; negative for a trial step.
+  /// The node that drew the batch; negative for a dry run.
   int64_t node = -1;
   /// The node's next `loading_options::lookahead` batches.
   std::span<const upcoming_batch> upcoming{};
@@ -153,7 +153,7 @@ public:
   virtual gradient_summary step_gradient(gradient_tensors& tensors,
                                          const step_request& request) const;
 
-  /// Moves a node's model into a worker, calls `request.work`, and moves it
+  /// Moves a node's model into an executor, calls `request.work`, and moves it
   /// back: `tensors` and the optimizers are updated as by `gradient`.
   /// `tensors.gradient` is undefined unless the work takes a last step.
   /// @throws error unless the task `has_workers`

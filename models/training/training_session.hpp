@@ -23,8 +23,8 @@ struct unshared_parameters {
   const parameter_layout* frozen = nullptr;
 };
 
-/// The report of one step that a worker took. The step's tensors stay in the
-/// worker.
+/// The report of one step that an executor took. The step's tensors stay in the
+/// executor.
 struct step_record {
   gradient_summary summary{};
   /// As in `gradient_tensors`, for the shared parameters.
@@ -36,9 +36,9 @@ struct step_record {
   std::chrono::nanoseconds time{0};
 };
 
-/// A handle to a node's model while a Python worker holds it. Keeping the model
-/// there for several steps avoids copying its tensors for each one.
-/// A session must end with a step that `is_last`, or with one `call`. Otherwise
+/// A handle to a node's model while a Python executor holds it. Keeping the
+/// model there for several steps avoids copying its tensors for each one. A
+/// session must end with a step that `is_last`, or with one `call`. Otherwise
 /// `task::train` returns no result.
 class training_session {
 public:
@@ -69,7 +69,7 @@ struct optimizer_part {
   const parameter_layout* layout;
 };
 
-/// The argument of `task::train`. If the worker process is lost, the session
+/// The argument of `task::train`. If the executor is lost, the session
 /// starts over, so `optimizers` and `work` may be called more than once.
 struct training_request {
   /// The source of all batches; null if there are none.
