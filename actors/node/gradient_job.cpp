@@ -74,7 +74,7 @@ void gradient_job::bind(training_state& training) {
   if (!function && !only_evaluates)
     tensors.gradient = vectors.gradient().target();
   if (auto custom = training.custom_step())
-    optimizer = custom->lend();
+    optimizer = custom->copy_rule();
   buffers_version = vectors.buffers().version();
   if (vectors.layout().buffer_numel() > 0) {
     // Copy the buffers: they may be read or averaged during the computation.

@@ -59,7 +59,8 @@ struct gradient_job {
   std::optional<private_gradient> private_batch;
   /// Their number, which a restored job also has.
   int64_t batch_count = 0;
-  /// What a custom training step advances; see `custom_step_optimizer::lend`.
+  /// What a custom training step advances; see
+  /// `custom_step_optimizer::copy_rule`.
   std::unique_ptr<caps::optimizer> optimizer;
   /// Set at a Byzantine node.
   std::optional<byzantine_attack> attack;

@@ -219,7 +219,8 @@ void node_stepper::commit_gradient(gradient_job& job) {
       personal.defined() && trains)
     parts_.training.step_personal(personal, std::move(job.personal_missing));
   if (auto custom = parts_.training.custom_step(); custom && trains)
-    custom->take_back(std::move(job.optimizer), parameters().gradient().read());
+    custom->commit_rule(std::move(job.optimizer),
+                        parameters().gradient().read());
 }
 
 void node_stepper::trace_gradient(const gradient_job& job, double loss,

@@ -28,7 +28,7 @@ custom_step_optimizer::custom_step_optimizer(
   learning_rate(rule_->learning_rate());
 }
 
-std::unique_ptr<optimizer> custom_step_optimizer::lend() {
+std::unique_ptr<optimizer> custom_step_optimizer::copy_rule() {
   // Copy by saving and restoring, because optimizers have no clone function.
   state_writer writer;
   rule_->visit_state(writer);
@@ -40,9 +40,9 @@ std::unique_ptr<optimizer> custom_step_optimizer::lend() {
   return result;
 }
 
-void custom_step_optimizer::take_back(std::unique_ptr<optimizer> lent,
-                                      const at::Tensor& pseudo_gradient) {
-  rule_ = std::move(lent);
+void custom_step_optimizer::commit_rule(std::unique_ptr<optimizer> advanced,
+                                        const at::Tensor& pseudo_gradient) {
+  rule_ = std::move(advanced);
   pending_norm_ = caps::norm(pseudo_gradient, {0, pseudo_gradient.numel()});
 }
 

@@ -24,11 +24,11 @@ public:
   optimizer& rule() noexcept { return *rule_; }
 
   /// Returns a copy of the task's optimizer at the current learning rate.
-  std::unique_ptr<optimizer> lend();
+  std::unique_ptr<optimizer> copy_rule();
 
-  /// Takes back the result of `lend` after it has produced `pseudo_gradient`.
-  void take_back(std::unique_ptr<optimizer> lent,
-                 const at::Tensor& pseudo_gradient);
+  /// Adopts the result of `copy_rule` after it has produced `pseudo_gradient`.
+  void commit_rule(std::unique_ptr<optimizer> advanced,
+                   const at::Tensor& pseudo_gradient);
 
   /// @throws input_error unless `gradient` is the last pseudo-gradient
   void step(const at::Tensor& weights, const at::Tensor& gradient,

@@ -116,9 +116,9 @@ TEST_CASE("restoring replaces tensors and never writes into them",
           "[state_archive]") {
   auto file = saved(full_component());
   component y;
-  auto lent = y.velocity = at::ones({2, 3});
+  auto other_owner = y.velocity = at::ones({2, 3});
   restore(y, file);
-  CHECK(at::equal(lent, at::ones({2, 3})));
+  CHECK(at::equal(other_owner, at::ones({2, 3})));
 }
 
 TEST_CASE("state of another configuration is refused", "[state_archive]") {

@@ -19,9 +19,9 @@ TEST_CASE("an unshared buffer is written in place", "[flat_buffer]") {
 TEST_CASE("a shared buffer is copied on write", "[flat_buffer]") {
   flat_buffer x{4, at::kFloat};
   x.writable().fill_(1);
-  auto lent = x.read();
+  auto other_owner = x.read();
   x.writable().add_(1);
-  CHECK(lent[0].item<float>() == 1);
+  CHECK(other_owner[0].item<float>() == 1);
   CHECK(x.read()[0].item<float>() == 2);
 }
 
@@ -34,9 +34,9 @@ TEST_CASE("a tensor view also triggers copy-on-write", "[flat_buffer]") {
 
 TEST_CASE("an old version belongs to its last holder", "[flat_buffer]") {
   flat_buffer x{4, at::kFloat};
-  auto lent = x.read(); // as a message in flight would
+  auto other_owner = x.read(); // as a message in flight would
   x.writable().fill_(1);
-  CHECK(lent.use_count() == 1);
+  CHECK(other_owner.use_count() == 1);
 }
 
 TEST_CASE("a buffer can be initialized from a shared tensor", "[flat_buffer]") {
