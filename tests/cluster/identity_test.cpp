@@ -74,17 +74,17 @@ TEST_CASE("a token enrolls one host, once", "[identity]") {
   CHECK_THROWS_AS(parse_host_token("a.b"), input_error);
 }
 
-TEST_CASE("a token expires after ten minutes", "[identity]") {
+TEST_CASE("a token expires after 24 hours", "[identity]") {
   temporary_folder folder;
   auto head = folder / "cluster";
   make_cluster(head, "head");
   auto token = create_host_token(head, "b");
   auto file = fs::directory_iterator{head / "tokens"}->path();
   auto content = nlohmann::json::parse(read_text(file));
-  content["expires"] = content["expires"].get<int64_t>() - 601;
+  content["expires"] = content["expires"].get<int64_t>() - (24 * 3600 + 1);
   write_text(file, content.dump());
   CHECK_THROWS_WITH(redeem_host_token(head, token.secret, public_key()),
-                    contains("expired after ten minutes"));
+                    contains("expired after 24 hours"));
 }
 
 TEST_CASE("enrollment and revocation void earlier certificates", "[identity]") {

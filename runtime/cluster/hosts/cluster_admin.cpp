@@ -125,7 +125,7 @@ void invite_host(const std::string& host, const fs::path& identity) {
   print("{}\n", token.text());
   flush_standard_output();
   print_diagnostic("Copy the token to a file on {0}, start a run on the "
-                   "head, and run this on {0} within ten minutes:\n\n"
+                   "head, and run this on {0} within 24 hours:\n\n"
                    "    caps_runtime join HEAD:{1} --token-file FILE\n",
                    host, head_port);
 }

@@ -32,7 +32,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto certificate_lifetime = std::chrono::hours{24 * 365};
-constexpr auto token_lifetime = 10min;
+/// A token is redeemed only after the head, and a host with a privacy budget,
+/// have loaded the task. That can take hours if they download a large model.
+constexpr auto token_lifetime = 24h;
 constexpr size_t host_name_max = 64;
 constexpr size_t secret_bytes = 16;
 
@@ -292,7 +294,7 @@ std::string redeem_host_token(const fs::path& folder, const std::string& secret,
     throw input_error("unknown token; it may already have been used");
   if (!content.is_object() || !content.contains("host")
       || content.value("expires", int64_t{0}) < unix_time())
-    throw input_error("the token expired after ten minutes; create a new one "
+    throw input_error("the token expired after 24 hours; create a new one "
                       "with `caps_runtime cluster add`");
   auto name = content["host"].get<std::string>();
   auto key = public_key_from(public_pem, "the key of host " + name);

@@ -62,7 +62,7 @@ void create_host_identity(const std::filesystem::path& cluster,
 
 // -- tokens -------------------------------------------------------------------
 
-/// A single-use token, valid for ten minutes, that enrolls a new host in the
+/// A single-use token, valid for 24 hours, that enrolls a new host in the
 /// cluster.
 struct host_token {
   /// Authenticates the host to the head.
