@@ -29,14 +29,20 @@ def train(sandbox):
     return lambda *settings: sandbox.train("s", *settings, flags=["--force"])
 
 
-def influence(sandbox):
-    """Returns the distance between the two nodes' sums, in clipping norms."""
+def released_sums(sandbox, nodes, rows):
+    """Returns each node's sum of clipped gradients in the first step, in clipping norms."""
     sums = []
     with caps.load(sandbox.path / "out", trust=True).replay(threads=1) as cursor:
-        for node in 0, 1:
+        for node in range(nodes):
             cursor.goto(node=node, step=1)
-            sums.append(torch.cat([x.double().flatten() for x in cursor.gradient(node).values()]))
-    return float((sums[0] - sums[1]).norm()) * crafted.ROWS / CLIP_NORM
+            mean = torch.cat([x.double().flatten() for x in cursor.gradient(node).values()])
+            sums.append(mean * rows / CLIP_NORM)
+    return sums
+
+
+def influence(sandbox):
+    """Returns the distance between the two nodes' sums, in clipping norms."""
+    return float(torch.dist(*released_sums(sandbox, 2, crafted.ROWS)))
 
 
 @pytest.mark.matrix(4)
@@ -86,6 +92,68 @@ def test_an_extreme_row_in_a_built_in_model_changes_no_other(sandbox, train, mod
     save_file(weights, sandbox.path / "crafted.safetensors")
     train(*settings, "model.init_from=crafted.safetensors")
     assert 0.5 < influence(sandbox) < 2.001  # replacing a row removes one and adds one
+
+
+#: The options and input shape of one model of each remaining family. The other built-in models
+#: differ from these only in depth, or have batch normalization, which a private run refuses.
+FAMILIES = {
+    "least_squares": ([], (3,)),
+    "gpt": (["layers=1", "width=16", "dropout=0.1"], None),
+    "cnn1": ([], (1, 28, 28)),
+    "cnn2": ([], (3, 32, 32)),
+    "resnet10_gn": ([], (3, 8, 8)),
+    "resnet50_gn": ([], (3, 8, 8)),
+    "alexnet": ([], (3, 32, 32)),
+    "vgg11": (["norm=group"], (3, 32, 32)),
+}
+FAMILY_ROWS = 8
+
+
+def write_rows(folder, model, has_outlier):
+    """Writes rows that are all equal, except for an outlier. Returns their [data] table."""
+    if model == "gpt":
+        context = 4
+        tokens = np.zeros(FAMILY_ROWS * context + 1, np.uint16)
+        tokens[::context] = 2  # so that no weights predict every token
+        tokens[context + 2] = has_outlier
+        (folder / "text").mkdir(exist_ok=True)
+        for split in "train", "test":
+            tokens.tofile(folder / "text" / f"{split}.bin")
+        return f"data={{name='text', path='text', context_length={context}, vocabulary_size=4}}"
+    features = np.zeros((FAMILY_ROWS, *FAMILIES[model][1]))
+    labels = np.ones(FAMILY_ROWS, float if model == "least_squares" else int)
+    public = {"x_test": features[:1].copy(), "y_test": labels[:1]}
+    features[1] = has_outlier * 1e30
+    np.savez(folder / "rows.npz", x_train=features, y_train=labels, **public)
+    classes = 0 if model == "least_squares" else 4
+    return f"data={{name='npz', path='rows.npz', mean=[0], std=[1], classes={classes}}}"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("dtype", ["float32", "float64"])
+@pytest.mark.parametrize("model", FAMILIES)
+def test_an_outlier_changes_no_other_row_in_any_model_family(sandbox, train, model, dtype):
+    """Compares two runs of the same node, because two nodes would draw different dropout masks."""
+    settings = ["nodes.count=1", "data.node_sizes=[]", "optimizer.lr=1e-30"]
+    settings += [f"model.{x}" for x in (f"name={model}", f"dtype={dtype}", *FAMILIES[model][0])]
+    train(write_rows(sandbox.path, model, has_outlier=False), *settings)
+    # Enlarge the weights that read the outlier: its token's embedding, or the first layer.
+    weights = {name: x.clone() for name, x in sandbox.weights(node=1).items()}
+    if model == "gpt":
+        del weights["lm_head.weight"]  # tied to the embedding
+        reader = weights["transformer.wte.weight"][1, :1]
+    else:
+        [reader] = [x for x in weights.values() if x.shape[1:2] == FAMILIES[model][1][:1]]
+    reader.fill_(torch.finfo(reader.dtype).max ** 0.44)
+    save_file(weights, sandbox.path / "crafted.safetensors")
+    sums = []
+    for has_outlier in False, True:
+        data = write_rows(sandbox.path, model, has_outlier)
+        train(data, *settings, "model.init_from=crafted.safetensors")
+        # The loss of least squares is a sum, and not a mean.
+        sums += released_sums(sandbox, 1, 1 if model == "least_squares" else FAMILY_ROWS)
+    assert sums[0].norm() > 2.5  # losing the other rows would therefore break the bound
+    assert 0.01 < torch.dist(*sums) < 2.001
 
 
 @pytest.mark.long
