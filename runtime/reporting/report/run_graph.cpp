@@ -50,8 +50,9 @@ run_graph graph_of(const run_plan& plan, const finished_run& run) {
 run_graph graph_without_weights(const recording_file* file,
                                 const finished_run& run) {
   run_graph result;
-  result.facts
-    = {"mixing weights are unknown: the scenario could not be loaded"};
+  if (run.has_model) // a launched program has no mixing weights
+    result.facts
+      = {"mixing weights are unknown: the scenario could not be loaded"};
   if (file != nullptr) {
     result.nodes = std::ssize(file->nodes());
     for (const auto& x : file->nodes())
