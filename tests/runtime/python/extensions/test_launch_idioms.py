@@ -79,8 +79,8 @@ def test_mpi4py_is_refused_at_its_first_use(sandbox):
     (sandbox.path / "optional.py").write_text("import mpi4py.MPI")
     source = """
         from mpi4py import MPI
-        import horovod.torch as hvd, importlib.util
-        world = MPI.COMM_WORLD
+        import horovod.torch as hvd, importlib.util, typing
+        world: tuple[MPI.Comm | None, typing.Optional[MPI.Comm]] = MPI.COMM_WORLD
         assert not importlib.util.find_spec("mpi4py")
         try: import optional
         except ImportError: world.Get_rank()

@@ -21,7 +21,7 @@ from .hooks import PYTHON
 
 #: The special methods that use an object. Naming one, as in `comm = MPI.COMM_WORLD`, does not.
 _USES = (
-    "add bool call enter eq float floordiv format ge getitem gt index int iter le len lt mod "
+    "add bool call enter float floordiv format ge getitem gt index int iter le len lt mod "
     "mro_entries mul ne radd rfloordiv rmod rmul rsub rtruediv str sub truediv"
 )
 
@@ -51,6 +51,20 @@ def _placeholder(on_use: Callable[..., Any]) -> Any:
             if name.startswith("_"):  # libraries inspect the program's variables
                 raise AttributeError(name)
             return self
+
+        def __or__(self, other: object) -> Placeholder:  # as in the annotation `MPI.Comm | None`
+            return self
+
+        __ror__ = __or__
+
+        def __eq__(self, other: object) -> bool:
+            # `Optional[MPI.Comm]` compares its argument with other types, which is not a use.
+            if sys._getframe(1).f_globals.get("__name__") != "typing":
+                on_use()
+            return self is other
+
+        def __hash__(self) -> int:
+            return 0
 
     for method in _USES.split():
         setattr(Placeholder, f"__{method}__", on_use)
