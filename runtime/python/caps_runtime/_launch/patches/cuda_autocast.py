@@ -35,6 +35,12 @@ _INDIRECT = (
     "conv1d.padding conv2d.padding conv3d.padding gru.data gru.input lstm.data lstm.input "
     "rnn_relu.data rnn_relu.input rnn_tanh.data rnn_tanh.input"
 )
+#: These keep the dtype of their input on a GPU, but the CPU's own rule would return float32.
+_UNCHANGED = (
+    "adaptive_avg_pool3d adaptive_max_pool3d avg_pool3d fake_quantize_per_tensor_affine "
+    "fractional_max_pool2d fractional_max_pool3d max_pool3d max_unpool2d max_unpool3d "
+    "reflection_pad1d reflection_pad2d replication_pad1d replication_pad2d replication_pad3d trace"
+)
 #: Before PyTorch 2.4, the CPU lacks loss scaling and many float16 kernels.
 _HAS_FLOAT16 = hasattr(torch, "get_autocast_dtype")
 
@@ -102,12 +108,13 @@ def _gpu_dtype() -> torch.dtype:
 def _register_rules() -> None:
     rules = dict.fromkeys(_LOW_PRECISION.split(), _in_low_precision)
     rules |= dict.fromkeys(_WIDEST.split(), _in_widest_dtype)
+    rules |= dict.fromkeys(_UNCHANGED.split(), _in_input_dtype)
     registered = PYTORCH.require(torch._C, "_dispatch_get_registrations_for_dispatch_key")
     names = {x.removeprefix("aten::") for x in registered("AutocastCUDA") if x.startswith("aten::")}
     _libraries.append(library := torch.library.Library("aten", "IMPL"))
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # that the CPU's own rules are replaced
-        for full_name in sorted(names.union(_INDIRECT.split())):
+        for full_name in sorted(names.union(_INDIRECT.split(), _UNCHANGED.split())):
             name, _, overload = full_name.partition(".")
             operator = getattr(getattr(torch.ops.aten, name), overload or "default")
             rule = functools.partial(rules.get(name, _in_float32), operator)
@@ -132,6 +139,11 @@ def _in_low_precision(operator: Function, /, *arguments: Any, **options: Any) ->
 def _in_widest_dtype(operator: Function, /, *arguments: Any, **options: Any) -> Any:
     has_float32 = any(isinstance(x, Tensor) and x.dtype == torch.float32 for x in arguments)
     return (_in_float32 if has_float32 else _in_low_precision)(operator, *arguments, **options)
+
+
+def _in_input_dtype(operator: Function, /, *arguments: Any, **options: Any) -> Any:
+    """Computes in float32, because older versions of PyTorch lack these CPU kernels in 16 bits."""
+    return _cast(_in_float32(operator, *arguments, **options), arguments[0].dtype)
 
 
 def _cast(value: Any, dtype: torch.dtype) -> Any:

@@ -28,6 +28,12 @@ CASES = {
     "addcmul": lambda full, half: half.addcmul(half, half),
     "addcmul_mixed": lambda full, half: half.addcmul(half, full),
     "cat": lambda full, half: torch.cat([half, half]),
+    "avg_pool3d": lambda full, half: F.avg_pool3d(half.unsqueeze(0), 2),
+    "max_pool3d": lambda full, half: F.max_pool3d(half.unsqueeze(0), 2),
+    "adaptive_max_pool3d": lambda full, half: F.adaptive_max_pool3d(half.unsqueeze(0), 2),
+    "reflection_pad": lambda full, half: F.pad(half, [1, 1, 1, 1], "reflect"),
+    "replication_pad": lambda full, half: F.pad(half, [1, 1], "replicate"),
+    "pad_float32": lambda full, half: F.pad(full, [1, 1], "reflect"),
 }
 
 with contextlib.ExitStack() as stack:
