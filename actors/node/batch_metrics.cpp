@@ -64,10 +64,10 @@ void batch_metrics::visit_state(state_visitor& visitor) {
 }
 
 int64_t correct_predictions(const gradient_summary& summary) {
-  auto i = summary.metrics.find("accuracy");
-  if (i == summary.metrics.end() || std::isnan(i->second))
+  auto accuracy = summary.metrics.find("accuracy");
+  if (accuracy == summary.metrics.end() || std::isnan(accuracy->second))
     return summary.correct;
-  return std::llround(std::clamp(i->second, 0.0, 1.0)
+  return std::llround(std::clamp(accuracy->second, 0.0, 1.0)
                       * static_cast<double>(summary.samples));
 }
 

@@ -10,13 +10,15 @@ namespace caps {
 
 class state_visitor;
 
-/// Accumulates training metrics over the batches since the last snapshot.
+/// Accumulates a node's training loss, accuracy, task metrics and compute time
+/// between two reports to the evaluator. `node_stepper` adds each batch, and
+/// `node_reporter` moves the means into the next report.
 class batch_metrics {
 public:
   /// Adds a batch, weighted by `summary.weight()`.
   void add(const gradient_summary& summary);
 
-  /// Adds values of the task's metrics, without samples.
+  /// Adds named metrics with the given weight, without counting any samples.
   void add_metrics(const named_metrics& means, double weight);
 
   /// Adds the time of a gradient computation, and the mini-batches that it

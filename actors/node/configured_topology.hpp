@@ -6,7 +6,9 @@
 
 namespace caps {
 
-/// Reads a node's topology from its configuration, which views update.
+/// Implements `node_topology` by reading the node's configuration. Entering a
+/// membership view updates that configuration, so the neighbors returned here
+/// are always those of the current view.
 class configured_topology final : public node_topology {
 public:
   /// The referenced objects must outlive this one.

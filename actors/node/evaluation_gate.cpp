@@ -22,7 +22,8 @@ void evaluation_gate::update(const evaluator_status& status, int64_t step,
 }
 
 void evaluation_gate::postpone_timers(int64_t step, time_point now) {
-  // A node that makes no step while the others go on needs its timeouts.
+  // Limit the postponements per step. Otherwise a node that is stuck, while the
+  // others keep causing suspensions, would never time out.
   constexpr int64_t postponements_max = 3;
   if (std::exchange(postponed_step_, step) != step)
     postponements_ = 0;

@@ -11,9 +11,12 @@
 
 namespace caps {
 
-/// Suspends a node while the evaluator is behind; see `evaluation_queue`. It
-/// only delays messages, as a network might, so recordings and run snapshots do
-/// not include it. On the virtual clock it is always open.
+/// Suspends a node while the evaluator is behind, so that unscored models do
+/// not pile up in memory. This is the node's side of `evaluation_queue`.
+///
+/// While the gate is closed, the node holds the messages that would advance
+/// training. A network could cause the same delay, so recordings and run
+/// snapshots do not include the gate. On the virtual clock it is always open.
 class evaluation_gate {
 public:
   using time_point = caf::actor_clock::time_point;
@@ -25,11 +28,14 @@ public:
   /// Counts a report that an `evaluator_status` will confirm.
   void count_report() noexcept { ++unconfirmed_; }
 
-  /// Takes a new status, and handles the held messages while it allows that.
-  /// @param step the node's count of steps
+  /// Applies the evaluator's new status. If the gate opens, handles the held
+  /// messages in order, until none is left or the gate closes again.
+  /// @param step the node's step count
   void update(const evaluator_status& status, int64_t step, time_point now);
 
-  /// Whether the node may send no further model, and so skips a cut by time.
+  /// Whether the node has reached its limit of unscored reports. If evaluations
+  /// are scheduled by time, the node then skips them and keeps training.
+  /// Otherwise the gate closes.
   bool is_behind() const noexcept {
     return unconfirmed_ >= unscored_reports_max;
   }
@@ -39,12 +45,14 @@ public:
     return must_wait_ || (is_behind() && !training_.times.has_interval());
   }
 
+  /// Queues a message's handler until the gate opens.
   void hold(std::function<void()> handle) {
     held_.push_back(std::move(handle));
   }
 
-  /// Returns by how much to postpone a timer that is due now. The other nodes
-  /// were suspended too, and need time to send what this one waits for.
+  /// Returns how long to postpone a timer that is due now. After a suspension,
+  /// the other nodes need time to send the messages that this node awaits.
+  /// Without the delay, the suspension itself would cause timeouts.
   std::chrono::nanoseconds timer_delay(time_point now) const;
 
 private:

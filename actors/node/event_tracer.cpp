@@ -16,20 +16,23 @@ void event_tracer::begin_traced(const event_origin& origin,
                                 const caf::message& content, int64_t step) {
   event_.emplace(sink_->begin({id_, origin, content, time_.count(), step}));
   event_->staleness = staleness_of(origin, step);
+  // Use the sink's time, which in a replay is the recorded time.
   time_ = duration{event_->ticket.time};
+  // The sender has already hashed the large tensors of the message.
   digest_.forget(origin.pieces);
 }
 
 void event_tracer::end_traced(const event_origin& origin,
                               const caf::message& content, int64_t step,
                               const flat_buffer& weights, bool replaced) {
-  auto& x = *event_;
-  if (replaced && !x.state)
-    x.state = digest_.of_vector(weights.read());
-  if (x.snapshot)
-    x.snapshot->weights = to_payload(weights.read());
-  sink_->end({x.ticket, id_, origin, content, step, x.staleness, x.loss, x.norm,
-              x.digest, x.state, std::move(x.snapshot)});
+  auto& current = *event_;
+  if (replaced && !current.state)
+    current.state = digest_.of_vector(weights.read());
+  if (current.snapshot)
+    current.snapshot->weights = to_payload(weights.read());
+  sink_->end({current.ticket, id_, origin, content, step, current.staleness,
+              current.loss, current.norm, current.digest, current.state,
+              std::move(current.snapshot)});
   event_.reset();
   sent_.clear();
   seen_.clear();
@@ -74,10 +77,10 @@ void event_tracer::add_function(std::optional<double> loss, double norm,
   event_->digest = checksum(std::as_bytes(std::span{digests}));
 }
 
-void event_tracer::attach_snapshot(model_snapshot x,
+void event_tracer::attach_snapshot(model_snapshot snapshot,
                                    const flat_buffer& buffers) {
-  x.buffers = to_payload(buffers.read());
-  event_->snapshot = std::move(x);
+  snapshot.buffers = to_payload(buffers.read());
+  event_->snapshot = std::move(snapshot);
 }
 
 void event_tracer::note(bool failure, const std::string& text) {

@@ -20,9 +20,12 @@ namespace caps {
 
 class state_visitor;
 
-/// Reports a node's events to an `event_sink`: each event's origin, the
-/// messages it sent, and its effect on parameters and gradient. Without a sink,
-/// it tracks only the event time.
+/// Reports a node's events to an `event_sink`, such as the recorder. An event
+/// is the handling of one message, timer or completed computation.
+///
+/// The node calls `begin` and `end` around each event. In between, the tracer
+/// collects the messages sent and the digests of the gradient and parameters,
+/// which a replay compares. Without a sink, it tracks only the event time.
 class event_tracer {
 public:
   using duration = std::chrono::nanoseconds;
@@ -72,9 +75,9 @@ public:
   }
 
   /// Forwards to `event_sink::save_node`.
-  void save_node(saved_node x) {
-    last_snapshot_ = x.number;
-    sink_->save_node(std::move(x));
+  void save_node(saved_node saved) {
+    last_snapshot_ = saved.number;
+    sink_->save_node(std::move(saved));
   }
 
   /// Clock time of the current event; constant until the next event.
@@ -89,9 +92,10 @@ public:
   /// it records only the digest.
   void add_gradient(std::optional<double> loss, const at::Tensor& values);
 
-  /// Records a local step whose tensors may have stayed in a worker. A hash of
-  /// the arguments stands for the digests of both gradient and weights.
-  /// @param norm ignored without a loss
+  /// Records a local step whose tensors may have stayed in the Python executor
+  /// (see `local_trainer`). Those cannot be hashed here, so a hash of the
+  /// arguments replaces the digests of both gradient and weights.
+  /// @param norm the gradient's norm; ignored without a loss
   void add_inner_step(int64_t step, std::optional<double> loss, double norm);
 
   /// Records the result of a protocol's function.
@@ -101,10 +105,11 @@ public:
   /// Records the loss of a received gradient.
   void add_loss(double loss) { event_->loss = loss; }
 
-  /// Attaches snapshot `x` to the event, filling in the buffers and the
-  /// parameters after the event.
-  void attach_snapshot(model_snapshot x, const flat_buffer& buffers);
+  /// Attaches the node's model to the event. The buffers are added to
+  /// `snapshot` now, and the parameters when the event ends.
+  void attach_snapshot(model_snapshot snapshot, const flat_buffer& buffers);
 
+  /// Records a line of the log, or the node's error if `failure` is set.
   void note(bool failure, const std::string& text);
 
   // -- messages, computations and timers caused by an event -------------------
@@ -121,8 +126,10 @@ public:
   /// its completion event.
   void begin_computation(int64_t step, event_origin& answer);
 
-  /// Attaches the origin to a message for `to`. Returns whether the sink took
-  /// over its delivery.
+  /// Wraps an outgoing message in an `observed_message`, which names the
+  /// current event as its cause. Does nothing if the event is not traced.
+  /// @returns true if the sink delivers the message; otherwise the caller must
+  ///   send `content`
   bool pass(node_id to, const message_stamp& stamp, bool versioned,
             size_t bytes, caf::message& content);
 
@@ -135,7 +142,7 @@ public:
 private:
   /// Data collected for the current event.
   struct open_event {
-    explicit open_event(const event_ticket& x) : ticket(x) {}
+    explicit open_event(const event_ticket& issued) : ticket(issued) {}
 
     event_ticket ticket;
     std::optional<int64_t> staleness;

@@ -2,12 +2,14 @@
 
 #include <string_view>
 
-// The growth of a field is its number of elements for the target model, divided
-// by that for the proxy. See `message_projection`.
+// Constants for projecting message sizes to a target model; see
+// `message_projection`. The growth of a message field is its number of elements
+// for the target model, divided by its number for the proxy model.
 
 namespace caps {
 
-/// In place of a growth: the field keeps its elements and also its dtype.
+/// A special growth for fields of fixed size. Unlike a growth of 1, it also
+/// keeps the field's dtype.
 inline constexpr double no_growth = -1;
 
 /// A scalar with this prefix gives the growth of the field whose name follows.

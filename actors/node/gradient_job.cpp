@@ -14,7 +14,8 @@ namespace caps {
 
 namespace {
 
-/// A worker that sends only gradients would lose a change of its parameters.
+/// Call when a forward pass has modified the parameters. Throws at a worker
+/// that sends only gradients, because the servers would overwrite the change.
 void require_own_weights(const node_environment& environment) {
   if (!environment.servers.empty() && environment.protocol->local_steps() == 1
       && !environment.has_idle_nodes)
@@ -23,8 +24,9 @@ void require_own_weights(const node_environment& environment) {
                       "them; use a decentralized protocol or local steps");
 }
 
-/// Moves the personal parameters' part of the job's gradient [P + Q] out of its
-/// tensors, which get the shared part in `gradient`, [P].
+/// Splits the job's gradient, [P + Q]. The part of the Q personal parameters
+/// goes to `job.personal_gradient`. The shared part is copied to `gradient`,
+/// [P], which becomes the job's gradient.
 void split_personal_gradient(gradient_job& job, at::Tensor gradient) {
   auto& tensors = job.tensors;
   job.personal_gradient = tensors.gradient.slice(0, gradient.numel()).clone();
@@ -95,7 +97,8 @@ void gradient_job::unbind() {
 }
 
 void gradient_job::run() {
-  // The step time covers the job, which may run within any node's event.
+  // The job may run within any node's event. Do not charge its memory traffic
+  // to that node: the modeled step time already includes it.
   memory_traffic_scope uncounted{nullptr};
   auto weights = tensors.weights;
   if (function)
@@ -104,6 +107,8 @@ void gradient_job::run() {
     compute_loss();
   else
     compute_gradient();
+  // If the model has changed its parameters, keep the old ones, so that
+  // `commit` can merge the change.
   if (tensors.weights.is_same(weights))
     return;
   if (!function)
@@ -135,6 +140,7 @@ void gradient_job::compute_loss() {
 
 void gradient_job::compute_gradient() {
   auto weights = tensors.weights;
+  // With personal parameters, the task needs room for their gradient too.
   at::Tensor shared_gradient;
   if (const auto& personal = environment->describe_model().personal)
     shared_gradient
@@ -150,6 +156,7 @@ void gradient_job::compute_gradient() {
     request.optimizer = optimizer.get();
     summary = environment->model->step_gradient(tensors, request);
   }
+  // Remove the statistics that [privacy] withholds before the node sees them.
   auto batch_size
     = private_batch ? summary.samples : std::ssize(batches.front().samples);
   summary = environment->disclosures.release(std::move(summary), batch_size);
@@ -172,15 +179,19 @@ void gradient_job::commit(parameter_vector& target, bool updates_buffers) {
     target.gradient().commit(std::move(held.gradient));
   auto start = std::exchange(weights_before, {});
   if (start.defined() && (updates_buffers || !function)) {
-    // Where the protocol has changed the weights too, both changes count.
-    const auto& now = target.weights().read();
+    // The job has changed the weights. If the protocol has also changed them
+    // meanwhile, add the job's change to the current values.
+    const auto& current = target.weights().read();
     target.weights().commit(
-      now.is_same(start)
+      current.is_same(start)
         ? std::move(held.weights)
-        : held.weights.where(now.eq(start), held.weights.sub(start).add_(now)));
+        : held.weights.where(current.eq(start),
+                             held.weights.sub(start).add_(current)));
   }
   if (!before.defined() || !updates_buffers)
     return;
+  // The job has the averaged buffers and the node's local tensors in one
+  // vector, whereas the node stores them separately.
   if (auto averaged = before.numel(); averaged < held.buffers.numel()) {
     target.local().commit(held.buffers.slice(0, averaged).clone());
     held.buffers = held.buffers.slice(0, 0, averaged).clone();
@@ -190,8 +201,9 @@ void gradient_job::commit(parameter_vector& target, bool updates_buffers) {
     buffers.commit(std::move(held.buffers));
     return;
   }
-  // The buffers were averaged during the computation, so apply its change.
-  // There is no change from an infinity, such as an initial running minimum.
+  // The buffers were averaged during the computation, so add only the job's
+  // change to them. A change from an infinity, such as an initial running
+  // minimum, is undefined, so those elements take the job's value.
   auto merged = held.buffers.sub(before).add_(buffers.read());
   buffers.writable().copy_(merged.where(before.isfinite(), held.buffers));
 }

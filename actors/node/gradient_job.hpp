@@ -22,14 +22,15 @@ struct mini_batch {
   /// The batches after this one, if the dataset prefetches.
   std::vector<upcoming_batch> upcoming{};
 
-  /// `upcoming` is only a hint, and does not count.
+  /// Ignores `upcoming`, which is only a hint for prefetching.
   bool operator==(const mini_batch& other) const {
     return samples == other.samples && dropout_seed == other.dropout_seed
            && augmentation_seed == other.augmentation_seed;
   }
 };
 
-/// Returns a request that refers to `batches`.
+/// Builds the task's request for one step on `batches`. The request does not
+/// copy the sample indices, so `batches` must outlive it.
 step_request request_for(const node_environment& environment,
                          const std::vector<mini_batch>& batches, int64_t step);
 
@@ -43,8 +44,12 @@ struct function_job {
   function_result result{};
 };
 
-/// The inputs and results of one gradient computation. Shared by the node and
-/// the compute thread.
+/// The inputs and results of one gradient computation, which the node shares
+/// with a compute thread.
+///
+/// The node draws the batches (`gradient_runner::draw`) and calls `bind`. A
+/// compute thread calls `run`. When the `computed` message arrives, the node
+/// calls `commit`.
 struct gradient_job {
   std::shared_ptr<const node_environment> environment;
   /// Includes a private copy of the buffers.
@@ -57,19 +62,20 @@ struct gradient_job {
   std::vector<mini_batch> batches;
   /// Replaces `batches` under DP-SGD.
   std::optional<private_gradient> private_batch;
-  /// Their number, which a restored job also has.
+  /// The number of mini-batches. Unlike `batches`, it is saved in snapshots.
   int64_t batch_count = 0;
-  /// What a custom training step advances; see
+  /// A copy of the node's optimizer, if the task has its own training step; see
   /// `custom_step_optimizer::copy_rule`.
   std::unique_ptr<caps::optimizer> optimizer;
   /// Set at a Byzantine node.
   std::optional<byzantine_attack> attack;
   /// Runs in place of the gradient; usually null.
   std::unique_ptr<function_job> function;
-  /// The steps that the node has counted before.
+  /// The number of steps that the node completed before this job.
   int64_t step = 0;
-  /// Whether further local steps in a worker follow this one. It is then
-  /// recorded without its tensors, wherever it runs.
+  /// Whether more local steps follow, so that the model may stay in the Python
+  /// executor. Such a step is recorded without its tensors even if the model
+  /// does return, which makes the recording the same in both cases.
   bool is_inner_step = false;
   /// The parameters at the start, if the model has changed `tensors.weights`.
   at::Tensor weights_before;
@@ -77,10 +83,11 @@ struct gradient_job {
   at::Tensor personal_gradient;
   tensor_mask personal_missing;
   gradient_summary summary;
-  /// These two are not restored from snapshots.
+  /// `cost` and `backward` are not restored from snapshots.
   compute_service::cost cost;
   backward_pass backward;
-  /// The computation's duration on the virtual clock, without the backlog.
+  /// The computation's duration on the virtual clock, without the time that it
+  /// waits for the device.
   compute_model::duration modeled_time{0};
   /// Origin of the completion event. Only the node accesses this and
   /// `abandoned`.
@@ -96,7 +103,7 @@ struct gradient_job {
   /// Whether the node still has the weights and buffers of `bind`.
   bool is_bound_to(const parameter_vector& vectors) const;
 
-  /// Releases what `bind` took and `run` has computed.
+  /// Releases the input and result tensors, and the copy of the optimizer.
   void unbind();
 
   /// Computes, accumulates and clips the gradient, and applies `attack`.

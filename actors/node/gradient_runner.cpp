@@ -17,7 +17,8 @@ namespace caps {
 
 namespace {
 
-/// The head cannot hash private data, so each node's state has the digest.
+/// Detects that a node's private data has changed since a snapshot. The head
+/// cannot read that data, so the digest is part of the node's own state.
 /// @throws data_error if the restored digest is not that of the data
 void visit_data_digest(state_visitor& visitor, const dataset& data,
                        node_id id) {
@@ -52,7 +53,9 @@ gradient_runner::gradient_runner(
                    own_batches(environment_->train, id));
   if (!environment_->shared)
     return;
-  walk first{0, members_};
+  // Nodes that join late are absent from the start, so the first pass may
+  // already include some of their samples.
+  sample_assignment first{0, members_};
   if (!inherited(first).empty())
     begin(std::move(first));
   else
@@ -66,7 +69,7 @@ gradient_runner::inherit(int64_t view, const std::vector<node_id>& live_nodes) {
   members_.assign(live_nodes.begin(), live_nodes.end());
   if (!sampler_)
     return std::nullopt;
-  walk next{view, members_};
+  sample_assignment next{view, members_};
   auto samples = inherited(next);
   if (samples == inherited(next_assignment_.value_or(assignment_)))
     return std::nullopt;
@@ -86,16 +89,18 @@ int64_t gradient_runner::steps_per_pass() const {
   return sampler_ ? (sampler_->steps_per_epoch() + per_step - 1) / per_step : 0;
 }
 
-std::vector<int64_t> gradient_runner::inherited(const walk& x) const {
-  return reassigned_samples(environment_->shared->samples, x.live_nodes, id_);
+std::vector<int64_t>
+gradient_runner::inherited(const sample_assignment& assignment) const {
+  return reassigned_samples(environment_->shared->samples,
+                            assignment.live_nodes, id_);
 }
 
-void gradient_runner::begin(walk x) {
+void gradient_runner::begin(sample_assignment assignment) {
   auto samples = environment_->shared->samples[static_cast<size_t>(id_)];
-  auto more = inherited(x);
+  auto more = inherited(assignment);
   samples.insert(samples.end(), more.begin(), more.end());
   random_stream stream{environment_->seed, id_,
-                       fmt::format("shuffle from view {}", x.view)};
+                       fmt::format("shuffle from view {}", assignment.view)};
   auto options = environment_->sampling;
   options.samples_per_node = 0; // already applied to the shared samples
   auto epoch = sampler_->epochs();
@@ -104,7 +109,7 @@ void gradient_runner::begin(walk x) {
   if (sampler_->has_source())
     sampler_->start_epoch(epoch);
   lookahead_.reset();
-  assignment_ = std::move(x);
+  assignment_ = std::move(assignment);
 }
 
 std::shared_ptr<gradient_job> gradient_runner::take() {
@@ -172,6 +177,7 @@ const std::vector<upcoming_batch>& gradient_runner::look_ahead(int64_t count) {
 void gradient_runner::skip_steps(int64_t steps) {
   if (begun_ > 0 || !sampler_ || !sampler_->has_source())
     return;
+  // Skip whole passes without drawing them, and then single batches.
   for (; steps >= steps_per_pass();
        sampler_->start_epoch(sampler_->epochs() + 1))
     steps -= steps_per_pass();
@@ -180,6 +186,7 @@ void gradient_runner::skip_steps(int64_t steps) {
 }
 
 std::vector<std::vector<mini_batch>> gradient_runner::peek(int64_t steps) {
+  // Draw as usual, and roll the sampler and the random stream back afterward.
   std::tuple saved{sampler_, dropout_stream_, lookahead_};
   std::vector<std::vector<mini_batch>> result;
   try {
@@ -190,7 +197,7 @@ std::vector<std::vector<mini_batch>> gradient_runner::peek(int64_t steps) {
       result.push_back(std::move(batches));
     }
   } catch (const input_error&) {
-    // The step that needs these batches reports it.
+    // The error occurs again, and is reported, at the step that needs them.
   }
   std::tie(sampler_, dropout_stream_, lookahead_) = std::move(saved);
   return result;
@@ -233,8 +240,9 @@ void gradient_runner::draw_cost(const model_work& work,
                                 const compute_model& speed,
                                 compute_model::duration backlog) {
   auto& job = *pending_;
-  // A target's step is not shortened by the end of a pass over the proxy's
-  // data, unless the target is just the proxy.
+  // The last step of a pass may have fewer mini-batches. That is a property of
+  // the proxy model's data, so a different target model is always charged for a
+  // full step.
   const auto& target = environment_->target;
   auto has_own_steps
     = target != nullptr && !work.function
@@ -297,7 +305,8 @@ void gradient_runner::visit_state(state_visitor& visitor,
 void gradient_runner::visit_last_batches(state_visitor& visitor) {
   const auto& data = *environment_->train;
   auto is_known = [&](int64_t sample) {
-    // A worker checks its own indices, which may be positions in a stream.
+    // The Python executor checks its own indices, which may be positions in a
+    // stream.
     return environment_->describe_model().has_workers
            || environment_->is_timing_only
            || (sample >= 0 && sample < data.size());
@@ -315,24 +324,24 @@ void gradient_runner::visit_last_batches(state_visitor& visitor) {
 }
 
 void gradient_runner::visit_assignment(state_visitor& visitor) {
-  auto visit = [&visitor](const char* name, walk& x) {
+  auto visit = [&visitor](const char* name, sample_assignment& assignment) {
     visitor.enter(name);
-    visit_value(visitor, "view", x.view);
-    visitor.integers("living", x.live_nodes);
+    visit_value(visitor, "view", assignment.view);
+    visitor.integers("living", assignment.live_nodes);
     visitor.leave();
   };
-  auto now = assignment_;
-  visit("walk", now);
+  auto current = assignment_;
+  visit("walk", current);
   // The constructor already built the sampler for the initial view.
-  if (now.view != assignment_.view)
-    begin(std::move(now));
+  if (current.view != assignment_.view)
+    begin(std::move(current));
   auto changes = next_assignment_.has_value();
   visit_value(visitor, "changes", changes);
   if (!changes) {
     next_assignment_.reset();
     return;
   }
-  auto next = next_assignment_.value_or(walk{});
+  auto next = next_assignment_.value_or(sample_assignment{});
   visit("next walk", next);
   next_assignment_ = std::move(next);
 }
@@ -351,10 +360,13 @@ void gradient_runner::visit_pending(state_visitor& visitor,
     if (parameters.layout().buffer_numel() > 0) {
       visit_value(visitor, "buffers", pending_->tensors.buffers);
       visit_value(visitor, "buffers_before", pending_->buffers_before);
-      auto now = parameters.buffers().version();
-      auto are_same = pending_->buffers_version == now;
+      // Version numbers do not survive a restore. Save only whether the buffers
+      // have changed since the job began, which is all that `commit` asks.
+      auto current_version = parameters.buffers().version();
+      auto are_same = pending_->buffers_version == current_version;
       visit_value(visitor, "buffers_are_same", are_same);
-      pending_->buffers_version = are_same ? now : now - 1;
+      pending_->buffers_version
+        = are_same ? current_version : current_version - 1;
     }
   }
   visitor.leave();

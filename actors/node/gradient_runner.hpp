@@ -13,8 +13,10 @@
 
 namespace caps {
 
-/// Runs a node's gradient computations. Owns the sampler, the random streams
-/// for augmentation, dropout and compute time, and the pending job.
+/// Prepares a node's gradient computations and submits them to the compute
+/// threads, one at a time, on behalf of `node_stepper`. Owns the sampler, the
+/// random streams for augmentation, dropout and compute time, and the pending
+/// job.
 class gradient_runner {
 public:
   /// @param shard the node's sample indices; unused unless `has_data`
@@ -42,8 +44,9 @@ public:
   /// process thus does not repeat the samples of its predecessor.
   void skip_steps(int64_t steps);
 
-  /// Makes a job pending, with its batches and its cost. The caller binds and
-  /// submits it, unless a worker has already computed its step.
+  /// Creates the pending job, and draws its batches and its simulated duration.
+  /// The caller binds and submits the job, unless the Python executor has
+  /// already computed this step.
   /// @param backlog simulated time until the device is free
   /// @pre no job is pending
   gradient_job& draw(const model_work& work, training_state& training,
@@ -57,7 +60,7 @@ public:
   /// membership changes. It stops before a step whose sampler throws.
   std::vector<std::vector<mini_batch>> peek(int64_t steps);
 
-  /// Starts a job without tensors, which runs a program's work.
+  /// Starts a job that runs a launched program's work instead of a gradient.
   gradient_job& start(caf::scheduled_actor* self, const program_work& work);
 
   /// Returns the pending job, or null.
@@ -68,7 +71,7 @@ public:
   std::shared_ptr<gradient_job> take();
 
   /// Keeps a consumed job so that its memory can be reused.
-  void recycle(std::shared_ptr<gradient_job> x) { spare_ = std::move(x); }
+  void recycle(std::shared_ptr<gradient_job> job) { spare_ = std::move(job); }
 
   /// Blocks until the computation completes. The job stays pending until
   /// `computed` arrives.
@@ -95,8 +98,9 @@ public:
                    training_state& training);
 
 private:
-  /// Determines the samples that the node iterates over.
-  struct walk {
+  /// The membership from which the node's samples follow: its own shard, plus
+  /// its share of the shards of absent nodes.
+  struct sample_assignment {
     /// The view that introduced the assignment.
     int64_t view = 0;
     /// The members of that view.
@@ -121,8 +125,10 @@ private:
   void draw_cost(const model_work& work, const compute_model& speed,
                  compute_model::duration backlog);
   void visit_last_batches(state_visitor& visitor);
-  std::vector<int64_t> inherited(const walk& x) const;
-  void begin(walk x);
+  /// Returns the samples of absent nodes that this node takes over.
+  std::vector<int64_t> inherited(const sample_assignment& assignment) const;
+  /// Replaces the sampler with one for the samples of `assignment`.
+  void begin(sample_assignment assignment);
   void visit_assignment(state_visitor& visitor);
   void visit_pending(state_visitor& visitor, caf::actor_system& system,
                      training_state& training);
@@ -139,8 +145,8 @@ private:
   std::optional<lookahead> lookahead_;
   /// Members of the current view; empty unless samples are redistributed.
   std::vector<int64_t> members_;
-  walk assignment_;
-  std::optional<walk> next_assignment_;
+  sample_assignment assignment_;
+  std::optional<sample_assignment> next_assignment_;
   /// Number of gradient computations started.
   size_t begun_ = 0;
   random_stream time_stream_;

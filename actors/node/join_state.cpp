@@ -29,12 +29,12 @@ uint64_t checksum_of(const tensor_payload& payload) {
 }
 
 /// Covers weights and buffers; `rest` has its own checksums.
-uint64_t transfer_digest(const state_transfer& x) {
-  std::array both{checksum_of(x.weights), checksum_of(x.buffers)};
+uint64_t transfer_digest(const state_transfer& transfer) {
+  std::array both{checksum_of(transfer.weights), checksum_of(transfer.buffers)};
   return checksum(std::as_bytes(std::span{both}));
 }
 
-/// Visits what a node's own checkpoint has in addition to a state transfer.
+/// Visits the state that a node saves for itself but never sends to another.
 void visit_private(state_visitor& visitor, training_state& training) {
   training.visit_local_state(visitor);
   if (training.has_private_optimizer())
@@ -65,6 +65,7 @@ state_transfer join_state::make_transfer(int64_t view) {
 }
 
 bool join_state::load_transfer(const state_transfer& transfer) {
+  // Validate the vectors before changing any state of this node.
   if (transfer.digest != transfer_digest(transfer))
     throw input_error(
       fmt::format("the state transfer from node {} is corrupt: digest mismatch",
@@ -89,16 +90,16 @@ bool join_state::load_transfer(const state_transfer& transfer) {
 }
 
 void join_state::save_checkpoint(state_store& store) {
-  state_writer all;
+  state_writer writer;
   auto step = training_.step();
-  visit_value(all, "step", step);
+  visit_value(writer, "step", step);
   auto weights = training_.vectors().weights().read();
-  visit_value(all, "weights", weights);
+  visit_value(writer, "weights", weights);
   auto buffers = training_.vectors().buffers().read();
-  visit_value(all, "buffers", buffers);
-  visit_private(all, training_);
-  visit_shared(all);
-  store.save(id_, to_safetensors(all.contents()));
+  visit_value(writer, "buffers", buffers);
+  visit_private(writer, training_);
+  visit_shared(writer);
+  store.save(id_, to_safetensors(writer.contents()));
 }
 
 std::optional<state_reader>

@@ -15,8 +15,9 @@
 namespace caps {
 
 /// Serializes and loads the state that a node needs to join a run in progress:
-/// step, parameters, buffers, optimizer state and shared protocol state. It
-/// comes from a donor node or from the node's own checkpoint.
+/// step, parameters, buffers, optimizer state and shared protocol state.
+/// `node_membership` gets this state either from a donor, which is a live node
+/// that sends a copy of its own, or from the node's `state_store`.
 class join_state {
 public:
   /// The referenced objects must outlive this one.

@@ -16,12 +16,13 @@ namespace {
 /// Bounds the memory for the sample indices of a sequence.
 constexpr int64_t sequence_samples_max = 1 << 20;
 
-/// Bound how long a signal or a message waits for the sequences of a process.
+/// Wall-clock limits of a sequence on the virtual and the real clock. They
+/// bound how long a signal, such as Ctrl-C, or a message has to wait.
 constexpr std::chrono::seconds simulated_sequence_time{20};
 constexpr std::chrono::seconds real_sequence_time{2};
 
-/// Single steps for each discarded one. A protocol that is disturbed all the
-/// time thus computes a quarter more at most.
+/// Ordinary steps to take for each discarded step. Even if a protocol
+/// interrupts every sequence, the discarded work thus adds at most a quarter.
 constexpr size_t backoff_factor = 4;
 
 } // namespace
@@ -35,12 +36,14 @@ local_trainer::~local_trainer() {
 void local_trainer::start(bool is_local_step,
                           compute_service::completion done) {
   auto& job = *gradients_.in_progress();
+  // A running sequence already covers this job if it planned the same step.
   if (sequence_ && is_local_step) {
     const auto& next = sequence_->plan()[taken_];
     is_job_in_sequence_ = next.step == job.step && next.batches == job.batches;
   }
   if (is_job_in_sequence_)
     return sequence_->notify(taken_, std::move(done));
+  // Binding accesses the model, which ends a sequence that does not match.
   job.bind(parts_.training);
   if (job.is_inner_step && backoff_ == 0) {
     deferred_ = std::move(done);
@@ -56,6 +59,7 @@ std::vector<step_sequence::planned_step> local_trainer::plan_steps() {
   if (!parts_.status.is_training() || job.abandoned
       || !job.is_bound_to(training.vectors()))
     return {};
+  // Extend the sequence until a handler or a report will need the model.
   auto samples = std::ssize(job.batches) * std::ssize(job.batches[0].samples);
   auto limit = std::min(parts_.protocol->undisturbed_steps(),
                         sequence_samples_max / samples);
@@ -81,7 +85,9 @@ void local_trainer::end_event() {
   if (steps.empty())
     return settle();
   auto& training = parts_.training;
-  // Nodes that share a thread drift apart by this much on the real clock.
+  // Only the real clock has a completion callback. There, nodes that share a
+  // thread drift apart by up to the time limit, so it must stay well below the
+  // communication timeout.
   auto time_limit
     = *deferred_
         ? std::min<step_sequence::duration>(
@@ -91,13 +97,15 @@ void local_trainer::end_event() {
     parts_.environment, training, std::move(steps),
     parts_.protocol->correction(), time_limit);
   sequence_->notify(0, *std::exchange(deferred_, std::nullopt));
-  // Nothing can ask for a gradient that the job was about to overwrite.
+  // Free the old gradient to save memory. The job was about to overwrite it, so
+  // nothing needs its values.
   auto& job = *gradients_.in_progress();
   if (job.tensors.gradient.is_same(training.vectors().gradient().read()))
     training.release_gradient();
   job.unbind();
   is_job_in_sequence_ = true;
   taken_ = 0;
+  // From here on, the node's copy of the model is stale.
   training.before_access([this] { end_sequence(); });
   ticket_ = parts_.environment->compute->pool().submit(
     on_thread_stream(*parts_.config.device, compute_work::running(sequence_)));
@@ -107,6 +115,8 @@ std::optional<step_record> local_trainer::take_record() {
   if (!is_job_in_sequence_)
     return std::nullopt;
   auto& training = parts_.training;
+  // The executor took the step speculatively. It is valid only if the node
+  // still wants to train, and at the planned learning rate.
   auto is_wanted = !gradients_.in_progress()->abandoned
                    && parts_.protocol->trains_on_gradient()
                    && sequence_->plan()[taken_].rate == training.rate_after(0);
@@ -118,6 +128,7 @@ std::optional<step_record> local_trainer::take_record() {
     is_job_in_sequence_ = false;
     training.note_remote_update(record->missing);
   }
+  // End the sequence if it cannot supply this step, or this was its last.
   if (!record || sequence_->has_result(taken_))
     training.catch_up();
   return record;
@@ -141,6 +152,8 @@ void local_trainer::inspect(const std::function<void()>& read) {
     job.unbind();
     training.before_access([this] { end_sequence(); });
   });
+  // Rebuild the state that the node would have without a sequence: the model
+  // after the steps taken, and the gradient of the pending step.
   training.before_access({});
   if (taken_ > 0) {
     parts_.environment->compute->pool().finish(ticket_);

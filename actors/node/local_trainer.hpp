@@ -10,14 +10,18 @@
 
 namespace caps {
 
-/// Has a task's worker take a node's local steps ahead of time, so that the
-/// model enters and leaves the worker only once for all of them.
+/// Speeds up the local steps of a Python task. Copying the model to the Python
+/// executor and back for each step is slow, so this class lets the executor
+/// take several steps ahead of time, as one `step_sequence`.
 ///
-/// The node still has one event per step, in which it gets that step's record.
-/// A sequence ends where the node will report its model. If anything accesses
-/// the model earlier, the steps so far are repeated, and the pending one
-/// becomes an ordinary gradient job. Both ways give the same bits, so results
-/// never depend on where sequences begin and end.
+/// The node still handles one event per step, in which it gets that step's
+/// record (loss, norm and duration) but no tensors. A sequence ends at the next
+/// step at which the node reports its model.
+///
+/// If anything accesses the model earlier, say after 3 of 10 steps, those 3
+/// steps are computed again from the start of the sequence, and step 4 becomes
+/// an ordinary gradient job. Both ways give the same bits, so results never
+/// depend on where sequences begin and end.
 class local_trainer {
 public:
   /// The arguments must outlive this object.
@@ -33,21 +37,24 @@ public:
   /// @param is_local_step whether a plain optimizer step follows it
   void start(bool is_local_step, compute_service::completion done);
 
-  /// Begins a sequence if one is due. Handlers may use the model until now.
+  /// Starts the job that `start` has deferred, as a sequence if possible. This
+  /// waits for the end of the event, because handlers may still use the model.
   void end_event();
 
-  /// Completes the pending job, if a sequence has its step. Otherwise the job
-  /// runs on its own, and this returns nothing.
+  /// Returns the record of the pending step, if a sequence has computed it.
+  /// Otherwise returns nothing, and the step runs as an ordinary job.
   std::optional<step_record> take_record();
 
-  /// Makes the pending job, if any, run on its own.
+  /// Ends any sequence, and runs the pending step as an ordinary job.
   void settle();
 
-  /// Calls `read` with the model up to date and the pending job completed. It
-  /// must change neither, so that a sequence can continue afterward.
+  /// Calls `read` with the model up to date and the pending job completed, as a
+  /// snapshot needs. `read` must change neither of them, because a sequence
+  /// continues afterward.
   void inspect(const std::function<void()>& read);
 
 private:
+  /// Returns the steps of a new sequence; empty if the job should run alone.
   std::vector<step_sequence::planned_step> plan_steps();
   /// Gives the node the model after the steps that it has taken.
   void end_sequence() noexcept;
@@ -58,11 +65,12 @@ private:
   std::optional<compute_service::completion> deferred_;
   std::shared_ptr<step_sequence> sequence_;
   compute_pool::ticket ticket_;
-  /// The records that the node has taken from the sequence.
+  /// The number of steps whose records the node has taken from the sequence.
   size_t taken_ = 0;
   /// Whether the pending job stands for the sequence's next step.
   bool is_job_in_sequence_ = false;
-  /// Steps until the next sequence, after one whose work was discarded.
+  /// Ordinary steps to take before trying another sequence. It is set when the
+  /// work of a sequence had to be discarded.
   size_t backoff_ = 0;
 };
 

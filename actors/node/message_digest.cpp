@@ -9,17 +9,18 @@ namespace caps {
 
 template <class F>
 uint64_t message_digest::find(const void* data, size_t size, F take) {
-  for (const auto& x : cached_digests_)
-    if (x.data == data && x.size == size)
-      return x.value;
+  for (const auto& cached : cached_digests_)
+    if (cached.data == data && cached.size == size)
+      return cached.value;
   auto result = take();
   if (size >= min_cached_bytes)
     cached_digests_.push_back({data, size, result});
   return result;
 }
 
-uint64_t message_digest::of_vector(const at::Tensor& x) {
-  return find(x.data_ptr(), x.nbytes(), [&] { return checksum_of(x); });
+uint64_t message_digest::of_vector(const at::Tensor& tensor) {
+  return find(tensor.data_ptr(), tensor.nbytes(),
+              [&] { return checksum_of(tensor); });
 }
 
 caf::error message_digest::put_block_digest(const void* data, size_t size,
@@ -39,8 +40,8 @@ uint64_t message_digest::result() const {
 }
 
 template <class T>
-caf::error message_digest::put(const T& x) {
-  append(x);
+caf::error message_digest::put(const T& value) {
+  append(value);
   return caf::none;
 }
 
@@ -55,10 +56,10 @@ void message_digest::append_payload(const tensor_payload& payload) {
 }
 
 template <class String>
-caf::error message_digest::put_string(const String& x) {
-  put(uint64_t{x.size()});
-  bytes_.append(reinterpret_cast<const char*>(x.data()),
-                x.size() * sizeof(typename String::value_type));
+caf::error message_digest::put_string(const String& value) {
+  put(uint64_t{value.size()});
+  bytes_.append(reinterpret_cast<const char*>(value.data()),
+                value.size() * sizeof(typename String::value_type));
   return caf::none;
 }
 
@@ -85,66 +86,66 @@ caf::error message_digest::apply_raw(size_t size, void* data) {
                           }));
 }
 
-caf::error message_digest::apply_payload(const tensor_payload& x) {
-  auto vector = to_tensor(x);
+caf::error message_digest::apply_payload(const tensor_payload& payload) {
+  auto vector = to_tensor(payload);
   return put_block_digest(vector.data_ptr(), vector.nbytes(),
                           of_vector(vector));
 }
 
-caf::error message_digest::apply_impl(int8_t& x) {
-  return put(x);
+caf::error message_digest::apply_impl(int8_t& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(uint8_t& x) {
-  return put(x);
+caf::error message_digest::apply_impl(uint8_t& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(int16_t& x) {
-  return put(x);
+caf::error message_digest::apply_impl(int16_t& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(uint16_t& x) {
-  return put(x);
+caf::error message_digest::apply_impl(uint16_t& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(int32_t& x) {
-  return put(x);
+caf::error message_digest::apply_impl(int32_t& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(uint32_t& x) {
-  return put(x);
+caf::error message_digest::apply_impl(uint32_t& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(int64_t& x) {
-  return put(x);
+caf::error message_digest::apply_impl(int64_t& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(uint64_t& x) {
-  return put(x);
+caf::error message_digest::apply_impl(uint64_t& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(float& x) {
-  return put(x);
+caf::error message_digest::apply_impl(float& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(double& x) {
-  return put(x);
+caf::error message_digest::apply_impl(double& value) {
+  return put(value);
 }
 
-caf::error message_digest::apply_impl(long double& x) {
-  return put(static_cast<double>(x)); // the rest of its bytes is padding
+caf::error message_digest::apply_impl(long double& value) {
+  return put(static_cast<double>(value)); // the rest of its bytes is padding
 }
 
-caf::error message_digest::apply_impl(std::string& x) {
-  return put_string(x);
+caf::error message_digest::apply_impl(std::string& value) {
+  return put_string(value);
 }
 
-caf::error message_digest::apply_impl(std::u16string& x) {
-  return put_string(x);
+caf::error message_digest::apply_impl(std::u16string& value) {
+  return put_string(value);
 }
 
-caf::error message_digest::apply_impl(std::u32string& x) {
-  return put_string(x);
+caf::error message_digest::apply_impl(std::u32string& value) {
+  return put_string(value);
 }
 
 } // namespace caps

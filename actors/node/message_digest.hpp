@@ -34,7 +34,7 @@ public:
   }
 
   /// Returns the digest of a tensor's bytes, on any device.
-  uint64_t of_vector(const at::Tensor& x);
+  uint64_t of_vector(const at::Tensor& tensor);
 
   /// Starts a new message. Raw memory blocks contribute their digests instead
   /// of their bytes.
@@ -43,8 +43,8 @@ public:
   /// Hashes a message or a part of it; equivalent to serializing it to this
   /// object.
   template <class Message>
-  void take(const Message& x) {
-    fields{*this}(const_cast<Message&>(x));
+  void take(const Message& message) {
+    fields{*this}(const_cast<Message&>(message));
   }
 
   /// The digest of the message.
@@ -58,23 +58,23 @@ public:
   caf::error begin_sequence(size_t& size) override;
   caf::error end_sequence() override;
   caf::error apply_raw(size_t size, void* data) override;
-  caf::error apply_payload(const tensor_payload& x) override;
+  caf::error apply_payload(const tensor_payload& payload) override;
 
 protected:
-  caf::error apply_impl(int8_t& x) override;
-  caf::error apply_impl(uint8_t& x) override;
-  caf::error apply_impl(int16_t& x) override;
-  caf::error apply_impl(uint16_t& x) override;
-  caf::error apply_impl(int32_t& x) override;
-  caf::error apply_impl(uint32_t& x) override;
-  caf::error apply_impl(int64_t& x) override;
-  caf::error apply_impl(uint64_t& x) override;
-  caf::error apply_impl(float& x) override;
-  caf::error apply_impl(double& x) override;
-  caf::error apply_impl(long double& x) override;
-  caf::error apply_impl(std::string& x) override;
-  caf::error apply_impl(std::u16string& x) override;
-  caf::error apply_impl(std::u32string& x) override;
+  caf::error apply_impl(int8_t& value) override;
+  caf::error apply_impl(uint8_t& value) override;
+  caf::error apply_impl(int16_t& value) override;
+  caf::error apply_impl(uint16_t& value) override;
+  caf::error apply_impl(int32_t& value) override;
+  caf::error apply_impl(uint32_t& value) override;
+  caf::error apply_impl(int64_t& value) override;
+  caf::error apply_impl(uint64_t& value) override;
+  caf::error apply_impl(float& value) override;
+  caf::error apply_impl(double& value) override;
+  caf::error apply_impl(long double& value) override;
+  caf::error apply_impl(std::string& value) override;
+  caf::error apply_impl(std::u16string& value) override;
+  caf::error apply_impl(std::u32string& value) override;
 
 private:
   /// Fast path for integers and payloads; other types go through the CAF
@@ -105,10 +105,10 @@ private:
   void append_payload(const tensor_payload& payload);
 
   template <class T>
-  caf::error put(const T& x);
+  caf::error put(const T& value);
 
   template <class String>
-  caf::error put_string(const String& x);
+  caf::error put_string(const String& value);
 
   /// Returns the digest of a block, calling `take` on a cache miss.
   template <class F>

@@ -53,7 +53,8 @@ bool declares_field(const field_size& size, const std::string& name) {
          || ::fnmatch(size.name.c_str(), name.c_str(), 0) == 0;
 }
 
-/// Not finite if the field should have no elements for the proxy.
+/// Returns the growth that `size` declares. The result is not finite if the
+/// declaration gives the field no elements for the proxy model.
 double growth_between(const field_size& size,
                       const message_projection::part& model) {
   if (!size.elements)
@@ -66,7 +67,8 @@ double growth_between(const field_size& size,
   return static_cast<double>(target) / static_cast<double>(proxy);
 }
 
-/// For a field that has elements.
+/// Returns `growth` for a field that has elements.
+/// @throws input_error if the declaration says that it has none
 double checked_growth(const field_size& size, double growth) {
   if (!std::isfinite(growth))
     throw input_error(
@@ -150,7 +152,7 @@ struct packed_part {
 
 /// Reads the format of caps_runtime/_worker/protocols/compression.py.
 std::vector<packed_part> list_packed_parts(const tensor_payload& packed) {
-  // By the index of a dtype. The first two are float64 and float32.
+  // Bytes per element, by dtype index. The first two are float64 and float32.
   constexpr std::array<int64_t, 10> widths{8, 4, 2, 2, 8, 4, 2, 1, 1, 1};
   auto rest = bytes_in(std::vector{packed}).front();
   auto take = [&](size_t count) {
@@ -161,6 +163,8 @@ std::vector<packed_part> list_packed_parts(const tensor_payload& packed) {
   std::vector<packed_part> result;
   while (!rest.empty()) {
     auto& next = result.emplace_back();
+    // Each part has three header bytes (name length, dtype index and number of
+    // dimensions), followed by its extents, its name and its data.
     auto header = take(3);
     auto dtype = static_cast<uint8_t>(header[1]);
     for (auto dimensions = header[2]; dimensions > 0; --dimensions) {
@@ -288,16 +292,20 @@ message_projection::declared_growth(const std::string& path,
 std::optional<double> message_projection::evident_growth(
   const std::string& name, std::span<const int64_t> shape, const part& model,
   bool is_among_all_parameters) const {
+  // A flat parameter vector, or a stack of them, grows like the model.
   for (const auto* candidate : std::array<const part*, 2>{&model, &whole_})
     if (std::ranges::count(shape, candidate->proxy.numel()) == 1)
       return candidate->scale();
-  // The shape alone is no evidence: counts per class look like a bias.
+  // A single parameter must match by name too. The shape alone is no evidence:
+  // counts per class look like a bias.
   const auto& own = model.proxy.entries();
   const auto& theirs = model.target.entries();
   auto rank = [](const auto& entry) { return entry.shape.size(); };
   for (size_t i = 0; i < own.size(); ++i) {
     if (own[i].name != name || !std::ranges::equal(own[i].shape, shape))
       continue;
+    // If both models have the same structure, use the corresponding tensor.
+    // Otherwise only the total over all parameters is known.
     if (std::ranges::equal(own, theirs, {}, rank, rank))
       return static_cast<double>(theirs[i].numel)
              / static_cast<double>(own[i].numel);
@@ -310,6 +318,8 @@ std::optional<double> message_projection::evident_growth(
 std::map<std::string, double>
 message_projection::take_growths(protocol_message& message,
                                  const sized_part& model) const {
+  // A growth attached to the message comes first, then the protocol's
+  // declaration, and last a guess from the shape.
   auto result = take_given_growths(message.body);
   auto is_whole = has_all_parameters(message.body, model.proxy);
   auto add = [&](const std::string& name, std::span<const int64_t> shape,
@@ -400,6 +410,8 @@ double message_projection::external_bytes(const compressed_payload& vector,
   packed_part all{"values", {length}, length, vector.values.size_bytes(), {}};
   auto parts
     = format.lists_parts ? list_packed_parts(vector.values) : std::vector{all};
+  // Start from the actual size and add each part's increase, so that headers
+  // and scalars keep their size.
   auto result = static_cast<double>(vector.values.size_bytes());
   for (const auto& packed : parts) {
     if (packed.shape.empty() || packed.numel == 0)
@@ -432,7 +444,8 @@ message_projection::archive_bytes(const std::vector<tensor_payload>& pieces,
     auto type = tensor.scalar_type();
     auto field = field_of_archived(name);
     auto path = path_of_archived(name);
-    // Counters, texts and random streams, and the structure of an optimizer.
+    // Counters, texts, random streams and the structure of an optimizer keep
+    // their size, unless a declaration names them exactly.
     auto is_bookkeeping = is_list_or_bytes(state, name, tensor)
                           && tensor.numel() != model.proxy.numel();
     if (tensor.dim() == 0 || tensor.numel() == 0

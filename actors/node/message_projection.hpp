@@ -16,30 +16,34 @@
 
 namespace caps {
 
-/// The kind of the protocol message whose tensors are the pieces of a node's
-/// state in a safetensors file.
+/// The kind of the message with which a node on a ring copies its state to
+/// another. The tensors of the message are the pieces of a safetensors file.
 inline constexpr const char* replica_message_kind = "ring_replica";
 
 /// The bytes of the tensors in a message, without any headers.
 struct payload_sizes {
   size_t actual = 0;
-  /// If the nodes trained the target model.
+  /// The size if the nodes trained the target model.
   size_t projected = 0;
   /// Projected bytes per actual byte of each tensor.
   std::map<const payload_storage*, double> factors{};
 };
 
-/// Computes the sizes that messages would have if the nodes trained a target
-/// model instead of its proxy. Immutable.
+/// Computes the sizes that messages would have if the nodes trained the large
+/// target model instead of the small proxy model. `node_messenger` uses these
+/// sizes for traffic counters and the simulated network. Immutable.
 ///
-/// - A tensor grows as its `field_size` declares. Without one, it must
-///   evidently be the model or a part of it, and grows in proportion.
+/// The growth of a field is the ratio of its element counts for the two models.
+///
+/// - A tensor grows as its `field_size` declares. Without a declaration, it
+///   must be recognizable as the model or a part of it (see `evident_growth`),
+///   and then grows in proportion.
 /// - Unless its size is fixed, a tensor of the proxy's dtype gets the target's.
 /// - A compressed vector follows the formula of its format.
 /// - Scalars and attachments keep their size.
 class message_projection {
 public:
-  /// The same part of both models.
+  /// Corresponding parameters of the two models: all, or one server's slice.
   struct part {
     parameter_layout proxy;
     parameter_layout target;
@@ -57,7 +61,8 @@ public:
                      const std::map<node_id, part>& by_server,
                      std::vector<field_size> sizes);
 
-  /// Also removes the scalars with `growth_prefix` from the message.
+  /// Returns the actual and projected size of a message's tensors. Also removes
+  /// the scalars with `growth_prefix` from the message.
   /// @throws input_error with the declaration to add, if the size of a field is
   ///   unknown; so do the next two functions
   payload_sizes project(node_id from, node_id to,
@@ -66,8 +71,9 @@ public:
   payload_sizes project(node_id from, node_id to,
                         const state_transfer& transfer) const;
 
-  /// Returns the growth of a vector of `numel` elements whose average continues
-  /// with `handler`.
+  /// Returns the growth of a vector of `numel` elements that a protocol
+  /// averages. A `field_size` refers to it as "average/" plus the name of the
+  /// `handler` that receives the result.
   double growth_of_average(const std::string& handler, int64_t numel) const;
 
   /// Returns how much larger a node's share of the target is than its share of
@@ -76,17 +82,22 @@ public:
 
 private:
   struct sized_part : part {
-    /// Of each entry of `sizes_`.
+    /// The growth of each entry of `sizes_` for this part.
     std::vector<double> growths{};
   };
 
   sized_part with_growths(const part& model) const;
+  /// Returns the server's slice if either node has one, or else the whole
+  /// model.
   const sized_part& part_between(node_id from, node_id to) const;
+  /// Returns the growth from the first matching `field_size`, if any.
   /// @param path "kind/name"
   /// @param name empty to consider only declarations with a kind
   std::optional<double> declared_growth(const std::string& path,
                                         const std::string& name,
                                         const sized_part& model) const;
+  /// Infers the growth of an undeclared tensor. Either one of its dimensions is
+  /// the number of parameters, or it has a parameter's name and shape.
   std::optional<double> evident_growth(const std::string& name,
                                        std::span<const int64_t> shape,
                                        const part& model,
@@ -100,6 +111,7 @@ private:
                           const part& model) const;
   double external_bytes(const compressed_payload& vector,
                         int64_t target_numel) const;
+  /// Returns the projected size of a node's serialized state.
   /// @param pieces a safetensors file with a node's state
   /// @param growths of some of its tensors, by name
   double archive_bytes(const std::vector<tensor_payload>& pieces,

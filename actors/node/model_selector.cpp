@@ -107,6 +107,7 @@ void model_selector::count_step() {
   if (training_.idles() || !keeps_model())
     return;
   auto step = training_.step() - training_.steps_to_repeat();
+  // Replace the kept model only at the end of a round, or of the run.
   if (step < training_.steps_total()) {
     if (protocol_->is_within_round())
       return;
@@ -146,7 +147,8 @@ bool model_selector::lacks_reported_buffers() {
 }
 
 void model_selector::visit_state(state_visitor& visitor) {
-  // A snapshot omits a model that `reset` restores.
+  // To save space, a snapshot omits the kept model if it equals the current
+  // model. `reset` then recreates it.
   auto is_restoring = is_state_reader(visitor);
   if (is_restoring)
     reset();

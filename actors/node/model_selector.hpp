@@ -19,11 +19,15 @@ struct reported_model {
   int64_t step = 0;
 };
 
-/// Selects the model that a node reports. In three cases, that is the model of
-/// its last complete round instead of its current one:
+/// Selects the model that `node_reporter` sends for evaluation and saving.
+/// Usually that is the node's current model. In three cases the current model
+/// is only an intermediate state, so the selector keeps and reports the model
+/// of the last complete round:
 ///
-/// - The protocol has an outer model, and the node trains a replica of it.
-/// - A server counts several steps for one update, which belongs to the last.
+/// - The protocol has an outer model, as in DiLoCo, and the node is training a
+///   local replica of it.
+/// - A server counts several steps for one update. The update is reported only
+///   with the last of these steps.
 /// - A synchronous node is evaluated or stopped by time, within a round.
 ///
 /// The node's vectors are copy-on-write, so keeping them copies nothing. The
@@ -45,6 +49,7 @@ public:
   /// Call it after each step, before reporting that step.
   void count_step();
 
+  /// Returns the model to report now.
   /// @param is_by_time whether the report interrupts the node's work
   /// @throws error if the protocol reports a tensor of the wrong shape or dtype
   reported_model select(bool is_by_time);
@@ -52,8 +57,9 @@ public:
   /// Returns the node's current vectors, without asking the protocol.
   reported_model own_model() const;
 
-  /// Whether `model` omits most of a peer's steps, and more than a declared
-  /// round has. The protocol's declarations then do not describe its rounds.
+  /// Whether `model` lacks more than half of a peer's steps, and more steps
+  /// than one declared round has. This suggests that the protocol has not
+  /// declared the length of its rounds, so the reporter warns.
   bool omits_undeclared_round(const reported_model& model) const;
 
   /// Whether the protocol reports a second model without buffers of its own.
@@ -63,7 +69,9 @@ public:
   void visit_state(state_visitor& visitor);
 
 private:
+  /// Whether this node may have to report the model of an earlier round.
   bool keeps_model() const;
+  /// Substitutes the protocol's `reported_weights` and `reported_buffers`.
   reported_model with_reported_tensors(reported_model model);
   reported_model model_to_keep();
 

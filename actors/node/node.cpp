@@ -23,6 +23,7 @@ namespace {
 /// Placeholder content for events that are not messages from other nodes.
 const caf::message no_message;
 
+/// Returns the origin of a numbered event that no node has caused.
 event_origin origin_of(std::string_view kind, int64_t number) {
   event_origin result;
   result.kind = kind;
@@ -31,7 +32,8 @@ event_origin origin_of(std::string_view kind, int64_t number) {
   return result;
 }
 
-/// Returns as much of an origin as an error needs. It refers to `message`.
+/// Returns a minimal origin for a run that is not recorded, so that errors can
+/// name the event. `message` must outlive the result.
 template <class Message>
 event_origin untraced_origin([[maybe_unused]] const Message& message) {
   if constexpr (std::is_same_v<Message, protocol_message>)
@@ -104,6 +106,7 @@ auto node::unless_suspended() {
     if (!parts_.reporter.gate().is_closed())
       return pass(message);
     parts_.reporter.gate().hold([this, pass, message, since = clock().now()] {
+      // Time spent at the gate must not count as compute time.
       if (std::is_same_v<Message, computed>)
         parts_.device.exclude_wait(clock().now() - since);
       pass(message);
@@ -132,7 +135,8 @@ auto node::if_elastic(Handler handler) {
 }
 
 node::behavior_type node::make_behavior() {
-  // CAF would end the actor silently, and the run would wait for it.
+  // If a plugin's exception escapes a handler, CAF would end the actor silently
+  // and the run would wait for it forever. End the process instead.
   if (!parts_.site().plugin.empty())
     set_exception_handler(
       [this](caf::scheduled_actor*, std::exception_ptr&) -> caf::error {
@@ -194,10 +198,11 @@ void node::handle(resume_node) {
 
 template <class F>
 void node::run_event(const event_origin& origin, const caf::message& content,
-                     F f) {
+                     F work) {
   auto& events = parts_.events;
   events.begin(origin, content, clock().now().time_since_epoch(),
                parts_.step());
+  // Note what is running, so that an error or a crash can name the event.
   auto site = parts_.site();
   site.event = origin.kind.empty() && !content.empty() && !site.plugin.empty()
                  ? message_kind(content)
@@ -205,20 +210,25 @@ void node::run_event(const event_origin& origin, const caf::message& content,
   site.sender = origin.stamp.source;
   site.sequence = events.sequence();
   call_scope scope{site};
+  // A pending run snapshot needs the node's state from before this event.
   if (auto number = events.pending_snapshot())
     snapshotter_.save_and_mark(number);
   auto version = parts_.training.weights_version();
   if (applied_config_ != parts_.environment->updated_config)
     apply_config_change();
   if (!parts_.status.is_finished()) {
+    // Do the work. The two guards let messages share their tensors, and measure
+    // the memory traffic that the simulated device is charged for.
     shared_payloads sent_once_per_host;
     auto memory_traffic = parts_.device.collect();
-    f();
+    work();
     parts_.status.guarded([this] { stepper_.end_event(); });
     parts_.device.backlog(parts_.messenger.now());
     if (!parts_.status.is_training())
       parts_.messenger.send_queued();
   }
+  // Send the final reports only now, so that they count all messages of the
+  // event.
   if (parts_.status.take_end())
     report_end(origin.kind == event_kind::stop
                  ? node_reporter::trigger::stop
@@ -226,6 +236,7 @@ void node::run_event(const event_origin& origin, const caf::message& content,
   parts_.messenger.links().end_event();
   events.end(origin, content, parts_.step(), parts_.training.stored_weights(),
              parts_.training.weights_version() != version);
+  // If the event has entered a view, messages that waited for it are now due.
   for (const auto& message : membership_.take_deferred())
     receive_in_view(message);
 }
@@ -241,13 +252,13 @@ void node::apply_config_change() {
   parts_.messenger.links().change(own.links, own.new_link);
   parts_.training.change_optimizer();
   parts_.status.guarded([this] {
-    auto misfit = parts_.protocol.change(parts_.environment->protocol,
-                                         protocol_context_, device());
-    if (!misfit.empty())
+    auto problem = parts_.protocol.change(parts_.environment->protocol,
+                                          protocol_context_, device());
+    if (!problem.empty())
       parts_.status.fail(
         error_code::refused_change,
         fmt::format("node {} cannot change these protocol options mid-run: {}",
-                    id(), misfit));
+                    id(), problem));
   });
   if (next.crash_at != own.crash_at) {
     own.crash_at = next.crash_at;
@@ -267,7 +278,8 @@ void node::handle(const peer_table& peers) {
   parts_.reporter.open(peers);
   membership_.connect(peers.membership);
   parts_.messenger.open(peers);
-  // All nodes exist by now, but clients return to the initial weights.
+  // All nodes exist by now, so the initial weights can be freed. Federated
+  // clients still need them as placeholders between their rounds.
   if (!parts_.environment->has_idle_nodes)
     parts_.environment->first->release();
 }
@@ -281,6 +293,8 @@ void node::handle(const start_training& signal) {
   if (!parts_.status.is_idle())
     return;
   parts_.status.enter(node_status::phase::training);
+  // Encode how the node starts in the origin, so that a replay starts it in the
+  // same way; see start_sequence.hpp.
   event_origin origin{.kind = event_kind::start};
   if (parts_.config.is_restarted)
     origin.stamp.sequence
@@ -295,11 +309,14 @@ void node::handle(const start_training& signal) {
       parts_.training.set_step(signal.step);
       parts_.reporter.skip_completed_positions();
     }
+    // A late or restarted node stays offline until a membership view admits it.
     if (parts_.config.absent || parts_.config.is_restarted) {
-      // Only the nodes of a federated run hand over their whole model.
+      // Only in a federated run does a node inherit its whole model from its
+      // previous incarnation.
       parts_.training.set_reset(!has_inherited_
                                 || !parts_.environment->has_idle_nodes);
-      // Its weights are version 0, so that any worker's copy replaces them.
+      // A reset server goes back to version 0, so that any worker's copy of the
+      // parameters is newer and replaces its own.
       if (parts_.config.role == node_role::parameter_server
           && parts_.training.is_reset())
         parts_.training.set_step(0);
@@ -340,6 +357,8 @@ void node::handle(computed) {
     auto symptom = stepper_.complete_computation();
     if (!symptom)
       return;
+    // The result is not finite. With fixed membership the run has diverged.
+    // Otherwise the node can rejoin with the state of a healthy node.
     if (!parts_.environment->is_elastic)
       parts_.status.diverge(*symptom);
     else if (auto reason = membership_.reject_update(*symptom))
@@ -421,6 +440,7 @@ void node::dispatch(const protocol_message& content) {
 }
 
 void node::dispatch(deadline_tick) {
+  // The send queue and the protocol use the same timer message.
   if (!parts_.messenger.send_due())
     parts_.protocol->process_timer();
 }
@@ -481,6 +501,7 @@ void node::handle(const node_finished& neighbor) {
 // -- membership ---------------------------------------------------------------
 
 void node::handle(const view_proposal& proposal) {
+  // A finished node must answer too, because the membership service waits.
   view_bound answer;
   answer.number = proposal.number;
   answer.finished = parts_.status.is_finished();

@@ -21,9 +21,17 @@ namespace caps {
 
 /// The actor for one training participant: a peer, worker or parameter server.
 ///
-/// It starts and ends the node, and turns each message into an event. The work
-/// within an event is done by the protocol, `node_stepper` (computation and
-/// steps), `node_membership` (views and joining) and `node_snapshotter`.
+/// The node handles each message as one event (see `run_event`), which is the
+/// unit of recording and replay. A typical step runs as follows:
+///
+/// 1. The protocol asks its `node_context` to compute a gradient.
+/// 2. `node_stepper` submits a job, and the node later receives `computed`.
+/// 3. The protocol exchanges messages through `node_messenger`.
+/// 4. The protocol calls `finish_step`, and `node_reporter` sends any report.
+///
+/// This class only starts and ends the node and routes its messages, which
+/// `node_actor` lists. `node_membership` handles membership views and joining,
+/// `node_snapshotter` saves the node, and `node_parts` holds the shared state.
 class node final : public node_actor::base {
 public:
   using duration = node_context::duration;
@@ -83,7 +91,8 @@ public:
     parts_.status.set_paused(!parts_.status.is_finished());
   }
 
-  /// Makes a node that has not started replace one whose process was lost.
+  /// Marks this node as the replacement for a node whose process was lost. Call
+  /// it before the node starts.
   void mark_restarted() noexcept { parts_.config.is_restarted = true; }
 
   /// Ends the node without an event, because its process is cut off from the
@@ -130,11 +139,12 @@ private:
   /// Holds the message during a pause.
   template <class Message>
   auto unless_paused();
-  /// Also holds it while the `evaluation_gate` is closed.
+  /// Like `unless_paused`, and also holds the message while the
+  /// `evaluation_gate` is closed.
   template <class Message>
   auto unless_suspended();
-  /// Also leaves it in the mailbox until this node has started: others may
-  /// start earlier.
+  /// Like `unless_suspended`, and also leaves the message in the mailbox until
+  /// this node has started, because its neighbors may start earlier.
   template <class Message>
   auto once_started();
   /// Treats the message as unknown if membership is fixed.
@@ -170,16 +180,19 @@ private:
 
   // -- events -----------------------------------------------------------------
 
-  /// Runs `f` as one event with the given origin.
+  /// Runs `work` as one event: traces it, and afterward sends the final reports
+  /// if it has ended training.
+  /// @param content the received message, for the recording; may be empty
   template <class F>
-  void run_event(const event_origin& origin, const caf::message& content, F f);
+  void run_event(const event_origin& origin, const caf::message& content,
+                 F work);
   /// Applies `node_environment::updated_config`.
   void apply_config_change();
   /// Handles, defers or drops a message depending on the view it was sent in.
   void receive_in_view(const observed_message& message);
   /// Hands a message to the protocol, as one event.
   void deliver(const observed_message& message);
-  /// The same for a message that came without its origin.
+  /// Like `deliver`, for a message that is not wrapped with its origin.
   template <class Message>
   void deliver_bare(const Message& content);
   /// Calls the function of the protocol that handles `content`.

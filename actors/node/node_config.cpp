@@ -38,6 +38,8 @@ std::vector<int64_t> shard_weights(const training_config& training,
                                    std::vector<int64_t> sizes) {
   if (!training.describe_model().sums_loss)
     return sizes;
+  // A summed loss already weights a gradient by the samples in its step. The
+  // remaining factor is shard size / samples per step: the steps in one pass.
   auto batch_size = training.sampling.batch_size;
   auto steps_for = [n = training.accumulation_steps](int64_t batches) {
     return (batches + n - 1) / n;

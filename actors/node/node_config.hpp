@@ -38,7 +38,8 @@ struct resharding_data {
   std::vector<node_id> live_nodes;
 };
 
-/// The configuration that all nodes of a run share.
+/// The configuration that all nodes of a run share. Planning derives it from
+/// the scenario; `node_config` has the settings that differ between nodes.
 struct training_config {
   /// Number of nodes in the run.
   node_id nodes = 0;
@@ -46,7 +47,8 @@ struct training_config {
   std::vector<server_slice> servers;
   /// The seed of the scenario; every random stream derives from it.
   uint64_t seed = 0;
-  /// Null if the nodes run a user's program. Their vectors are then empty.
+  /// Null if the nodes run a launched program. Their parameter vectors are then
+  /// empty.
   std::shared_ptr<const task> model;
   initialization start = initialization::uniform_fan_in;
   /// Whether all nodes start from the same parameters.
@@ -59,7 +61,7 @@ struct training_config {
   at::Tensor start_buffers;
   /// The dtype and default device of parameters and gradients.
   at::TensorOptions options;
-  /// Null if `model` is.
+  /// The training data; null if `model` is null.
   std::shared_ptr<const dataset> train;
   /// Data augmentation for training batches.
   caps::augmentation augmentation;
@@ -84,10 +86,10 @@ struct training_config {
   /// The unit in which nodes count their own progress; never `interval`.
   progress_unit unit = progress_unit::epoch;
   time_plan times;
-  /// Nodes report to the evaluator at the multiples of these positions; empty
-  /// if they are evaluated by time.
+  /// Nodes report to the evaluator at the multiples of each of these numbers,
+  /// counted in `unit`; empty if evaluations are scheduled by time.
   std::vector<int64_t> evaluation_intervals{1};
-  /// Whether they also report their initial models, as position 0.
+  /// Whether nodes also report their initial models, as position 0.
   bool evaluates_at_start = false;
   exchange_plan communication;
   /// The simulated network; ideal without [network]. A fork replaces it while
@@ -103,9 +105,10 @@ struct training_config {
   std::optional<scheduled_optimizer> outer_optimizer;
   int64_t outer_period = 1;
   std::shared_ptr<const protocol_factory> protocol;
-  /// Whether membership is elastic.
+  /// Whether nodes may leave and join during the run.
   bool is_elastic = false;
-  /// Whether any node `idles`, and so may have no event for a long time.
+  /// Whether the run has federated clients (see `node_duties::idles`), which
+  /// may have no event for a long time.
   bool has_idle_nodes = false;
   /// The model for which `model` is a proxy, and the sizes of messages with it;
   /// both null without [target].
@@ -115,10 +118,10 @@ struct training_config {
   bool is_timing_only = false;
   /// Null without differential privacy.
   std::shared_ptr<const privacy_config> privacy;
-  /// What may leave the nodes.
+  /// Which information the nodes may report; restricted under [privacy].
   release_policy disclosures;
 
-  /// Describes `model`. Without one, it has no tensors.
+  /// Describes `model`. If that is null, the description has no tensors.
   const task_description& describe_model() const;
 
   /// Whether the peers or workers have common rounds, as the protocol and
@@ -132,8 +135,8 @@ struct training_config {
 
   const parameter_layout& layout() const { return *describe_model().layout; }
 
-  /// Optimizer steps of each training node in the whole run. A run that ends at
-  /// a time has a number that no node reaches.
+  /// Optimizer steps of each training node in the whole run. With
+  /// `training.duration`, returns a number so large that no node reaches it.
   int64_t steps_total() const noexcept {
     if (times.has_duration())
       return count_max;
@@ -193,8 +196,8 @@ struct node_duties {
   /// Whether a client also reports it between evaluations, because the run may
   /// stop early before the client is sampled again.
   bool reports_every_round = false;
-  /// Whether it works only in the rounds it is asked to, and holds no model in
-  /// between.
+  /// Whether the node works only in the rounds for which it is sampled, and
+  /// holds no model in between, as a federated client does.
   bool idles = false;
   /// Whether an idling node keeps its buffers, for its `reported_weights`.
   bool has_personal_model = false;
@@ -202,7 +205,8 @@ struct node_duties {
   int64_t budget_workers = 1;
 };
 
-/// Per-node configuration.
+/// The settings of one node: its role, neighbors, data, speed and faults.
+/// Membership views and mid-run changes update the node's own copy.
 struct node_config {
   node_id id = no_node;
   node_role role = node_role::peer;

@@ -16,12 +16,16 @@
 namespace caps {
 
 /// Converts a duration to seconds, the unit of user-facing output.
-inline double to_seconds(std::chrono::nanoseconds x) {
-  return std::chrono::duration<double>(x).count();
+inline double to_seconds(std::chrono::nanoseconds time) {
+  return std::chrono::duration<double>(time).count();
 }
 
-/// A protocol's access to its node. It hides the clock, the network and the
-/// recorder. Each function forwards to one of four parts, which documents it.
+/// Everything that a protocol can ask of its node: neighbors, model, gradients,
+/// messages, timers and the log. It hides the clock, the network and the
+/// recorder, so the same protocol runs in a simulation, a cluster and a replay.
+///
+/// Each function forwards to one of four interfaces, where it is documented:
+/// `node_topology`, `node_training`, `node_messaging` and `node_log`.
 ///
 /// Not thread-safe: call only from the node's actor.
 class node_context {

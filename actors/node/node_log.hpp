@@ -6,7 +6,8 @@
 
 namespace caps {
 
-/// Tells the user about a node's problems.
+/// The part of `node_context` through which a protocol reports warnings and
+/// errors to the user.
 class node_log {
 public:
   virtual ~node_log() = default;

@@ -27,8 +27,9 @@ message_stamp membership_stamp(node_parts& parts) {
   return parts.disclosures.release(parts.messenger.next_stamp());
 }
 
-/// Keeps the node's neighbors, because a finished protocol no longer adapts its
-/// state to them. An edge that the view removes is reset instead.
+/// Returns `view` with the node's current neighbors. A finished protocol no
+/// longer adapts its per-neighbor state, so its neighbors must not change.
+/// Edges that the view removes are marked as reset instead.
 node_view with_same_neighbors(const node_view& view, const node_config& node) {
   auto result = view;
   result.in.clear();
@@ -94,6 +95,8 @@ int64_t node_membership::accept_proposal(const view_proposal& proposal) {
   views.lose(proposal.number, proposal.gone);
   if (parts_.status.is_offline()) // still joining the previous view
     return 0;
+  // The current step is already under way, so offer the next one. The node will
+  // not compute that step until it knows the view.
   int64_t bound = 0;
   if (!views.ends() && !views.has_seen(proposal.number))
     bound = views.promise(proposal.number, parts_.step() + 1);
@@ -122,6 +125,8 @@ void node_membership::accept_view(const node_view& view) {
       request_rejoin(); // the others timed out waiting for this node
     return;
   }
+  // The others have given up on this node although it is alive, for example
+  // after a pause or a network partition.
   if (!is_member && !view.ends) {
     go_offline(
       fmt::format("node {} was evicted from view {} and asks to rejoin",
@@ -152,6 +157,7 @@ void node_membership::enter(const node_view& view) {
   parts_.status.guarded([&] {
     parts_.protocol->neighbors_changed(changes);
     stop_waiting();
+    // Act as the donor for joining nodes, unless the model is private.
     if (!parts_.disclosures.allows(disclosure::model))
       return;
     for (auto to : view.receivers)
@@ -229,6 +235,7 @@ void node_membership::prepare_join(const node_view& view) {
   if (!view.begins)
     return;
   parts_.stalls.awaits_state(parts_.messenger.now());
+  // If another node is the donor, `join_with` continues when its state arrives.
   if (view.donor == no_node)
     parts_.status.guarded([&] { join({}, {}); });
   else if (view.donor == parts_.id())
@@ -263,8 +270,9 @@ void node_membership::join_with_own_state() {
   });
 }
 
-void node_membership::join(const std::string& origin,
-                           const std::function<bool(const node_view&)>& take) {
+void node_membership::join(
+  const std::string& origin,
+  const std::function<bool(const node_view&)>& load_state) {
   auto& messenger = parts_.messenger;
   auto view = *parts_.views.take_next(std::numeric_limits<int64_t>::max());
   install(view);
@@ -273,8 +281,11 @@ void node_membership::join(const std::string& origin,
   while (auto next = parts_.views.take_next(view.from_step))
     install(*next);
   parts_.status.enter(node_status::phase::training);
+  // The node gets a new protocol instance. Only the retained state carries
+  // over, and only if the node has not crashed.
   auto retained = save_retained_state();
-  // Other roles are sent their state; a server resets and then requests it.
+  // After a crash, peers and workers are sent a model. A server instead starts
+  // from its initial state and then requests the parameters.
   if (std::exchange(lost_state_, false)) {
     auto is_server = parts_.config.role == node_role::parameter_server;
     if (is_server)
@@ -284,9 +295,9 @@ void node_membership::join(const std::string& origin,
   }
   parts_.protocol.make(parts_.environment->protocol, context_);
   load_retained_state(retained);
-  if (take && !take(view))
+  if (load_state && !load_state(view))
     return;
-  if (take && parts_.environment->layout().private_numel() == 0)
+  if (load_state && parts_.environment->layout().private_numel() == 0)
     parts_.training.set_reset(false);
   parts_.training.follow_time(messenger.now());
   parts_.stalls.joined(messenger.now());
@@ -294,6 +305,7 @@ void node_membership::join(const std::string& origin,
                       fmt::format("node {} begins in view {} at step {}{}{}",
                                   parts_.id(), view.number, parts_.step(),
                                   origin.empty() ? "" : " with ", origin));
+  // Announce the join, and start the protocol.
   caf::anon_send(service_, node_joined{membership_stamp(parts_), view.number});
   parts_.reporter.send_online();
   parts_.protocol->process_start(messenger.now());

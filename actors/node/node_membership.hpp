@@ -16,8 +16,16 @@
 
 namespace caps {
 
-/// A node's side of elastic membership: it agrees on views and enters them,
-/// sorts messages by view, goes offline and joins.
+/// A node's side of elastic membership, which lets nodes leave and join a run.
+///
+/// The membership service changes the view, the numbered list of live nodes, in
+/// two phases. It first sends a `view_proposal`, and the node answers with the
+/// earliest step at which it can switch. The service then sends the
+/// `node_view`, which the node enters at the agreed step.
+///
+/// An offline node joins when a view includes it. It usually needs the state of
+/// a donor, a live node that the view names. This class also defers or drops
+/// messages from other views. See actors/membership/rules.md.
 class node_membership {
 public:
   /// What to do with a message now.
@@ -41,7 +49,8 @@ public:
 
   // -- between events ---------------------------------------------------------
 
-  /// Decides on a message by the view that it was sent in.
+  /// Decides what to do with a message, given the view in which it was sent.
+  /// Keeps a copy if the message is for a later view.
   admission admit(const observed_message& message);
 
   /// Returns the deferred messages if a view was entered since the last call.
@@ -110,10 +119,11 @@ private:
   void join_with_own_state();
   /// Joins the next view.
   /// @param origin describes the source of the state, for the log
-  /// @param take loads the state and returns false on failure; null if no state
+  /// @param load_state loads the state and returns false on failure; null if no
+  /// state
   ///   is needed
   void join(const std::string& origin,
-            const std::function<bool(const node_view&)>& take);
+            const std::function<bool(const node_view&)>& load_state);
 
   node_parts& parts_;
   node_stepper& stepper_;

@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// A node's messages, timers and clock.
+/// The part of `node_context` through which a protocol sends messages, sets
+/// timers and reads the time. `node_messenger` implements it.
 class node_messaging {
 public:
   using duration = std::chrono::nanoseconds;
@@ -40,7 +41,7 @@ public:
   /// Counts a neighbor's message that timed out.
   virtual void count_missed(node_id from) = 0;
 
-  /// Knows the registered message types.
+  /// Returns the actor system, which is needed to serialize messages.
   virtual caf::actor_system& system() noexcept = 0;
 };
 

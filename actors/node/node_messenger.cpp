@@ -87,12 +87,14 @@ void node_messenger::transmit(node_id to, Message content) {
         && !(body.tensors.empty() && body.compressed.empty()))
       round = environment_.protocol->synchronization_at(content.stamp.step);
   }
-  // A refusal must end the run, even if the sending handler would catch it.
+  // With a target model, count the bytes that its message would have. If they
+  // are unknown, fail the node here: the protocol might catch an exception.
   payload_sizes payload;
   if (environment_.projection)
     status_.guarded([&] {
       payload = environment_.projection->project(config_.id, to, content);
     });
+  // The digest covers only the content. The stamp is recorded separately.
   auto stamp = std::exchange(content.stamp, {});
   if (auto digest = events_.begin_digest())
     digest->take(content);
@@ -118,7 +120,8 @@ void node_messenger::transmit(node_id to, Message content) {
   // The receiver needs to know the view in which the message was sent.
   if (environment_.is_elastic && !events_.is_traced())
     message = caf::make_message(sent_in_view{stamp, std::move(message)});
-  // Like the views that call for them, state transfers are reliable.
+  // Message loss does not apply to state transfers, just as it does not apply
+  // to the membership views that request them.
   outbox_.deliver(*link, std::move(message), bytes, repeated, !is_transfer,
                   round);
 }
@@ -143,6 +146,7 @@ void node_messenger::send(node_id to, protocol_message content) {
   auto version = std::exchange(content.stamp, next_stamp()).version;
   if (content.has(protocol_message::versioned))
     content.stamp.version = version;
+  // Wait for the device, and never overtake a message that is already waiting.
   auto delay = device_.backlog(now());
   if (delay.count() == 0 && queue_.empty())
     return transmit(to, std::move(content));

@@ -19,8 +19,13 @@
 
 namespace caps {
 
-/// Stamps, traces and routes a node's messages and timers, and keeps its time.
-/// A protocol's message waits in a queue while the device has a backlog.
+/// Sends a node's messages and sets its timers. Each message gets a stamp
+/// (sender, step and sequence number), is counted and traced, and then goes to
+/// the `outbox`.
+///
+/// If the simulated device is still busy with earlier work, such as an
+/// optimizer step, a protocol's message waits in a queue until that work is
+/// done. See `device_timeline`.
 class node_messenger final : public node_messaging {
 public:
   /// The referenced objects must outlive this one.
@@ -53,9 +58,10 @@ public:
   /// Sends a message to this node after `delay`, without tracing it.
   void send_after(duration delay, caf::message content);
 
-  /// Sends the first queued messages if they are due. Timers are all alike, so
-  /// call this for each `deadline_tick`.
-  /// @returns whether they were due; otherwise the tick is the protocol's
+  /// Sends the oldest queued messages if they are due. A `deadline_tick` does
+  /// not say who set the timer, so call this for every tick.
+  /// @returns false if none was due, which means that the tick is the
+  ///   protocol's
   bool send_due();
 
   /// Sends all queued messages now, because the node handles no further timers.
@@ -70,6 +76,7 @@ public:
   /// Returns the stamp for the node's next message or report.
   message_stamp next_stamp();
 
+  /// Sends this node's state to a joining node, bypassing the queue.
   void send_transfer(node_id to, state_transfer content);
 
   /// Validates a received vector of shape [numel] and returns it as a read-only
@@ -117,8 +124,9 @@ private:
   node_status& status_;
   device_timeline& device_;
   outbox outbox_;
-  /// Scales the limits of messages. Those of a launched program have none,
-  /// because they never leave the process.
+  /// The model size from which the limits on messages follow. Unset for a
+  /// launched program, whose messages never leave the process and have no
+  /// limit.
   std::optional<size_t> vector_bytes_;
   /// By ascending `due`, with one timer for each distinct value.
   std::vector<queued_message> queue_;

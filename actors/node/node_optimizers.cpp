@@ -17,6 +17,8 @@ make_optimizer_of(const node_environment& environment,
   const auto& rule = *environment.optimizer;
   auto make = [&](auto layout) { return rule.make(std::move(layout), like); };
   auto whole = make(tensors);
+  // A dynamic model may leave some tensors without a gradient. If the optimizer
+  // cannot skip those, give each tensor an optimizer of its own.
   if (!environment.describe_model().is_dynamic || whole->skips_tensors())
     return whole;
   return std::make_unique<per_tensor_optimizer>(tensors, whole->learning_rate(),
@@ -75,6 +77,7 @@ optimizer_copies::optimizer_copies(const node_environment& environment,
 
 std::vector<optimizer_part> optimizer_copies::reset() {
   auto state = start_;
+  // `start_` shares its tensors with the node's optimizers.
   if (parts_.front().rule->updates_state_in_place())
     for (auto& [name, value] : state.tensors)
       value = value.clone();

@@ -17,7 +17,8 @@ std::unique_ptr<optimizer>
 make_personal_optimizer(const node_environment& environment,
                         const parameter_vector& vectors);
 
-/// Makes `to` share the tensors of `from`, which must not step again.
+/// Moves an optimizer's state without copying. Both then share the same
+/// tensors, so `from` must not step again.
 void move_optimizer_state(optimizer& from, optimizer& to, c10::Device device);
 
 /// Where a step is in the learning rate schedule.
@@ -28,7 +29,9 @@ struct step_rate {
   bool operator==(const step_rate&) const = default;
 };
 
-/// Copies of a node's optimizers, for a `training_request` on another thread.
+/// Copies of a node's optimizers, with which a `training_request` takes steps
+/// on a compute thread. The node's own optimizers stay unchanged, so the
+/// request can be repeated or discarded.
 class optimizer_copies {
 public:
   /// Refers to the state of the node's optimizers, which must not step during
@@ -38,6 +41,7 @@ public:
                    const parameter_vector& vectors, optimizer& own,
                    optimizer* own_personal);
 
+  /// Returns the copies, restored to the state that they had at construction.
   /// Implements `training_request::optimizers`.
   std::vector<optimizer_part> reset();
 

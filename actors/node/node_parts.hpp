@@ -20,7 +20,8 @@
 namespace caps {
 
 /// The components of a node that its actor, `node_stepper`, `node_membership`
-/// and `node_snapshotter` all work with. Each refers only to earlier ones.
+/// and `node_snapshotter` share. The order of the members matters: each may
+/// hold references only to members declared before it.
 struct node_parts {
   /// @param self the node's actor, which owns this object
   node_parts(caf::scheduled_actor& self,

@@ -50,9 +50,9 @@ void node_reporter::visit_state(state_visitor& visitor) {
   }
 }
 
-void node_reporter::send_marker(const snapshot_marker& x) {
-  caf::anon_send(coordinator_, x);
-  caf::anon_send(evaluator_, x);
+void node_reporter::send_marker(const snapshot_marker& marker) {
+  caf::anon_send(coordinator_, marker);
+  caf::anon_send(evaluator_, marker);
 }
 
 message_stamp node_reporter::next_stamp() {
@@ -77,7 +77,8 @@ bool node_reporter::reports_own_model() const {
 }
 
 void node_reporter::add_model(trigger when, node_snapshot& snapshot) {
-  // For these, the evaluator adds the servers' parameters to private tensors.
+  // A worker or client may report only its private tensors. In final and timed
+  // reports, the evaluator combines those with the servers' parameters.
   auto uses_server_model = snapshot.final || when == trigger::interval;
   auto is_due = uses_server_model || config_.duties.reports_every_round
                 || training_.is_evaluation_due(training_.step());
@@ -119,9 +120,9 @@ reported_model node_reporter::select_model(trigger when) {
            "as steps_per_round, or asynchronous = True if there are no rounds "
            "(C++: local_steps, has_asynchronous_peers)");
     return model;
-  } catch (const std::exception& e) {
+  } catch (const std::exception& problem) {
     status_.fail_in_report(
-      fmt::format("node {}: {}", config_.id, message_of(e)));
+      fmt::format("node {}: {}", config_.id, message_of(problem)));
   }
   return models_.own_model();
 }
@@ -131,15 +132,16 @@ void node_reporter::add_privacy_steps(node_snapshot& snapshot,
   try {
     snapshot.privacy_events = privacy.events();
     snapshot.is_budget_spent = privacy.is_spent();
-  } catch (const std::exception& e) {
+  } catch (const std::exception& problem) {
     status_.fail_in_report(
-      fmt::format("node {}: {}", config_.id, message_of(e)));
+      fmt::format("node {}: {}", config_.id, message_of(problem)));
   }
 }
 
 int64_t node_reporter::completed_position() const {
   const auto& times = environment_.times;
-  // A cut follows all other events of its instant.
+  // An evaluation runs after all other events with the same time. An interval
+  // that ends exactly now therefore counts only once it has been reported.
   return times.has_interval()
            ? std::max(reported_, times.intervals_begun(messenger_.now()) - 1)
            : training_.position();
@@ -187,6 +189,8 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
                         config_.id));
   }
   snapshot.time = messenger_.now().count();
+  // Training metrics cover the time since the last report, whereas traffic
+  // counters cover the whole run.
   batches.move_to(snapshot, environment_.train_shape());
   if (privacy != nullptr && privacy->config().adds_noise(config_.id))
     add_privacy_steps(snapshot, *privacy);
@@ -207,6 +211,7 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   if (training_.idles() && was_idle && snapshot.has_model()
       && !environment_.times.is_enabled())
     snapshot.position = environment_.length();
+  // Filter the finished report, so that no field bypasses the release policy.
   snapshot = disclosures_.release(std::move(snapshot));
   if (evaluator_ == evaluation_queue_ && snapshot.needs_confirmation())
     gate_.count_report();
@@ -258,8 +263,9 @@ void node_reporter::send_metrics(std::vector<metric_value> values) {
 bool node_reporter::is_progress_due() const {
   constexpr int64_t reports_per_span = 100;
   auto step = training_.step();
-  // Progress messages consume sequence numbers. They must not depend on
-  // `training.steps`, or a recorded run could not be extended.
+  // Send about 100 progress messages per run. They consume sequence numbers, so
+  // their steps must not depend on `training.steps`, or a recorded run could
+  // not be extended. The next power of two then stands in for the run's length.
   auto span
     = environment_.steps > 0 || environment_.times.has_duration()
         ? static_cast<int64_t>(std::bit_ceil(static_cast<uint64_t>(step)))

@@ -21,8 +21,12 @@
 namespace caps {
 
 /// Sends a node's results and status to the evaluator and the coordinator, and
-/// adds its weights to the recording, all through its `release_policy`. Call it
-/// during an event of the node.
+/// adds its weights to the recording. The node's `release_policy` filters all
+/// of them. Call these functions during an event of the node.
+///
+/// Each report has a position: the number of the epoch, step, round or time
+/// interval that it ends. The evaluator combines the reports of one position
+/// into a cut.
 class node_reporter final : public node_log {
 public:
   /// The reason for a report.
@@ -30,7 +34,8 @@ public:
     start,
     /// The node has completed an epoch, step or round.
     periodic,
-    /// A cut by time. Like `stop`, it may come in the middle of a step.
+    /// An evaluation scheduled by time. Like `stop`, it may come in the middle
+    /// of a step.
     interval,
     end_of_training,
     stop,
@@ -58,7 +63,7 @@ public:
   model_selector& models() noexcept { return models_; }
 
   /// Sends a snapshot marker to both recipients.
-  void send_marker(const snapshot_marker& x);
+  void send_marker(const snapshot_marker& marker);
 
   // -- to the evaluator -------------------------------------------------------
 
@@ -75,7 +80,9 @@ public:
            && position < environment_.length();
   }
 
-  /// Whether the node has a report for the cut by time at `position`.
+  /// Whether the node should report for the time interval at `position`. It
+  /// does not if it already has, if the evaluator is behind, or if it is a
+  /// client with nothing to report.
   bool joins_cut(int64_t position) const;
 
   /// The last position that the node has passed.

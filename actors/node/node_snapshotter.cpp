@@ -21,6 +21,8 @@ bool node_snapshotter::is_settled() const noexcept {
 
 void node_snapshotter::visit_state(state_visitor& visitor) {
   stepper_.inspect([&] {
+    // Membership comes first: restoring it sets the neighbors and may replace
+    // the protocol instance, on which the later parts depend.
     if (parts_.environment->is_elastic)
       visit_nested(visitor, "membership", membership_);
     parts_.status.visit_state(visitor);
@@ -47,13 +49,14 @@ void node_snapshotter::save(int64_t number) {
       visit_state(writer);
       result.state = to_safetensors(writer.contents());
     }
-  } catch (const std::exception& e) {
+  } catch (const std::exception& problem) {
     result.is_settled = false; // the run continues without this snapshot
     parts_.reporter.log(
       event_severity::warning,
       fmt::format("node {} cannot be saved in a run snapshot: {}", parts_.id(),
-                  message_of(e)));
+                  message_of(problem)));
   }
+  // The snapshot must also include the messages in flight from these senders.
   if (parts_.status.is_training()) {
     result.computes = stepper_.is_computing();
     result.view = parts_.views.number();
@@ -68,6 +71,7 @@ void node_snapshotter::save_and_mark(int64_t number) {
   snapshot_marker marker{
     {parts_.id(), parts_.step(), parts_.messenger.sequence(), 0}, number};
   parts_.reporter.send_marker(marker);
+  // An idle client may have no further event that would make it save itself.
   if (parts_.environment->has_idle_nodes)
     parts_.messenger.links().broadcast_control(caf::make_message(marker));
 }

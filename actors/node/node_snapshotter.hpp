@@ -8,8 +8,11 @@
 
 namespace caps {
 
-/// Saves and restores a whole node, and takes its part in run snapshots on the
-/// real clock.
+/// Saves and restores the complete state of a node.
+///
+/// On the real clock, the run cannot be halted for a snapshot. Each node then
+/// saves itself between two events and sends a `snapshot_marker`, which tells
+/// the receiver that all earlier messages precede the snapshot.
 class node_snapshotter {
 public:
   /// The referenced objects must outlive this one.

@@ -50,11 +50,12 @@ public:
   /// that it counts the messages the protocol still sends.
   void conclude() noexcept;
 
-  /// Like `conclude`, with an error. Only the first one counts.
+  /// Like `conclude`, with an error. Does nothing if the node has finished, so
+  /// only the first error is reported.
   void fail(error_code code, const std::string& text);
 
-  /// Like `fail`, but also turns a regular end into a failure, because the last
-  /// report follows the end.
+  /// Fails the node even if it has already ended without an error. Use it for
+  /// errors while building a report, since the last report follows `conclude`.
   void fail_in_report(const std::string& text);
 
   /// Ends the node at once; the caller sends the last reports.
@@ -68,11 +69,11 @@ public:
 
   std::string divergence_text(const std::string& cause) const;
 
-  /// Runs `f`, turning an exception into a failure of the node.
+  /// Runs `work`, turning an exception into a failure of the node.
   template <class F>
-  void guarded(F f) {
+  void guarded(F work) {
     try {
-      f();
+      work();
     } catch (const std::exception& problem) {
       fail(problem);
     }
@@ -80,10 +81,10 @@ public:
 
   /// Like `guarded`, for a `function` of the protocol that a report calls.
   template <class F>
-  void guarded_in_report(const char* function, F f) {
+  void guarded_in_report(const char* function, F work) {
     call_scope scope{function};
     try {
-      f();
+      work();
     } catch (const std::exception& problem) {
       fail_in_report(failure_text(std::string{"in "} + function + ": "
                                   + message_of(problem)));

@@ -99,7 +99,8 @@ void node_stepper::compute(model_work work) {
 }
 
 void node_stepper::start_computation() {
-  // A job started before the node went offline may still be pending.
+  // Defer the computation if the node awaits a view that may take effect at
+  // this step, or if a job from before it went offline is still running.
   compute_held_ = parts_.views.holds(step()) || is_computing();
   if (compute_held_)
     return;
@@ -113,7 +114,8 @@ void node_stepper::start_computation() {
     auto& job = gradients_.draw(work, parts_.training, speed(), backlog);
     job.step = step();
     job.attack = attack();
-    // Noise and attacks are applied to each gradient, outside the worker.
+    // The Python executor may take the whole step, unless privacy noise or an
+    // attack must be applied to each gradient, which happens in C++.
     auto is_local = work.local_steps > 0 && !job.private_batch
                     && parts_.config.attacks.empty()
                     && parts_.environment->describe_model().has_workers;
@@ -155,13 +157,15 @@ event_origin node_stepper::take_origin() {
 std::optional<std::string> node_stepper::complete_computation() {
   auto elapsed = parts_.device.end_gradient(parts_.messenger.now());
   auto record = trainer_.take_record();
+  // The node has gone offline since this job began.
   if (gradients_.in_progress()->abandoned) {
     gradients_.drop();
     compute_if_held();
     return std::nullopt;
   }
   auto job = gradients_.take();
-  // A paused node learns only when it resumes that the computation has ended.
+  // A paused node sees the result only when it resumes. Do not count the pause
+  // as compute time.
   if (parts_.environment->is_elastic
       && virtual_scheduler::of(parts_.messenger.system()) != nullptr)
     elapsed = std::min(elapsed, job->modeled_time);
@@ -177,11 +181,14 @@ std::optional<std::string> node_stepper::complete_computation() {
   if (!std::isfinite(summary.loss))
     return fmt::format("training loss is {} at step {}", to_text(summary.loss),
                        step() + 1);
+  // An elastic run can recover from a bad gradient, provided that it is caught
+  // before it reaches the model or other nodes.
   if (const auto& values = job->tensors.gradient;
       values.defined() && parts_.environment->is_elastic
       && has_batch_statistics()
       && !std::isfinite(caps::norm(values, {0, values.numel()})))
     return fmt::format("gradient is not finite at step {}", step() + 1);
+  // Only batches that the node trains on count toward its training metrics.
   auto trains
     = parts_.protocol->trains_on_gradient()
       && (!job->function || (job->function->result.has_stepped && has_data()));
@@ -192,6 +199,8 @@ std::optional<std::string> node_stepper::complete_computation() {
     complete_function(*job);
     return std::nullopt;
   }
+  // With a record, the Python executor has already applied the step and still
+  // holds the tensors, so there is nothing to commit.
   auto norm = record ? record->norm : job->tensors.norm;
   auto has_gradient = record || job->tensors.gradient.defined();
   if (record)
@@ -202,6 +211,8 @@ std::optional<std::string> node_stepper::complete_computation() {
     trace_gradient(*job, summary.loss, norm);
   else if (parts_.events.is_traced() && has_batch_statistics())
     parts_.events.add_loss(summary.loss);
+  // Recycle the job first, so that the protocol's next computation can reuse
+  // it.
   auto count = job->count();
   gradients_.recycle(std::move(job));
   parts_.protocol->process_gradient({summary.loss, correct_predictions(summary),
@@ -295,24 +306,26 @@ bool node_stepper::finish_step() {
   if (environment.is_elastic)
     parts_.stalls.updated(parts_.messenger.now());
   reporter.send_round_if_due();
+  // The last step is covered by the final report, at the end of the event.
   if (step() == steps_total()) {
     finish();
     return false;
   }
-  auto measured = training.is_evaluation_due(step());
-  if (measured) {
+  auto is_evaluated = training.is_evaluation_due(step());
+  if (is_evaluated) {
     if (!ensure_finite(fmt::format("after step {}", step())))
       return false;
     report_results(node_reporter::trigger::periodic);
   }
   report_if_budget_is_spent();
   reporter.record_weights_if_due();
-  if (environment.states && (measured || training.ends_epoch(step())))
+  if (environment.states && (is_evaluated || training.ends_epoch(step())))
     parts_.joining.save_checkpoint(*environment.states);
   // A worker restarts from its last reported step.
   if (reporter.is_progress_due()
-      || (measured && parts_.config.role == node_role::worker))
+      || (is_evaluated && parts_.config.role == node_role::worker))
     reporter.send_progress();
+  // Membership views take effect here, between two steps.
   between_steps_();
   return parts_.status.is_training();
 }
@@ -361,6 +374,8 @@ void node_stepper::report_results(node_reporter::trigger when) {
   parts_.reporter.send_results(when, batch_metrics_, privacy());
   if (when == node_reporter::trigger::start)
     return; // the protocol has not started
+  // Call the protocol's `end_run` before collecting its metrics, so that they
+  // include whatever it logs there.
   auto is_complete = parts_.environment->times.has_duration()
                        ? when == node_reporter::trigger::stop
                        : when == node_reporter::trigger::end_of_training

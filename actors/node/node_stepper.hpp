@@ -12,8 +12,12 @@
 
 namespace caps {
 
-/// Takes a node through its steps: starts gradient computations, checks their
-/// results, and reports whatever is due after a step.
+/// Takes a node through its training steps. It implements `node_training`, so
+/// the protocol drives it:
+///
+/// 1. `compute` starts a gradient computation.
+/// 2. `complete_computation` checks the result and passes it to the protocol.
+/// 3. `finish_step` counts the update and sends the reports that are due.
 class node_stepper final : public node_training {
 public:
   /// Takes the samples from `parts.config`.
@@ -72,8 +76,8 @@ public:
   /// Reports the model and the training, traffic and protocol metrics.
   void report_results(node_reporter::trigger when);
 
-  /// Reports them for the cut by time at `position`, unless the model has
-  /// diverged.
+  /// Reports the results for the time interval at `position`. Fails the node
+  /// instead if its model is not finite.
   void report_cut(int64_t position);
 
   /// Ends training between any two events.
@@ -176,8 +180,9 @@ private:
   void commit_gradient(gradient_job& job);
   void trace_gradient(const gradient_job& job, double loss, double norm);
 
-  /// Takes the next cut by time at once, which ends the run. Until that cut,
-  /// the node would otherwise take steps with zero gradients.
+  /// If the privacy budget is spent, sends the next timed report early, which
+  /// ends the run. Otherwise the node would take steps with zero gradients
+  /// until the end of the time interval.
   void report_if_budget_is_spent();
 
   /// Returns the Byzantine fault in effect, if any; call during an event.
@@ -194,7 +199,8 @@ private:
   std::function<void()> between_steps_;
   std::optional<privacy_budget> privacy_;
   gradient_runner gradients_;
-  /// Waiting for a result changes only where it is computed.
+  /// Mutable because `wait` ends a sequence of local steps. That changes where
+  /// a result is computed, but not its value.
   mutable local_trainer trainer_;
   batch_metrics batch_metrics_;
   /// For the protocol's own decisions.

@@ -39,7 +39,8 @@ struct server_slice {
   element_range part;
 };
 
-/// A node's place in the run, and the settings that all nodes share.
+/// The part of `node_context` that describes a node's place in the run: its id,
+/// role, neighbors and mixing weights, and the settings that all nodes share.
 class node_topology {
 public:
   virtual ~node_topology() = default;

@@ -20,7 +20,7 @@ namespace caps {
 class privacy_budget;
 struct compute_model;
 
-/// A computation of a node that runs a user's program instead of the task.
+/// A computation of a node that runs a launched program instead of a task.
 struct program_work {
   /// Its simulated duration.
   std::chrono::nanoseconds time{0};
@@ -30,8 +30,9 @@ struct program_work {
 
 /// A computation with the task's model; by default, the next step's gradient.
 struct model_work {
-  /// The plain local steps that the protocol takes from here on, including this
-  /// one; 0 if it uses the gradient itself.
+  /// The number of consecutive local steps that begin with this one, in which
+  /// the gradient goes straight to the optimizer. 0 if the protocol uses the
+  /// gradient itself.
   int64_t local_steps = 0;
   /// Repeats the samples and seeds that the node drew last, if there are any.
   bool same_batch = false;
@@ -40,7 +41,7 @@ struct model_work {
   std::optional<model_function> function{};
   int64_t batches = 0;
   double cost = 0;
-  /// See `step_request::only_evaluates`.
+  /// Computes only the loss; see `step_request::only_evaluates`.
   bool only_evaluates = false;
 };
 
@@ -59,21 +60,24 @@ struct early_gradient {
   double count = 0;
 };
 
-/// A node's model, optimizer and data, and its progress through the run.
+/// The part of `node_context` through which a protocol trains: the node's
+/// model, optimizer and data, and its progress through the run. `node_stepper`
+/// implements it. In shapes, P is the number of shared parameters.
 class node_training {
 public:
   virtual ~node_training() = default;
 
   // -- state ------------------------------------------------------------------
 
-  /// This and `optimizer` end a worker's local steps early; see
-  /// `local_trainer`.
+  /// Returns the node's weights, gradient and buffers. If the Python executor
+  /// is taking local steps, this and `optimizer` interrupt them to fetch the
+  /// model, which is slow; see `local_trainer`.
   virtual parameter_vector& parameters() noexcept = 0;
 
   virtual caps::optimizer& optimizer() noexcept = 0;
 
-  /// Only for the learning rate and `missing_gradients`, which are current even
-  /// while a worker has the optimizer's state.
+  /// Returns the optimizer without interrupting local steps. Only its learning
+  /// rate and `missing_gradients` are sure to be current.
   virtual const caps::optimizer& optimizer_settings() noexcept {
     return optimizer();
   }
@@ -131,7 +135,8 @@ public:
   /// clock; 0 unless a learning rate follows the time.
   virtual int64_t elapsed_percent() const { return 0; }
 
-  /// The position of such a schedule. On a ring, only `ring_group` moves it.
+  /// The percentage at which a learning rate schedule by time currently stands.
+  /// All nodes of a ring must agree on it, so there only `ring_group` sets it.
   virtual int64_t schedule_percent() const { return 0; }
   virtual void set_schedule_percent(int64_t) {}
 
@@ -211,8 +216,8 @@ public:
   /// Like `compute`, but without a gradient. Only for the virtual clock.
   virtual void compute(program_work work) = 0;
 
-  /// Adds values to the means that the node's next report has. A name may start
-  /// with `test_metric_prefix` or `validation_metric_prefix`.
+  /// Adds metrics to the node's next report, which has their means. A name may
+  /// start with `test_metric_prefix` or `validation_metric_prefix`.
   virtual void count_metrics(const std::map<std::string, double>& values) = 0;
 };
 

@@ -25,15 +25,19 @@ enum class graph_factor : uint8_t {
   push_sum_weight,
 };
 
-/// Declares the loss sum_i p_i f_i that a protocol minimizes at small learning
-/// rates, where f_i is the loss of node i, and the conditions that change the
-/// weights p. Planning warns of a run that meets one. See
+/// Declares which loss a protocol really minimizes, so that planning can warn
+/// if a scenario would favor the data of some nodes.
+///
+/// At small learning rates, a protocol minimizes sum_i p_i f_i, where f_i is
+/// the loss of node i. The fields give the intended weights p and the
+/// conditions that distort them, such as unequal speeds. See
 /// actors/protocols/rules.md.
 struct objective_traits {
   /// The weights p, as a value of `protocol.weighting`.
   std::string weighting = "uniform";
   /// Whether p_i is also proportional to a client's local steps per round.
   bool counts_local_steps = false;
+  /// How the graph distorts the weights p, for parameters and for buffers.
   graph_factor parameters = graph_factor::none;
   graph_factor buffers = graph_factor::none;
   /// Whether a node that takes more steps per second counts more. For peers,
@@ -44,9 +48,10 @@ struct objective_traits {
   /// Why these options miss the objective on non-IID data, followed by the
   /// remedy; empty if they do not.
   std::string non_iid_bias{};
-  /// The updates that a server makes between a worker's pull and its push, at
-  /// equal speeds; 0 if it divides its steps by that. Momentum then oscillates
-  /// instead of reaching the minimum.
+  /// The number of server updates between a worker's pull and its push, if all
+  /// workers are equally fast. With such stale gradients, momentum may
+  /// oscillate instead of converging. 0 if the server divides its steps by the
+  /// staleness.
   int64_t staleness = 0;
   /// Whether steps use a running mean of the duals, which needs two steps to
   /// follow an exchange.

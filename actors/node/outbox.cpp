@@ -70,6 +70,8 @@ void outbox::deliver(const link& target, caf::message&& content, size_t bytes,
                      size_t repeated, bool may_be_lost, int64_t round) {
   if (!partitioned_.empty() && partitioned_.contains(target.to))
     return;
+  // A message passes the link's delay injector, if there is one, and then the
+  // simulated network, if that carries messages to the receiver.
   if (network_.carries(target.to)) {
     transfer transfer{{id_, target.to, bytes - repeated, {}, round},
                       target.handle,
@@ -90,37 +92,38 @@ void outbox::deliver(const link& target, caf::message&& content, size_t bytes,
 }
 
 void outbox::broadcast_control(const caf::message& content) const {
-  for (const auto& x : links_) {
-    if (x.injector)
+  for (const auto& outgoing : links_) {
+    if (outgoing.injector)
       continue;
-    if (network_.carries(x.to))
+    if (network_.carries(outgoing.to))
       caf::anon_send(network_.injector(),
-                     transfer{{id_, x.to}, x.handle, content});
+                     transfer{{id_, outgoing.to}, outgoing.handle, content});
     else
-      x.handle->enqueue(owner_.ctrl(), caf::make_message_id(), content,
-                        owner_.context());
+      outgoing.handle->enqueue(owner_.ctrl(), caf::make_message_id(), content,
+                               owner_.context());
   }
 }
 
 void outbox::change(const std::map<node_id, link_model>& models,
                     const link_model& default_model) {
-  for (auto& x : links_) {
-    auto i = models.find(x.to);
-    auto next = i != models.end() ? i->second
-                : x.added         ? default_model
-                                  : link_model{};
+  for (auto& outgoing : links_) {
+    auto configured = models.find(outgoing.to);
+    auto next = configured != models.end() ? configured->second
+                : outgoing.added           ? default_model
+                                           : link_model{};
     // Keep an existing injector so that in-flight messages are unaffected.
-    if (x.injector)
-      caf::anon_send(x.injector, std::move(next));
+    if (outgoing.injector)
+      caf::anon_send(outgoing.injector, std::move(next));
     else if (!next.ideal())
-      x.injector = make_injector(x.to, next);
+      outgoing.injector = make_injector(outgoing.to, next);
   }
 }
 
 std::vector<edge_record> outbox::records() const {
   std::map<node_id, edge_record> result;
-  for (const auto& x : links_)
-    result[x.to] = {x.to, x.bytes_sent, x.messages_sent, 0};
+  for (const auto& outgoing : links_)
+    result[outgoing.to]
+      = {outgoing.to, outgoing.bytes_sent, outgoing.messages_sent, 0};
   for (auto [from, missed] : missed_) {
     result[from].peer = from;
     result[from].missed = missed;
@@ -134,19 +137,19 @@ std::vector<edge_record> outbox::records() const {
 
 std::vector<node_id> outbox::added_links() const {
   std::vector<node_id> result;
-  for (const auto& x : links_)
-    if (x.added)
-      result.push_back(x.to);
+  for (const auto& outgoing : links_)
+    if (outgoing.added)
+      result.push_back(outgoing.to);
   return result;
 }
 
 void outbox::visit_state(state_visitor& visitor) {
   visit_value(visitor, "bytes_sent", bytes_sent_);
   visit_value(visitor, "messages_sent", messages_sent_);
-  for (auto& x : links_) {
-    visitor.enter(fmt::format("to {}", x.to));
-    visit_value(visitor, "bytes_sent", x.bytes_sent);
-    visit_value(visitor, "messages_sent", x.messages_sent);
+  for (auto& outgoing : links_) {
+    visitor.enter(fmt::format("to {}", outgoing.to));
+    visit_value(visitor, "bytes_sent", outgoing.bytes_sent);
+    visit_value(visitor, "messages_sent", outgoing.messages_sent);
     visitor.leave();
   }
   std::map<int64_t, int64_t> missed{missed_.begin(), missed_.end()};
@@ -156,17 +159,17 @@ void outbox::visit_state(state_visitor& visitor) {
 
 void outbox::visit_links(state_visitor& visitor) {
   // Snapshots of real-clock runs lack the links.
-  for (auto& x : links_)
-    visit_added(visitor, fmt::format("to {}", x.to), [&] {
+  for (auto& outgoing : links_)
+    visit_added(visitor, fmt::format("to {}", outgoing.to), [&] {
       // A link that has become ideal keeps its injector.
-      auto injected = static_cast<bool>(x.injector);
+      auto injected = static_cast<bool>(outgoing.injector);
       visit_value(visitor, "injected", injected);
-      if (injected && !x.injector)
-        x.injector = make_injector(x.to, {});
+      if (injected && !outgoing.injector)
+        outgoing.injector = make_injector(outgoing.to, {});
       if (injected) {
-        auto& traffic = traffic_of(x.injector);
+        auto& traffic = traffic_of(outgoing.injector);
         if (!traffic) // the injector has not started yet
-          traffic = traffic_to(x.to, {});
+          traffic = traffic_to(outgoing.to, {});
         visit_nested(visitor, "traffic", *traffic);
       }
     });

@@ -58,8 +58,9 @@ public:
               const std::map<node_id, link_model>& models,
               const link_model& default_model);
 
-  /// Adds (`by` = 1) or removes (`by` = -1) a partition from `peers`. Messages
-  /// to a peer are dropped while its partition count is nonzero.
+  /// Begins (`by` = 1) or ends (`by` = -1) a network partition between this
+  /// node and `peers`. Partitions may overlap, so messages to a peer are
+  /// dropped until all of its partitions have ended.
   void adjust_partitions(const std::vector<node_id>& peers, int64_t by);
 
   /// Releases all handles to break reference cycles between neighbors.

@@ -17,7 +17,7 @@ namespace {
 /// Payload storage backed by a tensor.
 class tensor_storage final : public payload_storage {
 public:
-  explicit tensor_storage(at::Tensor x) : tensor_(std::move(x)) {}
+  explicit tensor_storage(at::Tensor values) : tensor_(std::move(values)) {}
 
   const std::byte* host_data() const noexcept override {
     if (!tensor_.is_cpu())
@@ -38,8 +38,8 @@ private:
   at::Tensor tensor_;
 };
 
-at::ScalarType to_scalar_type(element_type x) {
-  switch (x) {
+at::ScalarType to_scalar_type(element_type type) {
+  switch (type) {
     case element_type::float32:
       return at::kFloat;
     case element_type::float64:
@@ -63,40 +63,41 @@ at::ScalarType to_scalar_type(element_type x) {
 }
 
 /// Returns a view of the same memory with a different dtype.
-at::Tensor reinterpret_tensor(const at::Tensor& x, at::ScalarType type,
+at::Tensor reinterpret_tensor(const at::Tensor& tensor, at::ScalarType type,
                               at::IntArrayRef extents) {
-  return at::for_blob(x.data_ptr(), extents)
-    .deleter([x](void*) {})
-    .options(x.options().dtype(type))
-    .target_device(x.device())
+  return at::for_blob(tensor.data_ptr(), extents)
+    .deleter([tensor](void*) {})
+    .options(tensor.options().dtype(type))
+    .target_device(tensor.device())
     .make_tensor();
 }
 
-tensor_payload wrap_tensor(const at::Tensor& x) {
-  auto type = to_element_type(x.scalar_type());
-  auto storage = std::make_shared<tensor_storage>(x.contiguous());
-  if (x.dim() == 1)
-    return {type, x.numel(), std::move(storage)};
-  return {type, x.sizes().vec(), std::move(storage)};
+tensor_payload wrap_tensor(const at::Tensor& tensor) {
+  auto type = to_element_type(tensor.scalar_type());
+  auto storage = std::make_shared<tensor_storage>(tensor.contiguous());
+  if (tensor.dim() == 1)
+    return {type, tensor.numel(), std::move(storage)};
+  return {type, tensor.sizes().vec(), std::move(storage)};
 }
 
 thread_local shared_payloads* innermost_shared_payloads = nullptr;
 
 } // namespace
 
-const at::Tensor* tensor_in(const payload_storage& x) noexcept {
+const at::Tensor* tensor_in(const payload_storage& storage) noexcept {
   // The class is final, and comparing `typeid` is faster than `dynamic_cast`.
-  return typeid(x) == typeid(tensor_storage)
-           ? &static_cast<const tensor_storage&>(x).tensor()
+  return typeid(storage) == typeid(tensor_storage)
+           ? &static_cast<const tensor_storage&>(storage).tensor()
            : nullptr;
 }
 
-at::Tensor bytes_in(const at::Tensor& x) {
-  return reinterpret_tensor(x, at::kByte, {static_cast<int64_t>(x.nbytes())});
+at::Tensor bytes_in(const at::Tensor& tensor) {
+  return reinterpret_tensor(tensor, at::kByte,
+                            {static_cast<int64_t>(tensor.nbytes())});
 }
 
-element_type to_element_type(at::ScalarType x) {
-  switch (x) {
+element_type to_element_type(at::ScalarType type) {
+  switch (type) {
     case at::kFloat:
       return element_type::float32;
     case at::kDouble:
@@ -117,7 +118,7 @@ element_type to_element_type(at::ScalarType x) {
       return element_type::int8;
     default:
       throw std::invalid_argument(
-        std::string{"unsupported payload element type "} + toString(x));
+        std::string{"unsupported payload element type "} + toString(type));
   }
 }
 
@@ -128,12 +129,13 @@ shared_payloads::~shared_payloads() {
   innermost_shared_payloads = outer_;
 }
 
-tensor_payload to_payload(const at::Tensor& x) {
-  if (innermost_shared_payloads == nullptr || !x.is_contiguous())
-    return wrap_tensor(x);
-  auto& entry = innermost_shared_payloads->payloads_[x.unsafeGetTensorImpl()];
+tensor_payload to_payload(const at::Tensor& tensor) {
+  if (innermost_shared_payloads == nullptr || !tensor.is_contiguous())
+    return wrap_tensor(tensor);
+  auto& entry
+    = innermost_shared_payloads->payloads_[tensor.unsafeGetTensorImpl()];
   if (entry.empty())
-    entry = wrap_tensor(x);
+    entry = wrap_tensor(tensor);
   return entry;
 }
 
@@ -155,10 +157,10 @@ at::Tensor to_tensor(const tensor_payload& payload) {
   return at::from_blob(data, extents, keep_alive, type);
 }
 
-uint64_t checksum_of(const at::Tensor& x) {
-  auto here = x.cpu();
+uint64_t checksum_of(const at::Tensor& tensor) {
+  auto on_host = tensor.cpu();
   return checksum(
-    {static_cast<const std::byte*>(here.data_ptr()), here.nbytes()});
+    {static_cast<const std::byte*>(on_host.data_ptr()), on_host.nbytes()});
 }
 
 } // namespace caps

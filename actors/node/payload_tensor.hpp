@@ -13,7 +13,7 @@ namespace caps {
 /// Wraps a contiguous tensor as a payload without copying. The payload keeps
 /// the memory alive, which must not be modified afterward (see `flat_buffer`).
 /// @throws std::invalid_argument if the dtype has no `element_type`
-tensor_payload to_payload(const at::Tensor& x);
+tensor_payload to_payload(const at::Tensor& tensor);
 
 /// While this guard exists, `to_payload` on the same thread returns the same
 /// storage for the same tensor. The transport recognizes by its storage that a
@@ -27,7 +27,7 @@ public:
   shared_payloads& operator=(const shared_payloads&) = delete;
 
 private:
-  friend tensor_payload to_payload(const at::Tensor& x);
+  friend tensor_payload to_payload(const at::Tensor& tensor);
 
   /// By the address of the tensor, which the payload keeps alive.
   std::unordered_map<const void*, tensor_payload> payloads_;
@@ -38,18 +38,18 @@ private:
 /// can refer to. Read-only by contract.
 at::Tensor to_tensor(const tensor_payload& payload);
 
-/// Returns the tensor that backs `x`, or null for other kinds of storage.
-const at::Tensor* tensor_in(const payload_storage& x) noexcept;
+/// Returns the tensor that backs `storage`, or null for other kinds of storage.
+const at::Tensor* tensor_in(const payload_storage& storage) noexcept;
 
 /// Returns a flat uint8 view of a contiguous tensor, on the same device.
-at::Tensor bytes_in(const at::Tensor& x);
+at::Tensor bytes_in(const at::Tensor& tensor);
 
 /// Converts a dtype to the payload element type.
 /// @throws std::invalid_argument if the dtype is unsupported
-element_type to_element_type(at::ScalarType x);
+element_type to_element_type(at::ScalarType type);
 
 /// Returns the `checksum` of a contiguous tensor's bytes. A tensor on a device
 /// is copied to the host.
-uint64_t checksum_of(const at::Tensor& x);
+uint64_t checksum_of(const at::Tensor& tensor);
 
 } // namespace caps

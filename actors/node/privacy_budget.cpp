@@ -39,6 +39,8 @@ bool privacy_budget::affords_step(account& own,
   };
   if (!own.scope->spare_steps || std::ranges::all_of(events, is_covered))
     return true;
+  // The cached allowance is used up. Ask the accountant how many more steps
+  // fit, and cache the answer.
   auto spare = own.scope->spare_steps(events);
   if (!spare)
     return false;
@@ -54,7 +56,8 @@ bool privacy_budget::is_spent() {
   });
 }
 
-/// Checks again under the lock, because other nodes and runs share the ledger.
+/// Records one step if the account can afford it. Checks again under the
+/// ledger's lock, because other nodes and runs share the ledger.
 bool privacy_budget::enter_step(account& own) const {
   auto is_entered = false;
   privacy_ledger::update(own.scope->ledger, [&](privacy_ledger& ledger) {

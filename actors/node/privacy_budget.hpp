@@ -13,8 +13,11 @@ namespace caps {
 
 class state_visitor;
 
-/// Decides whether a node may release another noised value, from its ledgers
-/// and its noise alone, and hands out the randomness for that value. The
+/// Enforces a node's differential privacy budget. Before each noised gradient,
+/// aggregate or upload, the node calls `spend`, which records the step in the
+/// ledgers and returns the randomness for its noise.
+///
+/// The decision depends only on the ledgers and the noise parameters. The
 /// functions throw `error` if a ledger or the accountant fails.
 class privacy_budget {
 public:
@@ -28,8 +31,9 @@ public:
     return config_->nodes.at(static_cast<size_t>(id_));
   }
 
-  /// Returns what the run's ledger has for the node's data, including steps
-  /// whose result was discarded. The node's own mechanism comes first.
+  /// Returns the privacy steps that the run's ledger charges to the node's
+  /// data, including steps whose result was discarded. The node's own mechanism
+  /// comes first.
   std::vector<privacy_event> events() const;
 
   /// Whether one more step would exceed a limit.
@@ -44,7 +48,8 @@ public:
   /// Returns further secret randomness, for the `index`-th use of `purpose`.
   private_random random(std::string_view purpose, int64_t index) const;
 
-  /// Saves or restores the count of a simulation. No snapshot changes a ledger.
+  /// Saves or restores the step count of a simulation. Ledgers are not part of
+  /// snapshots, so restoring never refunds a real budget.
   void visit_state(state_visitor& visitor);
 
 private:

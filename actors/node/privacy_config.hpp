@@ -63,7 +63,8 @@ struct privacy_scope {
   }
 };
 
-/// The differential privacy of a run.
+/// The differential privacy settings of a run, derived from [privacy]. Each
+/// node's `privacy_budget` enforces them.
 struct privacy_config {
   privacy_mode mode = privacy_mode::gradients;
   /// Limit on the L2 norm of a sample's gradient or of a client's update.
@@ -76,7 +77,8 @@ struct privacy_config {
   std::vector<node_mechanism> nodes{};
   /// The scenario's ledger and budget.
   privacy_scope run{};
-  /// Those of `join --max-epsilon`, which cover all runs and nodes of a host.
+  /// The ledger and budget of `join --max-epsilon`, which cover all runs and
+  /// nodes of a host.
   std::optional<privacy_scope> host{};
 
   bool is_simulated() const noexcept { return run.ledger.empty(); }
@@ -91,8 +93,10 @@ struct privacy_config {
     return {own.noise_multiplier / sensitivity(), own.sampling_rate, steps};
   }
 
-  /// The sensitivity in clipping norms. A sample or client is added or removed,
-  /// unless the server sees who uploads: then its update is replaced.
+  /// How much one protected sample or client can change a released value, in
+  /// multiples of the clipping norm. Adding or removing it gives 1. Under local
+  /// DP the server sees who uploads, so one update is replaced by another,
+  /// which gives 2.
   double sensitivity() const noexcept {
     return mode == privacy_mode::clients ? 2 : 1;
   }

@@ -68,6 +68,7 @@ privacy_ledger privacy_ledger::read(const fs::path& file) {
       fs::symlink_status(file, problem).type() == fs::file_type::not_found)
     return result;
   auto content = text_of_file(file);
+  // A missing final newline means that a count may have been cut short.
   auto is_intact = content.ends_with('\n');
   for (std::istringstream text{content};
        is_intact && !(text >> std::ws).eof();) {
@@ -107,6 +108,8 @@ void privacy_ledger::update(
 
 std::vector<privacy_event>
 privacy_ledger::events_of(const ledger_account& account) const {
+  // Within one data partition, a sample is on only one node, so take the
+  // maximum over the nodes for each mechanism.
   std::map<std::string, std::vector<privacy_event>> largest;
   for (const auto& [other, events] : accounts) {
     if (other.partition == account.partition && other.node != account.node)
@@ -116,6 +119,7 @@ privacy_ledger::events_of(const ledger_account& account) const {
       if ((event.steps -= steps_of(known, event)) > 0)
         add_steps(known, event);
   }
+  // The same sample occurs in every data partition, so their steps add up.
   std::vector<privacy_event> result;
   for (const auto& [partition, events] : largest)
     for (const auto& event : events)

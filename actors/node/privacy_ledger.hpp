@@ -19,7 +19,8 @@ struct ledger_account {
   auto operator<=>(const ledger_account&) const = default;
 };
 
-/// Stands for steps that nobody can count any more. Its epsilon is infinite.
+/// Stands for privacy steps whose number is unknown. It has no noise, so its
+/// epsilon is infinite.
 inline constexpr privacy_event unknown_privacy_steps{0, 1, 1};
 
 /// Returns the steps that `events` has for the mechanism of `like`.
@@ -41,8 +42,8 @@ struct privacy_ledger {
   /// @throws data_error if it is corrupt or unreadable
   static privacy_ledger read(const std::filesystem::path& file);
 
-  /// Reads the file, calls `change` and flushes the result to disk, while no
-  /// other thread or process can.
+  /// Reads the file, calls `change` and flushes the result to disk, under a
+  /// lock that excludes other threads and processes.
   /// @throws error if the file cannot be locked, read or written
   static void update(const std::filesystem::path& file,
                      const std::function<void(privacy_ledger&)>& change);

@@ -25,8 +25,8 @@ gradient_summary private_gradient::compute(const training_config& training,
                                            gradient_tensors& tensors) {
   const auto& model = training.describe_model();
   clipped_sum sum{tensors.gradient, clip_norm_};
-  // If this function throws, a snapshot must find no gradient without noise,
-  // which reused memory could also hold.
+  // Reused memory may hold a gradient without noise. Clear it, so that a
+  // snapshot cannot leak it if this function throws.
   tensors.gradient.zero_();
   // A sum stays in float64, because rounding it would let one sample move it by
   // more than the clipping norm.
@@ -35,8 +35,9 @@ gradient_summary private_gradient::compute(const training_config& training,
                          ? at::empty(tensors.gradient.sizes(), at::kDouble)
                          : at::empty_like(tensors.gradient),
                        tensors.buffers};
-  // Each sample has a pass of its own, here or in a worker. A request to a
-  // worker covers about one mini-batch, to which task.timeout applies.
+  // Each sample needs a pass of its own. A Python executor loops over the
+  // samples and clips them itself. It gets about one mini-batch per request,
+  // because task.timeout applies to each request.
   auto part_size = model.clips_per_sample
                      ? static_cast<size_t>(std::ceil(
                          1.25 * expected_size_
@@ -51,6 +52,7 @@ gradient_summary private_gradient::compute(const training_config& training,
     else
       sum.add(raw.gradient);
   }
+  // Do not reveal which tensors the batch has used: all of them get noise.
   tensors.missing.clear();
   if (random_)
     tensors.gradient.copy_(std::move(sum).release(
@@ -58,8 +60,8 @@ gradient_summary private_gradient::compute(const training_config& training,
   return {.samples = std::llround(expected_size_)};
 }
 
-/// The seeds are secret too: with known dropout masks, one more sample would
-/// shift those of all later ones.
+/// Runs the task on `samples`. The seeds are secret too: with known dropout
+/// masks, one more sample would shift the masks of all later samples.
 void private_gradient::compute_for(std::span<const int64_t> samples,
                                    const training_config& training,
                                    gradient_tensors& tensors) {

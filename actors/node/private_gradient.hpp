@@ -18,7 +18,8 @@ public:
                    node_id node);
 
   /// Overwrites `tensors.gradient`; may run on any thread.
-  /// @returns only the expected batch size, because the rest is not private
+  /// @returns only the expected batch size, because the loss and the actual
+  ///   size have no noise and would reveal the data
   /// @throws input_error if the model changes its parameters
   gradient_summary compute(const training_config& training,
                            gradient_tensors& tensors);

@@ -6,7 +6,8 @@ memory_cost protocol_factory::memory(const node_setting& node) const {
   auto sent = cost(node);
   auto message = sent.messages > 0 ? sent.vectors / sent.messages : 0;
   auto senders = static_cast<double>(node.in_neighbors.size());
-  // A snapshot has the last and the pending gradient.
+  // In memory: the parameters, the gradient and one sent message. A snapshot
+  // has both the last and the pending gradient, and two messages per sender.
   return {.resident = 2 + message, .stored = 3 + 2 * message * senders};
 }
 

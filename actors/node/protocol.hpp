@@ -31,7 +31,7 @@ struct gradient_ready {
   /// The gradient's weight in a mean over several batches: the number of terms
   /// in its loss, such as samples or tokens, or 1 if the loss is their sum.
   double count = 0;
-  /// Whether a worker has also taken the local step.
+  /// Whether the Python executor has already applied the optimizer step.
   bool is_applied = false;
 };
 
@@ -45,17 +45,23 @@ struct waiting {
   node_context::duration since{0};
 };
 
-/// What a node calls in its protocol. `role` is the only implementation: derive
-/// from that to write a protocol.
+/// The interface through which a node drives its distributed algorithm. The
+/// node calls one function at a time, and the protocol acts through its
+/// `node_context`.
+///
+/// To write a protocol, derive from `role`, the only implementation of this
+/// interface. See actors/protocols/tutorial.md.
 class protocol {
 public:
   virtual ~protocol() = default;
 
   // -- events -----------------------------------------------------------------
 
+  /// Called once, when the node starts training.
   /// @param elapsed positive if the node joins a run in progress
   virtual void process_start(node_context::duration elapsed) = 0;
 
+  /// Called when the gradient from `node_context::compute` is ready.
   virtual void process_gradient(const gradient_ready& batch) = 0;
 
   /// Completes a `model_work::function`.
@@ -87,11 +93,12 @@ public:
 
   // -- local steps ------------------------------------------------------------
 
-  /// The plain local steps, including the pending one, before a handler is
-  /// expected to run.
+  /// The number of local steps, including the pending one, until a handler is
+  /// expected to run. `local_trainer` may compute that many steps ahead.
   virtual int64_t undisturbed_steps() const = 0;
 
-  /// Applies to each plain local step. It may change only in a handler.
+  /// Returns the correction to apply in each of those local steps. It may
+  /// change only in a handler.
   virtual step_correction correction() const { return {}; }
 
   // -- reports ----------------------------------------------------------------
@@ -110,11 +117,11 @@ public:
   /// evaluation, which may fall within a step, so it must not affect training.
   virtual std::vector<metric_value> metrics() = 0;
 
-  /// Returns the weights, [P], that are evaluated and saved for this node;
-  /// undefined for its parameters.
+  /// Returns the weights, [P], to evaluate and save for this node. An undefined
+  /// tensor selects the node's own parameters.
   virtual at::Tensor reported_weights() = 0;
 
-  /// The same for the averaged buffers.
+  /// Like `reported_weights`, for the averaged buffers.
   virtual at::Tensor reported_buffers() = 0;
 
   /// Whether further steps of the same round follow the step being counted.
@@ -250,7 +257,8 @@ struct ring_requirements {
   bool is_butterfly = false;
 };
 
-/// What host costs and extrapolation must know about a protocol's rounds.
+/// Describes a protocol's rounds, for simulating host costs and for
+/// extrapolating the time of a long run from its first rounds.
 struct timing_traits {
   /// The parts of the model that are synchronized in turn during a round.
   int64_t fragments = 1;
@@ -258,7 +266,7 @@ struct timing_traits {
   bool overlaps_steps = false;
   /// The key, if any, that may make later rounds differ from the first.
   std::string_view unsteady_key{};
-  /// Its entry in `network.compression_rates`, if the protocol compresses
+  /// The protocol's entry in `network.compression_rates`, if it compresses
   /// without `protocol.compressor`.
   std::string_view compressor{};
 };
@@ -285,16 +293,21 @@ struct used_settings {
 };
 
 /// Holds a protocol's options and creates its instance for each node.
+///
+/// The virtual functions describe the protocol to planning, which uses them to
+/// set up the nodes, refuse unsupported scenarios and estimate costs. The
+/// defaults describe peers that send their parameters to their neighbors in
+/// every step.
 class protocol_factory
   : public factory<std::unique_ptr<protocol>, node_context&> {
 public:
-  /// The display name of the user's program, if the nodes run one instead of
+  /// The display name of the launched program, if the nodes run one instead of
   /// training the scenario's model. Such a run has no weights, no known length
   /// and no run snapshots.
   virtual std::optional<std::string> program() const { return {}; }
 
-  /// Returns a copy for the nodes of one execution, if they share something
-  /// that changes, such as processes. Otherwise null.
+  /// Returns a separate factory for one execution of a run, if the nodes share
+  /// mutable resources such as processes. Null means that this factory is used.
   virtual std::shared_ptr<const protocol_factory> for_execution() const {
     return nullptr;
   }
@@ -314,9 +327,10 @@ public:
     return outer_optimizer_vectors().has_value();
   }
 
-  /// Whether peers train without common rounds in every communication mode. A
-  /// cut by time then takes their current models. Otherwise it leaves out an
-  /// unfinished round, and each `role::train` belongs to one round.
+  /// Whether peers train without common rounds in every communication mode. If
+  /// true, an evaluation by time uses their current models. If false, it uses
+  /// the models of their last complete round, and an unfinished `role::train`
+  /// counts as an unfinished round.
   virtual bool has_asynchronous_peers() const {
     return modes() == std::vector{communication_mode::async};
   }
@@ -335,7 +349,9 @@ public:
 
   virtual timing_traits timing() const { return {}; }
 
-  /// Numbers the synchronizations by the sender's count of steps.
+  /// Returns the index of the synchronization that a message belongs to, if its
+  /// sender has completed `step` steps. With 10 local steps and one fragment,
+  /// steps 0 to 9 give 0.
   int64_t synchronization_at(int64_t step) const {
     return ((step + 1) * timing().fragments - 1) / local_steps();
   }

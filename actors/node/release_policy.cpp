@@ -17,15 +17,17 @@ namespace caps {
 
 namespace {
 
-/// Protocol metrics that follow from noised values.
+/// Protocol metrics that are safe because they derive from noised values.
 constexpr std::array<std::string_view, 1> noised_metrics{"clip_norm"};
 
-/// Those that count messages and time.
+/// Protocol metrics that count only messages and time. They reveal when a
+/// client took part.
 constexpr auto participation_metrics = std::to_array<std::string_view>(
   {"bytes_saved", "late_clients", "pairs_averaged", "pairs_refused",
    "stall_seconds", "state_transfer_seconds", "uploads", "waiting_seconds"});
 
-/// Skips recent duplicates, which other nodes and replays would cause.
+/// Prints withheld text to this process's standard error. Skips recent
+/// duplicates, which other nodes and replays would cause.
 void tell_data_owner(const std::string& line) {
   constexpr size_t remembered_max = 1000;
   static std::mutex mutex;
@@ -62,6 +64,7 @@ bool release_policy::allows(disclosure what) const noexcept {
     return true;
   // Under DP-SGD, a node's whole state follows from noised gradients.
   auto has_noised_state = mode_ == privacy_mode::gradients;
+  // A server that adds the noise itself sees the uploads without it.
   auto sees_raw_values = has_data_ || mode_ == privacy_mode::server;
   switch (what) {
     case disclosure::preprocessing: // see `check_fitted_preprocessing`
@@ -96,6 +99,8 @@ message_stamp release_policy::release(message_stamp stamp) const {
 node_snapshot release_policy::release(node_snapshot report) const {
   if (!mode_)
     return report;
+  // Copy the allowed fields to an empty report, so that a new field is withheld
+  // by default.
   node_snapshot result;
   result.train_loss = result.train_accuracy = result.learning_rate
     = std::numeric_limits<double>::quiet_NaN();

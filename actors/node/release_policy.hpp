@@ -34,15 +34,18 @@ enum class disclosure : uint8_t {
   participation,
 };
 
-/// The allow-list of what leaves a node under [privacy], or a host that does
-/// not trust the head. Whatever it does not list is withheld, so a new metric,
-/// warning or field of a report is safe by default. Withheld text goes to the
-/// standard error of the node's process. The default policy allows everything.
+/// Decides which information may leave a node in reports, logs and recordings.
+/// It restricts runs with [privacy], and hosts that do not trust the head. A
+/// default-constructed policy allows everything.
+///
+/// The policy is an allow-list, so a new metric, warning or field of a report
+/// is withheld until it is added here. Withheld text goes to the standard error
+/// of the node's process, where the owner of the data can read it.
 class release_policy {
 public:
   release_policy() = default;
 
-  /// The policy of a private run, which is that of its nodes with data.
+  /// Creates the policy for the nodes with data in a run with [privacy].
   release_policy(privacy_mode mode, bool is_simulated);
 
   /// Narrows this policy for a host that has joined without --trust.

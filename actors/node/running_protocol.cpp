@@ -44,6 +44,8 @@ std::string running_protocol::change(const factory_ptr& factory,
                                      node_context& node, c10::Device device) {
   if (factory == factory_)
     return {};
+  // Save the old instance and restore it into the new one. The old instance
+  // stays in place if that fails.
   state_writer memory;
   (*this)->visit_state(memory);
   auto before = node.stream(); // constructors may draw from it

@@ -23,18 +23,20 @@ namespace caps {
 template <class T>
 void visit_serialized(caf::actor_system& system, state_visitor& visitor,
                       std::string_view name, T& value) {
-  auto now = [&] {
+  auto current = [&] {
     caf::binary_serializer::container_type written;
     caf::binary_serializer sink{system, written};
     if (sink(value))
       throw error("the state '" + std::string{name} + "' cannot be serialized");
     return std::string{written.begin(), written.end()};
   }();
-  auto wanted = now;
-  visitor.bytes(name, wanted);
-  if (wanted == now)
+  // A saving visitor leaves the bytes unchanged, and a restoring visitor
+  // replaces them. Only different bytes need to be deserialized.
+  auto stored = current;
+  visitor.bytes(name, stored);
+  if (stored == current)
     return;
-  caf::binary_deserializer source{system, wanted.data(), wanted.size()};
+  caf::binary_deserializer source{system, stored.data(), stored.size()};
   caf::error problem;
   if constexpr (std::same_as<T, caf::message>)
     problem = load_checked(source, value);

@@ -51,8 +51,8 @@ public:
   }
 
 private:
-  static double seconds(duration x) {
-    return std::chrono::duration<double>(x).count();
+  static double seconds(duration time) {
+    return std::chrono::duration<double>(time).count();
   }
 
   duration last_{0};

@@ -14,11 +14,14 @@ namespace caps {
 
 namespace {
 
+/// The sequences of this process. The ratio of running to existing sequences is
+/// the part of the time limit that each of them gets.
 std::atomic<int64_t> existing_sequences = 0;
 std::atomic<int64_t> running_sequences = 0;
 
-/// Several steps share the cost of a round trip. Those that a worker leaves are
-/// sent again, which is cheap only while they are few and small.
+/// Limits of one request to the Python executor. Offering several steps saves
+/// round trips. But steps that the executor does not take must be sent again,
+/// which is cheap only while they are few and small.
 constexpr size_t offered_steps_max = 16;
 constexpr size_t offered_samples_max = 4096;
 
@@ -79,7 +82,8 @@ std::optional<step_record>
 step_sequence::take_steps(training_session& session) {
   duration spent{0};
   for (size_t index = 0; !is_canceled_;) {
-    // A new worker first repeats the steps of the one that was lost.
+    // If the executor was lost, its replacement starts again at step 0. It must
+    // not stop among the steps that already have a record.
     auto is_new = !record(index);
     auto share
       = time_limit_ * running_sequences.load() / existing_sequences.load();
@@ -154,6 +158,8 @@ void step_sequence::commit(size_t count, training_state& training) {
   };
   if (has_result(count))
     return hand_over();
+  // Repeating the steps overwrites the result of `run`. Restore it afterward,
+  // because the sequence continues after `local_trainer::inspect`.
   state_writer final_state;
   optimizers_.visit_state(final_state);
   auto keep_result = c10::make_scope_exit([&, vectors = result_] {

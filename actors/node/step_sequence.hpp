@@ -11,22 +11,26 @@
 
 namespace caps {
 
-/// Consecutive local steps that a worker takes in one request. The node and a
-/// compute thread share it. It keeps the model from its start, so that any
-/// prefix can be repeated.
+/// Consecutive local steps that the Python executor takes without returning the
+/// model in between. `local_trainer` creates the sequence, a compute thread
+/// calls `run`, and the node reads each step's record as it becomes available.
+///
+/// The sequence keeps the initial model and optimizer state. If the node needs
+/// the model after fewer steps than have run, `commit` repeats those steps.
 class step_sequence {
 public:
   using duration = compute_service::duration;
 
   struct planned_step {
-    /// The steps that the node has counted before.
+    /// The number of steps that the node completes before this one.
     int64_t step = 0;
     std::vector<mini_batch> batches;
     step_rate rate;
   };
 
-  /// @param time_limit after this real time, the next step is the last. The
-  ///   sequences of a process that share a thread also share this time.
+  /// @param time_limit the wall-clock time after which the sequence takes only
+  ///   one more step. Sequences that share a compute thread each get an equal
+  ///   part of this time.
   step_sequence(std::shared_ptr<const node_environment> environment,
                 training_state& training, std::vector<planned_step> steps,
                 step_correction correction, duration time_limit);
@@ -35,8 +39,9 @@ public:
 
   const std::vector<planned_step>& plan() const noexcept { return plan_; }
 
-  /// Takes the steps. It ends without a record for one that throws or is not
-  /// finite, which the node then repeats on its own and reports.
+  /// Takes the steps. If a step throws or is not finite, the sequence ends
+  /// without a record for it. The node then repeats that step as an ordinary
+  /// job, which reports the error.
   void run();
 
   // -- during `run`, from the node's thread -----------------------------------
@@ -57,19 +62,21 @@ public:
   /// The number of steps that `run` has begun.
   size_t begun() const noexcept { return begun_; }
 
-  /// Gives `training` the model after `count` > 0 steps. Unless `has_result`,
-  /// this repeats them, keeps the result of `run`, and throws the task's
-  /// errors.
+  /// Gives `training` the model after the first `count` > 0 steps. Unless
+  /// `has_result(count)`, this computes those steps again and may throw the
+  /// task's errors. The result of `run` then stays available for a later call.
   void commit(size_t count, training_state& training);
 
 private:
   void train(bool is_speculative, std::function<void(training_session&)> work);
-  /// Takes at least one step from `first` on, of a session that stops at `end`.
+  /// Offers the executor the steps in [`first`, `end`), or the first few of
+  /// them. Returns the records of the steps that it took, at least one.
   std::vector<step_record> take_some(training_session& session, size_t first,
                                      size_t end);
-  /// Publishes all records but the last, which it returns.
+  /// Takes the steps and publishes their records, except for the last record,
+  /// which it returns. `run` publishes that one together with the final model.
   std::optional<step_record> take_steps(training_session& session);
-  /// Needs the lock.
+  /// @pre the caller holds `mutex_`
   void notify_if_due();
 
   std::shared_ptr<const node_environment> environment_;

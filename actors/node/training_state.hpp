@@ -47,7 +47,7 @@ public:
     return *optimizer_;
   }
 
-  // -- while a worker trains the model ----------------------------------------
+  // -- while the Python executor holds the model; see `local_trainer` ---------
 
   /// Sets a function that brings vectors and optimizers up to date. The next
   /// access to either calls it, once. It must not throw.
@@ -55,13 +55,14 @@ public:
     update_ = std::move(update);
   }
 
-  /// Calls that function, if there is one.
+  /// Calls and clears the function set by `before_access`, if there is one.
   void catch_up() const noexcept {
     if (update_)
       std::exchange(update_, {})();
   }
 
-  /// These two do not catch up.
+  /// `stored_weights` and `optimizer_settings` do not call `catch_up`, so their
+  /// tensors may be stale.
   const flat_buffer& stored_weights() const noexcept {
     return vectors_.weights();
   }
@@ -69,13 +70,13 @@ public:
     return *optimizer_;
   }
 
-  /// Changes with the weights, wherever they are.
+  /// A number that changes with each update, even one in the Python executor.
   uint64_t weights_version() const noexcept {
     return vectors_.weights().version() + version_offset_;
   }
 
-  /// Returns the rate of the step that follows `ahead` further ones. A schedule
-  /// by time is assumed to stay at its position; see `set_percent`.
+  /// Returns the learning rate `ahead` steps from now; 0 is the current step. A
+  /// schedule by time is assumed to stay at its position; see `set_percent`.
   step_rate rate_after(int64_t ahead) const;
 
   optimizer_copies copy_optimizers();
@@ -86,10 +87,10 @@ public:
   /// Replaces a released gradient by zeros.
   void ensure_gradient();
 
-  /// Notes that the worker has updated the weights.
+  /// Notes that the Python executor has updated its copy of the weights.
   void note_remote_update(tensor_mask missing);
 
-  /// Takes the vectors that result from those updates.
+  /// Replaces the node's vectors with those that the executor has returned.
   void take_vectors(gradient_tensors trained);
 
   /// Takes the state of the copies, but not their learning rate.
@@ -130,8 +131,9 @@ public:
                   : (step_ + steps_per_unit_ - 1) / steps_per_unit_;
   }
 
-  /// Whether the node lacks the run's training in some part of its model,
-  /// because it has restarted or joined. The next update clears this.
+  /// Whether some part of the model is untrained, because the node has
+  /// restarted or joined. Such a model is not reported. The next update clears
+  /// the flag.
   bool is_reset() const noexcept { return is_reset_; }
   void set_reset(bool value) noexcept { is_reset_ = value; }
 
@@ -157,20 +159,20 @@ public:
   /// See `node_context::set_global_step`.
   void set_global_step(int64_t step);
 
-  // The next five are about the update that completes `step` steps.
+  // -- what is due after `step` updates ---------------------------------------
 
-  /// Whether it completes an epoch.
+  /// Whether that step completes an epoch.
   bool ends_epoch(int64_t step) const noexcept {
     return step % steps_per_epoch_ == 0;
   }
 
-  /// Whether it completes a multiple of `units` progress units.
+  /// Whether that step completes a multiple of `units` progress units.
   bool ends_interval(int64_t step, int64_t units) const noexcept {
     return step % steps_per_unit_ == 0
            && (idles_ ? rounds_begun_ : step / steps_per_unit_) % units == 0;
   }
 
-  /// Whether it is followed by a periodic evaluation.
+  /// Whether a periodic evaluation follows that step.
   bool is_evaluation_due(int64_t step) const noexcept;
 
   /// Number of completed intervals, with `per_epoch` intervals per epoch.
@@ -178,7 +180,7 @@ public:
     return step * per_epoch / steps_per_epoch_;
   }
 
-  /// Whether it completes at least one such interval.
+  /// Whether that step completes one of `per_epoch` equal parts of an epoch.
   bool ends_epoch_fraction(int64_t step, int64_t per_epoch) const noexcept {
     return parts(step, per_epoch) > parts(step - 1, per_epoch);
   }
@@ -189,7 +191,8 @@ public:
   /// The position of schedules by time, from 0 to 99; 0 without a duration.
   int64_t percent() const noexcept { return percent_; }
 
-  /// Ends a worker's local steps if they were planned with another rate.
+  /// Sets `percent`. Interrupts the Python executor's local steps if they were
+  /// planned with another learning rate.
   void set_percent(int64_t value);
 
   /// Returns the whole percent of `training.duration` that precede `time`.
@@ -269,7 +272,7 @@ private:
   /// A client's last round, counted from 1.
   int64_t rounds_begun_ = 0;
   int64_t percent_ = 0;
-  /// Its value in the last counted step.
+  /// The value of `percent_` in the last counted step.
   int64_t last_percent_ = 0;
   bool is_reset_ = false;
   mutable std::function<void()> update_;
