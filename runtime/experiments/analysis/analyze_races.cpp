@@ -28,16 +28,16 @@ namespace caps {
 namespace {
 
 /// Returns the mean of the first `count` values; `count` must be positive.
-double mean(const std::vector<double>& x, size_t count) {
-  auto end = x.begin() + static_cast<ptrdiff_t>(count);
-  return std::accumulate(x.begin(), end, 0.0) / static_cast<double>(count);
+double mean(const std::vector<double>& values, size_t count) {
+  auto end = values.begin() + static_cast<ptrdiff_t>(count);
+  return std::accumulate(values.begin(), end, 0.0) / static_cast<double>(count);
 }
 
-json_object event_of(const event_row& x) {
-  return {{"sequence", x.sequence},
-          {"kind", x.kind},
-          {"source", x.source},
-          {"step", x.step}};
+json_object event_of(const event_row& event) {
+  return {{"sequence", event.sequence},
+          {"kind", event.kind},
+          {"source", event.source},
+          {"step", event.step}};
 }
 
 struct analyzed_race {
@@ -57,11 +57,12 @@ json_object json_of(const analyzed_race& race) {
   return result;
 }
 
-std::string text_of(const event_row& x) {
-  auto description = x.source == x.destination
-                       ? x.kind
-                       : fmt::format("{} from node {}", x.kind, x.source);
-  return fmt::format("{:>8} {:26}", x.sequence, description);
+std::string text_of(const event_row& event) {
+  auto description
+    = event.source == event.destination
+        ? event.kind
+        : fmt::format("{} from node {}", event.kind, event.source);
+  return fmt::format("{:>8} {:26}", event.sequence, description);
 }
 
 std::string text_of(const analyzed_race& race) {
@@ -77,10 +78,11 @@ std::string text_of(const analyzed_race& race) {
 }
 
 void print_races(const race_window& window,
-                 const std::vector<analyzed_race>& all, size_t state_changes) {
+                 const std::vector<analyzed_race>& races,
+                 size_t state_changes) {
   print("node {}, last {} events up to event {}: {} pairs could have been "
         "reordered, {} of them change the node's state\n",
-        window.node, window.events, window.until, all.size(), state_changes);
+        window.node, window.events, window.until, races.size(), state_changes);
   if (state_changes == 0)
     return;
   print("{:35} {:35} {:>10} {:>9} {:>19} {:>19}\n", "", "", "parameters",
@@ -88,10 +90,11 @@ void print_races(const race_window& window,
   print("{:35} {:35} {:>10} {:>9} {:>9} {:>9} {:>9} {:>9}\n", "   event first",
         "   event second", "apart", "later", "recorded", "swapped", "recorded",
         "swapped");
-  for (const auto& x : all)
-    if (x.pair.changes_state)
-      print("{} {} {:10.4g} {}\n", text_of(x.pair.first),
-            text_of(x.pair.second), x.pair.weight_distance, text_of(x));
+  for (const auto& entry : races)
+    if (entry.pair.changes_state)
+      print("{} {} {:10.4g} {}\n", text_of(entry.pair.first),
+            text_of(entry.pair.second), entry.pair.weight_distance,
+            text_of(entry));
 }
 
 } // namespace
@@ -124,29 +127,34 @@ exit_code analyze_races(const race_options& options,
                     "event {}; choose an earlier event with --at",
                     file.path().string(), *change));
   setup.begin("re-executing the run");
-  std::vector<analyzed_race> all;
-  for (auto& x : find_races(file, plan, window, settings))
-    all.push_back({std::move(x), {}});
+  std::vector<analyzed_race> races;
+  for (auto& found : find_races(file, plan, window, settings))
+    races.push_back({std::move(found), {}});
+  // Only races that change the node's state are worth simulating. They are
+  // taken from the end of the list.
   auto state_changes = static_cast<size_t>(std::ranges::count_if(
-    all, [](const analyzed_race& x) { return x.pair.changes_state; }));
-  auto left = std::min(state_changes, static_cast<size_t>(options.simulations));
-  if (left > 0 && plan.scenario.clock == "real") {
+    races, [](const analyzed_race& x) { return x.pair.changes_state; }));
+  auto simulations_left
+    = std::min(state_changes, static_cast<size_t>(options.simulations));
+  // A simulation needs the virtual clock, so a run on the real clock first gets
+  // a plan with the times that its recording shows.
+  if (simulations_left > 0 && plan.scenario.clock == "real") {
     scratch_directory times;
     plan = make_calibrated_plan(std::move(plan), file, times.path(), registry,
                                 &setup);
   }
   setup.begin("simulating reordered events");
-  for (auto i = all.rbegin(); i != all.rend() && left > 0; ++i)
+  for (auto i = races.rbegin(); i != races.rend() && simulations_left > 0; ++i)
     if (i->pair.changes_state) {
       i->outcome
         = simulate_race(file, plan, i->pair, options.gradients, settings);
-      --left;
+      --simulations_left;
     }
   setup.end();
   if (options.json) {
     auto list = json_object::array();
-    for (const auto& x : all)
-      list.push_back(json_of(x));
+    for (const auto& entry : races)
+      list.push_back(json_of(entry));
     print_json({{"recording", file.path().string()},
                 {"node", window.node},
                 {"until", window.until},
@@ -155,7 +163,7 @@ exit_code analyze_races(const race_options& options,
                 {"races", list}});
     return exit_code::success;
   }
-  print_races(window, all, state_changes);
+  print_races(window, races, state_changes);
   flush_standard_output();
   return exit_code::success;
 }

@@ -10,6 +10,8 @@
 
 namespace caps {
 
+/// The options of `caps_runtime race`, which shows whether the order in which
+/// a node received its events affected the training.
 struct race_options : common_options {
   std::filesystem::path recording;
   int64_t node = 0;

@@ -41,12 +41,14 @@ namespace caps {
 
 namespace {
 
+/// A column of the comparison table.
 struct compared_metric {
   std::string summary_key;
   std::string json_key;
   std::string title;
   std::function<std::string(const sample&)> format;
-  /// Whether only the JSON output has it, because it says nothing new.
+  /// Whether the table omits the column, as it omits "worst node" if every run
+  /// has a single model. The JSON output has all columns.
   bool is_redundant = false;
 };
 
@@ -54,19 +56,21 @@ auto format_scaled(double scale, int digits) {
   return [=](const sample& x) { return x.text(scale, digits); };
 }
 
-std::string format_mean_bytes(const sample& x) {
-  return x.empty() ? "-" : human_bytes(x.mean());
+std::string format_mean_bytes(const sample& values) {
+  return values.empty() ? "-" : human_bytes(values.mean());
 }
 
-std::string format_mean_time(const sample& x) {
-  return x.empty() ? "-" : human_seconds(x.mean());
+std::string format_mean_time(const sample& values) {
+  return values.empty() ? "-" : human_seconds(values.mean());
 }
 
-/// What any of the compared runs reports.
+/// The results that at least one of the compared runs reports. They determine
+/// the columns of the table.
 struct reported_results {
   metric_names primary;
   metric_names tested;
-  /// Only those of launched programs, which often have no test metric.
+  /// Validation and training metrics are shown only for launched programs,
+  /// which often have no test metric.
   metric_names validated;
   metric_names trained;
   /// Whether a result consists of several models, unlike that of a server.
@@ -110,8 +114,9 @@ struct reported_results {
   }
 };
 
-std::vector<compared_metric> quality_metrics(const reported_results& any) {
-  const auto& primary = any.primary;
+/// Returns the columns on model quality, with the primary metrics first.
+std::vector<compared_metric> quality_metrics(const reported_results& reported) {
+  const auto& primary = reported.primary;
   std::vector<compared_metric> result;
   for (const auto& name : primary) {
     metric_format format{name};
@@ -120,7 +125,8 @@ std::vector<compared_metric> quality_metrics(const reported_results& any) {
     result.push_back({"mean_test_" + name, "mean_test_" + name,
                       format.title("mean test"), text});
     result.push_back({"worst_test_" + name, "worst_test_" + name,
-                      "worst node" + suffix, text, !any.has_several_models});
+                      "worst node" + suffix, text,
+                      !reported.has_several_models});
   }
   auto add_mean = [&](const std::string& split, const std::string& name) {
     metric_format format{name};
@@ -128,35 +134,37 @@ std::vector<compared_metric> quality_metrics(const reported_results& any) {
     result.push_back({"mean_" + key, key, format.title(split),
                       format_scaled(format.scale, format.digits)});
   };
-  for (const auto& name : any.tested)
+  for (const auto& name : reported.tested)
     if (!primary.contains(name))
       add_mean("test", name);
-  for (const auto& name : any.validated)
+  for (const auto& name : reported.validated)
     add_mean("val", name);
-  for (const auto& name : any.trained)
+  for (const auto& name : reported.trained)
     add_mean("train", name);
   if (!primary.empty())
     result.push_back({"consensus_distance", "consensus_distance",
                       "consensus distance", format_scaled(1, 4),
-                      !any.has_several_models});
+                      !reported.has_several_models});
   return result;
 }
 
-std::vector<compared_metric> compared_metrics(const reported_results& any) {
-  auto result = quality_metrics(any);
+/// Returns all columns: model quality, then privacy, traffic and time.
+std::vector<compared_metric>
+compared_metrics(const reported_results& reported) {
+  auto result = quality_metrics(reported);
   auto add = [&](const char* key, const char* title, auto format) {
     result.push_back({key, key, title, format});
   };
-  if (any.has_privacy)
+  if (reported.has_privacy)
     add("epsilon", "epsilon", format_scaled(1, 3));
   add("bytes_sent", "sent", format_mean_bytes);
-  if (any.has_sites)
+  if (reported.has_sites)
     add("bytes_between_sites", "between sites", format_mean_bytes);
-  if (any.has_throughput)
+  if (reported.has_throughput)
     add("compute_utilization", "utilization %", format_scaled(100, 1));
-  if (any.has_tokens)
+  if (reported.has_tokens)
     add("tokens_per_second", "tokens/s", format_scaled(1, 0));
-  if (any.has_target)
+  if (reported.has_target)
     add("virtual_seconds", "time to train", format_mean_time);
   else
     add("virtual_seconds", "virtual s", format_scaled(1, 1));
@@ -172,6 +180,8 @@ std::string unused_name(const std::string& name, std::set<std::string>& used) {
   return result;
 }
 
+/// Appends the varied `values` to `name`, in a form that is safe in a file
+/// name.
 std::string directory_of(std::string name,
                          const std::vector<std::string>& values) {
   constexpr size_t length_max = 48;
@@ -240,14 +250,15 @@ struct comparison_plan {
 
 /// Returns a text with everything that the time of a mini-batch depends on.
 std::string workload_of(const run_plan& plan) {
-  const auto& x = plan.scenario;
-  auto tables = toml::parse(to_toml(x));
+  const auto& run_config = plan.scenario;
+  auto tables = toml::parse(to_toml(run_config));
   std::ostringstream result;
   for (auto name : {"model", "task", "data"})
     result << tables[name] << '\n';
   result << std::min(std::ranges::max(plan.training.shard_sizes),
-                     x.batch_size > 0 ? x.batch_size : INT64_MAX)
-         << ' ' << x.intra_op_threads;
+                     run_config.batch_size > 0 ? run_config.batch_size
+                                               : INT64_MAX)
+         << ' ' << run_config.intra_op_threads;
   return result.str();
 }
 
@@ -309,8 +320,8 @@ comparison_plan plan_comparison(const compare_options& options,
     }
   }
   setup.end();
-  for (const auto& x : warnings)
-    print_diagnostic("warning: {}\n", x);
+  for (const auto& warning : warnings)
+    print_diagnostic("warning: {}\n", warning);
   return result;
 }
 
@@ -396,7 +407,7 @@ void check_figure(const compare_options& options) {
     try {
       bandwidth = parse_bandwidth(value_of_setting(settings.back()));
     } catch (const input_error&) {
-      // The advice says more.
+      // Reported below, with a message that also explains --figure.
     }
     if (bandwidth == unlimited)
       throw input_error(advice);
@@ -441,6 +452,9 @@ exit_code compare_scenarios(const compare_options& options,
   if (options.figure)
     folder.claim({"utilization.svg"});
   stopwatch elapsed;
+  // Runs can take long, so the table is printed row by row. A launched
+  // program's columns are known only after it has run, so a table with such a
+  // row is printed at the end.
   size_t printed = 0;
   auto print_rest = [&](const std::string& text) {
     if (!options.json) {
@@ -482,6 +496,7 @@ exit_code compare_scenarios(const compare_options& options,
         code = run_code;
     }
   }
+  // An interrupted comparison still reports the rows that have run.
   auto markdown = comparison_table(plan);
   for (const auto& note : assumptions_of(plan.rows))
     markdown += "\n" + note + "\n";

@@ -11,6 +11,7 @@
 
 namespace caps {
 
+/// The options of `caps_runtime compare`.
 struct compare_options : common_options {
   std::vector<std::filesystem::path> scenarios;
   /// Scenario overrides (key=value).

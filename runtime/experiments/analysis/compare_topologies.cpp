@@ -28,6 +28,7 @@ namespace {
 /// Target consensus distance, relative to the initial distance.
 constexpr double target_consensus_ratio = 0.01;
 
+/// A topology and its mixing speed: one row of the output.
 struct examined_graph {
   std::string kind;
   graph edges;
@@ -45,6 +46,7 @@ std::optional<double> rounds_of(const std::optional<double>& gap) {
     return std::nullopt;
   if (*gap >= 1)
     return 1;
+  // Each round multiplies the distance by at most 1 - gap.
   return std::ceil(std::log(target_consensus_ratio) / std::log1p(-*gap));
 }
 
@@ -64,10 +66,11 @@ graph graph_of(const std::string& kind, const topology_options& options,
     fmt::format("topology.kind=\"{}\"", kind)};
   settings.insert(settings.end(), options.settings.begin(),
                   options.settings.end());
-  auto x = parse_scenario("", "the command line", settings, registry).scenario;
-  auto seed = static_cast<uint64_t>(options.seed.value_or(x.seed));
+  auto parsed
+    = parse_scenario("", "the command line", settings, registry).scenario;
+  auto seed = static_cast<uint64_t>(options.seed.value_or(parsed.seed));
   random_stream stream{seed, no_node, "topology"};
-  return x.topology.factory()->make(x.nodes, stream);
+  return parsed.topology.factory()->make(parsed.nodes, stream);
 }
 
 examined_graph examine(const std::string& kind, graph edges) {
@@ -87,46 +90,50 @@ examined_graph examine(const std::string& kind, graph edges) {
   return result;
 }
 
-json_object json_of(const examined_graph& x) {
-  auto [low, high] = degrees_of(x.edges);
-  return {{"kind", x.kind},
-          {"directed", x.edges.directed},
-          {"edges", x.edges.edges()},
+json_object json_of(const examined_graph& examined) {
+  auto [low, high] = degrees_of(examined.edges);
+  return {{"kind", examined.kind},
+          {"directed", examined.edges.directed},
+          {"edges", examined.edges.edges()},
           {"degree_min", low},
           {"degree_max", high},
-          {"spectral_gap", json_number(x.gap)},
-          {"rounds", json_number(rounds_of(x.gap))},
-          {"fastest_spectral_gap", json_number(x.fastest_gap)},
-          {"fastest_rounds", json_number(rounds_of(x.fastest_gap))}};
+          {"spectral_gap", json_number(examined.gap)},
+          {"rounds", json_number(rounds_of(examined.gap))},
+          {"fastest_spectral_gap", json_number(examined.fastest_gap)},
+          {"fastest_rounds", json_number(rounds_of(examined.fastest_gap))}};
 }
 
-std::string shown(const std::optional<double>& x, int digits) {
-  return x ? fmt::format("{:.{}f}", *x, digits) : "-";
+std::string shown(const std::optional<double>& value, int digits) {
+  return value ? fmt::format("{:.{}f}", *value, digits) : "-";
 }
 
-void print_row(const examined_graph& x) {
-  auto [low, high] = degrees_of(x.edges);
+void print_row(const examined_graph& examined) {
+  auto [low, high] = degrees_of(examined.edges);
   auto degree
     = low == high ? std::to_string(low) : fmt::format("{} to {}", low, high);
-  print("{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n", x.kind,
-        x.edges.edges(), degree, shown(x.gap, 5), shown(rounds_of(x.gap), 0),
-        shown(x.fastest_gap, 5), shown(rounds_of(x.fastest_gap), 0));
+  print("{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n", examined.kind,
+        examined.edges.edges(), degree, shown(examined.gap, 5),
+        shown(rounds_of(examined.gap), 0), shown(examined.fastest_gap, 5),
+        shown(rounds_of(examined.fastest_gap), 0));
 }
 
 /// Returns the input of the Python command `draw-topologies` for one graph.
-json_object drawing_of(const examined_graph& x) {
-  auto ends = x.edges.edges() * (x.edges.directed ? 1 : 2);
-  if (!is_drawable(x.edges.nodes(), ends))
+json_object drawing_of(const examined_graph& examined) {
+  auto ends = examined.edges.edges() * (examined.edges.directed ? 1 : 2);
+  if (!is_drawable(examined.edges.nodes(), ends))
     throw input_error(
-      fmt::format("{}: too many nodes or edges to plot", x.kind));
+      fmt::format("{}: too many nodes or edges to plot", examined.kind));
   auto edges = json_object::array();
-  for (size_t from = 0; from < x.edges.out.size(); ++from)
-    for (auto to : x.edges.out[from])
+  for (size_t from = 0; from < examined.edges.out.size(); ++from)
+    for (auto to : examined.edges.out[from])
       edges.push_back(
         {{"from", from},
          {"to", to},
-         {"weight", weight_between(x.weights, static_cast<size_t>(to), from)}});
-  return {{"kind", x.kind}, {"nodes", x.edges.nodes()}, {"edges", edges}};
+         {"weight",
+          weight_between(examined.weights, static_cast<size_t>(to), from)}});
+  return {{"kind", examined.kind},
+          {"nodes", examined.edges.nodes()},
+          {"edges", edges}};
 }
 
 void check_graph_settings(const std::vector<std::string>& settings) {
@@ -168,25 +175,25 @@ exit_code compare_topologies(const topology_options& options,
           "{:16} {:>8} {:>10} {:>10} {:>8} {:>10} {:>8}\n",
           "", "", "", "spectral", "rounds", "with the", "fastest", "topology",
           "edges", "degree", "gap", "to 1 %", "weights:", "rounds");
-  auto one = !options.kinds.empty();
+  auto has_named_kinds = !options.kinds.empty();
   for (const auto& kind : kinds_of(options, registry)) {
-    std::optional<examined_graph> x;
+    std::optional<examined_graph> examined;
     try {
-      x = examine(kind, graph_of(kind, options, registry));
+      examined = examine(kind, graph_of(kind, options, registry));
     } catch (const input_error& e) {
       // When listing all topologies, some do not support this node count.
-      if (one)
+      if (has_named_kinds)
         throw;
       if (!options.json)
         print("{:16} {}\n", kind, e.what());
       continue;
     }
     if (options.json)
-      graphs.push_back(json_of(*x));
+      graphs.push_back(json_of(*examined));
     else
-      print_row(*x);
+      print_row(*examined);
     if (!options.charts.empty())
-      drawings.push_back(drawing_of(*x));
+      drawings.push_back(drawing_of(*examined));
   }
   if (!drawings.empty()) {
     ensure_directory(options.charts);

@@ -12,6 +12,8 @@
 
 namespace caps {
 
+/// The options of `caps_runtime topology`, which compares how fast graphs
+/// spread information, without training.
 struct topology_options : common_options {
   /// Topology names; empty for all.
   std::vector<std::string> kinds;

@@ -43,6 +43,7 @@ struct checkpoint_eval_context {
   scoring_samples samples;
 };
 
+/// The scores of one file: a row of the output.
 struct evaluated_checkpoint {
   fs::path file;
   fs::path scenario;
@@ -60,18 +61,18 @@ struct evaluated_checkpoint {
 /// path.
 std::vector<fs::path> files_of(const std::vector<fs::path>& given) {
   std::vector<fs::path> result;
-  for (const auto& x : given) {
-    if (!fs::is_directory(x)) {
-      result.push_back(x);
+  for (const auto& path : given) {
+    if (!fs::is_directory(path)) {
+      result.push_back(path);
       continue;
     }
     std::vector<fs::path> within;
-    for (const auto& y : fs::recursive_directory_iterator{x})
-      if (y.path().extension() == ".safetensors")
-        within.push_back(y.path());
+    for (const auto& entry : fs::recursive_directory_iterator{path})
+      if (entry.path().extension() == ".safetensors")
+        within.push_back(entry.path());
     if (within.empty())
       throw input_error(fmt::format(
-        "{}: directory contains no .safetensors files", x.string()));
+        "{}: directory contains no .safetensors files", path.string()));
     std::ranges::sort(within);
     result.insert(result.end(), within.begin(), within.end());
   }
@@ -84,8 +85,8 @@ fs::path scenario_of(const fs::path& file, const evaluate_options& options) {
     return options.scenario;
   auto folder = fs::absolute(file).parent_path();
   for (; folder != folder.root_path(); folder = folder.parent_path())
-    if (auto x = folder / "scenario.toml"; fs::exists(x))
-      return x;
+    if (auto saved = folder / "scenario.toml"; fs::exists(saved))
+      return saved;
   throw input_error(fmt::format("{}: no scenario.toml found in its directory "
                                 "or any parent; specify one with --scenario",
                                 file.string()));
@@ -133,6 +134,8 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
   if (auto mismatch = weights_mismatch(weights.string(), plan.data);
       !mismatch.empty())
     throw data_error(mismatch);
+  // Select the samples of the split. The training split leaves out the samples
+  // that the run held out for validation.
   if (options.split == "test") {
     result.samples = plan.result.test;
     if (!result.samples.own.empty())
@@ -166,8 +169,8 @@ void print_data_warnings(const run_plan& plan,
   auto warnings = plan.data.warnings;
   if (auto change = data_change(plan, saved_digest); !change.empty())
     warnings.push_back(change);
-  for (const auto& x : warnings)
-    print_diagnostic("warning: {}\n", x);
+  for (const auto& warning : warnings)
+    print_diagnostic("warning: {}\n", warning);
 }
 
 /// Returns the samples on which the run scores a file's model. If there are
@@ -190,13 +193,14 @@ const sample_set* samples_for(const fs::path& file, const std::string& owner,
   return nullptr;
 }
 
+/// Loads the weights in `file` into the plan's model and scores it on the CPU.
 evaluated_checkpoint measure(const fs::path& file, const run_plan& plan,
                              const sample_set& samples,
                              const evaluate_options& options) {
   const auto& model = *plan.model;
-  auto like = plan.training.options.device(at::kCPU);
-  auto weights = at::zeros({model.layout().numel()}, like);
-  auto buffers = at::zeros({model.layout().buffer_numel()}, like);
+  auto tensor_options = plan.training.options.device(at::kCPU);
+  auto weights = at::zeros({model.layout().numel()}, tensor_options);
+  auto buffers = at::zeros({model.layout().buffer_numel()}, tensor_options);
   auto contents = read_safetensors(file);
   model.load_state_dict(contents, file.string(), weights, buffers);
   auto batch_size = options.batch_size > 0
@@ -221,7 +225,9 @@ evaluated_checkpoint measure(const fs::path& file, const run_plan& plan,
   result.step = metadata_value("step");
   result.samples = std::ssize(samples.indices);
   result.found = evaluate_top(1);
-  // Infinite initial values are legitimate, unless they came from this file.
+  // A model may start with infinite buffer values on purpose, and
+  // `buffers_are_finite` accepts those. If the initial values came from this
+  // very file, that would hide a divergence, so all must be finite.
   auto has_finite_buffers = plan.scenario.init_from == file.string()
                               ? buffers.isfinite().all().item<bool>()
                               : buffers_are_finite(model, buffers);
@@ -293,10 +299,12 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
                                const components& registry) {
   ignore_sigpipe();
   setup_phase setup{{&watch_interrupts(), !options.json}};
-  // By scenario and saved preprocessing.
+  // Files with the same scenario and saved preprocessing share a context, so
+  // that their data is loaded only once.
   std::map<std::pair<fs::path, std::string>, checkpoint_eval_context>
     known_scenarios;
   auto files = files_of(options.checkpoints);
+  // Rows are printed as they are computed, so the layout is fixed first.
   checkpoint_columns labels;
   for (const auto& file : files) {
     labels.file_width = std::max(labels.file_width, file.string().size());
@@ -313,23 +321,23 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
     auto metadata
       = read_safetensors_header(file, checksums::verified_if_present).metadata;
     std::pair key{scenario, metadata[preprocessing_key]};
-    auto by = known_scenarios.find(key);
-    if (by == known_scenarios.end()) {
-      by = known_scenarios
-             .emplace(key, make_checkpoint_eval_context(
-                             scenario, file, options, registry, setup,
-                             known_scenarios.empty()))
-             .first;
+    auto context = known_scenarios.find(key);
+    if (context == known_scenarios.end()) {
+      context = known_scenarios
+                  .emplace(key, make_checkpoint_eval_context(
+                                  scenario, file, options, registry, setup,
+                                  known_scenarios.empty()))
+                  .first;
       setup.end();
       // With --scenario, different data is intended.
-      print_data_warnings(by->second.plan, options.scenario.empty()
-                                             ? metadata[data_digest_key]
-                                             : "");
+      print_data_warnings(context->second.plan, options.scenario.empty()
+                                                  ? metadata[data_digest_key]
+                                                  : "");
     }
-    const auto* samples = samples_for(file, metadata["node"], by->second);
+    const auto* samples = samples_for(file, metadata["node"], context->second);
     if (samples == nullptr)
       continue;
-    auto found = measure(file, by->second.plan, *samples, options);
+    auto found = measure(file, context->second.plan, *samples, options);
     found.scenario = scenario;
     if (!found.divergence.empty()) {
       code = exit_code::diverged;
@@ -339,6 +347,7 @@ exit_code evaluate_checkpoints(const evaluate_options& options,
       list.push_back(json_of(found));
       continue;
     }
+    // Files of different tasks have different metrics, and need a new header.
     auto names = to_metric_set(found.found).names();
     if (std::exchange(columns.names, names) != names)
       print_evaluation_header(options, columns, labels);

@@ -11,6 +11,7 @@
 
 namespace caps {
 
+/// The options of `caps_runtime evaluate`, which scores saved weights.
 struct evaluate_options : common_options {
   /// Safetensors files, or directories to search for them.
   std::vector<std::filesystem::path> checkpoints;

@@ -11,9 +11,9 @@
 
 namespace caps {
 
-/// Runs `caps_runtime fork` and relays its output to
-/// standard error. It is a child process, because a run takes over the signals
-/// and may exit on Ctrl-C, whereas the debugger must go on.
+/// Runs `caps_runtime fork` for the replay debugger, and relays its output to
+/// standard error. The fork runs in a child process, because a run takes over
+/// the signals and may exit on Ctrl-C, whereas the debugger must go on.
 /// @param approved_code the names of the code that may run without `--trust`
 /// @param canceled stops the run when set; may be null
 /// @pre `request.out` is set

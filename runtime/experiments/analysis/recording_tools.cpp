@@ -36,48 +36,51 @@ namespace caps {
 
 exit_code check_recording_file(const check_recording_options& options) {
   recording_file file{options.recording};
-  auto x = check_integrity(file);
+  auto contents = check_integrity(file);
   if (options.json) {
     print_json({{"recording", options.recording.string()},
-                {"events", x.events},
-                {"metrics", x.metrics},
-                {"notes", x.notes},
-                {"snapshots", x.snapshots},
-                {"payloads", x.payloads},
-                {"transactions", x.transactions},
-                {"ended", x.ended}});
+                {"events", contents.events},
+                {"metrics", contents.metrics},
+                {"notes", contents.notes},
+                {"snapshots", contents.snapshots},
+                {"payloads", contents.payloads},
+                {"transactions", contents.transactions},
+                {"ended", contents.ended}});
     return exit_code::success;
   }
   print("{}: intact: {} events, {} metrics, {} notes, {} snapshots, {} "
         "payloads in {} transactions; {}\n",
-        options.recording.string(), x.events, x.metrics, x.notes, x.snapshots,
-        x.payloads, x.transactions,
-        x.ended ? "the run has finished"
-                : "the run is in progress or was killed");
+        options.recording.string(), contents.events, contents.metrics,
+        contents.notes, contents.snapshots, contents.payloads,
+        contents.transactions,
+        contents.ended ? "the run has finished"
+                       : "the run is in progress or was killed");
   flush_standard_output();
   return exit_code::success;
 }
 
 exit_code merge_recording_parts(const merge_options& options) {
-  auto to = options.out.empty() ? "run.caps" : options.out;
-  if (!options.force && std::filesystem::exists(to))
+  auto destination = options.out.empty() ? "run.caps" : options.out;
+  if (!options.force && std::filesystem::exists(destination))
     throw input_error(fmt::format("--out {}: already exists; choose another "
                                   "file, or overwrite it with --force",
-                                  to.string()));
-  if (std::filesystem::exists(to)) // it may be the recording of a live run
-    throw_if_locked(std::filesystem::absolute(to).parent_path());
-  auto x = merge_recordings(options.parts, to);
+                                  destination.string()));
+  if (std::filesystem::exists(
+        destination)) // it may be the recording of a live run
+    throw_if_locked(std::filesystem::absolute(destination).parent_path());
+  auto merged = merge_recordings(options.parts, destination);
   if (options.json) {
-    print_json({{"recording", to.string()},
-                {"events", x.events},
-                {"processes", x.parts},
-                {"bytes", x.bytes},
-                {"clocks", x.clocks},
-                {"missing", x.remarks}});
+    print_json({{"recording", destination.string()},
+                {"events", merged.events},
+                {"processes", merged.parts},
+                {"bytes", merged.bytes},
+                {"clocks", merged.clocks},
+                {"missing", merged.remarks}});
     return exit_code::success;
   }
-  print("{}: {} events from {} processes\n", to.string(), x.events, x.parts);
-  for (const auto* lines : {&x.clocks, &x.remarks})
+  print("{}: {} events from {} processes\n", destination.string(),
+        merged.events, merged.parts);
+  for (const auto* lines : {&merged.clocks, &merged.remarks})
     for (const auto& line : *lines)
       print("{}\n", line);
   flush_standard_output();
@@ -86,6 +89,8 @@ exit_code merge_recording_parts(const merge_options& options) {
 
 namespace {
 
+/// Implements `replay --verify`: re-executes the run and compares its events
+/// with the recorded ones.
 exit_code verify_replay(const replay_options& options,
                         const components& registry) {
   run_settings settings;
@@ -93,11 +98,11 @@ exit_code verify_replay(const replay_options& options,
   settings.interrupted = &watch_interrupts();
   setup_phase setup{{settings.interrupted, true}};
   recording_file file{options.recording};
-  auto differs = select_kernels_for(file);
+  auto kernel_warning = select_kernels_for(file);
   auto plan = checked_plan_of(file, registry, setup);
   check_simulation_memory(plan);
   setup.end();
-  stopwatch all;
+  stopwatch elapsed;
   auto report
     = options.resume_at.empty()
         ? check_replay(file, plan, settings)
@@ -105,9 +110,10 @@ exit_code verify_replay(const replay_options& options,
             file, plan, settings,
             event_at_position(file, options.resume_at, "--resume-at"));
   print("{}: re-executed on the {} clock in {}: {}", options.recording.string(),
-        plan.scenario.clock, human_seconds(all.seconds()), report.text());
-  if (differs && report.first)
-    print("{}\n", *differs);
+        plan.scenario.clock, human_seconds(elapsed.seconds()), report.text());
+  // Different CPU kernels are mentioned only if there is a mismatch to explain.
+  if (kernel_warning && report.first)
+    print("{}\n", *kernel_warning);
   flush_standard_output();
   return report.first ? exit_code::failure : exit_code::success;
 }

@@ -34,7 +34,7 @@ namespace caps {
 
 namespace {
 
-/// A recording and its session.
+/// A recording that the debugger has open, with its own debugger session.
 struct open_branch {
   open_branch(int64_t branch_number, const std::filesystem::path& recording)
     : id(branch_number), file(recording), snapshots(file),
@@ -57,7 +57,8 @@ struct open_branch {
   snapshot_states snapshots;
   session debugger;
   std::string scenario_text;
-  /// Such as "1 at #40"; empty for branch 1.
+  /// The parent branch and the event of the fork, such as "1 at #40"; empty for
+  /// branch 1.
   std::string origin;
   std::vector<std::string> settings;
 };
@@ -126,6 +127,8 @@ answer compare_branches(open_branch& first, open_branch& second,
   return result;
 }
 
+/// Implements the debugger's commands `fork`, `branch` and `compare`, and owns
+/// the recordings that they open.
 class replay_branches final : public branch_set {
 public:
   replay_branches(const replay_options& options, const components& registry)
@@ -172,6 +175,8 @@ public:
     branch.origin = after == 0 ? fmt::format("{} at the start", parent.id)
                                : fmt::format("{} at #{}", parent.id, after);
     branch.settings = request.settings;
+    // Up to the fork, both branches have the same events, so the parent's marks
+    // remain valid there.
     for (const auto& mark : parent.debugger.marks())
       if (mark.second <= after)
         branch.debugger.marks().insert(mark);
@@ -250,8 +255,9 @@ private:
     return all_[static_cast<size_t>(branch - 1)];
   }
 
-  /// Lets this command read all recordings. Each still has the deadline of the
-  /// last command in its own session.
+  /// Restarts the time limit of every recording, so that this command can read
+  /// them all. Otherwise each would keep the deadline of the last command that
+  /// ran in its own session.
   void restart_guards() {
     for (auto& branch : all_) {
       branch.file.guard().limit(branch.debugger.limit());
@@ -259,18 +265,19 @@ private:
     }
   }
 
-  /// Moves `next` to the event that the user last moved to, or to its time.
-  /// Going by the current event instead would drift backward with each switch.
+  /// Moves `next` to the event that the user last moved to, or to that event's
+  /// time if `next` lacks it. Aligning with the current position instead would
+  /// drift backward with each switch.
   void align(open_branch& next) {
     if (auto position = current().place().position(); position != arrived_at_)
       anchor_ = find_event(current_->file, position);
     auto& place = next.debugger.place();
     if (!anchor_)
       place.to_start();
-    else if (auto twin = find_event(next.file, anchor_->sequence);
-             twin && twin->time == anchor_->time
-             && differences(*anchor_, *twin).empty())
-      place.to_position(twin->sequence);
+    else if (auto same_event = find_event(next.file, anchor_->sequence);
+             same_event && same_event->time == anchor_->time
+             && differences(*anchor_, *same_event).empty())
+      place.to_position(same_event->sequence);
     else
       place.to_time(std::chrono::nanoseconds{anchor_->time});
     arrived_at_ = place.position();
@@ -285,7 +292,8 @@ private:
                       out.string(), branch.id));
   }
 
-  /// The fork's process opens the recording by its path.
+  /// Throws if another run has overwritten the current recording. The fork's
+  /// process opens the file by its path, and would fork the wrong run.
   void reject_replaced_recording() const {
     auto& opened = current_->file;
     recording_file on_disk{opened.path()};

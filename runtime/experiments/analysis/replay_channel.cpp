@@ -19,12 +19,14 @@ namespace caps {
 
 namespace {
 
-void tag_non_finite(nlohmann::ordered_json& x) {
-  if (x.is_structured())
-    for (auto& member : x)
+/// Replaces infinities and NaNs, which JSON lacks, by objects such as {"float":
+/// "inf"}.
+void tag_non_finite(nlohmann::ordered_json& value) {
+  if (value.is_structured())
+    for (auto& member : value)
       tag_non_finite(member);
-  else if (x.is_number_float() && !std::isfinite(x.get<double>()))
-    x = {{"float", fmt::format("{}", x.get<double>())}};
+  else if (value.is_number_float() && !std::isfinite(value.get<double>()))
+    value = {{"float", fmt::format("{}", value.get<double>())}};
 }
 
 /// Returns the snapshot fields of `component` that start with one of
@@ -35,15 +37,15 @@ tensor_file fields_of(Component& component,
   state_writer writer;
   component.visit_state(writer);
   auto fields = writer.contents().tensors;
-  std::erase_if(fields, [&](const named_tensor& x) {
+  std::erase_if(fields, [&](const named_tensor& field) {
     return std::ranges::none_of(
-      prefixes, [&](auto prefix) { return x.name.starts_with(prefix); });
+      prefixes, [&](auto prefix) { return field.name.starts_with(prefix); });
   });
   return {std::move(fields), {}};
 }
 
-/// Returns the state dictionary of a node, without the placeholders of an idle
-/// client.
+/// Returns the state dictionary of a node. An idle federated client holds no
+/// model, so only its private and personal buffers are returned.
 tensor_file state_dict_of(rerun_states& states, const run_plan& plan,
                           node_id id, int64_t position) {
   auto is_idle = false;
@@ -62,9 +64,9 @@ tensor_file state_dict_of(rerun_states& states, const run_plan& plan,
     return export_weights(layout, weights, buffers);
   auto result = plan.model->state_dict(weights, buffers);
   if (is_idle)
-    std::erase_if(result.tensors, [&](const named_tensor& x) {
+    std::erase_if(result.tensors, [&](const named_tensor& tensor) {
       return std::ranges::none_of(layout.buffers(), [&](const auto& entry) {
-        return entry.name == x.name
+        return entry.name == tensor.name
                && (entry.is_private || entry.policy == tensor_policy::personal);
       });
     });
@@ -108,6 +110,7 @@ json_object shapes_of(const parameter_layout& layout) {
   return result;
 }
 
+/// Answers a "tensors" request; see `serve_replay` for the format.
 void send_tensors(session& debugger, const std::string& kind, int64_t node,
                   const json_channel& channel) {
   auto id = static_cast<node_id>(debugger.file().node(node).id);
@@ -124,8 +127,8 @@ void send_tensors(session& debugger, const std::string& kind, int64_t node,
   if (const auto& personal = plan.model->describe().personal)
     layouts["personal"] = shapes_of(*personal);
   auto names = json_object::array();
-  for (const auto& x : contents.tensors)
-    names.push_back(x.name);
+  for (const auto& tensor : contents.tensors)
+    names.push_back(tensor.name);
   auto bytes = to_safetensors(contents);
   channel.send({{"size", bytes.size()},
                 {"names", names},
@@ -147,9 +150,9 @@ void serve_replay(session& debugger, json_channel channel) {
                      channel);
         continue;
       }
-      auto x = debugger.execute(request.at("command").get<std::string>());
-      json_object reply{{"text", x.text},
-                        {"result", x.json},
+      auto output = debugger.execute(request.at("command").get<std::string>());
+      json_object reply{{"text", output.text},
+                        {"result", output.json},
                         {"place", describe_position(debugger).json}};
       tag_non_finite(reply);
       channel.send(reply);

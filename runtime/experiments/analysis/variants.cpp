@@ -13,6 +13,7 @@ namespace caps {
 
 namespace {
 
+/// Splits `text` at the commas outside of quotes, brackets and braces.
 std::vector<std::string> split_toml_values(std::string_view text) {
   std::vector<std::string> result{""};
   int depth = 0;
@@ -50,6 +51,7 @@ std::vector<variant> variants_of(const std::vector<std::string>& varied) {
     if (!keys.insert(key).second)
       throw input_error(
         fmt::format("--vary {}: list all values in one option", key));
+    // Extend each combination so far by each value of this key.
     for (const auto& earlier : std::exchange(result, {}))
       for (const auto& value : values)
         result.emplace_back(earlier).settings.push_back(key + '=' + value);

@@ -22,6 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
+/// How a `fit_status` is spelled in the JSON and in the text output.
 struct status_words {
   std::string_view json;
   std::string_view text;
@@ -36,75 +37,76 @@ status_words words_for(fit_status status) {
   return all[static_cast<size_t>(status)];
 }
 
-json_object json_of(const compute_model& x) {
-  return {{"step_time", to_text(x.step_time)},
-          {"step_time_std", to_text(x.step_time_std)}};
+json_object json_of(const compute_model& compute) {
+  return {{"step_time", to_text(compute.step_time)},
+          {"step_time_std", to_text(compute.step_time_std)}};
 }
 
-json_object json_of(const run_throughput& x) {
-  return {{"gradients", x.gradients},
-          {"seconds", x.seconds},
-          {"gradients_per_second", x.gradients_per_second()},
-          {"waiting", x.waiting},
-          {"mean_staleness", x.mean_staleness()}};
+json_object json_of(const run_throughput& throughput) {
+  return {{"gradients", throughput.gradients},
+          {"seconds", throughput.seconds},
+          {"gradients_per_second", throughput.gradients_per_second()},
+          {"waiting", throughput.waiting},
+          {"mean_staleness", throughput.mean_staleness()}};
 }
 
 /// Returns a key such as "network.uplink" or "host.3.uplink".
-std::string key_of(const calibration& all, const network_parameter& x) {
-  return x.host
-           ? fmt::format("host.{}.{}", all.hosts[*x.host].name, name_of(x.key))
-           : fmt::format("network.{}", name_of(x.key));
+std::string key_of(const calibration& fit, const network_parameter& parameter) {
+  return parameter.host
+           ? fmt::format("host.{}.{}", fit.hosts[*parameter.host].name,
+                         name_of(parameter.key))
+           : fmt::format("network.{}", name_of(parameter.key));
 }
 
-json_object json_of(const calibration& all) {
-  auto result = json_of(all.throughput);
-  result["compute"] = json_of(all.compute.shared);
+json_object json_of(const calibration& fit) {
+  auto result = json_of(fit.throughput);
+  result["compute"] = json_of(fit.compute.shared);
   result["nodes"] = json_object::object();
-  for (const auto& [id, compute] : all.compute.nodes)
+  for (const auto& [id, compute] : fit.compute.nodes)
     result["nodes"][std::to_string(id)] = json_of(compute);
   result["network"] = json_object::object();
   result["hosts"] = json_object::object();
-  for (const auto& parameter : all.network.parameters) {
+  for (const auto& parameter : fit.network.parameters) {
     auto& table = parameter.host
-                    ? result["hosts"][all.hosts[*parameter.host].name]
+                    ? result["hosts"][fit.hosts[*parameter.host].name]
                     : result["network"];
     table[std::string{name_of(parameter.key)}] = value_text(parameter);
-    result["status"][key_of(all, parameter)] = words_for(parameter.status).json;
+    result["status"][key_of(fit, parameter)] = words_for(parameter.status).json;
   }
-  result["network"]["packet_loss"] = all.scenario.network.packet_loss;
+  result["network"]["packet_loss"] = fit.scenario.network.packet_loss;
   result["network"]["congestion_control"]
-    = all.scenario.network.congestion_control;
-  result["messages"] = all.messages;
-  result["error"] = json_number(all.network.error);
-  result["notes"] = all.notes;
+    = fit.scenario.network.congestion_control;
+  result["messages"] = fit.messages;
+  result["error"] = json_number(fit.network.error);
+  result["notes"] = fit.notes;
   return result;
 }
 
-void print_compute(const std::string& table, const compute_model& x) {
+void print_compute(const std::string& table, const compute_model& compute) {
   print("{:26} {:13} standard deviation {}\n", table + ".step_time",
-        to_text(x.step_time), to_text(x.step_time_std));
+        to_text(compute.step_time), to_text(compute.step_time_std));
 }
 
-void print_calibration(const fs::path& recording, const calibration& all) {
-  const auto& run = all.throughput;
+void print_calibration(const fs::path& recording, const calibration& fit) {
+  const auto& run = fit.throughput;
   print("{}: {} gradients in {:.3f} s, {:.1f} per second; nodes waited {:.1f} "
         "% of the time; mean staleness {:.3f}\n",
         recording.string(), run.gradients, run.seconds,
         run.gradients_per_second(), 100 * run.waiting, run.mean_staleness());
-  print_compute("compute", all.compute.shared);
-  for (const auto& [id, compute] : all.compute.nodes)
+  print_compute("compute", fit.compute.shared);
+  for (const auto& [id, compute] : fit.compute.nodes)
     print_compute(fmt::format("node.{}", id), compute);
-  for (const auto& x : all.network.parameters)
-    print("{:26} {:13} {}\n", key_of(all, x), value_text(x),
-          words_for(x.status).text);
+  for (const auto& parameter : fit.network.parameters)
+    print("{:26} {:13} {}\n", key_of(fit, parameter), value_text(parameter),
+          words_for(parameter.status).text);
   print("{:26} {:<13} given, with {}\n", "network.packet_loss",
-        all.scenario.network.packet_loss,
-        all.scenario.network.congestion_control);
-  if (all.network.error)
+        fit.scenario.network.packet_loss,
+        fit.scenario.network.congestion_control);
+  if (fit.network.error)
     print("residual error: {:.1f} % of the delay, over {} messages\n",
-          100 * *all.network.error, all.messages);
-  for (const auto& x : all.notes)
-    print("note: {}\n", x);
+          100 * *fit.network.error, fit.messages);
+  for (const auto& note : fit.notes)
+    print("note: {}\n", note);
 }
 
 void write_result(const fs::path& file, const std::string& text) {
@@ -172,6 +174,7 @@ void write_host_costs(const host_cost_fit& fit,
   write_result(options.out, text);
 }
 
+/// Fits the host costs to a CSV table of measured round times, and prints them.
 void calibrate_to_table(const calibrate_options& options,
                         const components& registry) {
   if (options.pooled)

@@ -10,6 +10,7 @@
 
 namespace caps {
 
+/// The options of `caps_runtime calibrate`; see README.md in this directory.
 struct calibrate_options : common_options {
   /// A recording, or a CSV file for `read_measured_rounds`.
   std::filesystem::path recording;

@@ -18,8 +18,8 @@ namespace caps {
 
 namespace {
 
-std::chrono::nanoseconds rounded_time(const network_parameter& x) {
-  return std::chrono::microseconds{std::llround(x.value * 1e6)};
+std::chrono::nanoseconds rounded_time(const network_parameter& parameter) {
+  return std::chrono::microseconds{std::llround(parameter.value * 1e6)};
 }
 
 /// Returns a host for each process that held several nodes.
@@ -37,8 +37,8 @@ std::vector<host_options> hosts_of_processes(recording_file& file) {
   return result;
 }
 
-/// Whether the recorded run had a simulated network, whose hosts then count
-/// instead of the processes.
+/// Whether the recorded run had a simulated network. If so, the fit uses that
+/// network's hosts. Otherwise each process of the run counts as a host.
 bool was_simulated(const network_options& network,
                    const std::vector<std::string>& settings) {
   auto assigned = assigned_values(settings);
@@ -51,6 +51,9 @@ bool was_simulated(const network_options& network,
          || recorded("network.latency", network.latency.count() > 0);
 }
 
+/// Returns the starting point of the fit. A value that the user gave, directly
+/// or through a host profile or latency matrix, is fixed. The others start at
+/// 0.
 std::vector<network_parameter>
 initial_parameters(const network_options& network,
                    const std::vector<std::string>& settings) {
@@ -64,25 +67,27 @@ initial_parameters(const network_options& network,
     {network_key::sync_overhead, seconds{network.costs.sync_overhead}.count()},
     {network_key::host_rate, 1 / parse_bandwidth(network.costs.rate)}};
   auto assigned = assigned_values(settings);
-  for (auto& x : result)
-    if (assigned.contains(fmt::format("network.{}", name_of(x.key)))
-        || (x.key >= network_key::message_overhead
+  for (auto& parameter : result)
+    if (assigned.contains(fmt::format("network.{}", name_of(parameter.key)))
+        || (parameter.key >= network_key::message_overhead
             && assigned.contains("network.host_profile"))
-        || (x.key == network_key::latency && !network.matrix.empty()))
-      x.status = fit_status::given;
+        || (parameter.key == network_key::latency && !network.matrix.empty()))
+      parameter.status = fit_status::given;
     else
-      x.value = 0;
+      parameter.value = 0;
   return result;
 }
 
 void set_compute(scenario& run, const compute_fit& fit) {
   run.compute = fit.shared;
+  // The fit replaces the recorded speeds of single nodes, so their tables are
+  // kept only if they select another device.
   auto& nodes = run.node_overrides;
-  std::erase_if(nodes, [&](const node_override& x) {
-    return x.device.empty() || x.device == run.device;
+  std::erase_if(nodes, [&](const node_override& node) {
+    return node.device.empty() || node.device == run.device;
   });
-  for (auto& x : nodes)
-    x.compute = fit.shared;
+  for (auto& node : nodes)
+    node.compute = fit.shared;
   for (const auto& [id, compute] : fit.nodes)
     if (auto found = std::ranges::find(nodes, id, &node_override::id);
         found != nodes.end())
@@ -96,9 +101,9 @@ host_options& table_of(network_options& options,
                        const network_description& network, size_t host) {
   auto node = std::ranges::find(network.host_of_node, host)
               - network.host_of_node.begin();
-  for (auto& x : options.hosts)
-    if (std::ranges::count(x.nodes, node) > 0)
-      return x;
+  for (auto& listed : options.hosts)
+    if (std::ranges::count(listed.nodes, node) > 0)
+      return listed;
   return options.hosts.emplace_back(
     host_options{{}, {node}, {}, {options.uplink, options.downlink}});
 }
@@ -129,7 +134,8 @@ void set_network(network_options& options, const network_description& network,
   }
 }
 
-/// Whether a training node sent messages, but none that evidently had tensors.
+/// Whether some training node sent only messages of a single packet. The fit
+/// recognizes a synchronization by a larger message, so it sees none there.
 bool may_miss_synchronizations(const scenario& run,
                                const recorded_traffic& traffic) {
   std::map<node_id, bool> synchronizes;
@@ -139,6 +145,7 @@ bool may_miss_synchronizations(const scenario& run,
   return std::ranges::count(synchronizes | std::views::values, false) > 0;
 }
 
+/// Returns the reasons to doubt this fit, as sentences for the user.
 std::vector<std::string> notes_on(recording_file& file, const scenario& run,
                                   const recorded_traffic& traffic,
                                   const network_fit& fit) {
@@ -184,35 +191,40 @@ std::vector<std::string> notes_on(recording_file& file, const scenario& run,
 calibration calibrate(recording_file& file, loaded_scenario run,
                       const std::vector<std::string>& settings, bool pooled) {
   calibration result{std::move(run.scenario)};
-  auto& x = result.scenario;
-  auto nodes = count_all_nodes(x);
+  auto& calibrated = result.scenario;
+  auto nodes = count_all_nodes(calibrated);
   if (nodes != std::ssize(file.nodes()))
     throw data_error(
       fmt::format("{}: the recording has {} nodes, but its scenario has {}",
                   file.path().string(), file.nodes().size(), nodes));
+  // Step times can be read directly from the recording.
   auto measured = measure_run(file);
   result.throughput = measured.throughput;
-  result.compute = fit_compute(measured, x.accumulation_steps, !pooled);
-  auto has_own_hosts = !x.network.hosts.empty();
-  if (!was_simulated(x.network, settings))
-    x.network.hosts = hosts_of_processes(file);
-  auto topology = plan_network(x.network, nodes, run.locations);
+  result.compute
+    = fit_compute(measured, calibrated.accumulation_steps, !pooled);
+  // Network values cannot, because concurrent messages share links. Search for
+  // the values with which the network model reproduces the recorded delays.
+  auto has_own_hosts = !calibrated.network.hosts.empty();
+  if (!was_simulated(calibrated.network, settings))
+    calibrated.network.hosts = hosts_of_processes(file);
+  auto topology = plan_network(calibrated.network, nodes, run.locations);
   const auto& network = topology->description();
-  auto traffic = read_traffic(file, x, *topology);
-  result.network
-    = fit_network(traffic, network, initial_parameters(x.network, settings),
-                  !pooled, static_cast<uint64_t>(x.seed));
+  auto traffic = read_traffic(file, calibrated, *topology);
+  result.network = fit_network(traffic, network,
+                               initial_parameters(calibrated.network, settings),
+                               !pooled, static_cast<uint64_t>(calibrated.seed));
   result.hosts = network.hosts;
   result.messages = static_cast<size_t>(
     std::ranges::count_if(traffic.messages, &recorded_message::is_scored));
-  result.notes = notes_on(file, x, traffic, result.network);
-  x.name += "-calibrated";
-  x.clock = "virtual";
+  result.notes = notes_on(file, calibrated, traffic, result.network);
+  // Turn the recorded scenario into a simulation with the fitted values.
+  calibrated.name += "-calibrated";
+  calibrated.clock = "virtual";
   if (pooled && !has_own_hosts)
-    x.network.hosts.clear();
-  set_compute(x, result.compute);
-  set_network(x.network, network, result.network);
-  if (!x.network.hosts.empty() && !has_own_hosts)
+    calibrated.network.hosts.clear();
+  set_compute(calibrated, result.compute);
+  set_network(calibrated.network, network, result.network);
+  if (!calibrated.network.hosts.empty() && !has_own_hosts)
     result.notes.emplace_back(
       "The scenario lists the nodes of some hosts. To change the node count or "
       "to remove a server, calibrate with --pooled.");
@@ -226,10 +238,10 @@ std::string_view name_of(network_key key) {
   return names[static_cast<size_t>(key)];
 }
 
-std::string value_text(const network_parameter& x) {
-  if (!x.is_rate())
-    return to_text(rounded_time(x));
-  return bandwidth_text(x.value > 0 ? 1 / x.value : unlimited);
+std::string value_text(const network_parameter& parameter) {
+  if (!parameter.is_rate())
+    return to_text(rounded_time(parameter));
+  return bandwidth_text(parameter.value > 0 ? 1 / parameter.value : unlimited);
 }
 
 } // namespace caps

@@ -10,6 +10,8 @@
 
 namespace caps {
 
+/// The result of `calibrate`: the step times and network settings with which
+/// the simulator best reproduces a recorded run.
 struct calibration {
   /// The recorded scenario on the virtual clock, with the fitted values.
   caps::scenario scenario;
@@ -37,6 +39,6 @@ calibration calibrate(recording_file& file, loaded_scenario run,
 std::string_view name_of(network_key key);
 
 /// Returns the value as a scenario spells it, such as "20Mbit/s" or "1.5ms".
-std::string value_text(const network_parameter& x);
+std::string value_text(const network_parameter& parameter);
 
 } // namespace caps

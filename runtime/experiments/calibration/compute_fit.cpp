@@ -7,15 +7,16 @@ namespace caps {
 
 namespace {
 
-/// Step times in nanoseconds.
+/// The running mean and variance of step times, in nanoseconds.
 class step_sample {
 public:
   void add(const std::vector<int64_t>& steps_of_node) {
+    // The first step warms up caches, so skip it unless it is the only one.
     for (size_t i = steps_of_node.size() > 1; i < steps_of_node.size(); ++i) {
-      auto x = static_cast<double>(steps_of_node[i]);
-      auto delta = x - mean_; // Welford's algorithm
+      auto step_time = static_cast<double>(steps_of_node[i]);
+      auto delta = step_time - mean_; // Welford's algorithm
       mean_ += delta / ++count_;
-      squares_ += delta * (x - mean_);
+      squares_ += delta * (step_time - mean_);
     }
   }
 
@@ -63,6 +64,7 @@ step_sample median_node(const run_timings& measured) {
 compute_fit fit_compute(const run_timings& measured, int64_t batches,
                         bool per_node) {
   require_gradients(measured);
+  // Nodes are compared with the median, which a straggler does not shift.
   auto typical = median_node(measured);
   compute_fit result;
   step_sample shared;

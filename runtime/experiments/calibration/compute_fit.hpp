@@ -7,7 +7,9 @@
 
 namespace caps {
 
+/// The step times of a recorded run, as `calibrate` writes them to [compute].
 struct compute_fit {
+  /// For all nodes that are not in `nodes`.
   compute_model shared;
   /// The nodes that are significantly faster or slower than the median node.
   std::map<node_id, compute_model> nodes;

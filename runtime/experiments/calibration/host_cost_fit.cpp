@@ -21,12 +21,15 @@ namespace {
 /// One value for each row of the table.
 using row_values = std::valarray<double>;
 
+/// One unknown of the fit.
 struct fitted_cost {
-  /// In [network].
+  /// The name of the key in [network].
   std::string key;
-  /// A value at which it alone would explain a row.
+  /// The value at which this cost alone would take a row's whole time. It sets
+  /// the width of the finite differences.
   double scale = 0;
-  /// Seconds, or seconds per byte, in which times are about linear.
+  /// Seconds, or seconds per byte for a rate. Round times are about linear in
+  /// these units.
   double value = 0;
 
   std::string text() const {
@@ -39,8 +42,8 @@ struct fitted_cost {
 
 using cost_list = std::vector<fitted_cost>;
 
-std::string compression_key(const scenario& x) {
-  auto name = charged_compressor(x);
+std::string compression_key(const scenario& run) {
+  auto name = charged_compressor(run);
   return name.empty() ? name : "compression_rates." + name;
 }
 
@@ -51,9 +54,9 @@ cost_list costs_to_fit(const std::vector<measured_round>& rows,
   auto add = [&](const std::string& key, double scale) {
     if (key.empty() || given.contains("network." + key))
       return;
-    if (auto x = std::ranges::find(result, key, &fitted_cost::key);
-        x != result.end())
-      x->scale = std::min(x->scale, scale);
+    if (auto listed = std::ranges::find(result, key, &fitted_cost::key);
+        listed != result.end())
+      listed->scale = std::min(listed->scale, scale);
     else
       result.push_back({key, scale});
   };
@@ -71,7 +74,7 @@ cost_list costs_to_fit(const std::vector<measured_round>& rows,
   return result;
 }
 
-/// Simulates the time of a round, without those of starting and ending.
+/// Returns the simulated seconds per round with `costs`.
 double round_seconds(const run_plan& original, const cost_list& costs,
                      const run_settings& settings) {
   if (original.training.times.has_duration())
@@ -79,15 +82,17 @@ double round_seconds(const run_plan& original, const cost_list& costs,
                       "rounds; remove this key from the table's scenarios");
   auto changed = original.scenario;
   auto& options = changed.network.costs;
-  for (const auto& x : costs)
-    if (x.key == "sync_overhead")
-      options.sync_overhead = parse_duration(x.text());
-    else if (x.key == "host_rate")
-      options.rate = x.text();
-    else if (x.key == compression_key(changed))
-      options.compression_rates
-        = fmt::format("{{{} = '{}'}}", charged_compressor(changed), x.text());
+  for (const auto& cost : costs)
+    if (cost.key == "sync_overhead")
+      options.sync_overhead = parse_duration(cost.text());
+    else if (cost.key == "host_rate")
+      options.rate = cost.text();
+    else if (cost.key == compression_key(changed))
+      options.compression_rates = fmt::format(
+        "{{{} = '{}'}}", charged_compressor(changed), cost.text());
   auto plan = with_speeds_of(original, changed);
+  // The difference between a longer and a shorter run cancels the time that
+  // starting and ending take.
   auto period = period_of(plan);
   auto seconds = time_run(plan, 5 * period, settings).seconds
                  - time_run(plan, 3 * period, settings).seconds;
@@ -100,13 +105,14 @@ double dot_of(const row_values& x, const row_values& y) {
   return (x * y).sum();
 }
 
-/// Refuses a cost whose effect is, within 5 %, a combination of the earlier
-/// ones.
+/// Throws if the table cannot tell a cost from the earlier costs: its effect on
+/// the rows is, within 5 %, a linear combination of theirs.
 void require_independent(const cost_list& costs,
                          std::vector<row_values> slopes) {
   for (size_t i = 0; i < slopes.size(); ++i) {
     auto& own = slopes[i];
     auto before = dot_of(own, own);
+    // Gram-Schmidt: remove the part that the earlier costs can explain.
     for (size_t k = 0; k < i; ++k)
       own -= dot_of(own, slopes[k]) / dot_of(slopes[k], slopes[k]) * slopes[k];
     if (dot_of(own, own) <= 0.05 * 0.05 * before)
@@ -117,7 +123,8 @@ void require_independent(const cost_list& costs,
   }
 }
 
-/// Solves the linearized problem by coordinate descent.
+/// Solves the linearized problem by coordinate descent, keeping all costs at 0
+/// or above. `slopes[i]` is the derivative of `errors` by cost i.
 cost_list least_squares_step(cost_list costs,
                              const std::vector<row_values>& slopes,
                              row_values errors) {
@@ -146,7 +153,8 @@ host_cost_fit fit_host_costs(const std::vector<measured_round>& rows,
   };
   auto costs = costs_to_fit(rows, known);
   auto errors = errors_with(costs);
-  // The first differences are wide, because computation can hide a small cost.
+  // Each iteration estimates the derivatives by finite differences. The first
+  // are wide, because computation can hide a small cost.
   for (auto width : {1.0, 0.3, 0.1, 0.03, 0.01}) {
     std::vector<row_values> slopes;
     for (size_t i = 0; i < costs.size(); ++i) {
@@ -157,16 +165,18 @@ host_cost_fit fit_host_costs(const std::vector<measured_round>& rows,
     }
     if (width == 1)
       require_independent(costs, slopes);
+    // Round times are only roughly linear in the costs, so keep a step only if
+    // simulating it gives no larger error.
     auto next = least_squares_step(costs, slopes, errors);
-    if (auto left = errors_with(next);
-        dot_of(left, left) <= dot_of(errors, errors)) {
+    if (auto next_errors = errors_with(next);
+        dot_of(next_errors, next_errors) <= dot_of(errors, errors)) {
       costs = next;
-      errors = left;
+      errors = next_errors;
     }
   }
   host_cost_fit result;
-  for (const auto& x : costs)
-    result.values.emplace_back(x.key, x.text());
+  for (const auto& cost : costs)
+    result.values.emplace_back(cost.key, cost.text());
   for (size_t i = 0; i < rows.size(); ++i)
     result.predicted_seconds.push_back((1 + errors[i]) * rows[i].seconds);
   return result;

@@ -9,6 +9,9 @@
 
 namespace caps {
 
+/// The host costs (the time that hosts spend on communication and compression)
+/// that best explain a table of measured round times, for
+/// `calibrate TABLE.csv`.
 struct host_cost_fit {
   /// The fitted keys of [network] and their values, as a scenario spells them.
   std::vector<std::pair<std::string, std::string>> values;

@@ -8,18 +8,20 @@
 
 namespace caps {
 
-/// A row of a table of measured times.
+/// A row of the CSV table from which `calibrate` fits host costs: a scenario,
+/// and the time that one of its rounds took in reality.
 struct measured_round {
   /// Describes the run that was measured.
   run_plan plan;
   /// From one synchronization to the next, with the computation.
   double seconds = 0;
+  /// The row's line in the file, for messages.
   int64_t line = 0;
 };
 
 /// Reads a CSV file with the columns `scenario`, a path relative to the file,
-/// and `round_time`. Any other column is a key, which a row overrides unless
-/// its cell is empty.
+/// and `round_time`. Any other column names a scenario key, such as
+/// `nodes.count`. A cell that is not empty overrides that key for its row.
 /// @param settings further overrides for all rows
 /// @throws input_error with file and line
 std::vector<measured_round>

@@ -5,6 +5,7 @@
 
 namespace caps {
 
+/// An argument of the function that `nelder_mead` minimizes, and its value.
 struct search_point {
   std::vector<double> position;
   double value = 0;

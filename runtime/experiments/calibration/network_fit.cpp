@@ -59,6 +59,7 @@ void set_parameter(network_description& network,
   }
 }
 
+/// A point of the search, with its `traffic_replay::error`.
 struct candidate {
   parameter_list parameters;
   double error = 0;
@@ -69,18 +70,21 @@ struct candidate {
     return error <= (1 + tolerance) * other.error + error_resolution;
   }
 
-  /// A further parameter always absorbs some noise, so it has to do more.
+  /// The test for adding a parameter. Any extra parameter lowers the error a
+  /// little by fitting noise, so only a large improvement counts.
   bool fits_far_better_than(const candidate& other) const {
     return error < std::min(0.7 * other.error, other.error - 0.04)
            || error < 0.3 * other.error - error_resolution;
   }
 };
 
-void keep_better(candidate& best, candidate x) {
-  if (x.error < best.error)
-    best = std::move(x);
+void keep_better(candidate& best, candidate other) {
+  if (other.error < best.error)
+    best = std::move(other);
 }
 
+/// Implements `fit_network`. It starts with the simplest network and adds a
+/// parameter only if the recorded delays are then explained far better.
 class network_fitter {
 public:
   network_fitter(const recorded_traffic& traffic,
@@ -100,26 +104,31 @@ public:
   }
 
   network_fit fit(const parameter_list& start, bool per_host) const {
+    // Fit the latency and the capacities that all hosts share.
     auto best = fit_links(scan(start, {uplink, downlink}), host_parameters);
-    // A clock offset looks like a message overhead or like a slow host.
+    // Add host costs and hosts with their own links. This needs aligned clocks,
+    // because an offset looks like a message overhead or a slow host.
     if (traffic_.has_aligned_clocks()) {
       add_host_costs(best, start);
       while (per_host && add_host(best)) {}
     }
+    // Drop the parameters that have become unnecessary, and rate the others.
     simplify(best);
     network_fit result{best.parameters};
     for (size_t i = 0; i < best.parameters.size(); ++i)
       if (best.parameters[i].status != fit_status::given)
         assess(best, result.parameters, i);
     result.error = evaluate(result.parameters).error;
+    // If all messages have one size, latency can stand in for capacity. Then,
+    // or with unaligned clocks, no value may be reported as fitted.
     result.is_confounded
       = !traffic_.has_different_sizes()
         && start[latency].status != fit_status::given
         && (replay_.is_random() || best.error > error_resolution);
     auto is_reliable = !result.is_confounded && traffic_.has_aligned_clocks();
-    for (auto& x : result.parameters)
-      if (!is_reliable && x.status == fit_status::fitted)
-        x.status = fit_status::undetermined;
+    for (auto& parameter : result.parameters)
+      if (!is_reliable && parameter.status == fit_status::fitted)
+        parameter.status = fit_status::undetermined;
     return result;
   }
 
@@ -128,13 +137,14 @@ private:
 
   candidate evaluate(parameter_list parameters) const {
     auto network = network_;
-    for (const auto& x : parameters)
-      set_parameter(network, x);
+    for (const auto& parameter : parameters)
+      set_parameter(network, parameter);
     auto error = replay_.error(std::move(network));
     return {std::move(parameters), error, replay_.is_random() ? 0.06 : 0.03};
   }
 
-  /// Sets those of the parameters `which` that are not given.
+  /// Returns `all` with the parameters at the indices `which` set to `value`,
+  /// except for those that the user gave.
   static parameter_list with(parameter_list all, const indices& which,
                              double value) {
     for (auto i : which)
@@ -150,14 +160,16 @@ private:
                                                   : 2 * shortest_delay_;
     auto best = evaluate(start);
     for (auto fraction : {0.05, 0.5, 0.95}) {
-      auto x = with(start, {latency}, fraction * shortest_delay_);
+      auto base = with(start, {latency}, fraction * shortest_delay_);
       for (int i = 0; i < 16; ++i)
-        keep_better(best, evaluate(with(x, which, highest * std::pow(0.6, i))));
+        keep_better(best,
+                    evaluate(with(base, which, highest * std::pow(0.6, i))));
     }
     return best;
   }
 
-  /// If the scored messages do not tell the latency, the fastest bounds it.
+  /// Returns the largest value to try. If the message sizes do not determine
+  /// the latency, it is limited to the delay of the fastest message.
   double upper_bound(size_t parameter) const {
     if (parameter != latency || traffic_.has_different_sizes())
       return unlimited;
@@ -172,14 +184,17 @@ private:
     indices free;
     std::vector<double> position, steps;
     for (size_t i = 0; i < start.size(); ++i) {
-      const auto& x = start[i];
-      if (x.status == fit_status::given || std::ranges::count(fixed, i) > 0)
+      const auto& parameter = start[i];
+      if (parameter.status == fit_status::given
+          || std::ranges::count(fixed, i) > 0)
         continue;
       free.push_back(i);
-      position.push_back(x.value);
-      auto typical = x.is_rate() ? seconds_per_byte_ / 20 : shortest_delay_;
-      steps.push_back(0.25 * std::max(x.value, typical / 4));
+      position.push_back(parameter.value);
+      auto typical
+        = parameter.is_rate() ? seconds_per_byte_ / 20 : shortest_delay_;
+      steps.push_back(0.25 * std::max(parameter.value, typical / 4));
     }
+    // Nelder-Mead knows no bounds, so map its points into the valid range.
     auto at = [&](const std::vector<double>& values) {
       auto all = start;
       for (size_t k = 0; k < free.size(); ++k)
@@ -210,10 +225,12 @@ private:
     return best;
   }
 
-  /// A host cost of 0 stays 0 once it has been rejected.
-  static indices unused_in(const candidate& x) {
+  /// Returns the host costs that are 0. Callers keep them fixed, so that the
+  /// optimizer cannot bring back a cost that was rejected.
+  static indices unused_in(const candidate& current) {
     auto result = host_parameters;
-    std::erase_if(result, [&](size_t i) { return x.parameters[i].value > 0; });
+    std::erase_if(result,
+                  [&](size_t i) { return current.parameters[i].value > 0; });
     return result;
   }
 
@@ -241,14 +258,16 @@ private:
     std::erase(fixed, which);
     for (auto i : host_parameters)
       start[i] = best.parameters[i];
+    // The links of `best` may have absorbed this cost, so search again from
+    // several starting points, and not only from `best`.
     auto result = scan(start, {which});
     auto scale = which == per_byte      ? seconds_per_byte_ / 2
                  : which == per_message ? shortest_delay_
                                         : 2 * mean_delay_;
     for (auto fraction : {0.2, 0.6}) {
-      auto x = with(start, {which}, fraction * scale);
+      auto guess = with(start, {which}, fraction * scale);
       keep_better(result,
-                  optimize_symmetric(scan(x, {uplink, downlink}), fixed));
+                  optimize_symmetric(scan(guess, {uplink, downlink}), fixed));
     }
     if (result.error < 0.9 * best.error)
       result = fit_links(result, fixed);
@@ -256,8 +275,9 @@ private:
     return result;
   }
 
-  /// Adds host costs one by one, and keeps those that fit far better. Two may
-  /// do so only together.
+  /// Adds host costs one by one while the fit improves, and updates `best`
+  /// whenever it has become far better. The search goes on after a modest
+  /// improvement, because two costs may pass that test only together.
   void add_host_costs(candidate& best, const parameter_list& start) const {
     for (auto last = best; last.error >= host_cost_error_min;) {
       auto next = last;
@@ -306,8 +326,8 @@ private:
     auto result = vary_hosts(all, slower);
     // A slow host may have lowered one of the shared capacities.
     if (faster < slower) {
-      auto x = vary_hosts(with(all, {uplink, downlink}, faster), slower);
-      keep_better(result, optimize(x.parameters, unused_in(best)));
+      auto varied = vary_hosts(with(all, {uplink, downlink}, faster), slower);
+      keep_better(result, optimize(varied.parameters, unused_in(best)));
     }
     if (best.fits_as_well_as(result))
       return false;
@@ -320,9 +340,9 @@ private:
 
   /// Removes the parameters that the fit does not need.
   void simplify(candidate& best) const {
-    auto accept = [&](candidate x) {
-      if (x.fits_as_well_as(best))
-        best = std::move(x);
+    auto accept = [&](candidate simpler) {
+      if (simpler.fits_as_well_as(best))
+        best = std::move(simpler);
     };
     for (auto i = std::ssize(best.parameters) - 1; i > std::ptrdiff_t{per_byte};
          --i) {
@@ -332,10 +352,11 @@ private:
     }
     for (auto i : host_parameters)
       accept(evaluate(with(best.parameters, {i}, 0)));
-    // Noise must not hide a limit, so these have to fit no worse at all.
-    auto accept_unless_worse = [&](candidate x) {
-      if (x.error <= best.error + error_resolution / 10)
-        best = std::move(x);
+    // Try unlimited links and no latency. The usual tolerance for noise could
+    // discard a real limit, so here the error must not grow.
+    auto accept_unless_worse = [&](candidate simpler) {
+      if (simpler.error <= best.error + error_resolution / 10)
+        best = std::move(simpler);
     };
     auto fixed = unused_in(best);
     fixed.insert(fixed.end(), {uplink, downlink});
@@ -347,10 +368,10 @@ private:
 
   /// Sets the status of `result[i]`, and lowers a capacity to its bound.
   void assess(const candidate& best, parameter_list& result, size_t i) const {
-    const auto& x = best.parameters[i];
-    if (x.is_rate() && x.value == 0)
+    const auto& parameter = best.parameters[i];
+    if (parameter.is_rate() && parameter.value == 0)
       return;
-    if (x.is_capacity()
+    if (parameter.is_capacity()
         && evaluate(with(best.parameters, {i}, 0)).fits_as_well_as(best)) {
       result[i].value = lowest_capacity(best, i);
       result[i].status = fit_status::lower_bound;
@@ -361,11 +382,12 @@ private:
 
   /// Whether the other parameters cannot make up for a change of this one.
   bool is_determined(const candidate& best, size_t i) const {
-    const auto& x = best.parameters[i];
-    auto change = std::max(0.2 * x.value, x.is_rate() ? 0 : 0.5e-3);
+    const auto& parameter = best.parameters[i];
+    auto change
+      = std::max(0.2 * parameter.value, parameter.is_rate() ? 0 : 0.5e-3);
     auto fixed = unused_in(best);
     fixed.push_back(i);
-    for (auto other : {x.value - change, x.value + change})
+    for (auto other : {parameter.value - change, parameter.value + change})
       if (other >= 0
           && optimize(with(best.parameters, {i}, other), fixed)
                .fits_as_well_as(best))
@@ -379,8 +401,8 @@ private:
     auto too_slow = 8 * std::max(seconds_per_byte_, fits);
     for (int step = 0; step < 14; ++step) {
       auto middle = std::sqrt(fits * too_slow);
-      auto x = evaluate(with(best.parameters, {i}, middle));
-      (x.fits_as_well_as(best) ? fits : too_slow) = middle;
+      auto tried = evaluate(with(best.parameters, {i}, middle));
+      (tried.fits_as_well_as(best) ? fits : too_slow) = middle;
     }
     return fits;
   }

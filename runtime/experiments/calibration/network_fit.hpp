@@ -8,6 +8,7 @@
 
 namespace caps {
 
+/// The keys of [network] that `calibrate` fits to a recording's message delays.
 enum class network_key : uint8_t {
   uplink,
   downlink,
@@ -24,17 +25,19 @@ enum class fit_status : uint8_t {
   given,
   /// Every higher capacity fits as well.
   lower_bound,
-  /// A value that differs by 20 %, and a time by at least 0.5 ms, fits as well.
+  /// Changing the value by 20 % (a time by at least 0.5 ms) fits equally well.
   undetermined,
 };
 
+/// One value of the network that is fitted or given.
 struct network_parameter {
   network_key key = network_key::uplink;
   /// Seconds, or seconds per byte for a rate, so that delays are about
   /// linear in it and 0 means no delay.
   double value = 0;
   fit_status status = fit_status::undetermined;
-  /// The host whose capacity this is; unset for all other hosts.
+  /// The host that has this capacity. If unset, the value applies to all hosts
+  /// without a parameter of their own.
   std::optional<size_t> host{};
 
   bool is_capacity() const noexcept {

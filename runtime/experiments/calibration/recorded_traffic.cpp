@@ -19,7 +19,8 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-/// Every evaluation of the fit replays all messages.
+/// These limits keep the fit fast, as it replays all messages for each
+/// candidate.
 constexpr size_t scored_messages_max = 600;
 constexpr size_t replayed_messages_max = 20'000;
 
@@ -70,7 +71,9 @@ public:
   }
 
 private:
-  /// A recording tells messages with tensors only by their size.
+  /// Returns the synchronization that a training node's message belongs to. A
+  /// recording does not say which messages hold tensors, so every message of
+  /// more than one packet is assumed to.
   int64_t round_of(node_id from, int64_t bytes) {
     if (from >= run_.nodes || is_one_packet(static_cast<uint64_t>(bytes)))
       return no_round;
@@ -79,12 +82,12 @@ private:
   }
 
   int64_t bounded(int column, int64_t min, int64_t max) {
-    auto x = rows_.integer(column).value_or(0);
-    if (x < min || x > max)
+    auto value = rows_.integer(column).value_or(0);
+    if (value < min || value > max)
       throw data_error(fmt::format("{}: an event has the invalid {} {}",
                                    file_.path().string(), rows_.name(column),
-                                   x));
-    return x;
+                                   value));
+    return value;
   }
 
   node_id node(int column) {
@@ -108,39 +111,42 @@ private:
   std::set<std::tuple<int64_t, size_t, int64_t>> contents_;
 };
 
+/// Reads the messages to score, and then, unscored, the later messages that may
+/// have competed with them for a link.
 std::vector<recorded_message> read_messages(message_reader& reader) {
   std::vector<recorded_message> result;
   nanoseconds longest{0}, end{0};
-  while (auto x = reader.next()) {
+  while (auto message = reader.next()) {
     if (result.size() < scored_messages_max) {
-      longest = std::max(longest, x->arrived - x->sent);
-      end = x->arrived + longest;
-    } else if (x->arrived > end || result.size() == replayed_messages_max) {
+      longest = std::max(longest, message->arrived - message->sent);
+      end = message->arrived + longest;
+    } else if (message->arrived > end
+               || result.size() == replayed_messages_max) {
       break;
     } else {
-      x->is_scored = false;
+      message->is_scored = false;
     }
-    result.push_back(*x);
+    result.push_back(*message);
   }
   std::ranges::stable_sort(result, {}, &recorded_message::sent);
   return result;
 }
 
-/// The first message of an edge may wait for a host that is warming up. If it
-/// is small, that is most of its delay.
+/// Stops scoring the first message of each edge if it is small. It may have
+/// waited for a host that was warming up, which would be most of its delay.
 void exclude_warm_up(std::vector<recorded_message>& messages) {
   std::set<std::pair<node_id, node_id>> edges;
-  for (auto& x : messages)
-    if (edges.emplace(x.request.from, x.request.to).second
-        && is_one_packet(x.request.bytes))
-      x.is_scored = false;
+  for (auto& message : messages)
+    if (edges.emplace(message.request.from, message.request.to).second
+        && is_one_packet(message.request.bytes))
+      message.is_scored = false;
 }
 
 const link_model& link_between(const scenario& run, node_id from, node_id to) {
-  for (const auto& x : run.link_overrides)
-    if ((x.from == from && x.to == to)
-        || (x.bidirectional && x.from == to && x.to == from))
-      return x.link;
+  for (const auto& edge : run.link_overrides)
+    if ((edge.from == from && edge.to == to)
+        || (edge.bidirectional && edge.from == to && edge.to == from))
+      return edge.link;
   return run.link;
 }
 

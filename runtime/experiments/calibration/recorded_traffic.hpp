@@ -14,12 +14,14 @@ namespace caps {
 class recording_file;
 struct scenario;
 
+/// A message between two hosts, whose delay `fit_network` tries to reproduce.
 struct recorded_message {
   transfer_request request;
   std::chrono::nanoseconds sent{0};
   std::chrono::nanoseconds arrived{0};
-  /// False if the message only adds load: its receiver had not started yet, or
-  /// the messages that compete with it were not read.
+  /// Whether the delay counts in the fit's error. If not, the message only
+  /// loads the links. That is so if its receiver had not started yet or was
+  /// warming up, or if the messages that compete with it were not read.
   bool is_scored = true;
 };
 

@@ -34,8 +34,8 @@ bool has_packet_loss(const network_topology& network) {
 }
 
 bool has_jitter(const recorded_traffic& traffic) {
-  return std::ranges::any_of(traffic.links, [](const auto& x) {
-    return x.second.jitter.count() > 0 || x.second.reorder > 0;
+  return std::ranges::any_of(traffic.links, [](const auto& entry) {
+    return entry.second.jitter.count() > 0 || entry.second.reorder > 0;
   });
 }
 
@@ -45,10 +45,11 @@ double score_of(const std::vector<std::vector<double>>& samples, size_t message,
   auto count = static_cast<double>(samples.size());
   double result = 0;
   for (size_t a = 0; a < samples.size(); ++a) {
-    auto x = samples[a][message];
-    result += std::abs(x - observed) / count;
+    auto predicted = samples[a][message];
+    result += std::abs(predicted - observed) / count;
     for (size_t b = 0; b < a; ++b)
-      result -= std::abs(x - samples[b][message]) / (count * (count - 1));
+      result
+        -= std::abs(predicted - samples[b][message]) / (count * (count - 1));
   }
   return result;
 }
@@ -102,8 +103,8 @@ std::vector<double> traffic_replay::message_weights() const {
     if (messages[i].is_scored)
       result[i] /= std::sqrt(totals[size_class(i)]);
   auto sum = std::accumulate(result.begin(), result.end(), 0.0);
-  for (auto& x : result)
-    x /= sum;
+  for (auto& weight : result)
+    weight /= sum;
   return result;
 }
 
@@ -144,6 +145,8 @@ traffic_replay::simulate(const std::shared_ptr<const network_topology>& network,
   for (const auto& [edge, link] : traffic_.links)
     links.try_emplace(edge, link, random_stream{seed + (links.size() << 32)});
   network_model model{network, seed};
+  // Send each message at its recorded time, and note the delay that [link]
+  // injects. The arrival times of the network model are added below.
   times result;
   for (const auto& message : traffic_.messages) {
     transfer transfer{message.request, {}, {}};
@@ -159,13 +162,15 @@ traffic_replay::simulate(const std::shared_ptr<const network_topology>& network,
   }
   while (auto next = model.next_event())
     model.advance(*next);
-  for (const auto& x : model.take_arrivals())
-    result[x.ticket] += to_seconds(x.time);
+  for (const auto& delivery : model.take_arrivals())
+    result[delivery.ticket] += to_seconds(delivery.time);
   return result;
 }
 
 traffic_replay::times
 traffic_replay::log_drain_times(const times& arrivals) const {
+  // By host, the latest arrival of the messages that have been sent so far.
+  // Messages with the same send time count as earlier than each other.
   times outgoing(host_count_), incoming(host_count_), result;
   for (size_t i = 0, known = 0; i < arrivals.size(); ++i) {
     for (; known < arrivals.size() && sent_[known] <= sent_[i]; ++known) {

@@ -10,8 +10,8 @@
 
 namespace caps {
 
-/// Sends recorded messages through a `network_model` and compares their delays
-/// with the recorded ones.
+/// The objective function of `fit_network`. Sends recorded messages through a
+/// `network_model` and compares their delays with the recorded ones.
 ///
 /// Real TCP connections share a link less evenly than the model's flows, but
 /// the last one finishes at the same time. So the delay that is compared is the
@@ -56,6 +56,7 @@ private:
   std::vector<std::pair<size_t, size_t>> hosts_;
   times sent_;
   times arrived_;
+  /// The logarithms of the recorded drain times.
   times recorded_;
   /// By message; they sum to 1.
   std::vector<double> weights_;

@@ -89,6 +89,8 @@ std::string chaos_scenario_text(scenario& scenario, const used_settings& used) {
   return text.str();
 }
 
+/// Implements `chaos`. The constructor runs the baseline without faults, which
+/// gives the time span for faults and the limits for all other runs.
 class chaos_runner {
 public:
   chaos_runner(const chaos_options& options, const components& registry,
@@ -99,15 +101,16 @@ public:
     reject_launched_program(loaded, "chaos must train its own test problem; "
                                     "choose a built-in protocol or your own");
     normalize_scenario(loaded);
-    auto& x = loaded.scenario;
-    auto communication = plan_communication(x, loaded.locations).second;
-    text_ = chaos_scenario_text(x, x.protocol.factory()->uses(communication));
+    auto& original = loaded.scenario;
+    auto communication = plan_communication(original, loaded.locations).second;
+    text_ = chaos_scenario_text(
+      original, original.protocol.factory()->uses(communication));
     auto baseline = plan_with({}, options.first_seed);
     check_simulation_memory(baseline);
-    targets_.nodes = x.nodes;
+    targets_.nodes = original.nodes;
     for (size_t i = 0; i < baseline.topology.out.size(); ++i)
       for (auto j : baseline.topology.out[i])
-        if (static_cast<int64_t>(i) < j && j < x.nodes)
+        if (static_cast<int64_t>(i) < j && j < original.nodes)
           targets_.edges.emplace_back(static_cast<int64_t>(i), j);
     auto result = run_with_invariant_checks(baseline, 1, {});
     if (!result.violation.empty() || !result.aborted.empty())
@@ -122,7 +125,7 @@ public:
                                       number, options.first_seed, drawn));
     limits_
       = {duration_factor * result.duration, result.max_consensus_distance};
-    if (x.failure_timeout == "adaptive")
+    if (original.failure_timeout == "adaptive")
       deadline_ = to_text(result.duration / deadlines);
   }
 
@@ -157,6 +160,8 @@ private:
     return result;
   }
 
+  /// Runs one set of faults on one thread, and then on two to check
+  /// determinism.
   chaos_result once(const std::vector<std::string>& faults, uint64_t seed) {
     auto plan = plan_with(faults, seed);
     auto result = run_with_invariant_checks(plan, 1, limits_);
@@ -169,21 +174,22 @@ private:
   }
 
   /// Removes faults one at a time as long as an invariant is still violated.
-  chaos_failure shrink_failure(chaos_failure x,
+  chaos_failure shrink_failure(chaos_failure failure,
                                const std::vector<std::string>& all) {
-    for (size_t i = 0; i < x.faults.size() && x.faults.size() > 1;) {
-      auto fewer = x.faults;
+    for (size_t i = 0;
+         i < failure.faults.size() && failure.faults.size() > 1;) {
+      auto fewer = failure.faults;
       fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
-      auto result = once(chosen(all, fewer), x.seed);
+      auto result = once(chosen(all, fewer), failure.seed);
       if (result.violation.empty()) {
         ++i;
         continue;
       }
-      x.faults = std::move(fewer);
-      x.violation = result.violation;
+      failure.faults = std::move(fewer);
+      failure.violation = result.violation;
     }
-    x.texts = chosen(all, x.faults);
-    return x;
+    failure.texts = chosen(all, failure.faults);
+    return failure;
   }
 
   void run(uint64_t seed) {
@@ -197,6 +203,7 @@ private:
     std::optional<chaos_failure> failure;
     if (!result.violation.empty())
       failure = shrink_failure({seed, result.violation, numbers, faults}, all);
+    // Seeds run concurrently, and all add to the same summary.
     std::lock_guard lock{mutex_};
     ++summary_.runs;
     if (!result.aborted.empty()) {
@@ -208,6 +215,7 @@ private:
     summary_.views += result.views;
     summary_.events += result.events;
     for (const auto& fault : faults) {
+      // The kind is the first quoted string, as in {kind="crash", ...}.
       auto kind = fault.substr(fault.find('"') + 1);
       ++summary_.faults[kind.substr(0, kind.find('"'))];
     }

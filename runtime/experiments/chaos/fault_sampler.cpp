@@ -28,8 +28,8 @@ public:
 
   std::vector<std::string> draw() {
     std::vector<std::string> result(1 + stream_.below(max_sampled_faults));
-    for (auto& x : result)
-      x = draw_one();
+    for (auto& fault : result)
+      fault = draw_one();
     return result;
   }
 
@@ -49,6 +49,8 @@ private:
       return fmt::format(
         R"({{kind="partition", nodes=[{}], at="{}", duration="{}"}})",
         fmt::join(random_node_subset(), ", "), at, time(max_duration_fraction));
+    // At most half of the nodes may be absent. Beyond that, and for a link
+    // fault in a graph without edges, the fault becomes a restart.
     auto is_permanent = kind == "crash" || kind == "leave" || kind == "join";
     if (is_permanent && ++gone_ <= targets_.nodes / 2)
       return fmt::format(R"({{kind="{}", node={}, at="{}"}})", kind, node(),
@@ -73,10 +75,11 @@ private:
 
   /// Returns a random duration of at least one microsecond.
   std::string time(double share) {
-    auto most
+    auto longest_us
       = share
         * std::chrono::duration<double, std::micro>{targets_.duration}.count();
-    return fmt::format("{}us", 1 + std::llround(stream_.uniform() * most));
+    return fmt::format("{}us",
+                       1 + std::llround(stream_.uniform() * longest_us));
   }
 
   const fault_targets& targets_;

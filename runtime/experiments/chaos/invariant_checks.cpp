@@ -38,10 +38,10 @@ public:
 
   // -- implementation of event_sink -------------------------------------------
 
-  event_ticket begin(const event_begin& x) override {
-    if (limits_.duration.count() > 0 && x.time > limits_.duration.count())
+  event_ticket begin(const event_begin& event) override {
+    if (limits_.duration.count() > 0 && event.time > limits_.duration.count())
       interrupted_ = true;
-    return {++result_.events, x.time};
+    return {++result_.events, event.time};
   }
 
   void end(const event_end& event) override {
@@ -52,9 +52,11 @@ public:
     mix(static_cast<uint64_t>(event.ticket.time));
     mix(event.state.value_or(0));
     mix(event.digest.value_or(0));
+    // A step counter that goes back or leaps means a repeated or skipped
+    // update.
     auto& step = steps_[static_cast<size_t>(event.node)];
-    auto made = event.node_step - step;
-    if ((made < 0 || made > updates_at_once(event.node))
+    auto advance = event.node_step - step;
+    if ((advance < 0 || advance > updates_at_once(event.node))
         && !may_jump(origin.kind))
       report_violation(
         fmt::format("node {} jumped from update {} to {} on a {} event",
@@ -69,10 +71,10 @@ public:
     match(
       event,
       [&](const round_row& x) { distances_.push_back(x.consensus_distance); },
-      [&](const view_row& x) {
+      [&](const view_row& view) {
         ++result_.views;
         rounds_before_last_view_ = distances_.size();
-        live_nodes_ = x.live_nodes;
+        live_nodes_ = view.live_nodes;
       },
       [&](const node_loss& x) { gone_.insert(x.report.stamp.source); },
       [&](const run_end& x) { end_ = x; });
@@ -93,8 +95,9 @@ public:
   }
 
 private:
-  /// One server step accounts for all local updates of its round. A worker may
-  /// skip to the step of another one after a view change.
+  /// Returns how far one event may advance a node's step counter. A server's
+  /// step accounts for all local updates of its round. After a view change, a
+  /// worker may catch up with the most advanced worker.
   int64_t updates_at_once(node_id node) const {
     auto role = plan_.nodes[static_cast<size_t>(node)].role;
     if (role == node_role::parameter_server)
@@ -114,6 +117,8 @@ private:
   /// Adds a word to the order-dependent digest (FNV-1a over words).
   void mix(uint64_t x) noexcept { digest_ = (digest_ ^ x) * 0x100000001b3; }
 
+  /// Giving up because nodes were lost is allowed. A deadlock or any other
+  /// error is a violation.
   void check_termination() {
     if (end_.code == exit_code::lost)
       result_.aborted = end_.text;
@@ -130,16 +135,16 @@ private:
       return;
     std::set<node_id> counted{live_nodes_.begin(), live_nodes_.end()};
     if (result_.views == 0)
-      for (const auto& x : plan_.nodes)
-        if (nodes.servers.empty() || x.role == node_role::parameter_server)
-          counted.insert(x.id);
+      for (const auto& node : plan_.nodes)
+        if (nodes.servers.empty() || node.role == node_role::parameter_server)
+          counted.insert(node.id);
     for (auto id : counted) {
-      auto all = nodes.steps_total()
-                 * plan_.nodes[static_cast<size_t>(id)].updates_per_step;
-      auto made = steps_[static_cast<size_t>(id)];
-      if (!gone_.contains(id) && made != all)
-        report_violation(
-          fmt::format("node {} completed {} of {} updates", id, made, all));
+      auto planned = nodes.steps_total()
+                     * plan_.nodes[static_cast<size_t>(id)].updates_per_step;
+      auto completed = steps_[static_cast<size_t>(id)];
+      if (!gone_.contains(id) && completed != planned)
+        report_violation(fmt::format("node {} completed {} of {} updates", id,
+                                     completed, planned));
     }
   }
 
@@ -180,12 +185,12 @@ private:
 
 chaos_result run_with_invariant_checks(const run_plan& plan, size_t threads,
                                        const chaos_limits& limits) {
-  invariant_checker watch{plan, limits};
+  invariant_checker invariants{plan, limits};
   run_settings run_settings;
   run_settings.threads = threads;
-  run_settings.interrupted = &watch.interrupted();
-  run_virtual(plan, run_settings, {watch, &watch});
-  return watch.conclude();
+  run_settings.interrupted = &invariants.interrupted();
+  run_virtual(plan, run_settings, {invariants, &invariants});
+  return invariants.conclude();
 }
 
 } // namespace caps

@@ -18,10 +18,10 @@ namespace {
 
 /// Returns a command line that reproduces the failure.
 std::string command_of(const chaos_test_options& options,
-                       const chaos_failure& x) {
-  auto result
-    = fmt::format("caps_runtime chaos {} --first-seed {} --runs 1 --faults {}",
-                  options.scenario.string(), x.seed, fmt::join(x.faults, ","));
+                       const chaos_failure& failure) {
+  auto result = fmt::format(
+    "caps_runtime chaos {} --first-seed {} --runs 1 --faults {}",
+    options.scenario.string(), failure.seed, fmt::join(failure.faults, ","));
   for (const auto& setting : options.settings)
     result += fmt::format(" --set '{}'", setting);
   for (const auto& plugin : options.plugins)
@@ -60,11 +60,11 @@ private:
 json_object json_of(const chaos_test_options& options,
                     const chaos_summary& summary, double seconds) {
   auto failures = json_object::array();
-  for (const auto& y : summary.failures)
-    failures.push_back({{"seed", y.seed},
-                        {"broken", y.violation},
-                        {"faults", y.texts},
-                        {"command", command_of(options, y)}});
+  for (const auto& failure : summary.failures)
+    failures.push_back({{"seed", failure.seed},
+                        {"broken", failure.violation},
+                        {"faults", failure.texts},
+                        {"command", command_of(options, failure)}});
   return {{"scenario", options.scenario.string()},
           {"runs", summary.runs},
           {"gave_up", summary.aborted},
@@ -78,11 +78,11 @@ json_object json_of(const chaos_test_options& options,
 
 void print_chaos_summary(const chaos_test_options& options,
                          const chaos_summary& summary, double seconds) {
-  for (const auto& y : summary.failures) {
-    print("seed {}: {}\n", y.seed, y.violation);
-    for (const auto& fault : y.texts)
+  for (const auto& failure : summary.failures) {
+    print("seed {}: {}\n", failure.seed, failure.violation);
+    for (const auto& fault : failure.texts)
       print("  {}\n", fault);
-    print("  {}\n\n", command_of(options, y));
+    print("  {}\n\n", command_of(options, failure));
   }
   if (summary.aborted > 0)
     print("seed {} aborted: {}\n", summary.first_aborted.seed,
@@ -106,18 +106,18 @@ exit_code run_chaos(const chaos_test_options& options,
   select_kernels_for(loaded.scenario);
   chaos_options chaos_settings = options;
   chaos_settings.interrupted = &interrupted;
-  stopwatch all;
+  stopwatch elapsed;
   chaos_summary totals;
   {
     chaos_progress progress{!options.json};
-    totals = chaos(chaos_settings, registry, [&](const chaos_summary& x) {
-      progress.show(x, options.runs);
+    totals = chaos(chaos_settings, registry, [&](const chaos_summary& so_far) {
+      progress.show(so_far, options.runs);
     });
   }
   if (options.json)
-    print_json(json_of(options, totals, all.seconds()));
+    print_json(json_of(options, totals, elapsed.seconds()));
   else
-    print_chaos_summary(options, totals, all.seconds());
+    print_chaos_summary(options, totals, elapsed.seconds());
   flush_standard_output();
   if (!totals.failures.empty())
     return exit_code::failure;

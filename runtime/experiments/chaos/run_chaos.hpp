@@ -7,6 +7,8 @@
 
 namespace caps {
 
+/// The options of `caps_runtime chaos`, which tests a protocol under random
+/// faults.
 struct chaos_test_options : common_options, chaos_options {};
 
 /// Runs `chaos` until it completes or is interrupted, and prints each invariant

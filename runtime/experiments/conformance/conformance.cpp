@@ -73,6 +73,8 @@ struct conformance_run_outcome {
   }
 };
 
+/// Implements `check_conformance`. Each check overrides some keys of the base
+/// scenario, runs it in a child process, and reports a verdict.
 class checker {
 public:
   checker(const conformance_options& options, const components& registry,
@@ -84,18 +86,21 @@ public:
     choose_round();
     read_plan();
     check_options();
-    if (auto ideal = ends("ideal links", "ideal", {});
+    // The run must end on every kind of link. Its length on ideal links scales
+    // the times of the faults, so that they fall within the user's scenario.
+    if (auto ideal = check_finishes("ideal links", "ideal", {});
         ideal.succeeded() && has_own_scenario())
       time_scale_ = ideal.number("virtual_seconds") / standard_seconds;
-    ends("high-latency links", "late",
-         {"link.latency=\"35ms\"", "link.jitter=\"15ms\""});
-    ends("lossy links", "lossy",
-         {"link.message_loss=0.2", "link.latency=\"2ms\""}, true);
-    ends("duplicating links", "duplicating",
-         {"link.duplicate=0.5", "link.latency=\"2ms\"", "link.jitter=\"1ms\""});
-    ends("reordering links", "reordering",
-         {"link.reorder=0.3", "link.reorder_delay=\"25ms\"",
-          "link.latency=\"2ms\""});
+    check_finishes("high-latency links", "late",
+                   {"link.latency=\"35ms\"", "link.jitter=\"15ms\""});
+    check_finishes("lossy links", "lossy",
+                   {"link.message_loss=0.2", "link.latency=\"2ms\""}, true);
+    check_finishes(
+      "duplicating links", "duplicating",
+      {"link.duplicate=0.5", "link.latency=\"2ms\"", "link.jitter=\"1ms\""});
+    check_finishes("reordering links", "reordering",
+                   {"link.reorder=0.3", "link.reorder_delay=\"25ms\"",
+                    "link.latency=\"2ms\""});
     check_faults();
     check_determinism();
     check_convergence();
@@ -116,7 +121,8 @@ private:
     return conformance_scenario(changed, registry_);
   }
 
-  /// Keeps no plan, because forked runs must not inherit a task's workers.
+  /// Copies the facts that the checks need from the plan. The plan is then
+  /// dropped, because child processes must not inherit its Python executors.
   void read_plan() {
     auto plan = make_plan(scenario_with({}));
     if (plan.training.times.has_duration())
@@ -196,30 +202,33 @@ private:
 
   /// Returns whether the run succeeded, and reports a failed check otherwise.
   bool succeeded(const std::string& check,
-                 const conformance_run_outcome& x) const {
-    if (!x.succeeded())
-      fail(check, x.end.text, x.command);
-    return x.succeeded();
+                 const conformance_run_outcome& outcome) const {
+    if (!outcome.succeeded())
+      fail(check, outcome.end.text, outcome.command);
+    return outcome.succeeded();
   }
 
   /// Whether the run ended with a diagnosed timeout or node loss rather than a
   /// deadlock.
-  static bool aborted_cleanly(const conformance_run_outcome& x) {
-    return x.end.exited_normally && x.end.code == exit_code::lost
-           && !x.end.text.starts_with("the run is deadlocked");
+  static bool aborted_cleanly(const conformance_run_outcome& outcome) {
+    return outcome.end.exited_normally && outcome.end.code == exit_code::lost
+           && !outcome.end.text.starts_with("the run is deadlocked");
   }
 
-  conformance_run_outcome ends(const std::string& check,
-                               const std::string& name,
-                               const setting_list& extra_settings,
-                               bool may_abort = false) const {
-    auto x = run(name, extra_settings);
-    if (may_abort && aborted_cleanly(x))
-      pass(check, "aborts cleanly: " + x.end.text);
-    else if (succeeded(check, x))
+  /// Checks that a run with these settings succeeds or, if `may_abort`, at
+  /// least aborts cleanly.
+  conformance_run_outcome check_finishes(const std::string& check,
+                                         const std::string& name,
+                                         const setting_list& extra_settings,
+                                         bool may_abort = false) const {
+    auto outcome = run(name, extra_settings);
+    if (may_abort && aborted_cleanly(outcome))
+      pass(check, "aborts cleanly: " + outcome.end.text);
+    else if (succeeded(check, outcome))
       pass(check, fmt::format("{:.0f} steps, {:.2f} s of simulated time",
-                              x.number("steps"), x.number("virtual_seconds")));
-    return x;
+                              outcome.number("steps"),
+                              outcome.number("virtual_seconds")));
+    return outcome;
   }
 
   void check_options() const {
@@ -247,8 +256,8 @@ private:
                                      : " --plugin " + registry_.plugins.back();
   }
 
-  /// Returns a time of the standard scenario in TOML, stretched to the length
-  /// of this one.
+  /// Returns a TOML duration. `milliseconds` refers to the standard scenario,
+  /// and is stretched to the length of the scenario under test.
   std::string scaled(double milliseconds) const {
     return fmt::format(
       "\"{}us\"",
@@ -268,30 +277,31 @@ private:
       return result;
     };
     auto crashes = at_each_node("kind=\"crash\"");
-    survives("crash of any one node", "crash", crashes, {});
+    check_survives("crash of any one node", "crash", crashes, {});
     setting_list elastic{"membership.elastic=true",
                          "membership.failure_timeout=" + scaled(25)};
-    survives("any one node lost", "lost", crashes, elastic);
-    survives("any one node restarted", "back",
-             at_each_node(lasting("restart", 40)), elastic);
-    survives("any one node paused", "paused",
-             at_each_node(lasting("pause", 60)), elastic);
-    survives("any one node partitioned", "cut",
-             at_each_node(lasting("partition", 60)), elastic);
-    // With latency, these fall into different operations of a round.
+    check_survives("any one node lost", "lost", crashes, elastic);
+    check_survives("any one node restarted", "back",
+                   at_each_node(lasting("restart", 40)), elastic);
+    check_survives("any one node paused", "paused",
+                   at_each_node(lasting("pause", 60)), elastic);
+    check_survives("any one node partitioned", "cut",
+                   at_each_node(lasting("partition", 60)), elastic);
+    // On links with latency, these times hit different operations of a round.
     setting_list restarts;
     for (auto at : {3, 62, 79, 131, 217, 344})
       restarts.push_back(
         fmt::format("node=0, at={}, {}", scaled(at), lasting("restart", 50)));
-    survives("restarts within a round", "restart", restarts, jitter_settings);
+    check_survives("restarts within a round", "restart", restarts,
+                   jitter_settings);
   }
 
   /// Injects each fault in a run of its own. The remaining nodes must finish or
   /// abort cleanly.
   /// @param faults the TOML fields of each
-  void survives(const std::string& check, const std::string& name,
-                const setting_list& faults,
-                const setting_list& extra_settings) const {
+  void check_survives(const std::string& check, const std::string& name,
+                      const setting_list& faults,
+                      const setting_list& extra_settings) const {
     auto settings_of = [&](size_t i) {
       auto result = extra_settings;
       result.push_back(fmt::format("fault=[{{{}}}]", faults[i]));
@@ -304,11 +314,11 @@ private:
     }
     size_t finished = 0;
     for (size_t i = 0; i < faults.size(); ++i) {
-      auto x = run(fmt::format("{}{}", name, i), settings_of(i));
-      if (!x.succeeded() && !aborted_cleanly(x))
-        return fail(check, fmt::format("{}: {}", faults[i], x.end.text),
-                    x.command);
-      finished += x.succeeded() ? 1 : 0;
+      auto outcome = run(fmt::format("{}{}", name, i), settings_of(i));
+      if (!outcome.succeeded() && !aborted_cleanly(outcome))
+        return fail(check, fmt::format("{}: {}", faults[i], outcome.end.text),
+                    outcome.command);
+      finished += outcome.succeeded() ? 1 : 0;
     }
     pass(check, fmt::format(
                   "the other nodes finish in {} runs and abort cleanly in {}",
@@ -344,13 +354,15 @@ private:
                              minimizer(plan).numel());
   }
 
+  /// Checks that the nodes agree on the known least-squares solution.
   /// @param speed multiplies the learning rate
   void check_convergence(double speed = 1) const {
     const std::string check = "convergence";
     if (has_own_scenario())
       return skip(check, "needs a known minimizer; run without --scenario");
-    // Drift is proportional to the learning rate and to the number of steps
-    // between two averages of a parameter.
+    // Nodes drift apart in proportion to the learning rate and to the steps
+    // between two averages of a parameter. So a protocol that averages rarely
+    // gets a lower rate and more epochs.
     setting_list longer{
       fmt::format("training.epochs={}", 300 * steps_between_averages_),
       fmt::format("evaluation.every={}", 300 * steps_between_averages_),
@@ -359,33 +371,33 @@ private:
       longer.push_back(fmt::format(
         "optimizer.lr={}",
         0.001 * speed / static_cast<double>(steps_between_averages_)));
-    auto x = run(speed == 1 ? "convergence" : "convergence-fast", longer);
-    if (!succeeded(check, x))
+    auto outcome = run(speed == 1 ? "convergence" : "convergence-fast", longer);
+    if (!succeeded(check, outcome))
       return;
     auto plan = make_plan(scenario_with(longer));
     auto goal = minimizer(plan);
     auto length = goal.norm().item<double>();
     auto models
-      = read_final_models(plan, run_reader::without_recording(x.folder));
-    double apart = x.number("consensus_distance") / length;
-    double away = 0;
+      = read_final_models(plan, run_reader::without_recording(outcome.folder));
+    double disagreement = outcome.number("consensus_distance") / length;
+    double goal_distance = 0;
     for (const auto& model : models)
-      away = std::max(
-        away,
+      goal_distance = std::max(
+        goal_distance,
         model.weights.to(at::kDouble).sub(goal).norm().item<double>() / length);
     auto finding = fmt::format("consensus distance {:.2g}, distance to the "
                                "minimizer {:.2g} (relative to its norm)",
-                               apart, away);
-    if (!models.empty() && apart <= convergence_tolerance
-        && away <= convergence_tolerance)
+                               disagreement, goal_distance);
+    if (!models.empty() && disagreement <= convergence_tolerance
+        && goal_distance <= convergence_tolerance)
       pass(check, finding);
-    else if (speed == 1 && used_.optimizer && apart == 0)
+    else if (speed == 1 && used_.optimizer && disagreement == 0)
       check_convergence(20); // a sign step moves only by the learning rate
     else
       fail(
         check,
         fmt::format("{}, expected at most {}", finding, convergence_tolerance),
-        x.command);
+        outcome.command);
   }
 
   /// Compares the measured traffic with the cost per round that the factory
@@ -397,9 +409,10 @@ private:
     setting_list settings{
       "training.batch_size=0", "data.features=512",
       fmt::format("training.epochs={}", 50 * steps_between_averages_)};
-    auto x = run("sizes", settings);
-    if (!succeeded(check, x))
+    auto outcome = run("sizes", settings);
+    if (!succeeded(check, outcome))
       return;
+    // Add up the traffic that the protocol declares for the whole run.
     auto plan = make_plan(scenario_with(settings));
     auto steps = plan.training.steps_total(); // or federated rounds
     constexpr double vector_bytes = 512 * sizeof(double);
@@ -414,30 +427,32 @@ private:
       round_messages += cost.messages;
       round_vectors += cost.vectors;
     }
-    // The runtime probes during a long wait, which a protocol cannot declare.
-    recording_file file{x.folder / "run.caps"};
+    // Leave out the probes that the runtime sends during a long wait, because a
+    // protocol cannot declare them.
+    recording_file file{outcome.folder / "run.caps"};
     query probes{file, "SELECT total(1), total(bytes) FROM event WHERE kind IN "
                        "('probe', 'probe_answer')"};
     probes.next();
-    auto sent = x.number("messages_sent") - probes.real(0).value_or(0);
-    auto bytes = x.number("bytes_sent") - probes.real(1).value_or(0);
-    auto promised = vectors * vector_bytes;
+    auto sent = outcome.number("messages_sent") - probes.real(0).value_or(0);
+    auto bytes = outcome.number("bytes_sent") - probes.real(1).value_or(0);
+    auto declared_bytes = vectors * vector_bytes;
     auto finding = fmt::format(
       "{:.0f} messages of {:.0f} bytes; declared cost: {:.0f} of {:.0f}", sent,
       sent > 0 ? bytes / sent : 0, messages,
-      messages > 0 ? promised / messages : 0);
+      messages > 0 ? declared_bytes / messages : 0);
     // Allow for one round more or less, and for message headers.
-    constexpr double tolerance = 0.05, head = 512;
+    constexpr double tolerance = 0.05, header_allowance = 512;
     auto allowed = std::max(tolerance * messages, round_messages);
     auto bytes_allowed
-      = std::max(tolerance * promised, round_vectors * vector_bytes);
+      = std::max(tolerance * declared_bytes, round_vectors * vector_bytes);
     if (std::abs(sent - messages) <= allowed
-        && bytes <= promised + bytes_allowed + head * (messages + allowed))
+        && bytes <= declared_bytes + bytes_allowed
+                      + header_allowance * (messages + allowed))
       pass(check, finding);
     else
       fail(check, finding,
-           "caps_runtime check --trust " + x.scenario.string() + " && "
-             + x.command);
+           "caps_runtime check --trust " + outcome.scenario.string() + " && "
+             + outcome.command);
   }
 
   void check_processes() const {
@@ -445,8 +460,8 @@ private:
     setting_list settings{"clock.kind=real"};
     if (!has_own_scenario())
       settings.emplace_back("training.epochs=1");
-    auto x = run("processes", settings, 1, 2);
-    if (succeeded(check, x))
+    auto outcome = run("processes", settings, 1, 2);
+    if (succeeded(check, outcome))
       pass(check, "runs on 2 processes");
   }
 
@@ -454,10 +469,10 @@ private:
   /// snapshots, at 25%, 50% and 75% of the events.
   void check_resume() const {
     const std::string check = "resume from a snapshot";
-    auto x = run("resume", jitter_settings);
-    if (!succeeded(check, x))
+    auto outcome = run("resume", jitter_settings);
+    if (!succeeded(check, outcome))
       return;
-    auto path = x.folder / "run.caps";
+    auto path = outcome.folder / "run.caps";
     auto events = recording_file{path}.last();
     options_.claim({"resume-check.stderr"});
     for (auto at : {events / 4, events / 2, 3 * events / 4}) {
@@ -472,7 +487,7 @@ private:
         fail(check, end.text,
              fmt::format("{} && caps_runtime replay {} --verify --resume-at "
                          "{}{}",
-                         x.command, path.string(), at, plugin_option()));
+                         outcome.command, path.string(), at, plugin_option()));
         return;
       }
     }

@@ -11,7 +11,9 @@
 
 namespace caps {
 
-/// Configuration of the protocol conformance suite.
+/// Configuration of the conformance suite behind `caps_runtime test-protocol`.
+/// The suite checks that a protocol copes with bad links and faults, converges,
+/// is deterministic, and can be resumed.
 struct conformance_options {
   /// A registered name, or "file.py:Class".
   std::string protocol;

@@ -9,6 +9,7 @@ namespace caps {
 
 namespace {
 
+/// Visits a protocol's options, counts them, and keeps the first problem.
 class option_inspector final : public option_visitor {
 public:
   void boolean(std::string_view name, bool&, std::string_view doc) override {
@@ -77,8 +78,8 @@ private:
     if (range.min == std::numeric_limits<T>::lowest()
         && range.max == std::numeric_limits<T>::max())
       report_problem("option '{}' is unbounded; specify a range", name);
-    for (auto x : values)
-      if (!range.contains(x))
+    for (auto value : values)
+      if (!range.contains(value))
         report_problem("the default of '{}' is out of range", name);
   }
 

@@ -16,8 +16,8 @@ namespace caps {
 
 namespace {
 
-std::string_view json_word(verdict x) {
-  switch (x) {
+std::string_view json_word(verdict result) {
+  switch (result) {
     case verdict::passed:
       return "passed";
     case verdict::failed:
@@ -28,8 +28,8 @@ std::string_view json_word(verdict x) {
   return "?";
 }
 
-std::string_view word(verdict x) {
-  switch (x) {
+std::string_view word(verdict result) {
+  switch (result) {
     case verdict::passed:
       return "pass";
     case verdict::failed:
@@ -40,15 +40,16 @@ std::string_view word(verdict x) {
   return "?";
 }
 
-/// Selects the kernels in advance, or each forked run would re-execute the
-/// whole command.
+/// Selects the CPU kernels before the first run. Selecting them may re-execute
+/// the process, so a child process that did it would restart the whole command.
 void select_kernels(const conformance_options& options,
                     const components& registry) {
   if (!options.scenario.empty())
     return select_kernels_for(conformance_scenario(options, registry).scenario);
   auto settings = options.settings;
-  std::erase_if(settings, [](const std::string& x) {
-    return !x.starts_with("cpu_kernels") && !x.starts_with("intra_op_threads");
+  std::erase_if(settings, [](const std::string& setting) {
+    return !setting.starts_with("cpu_kernels")
+           && !setting.starts_with("intra_op_threads");
   });
   select_kernels_for(
     parse_scenario("", "the command line", settings, registry).scenario);
@@ -82,7 +83,7 @@ exit_code test_protocol(const protocol_test_options& options,
     = [&](const std::vector<std::string>& names) { results.claim(names); };
   conformance_settings.limit = std::chrono::seconds{options.timeout_seconds};
 
-  stopwatch all;
+  stopwatch elapsed;
   if (!options.json)
     print("{}: scenarios and results in {}\n\n{:<31}{:<7}{}\n",
           options.protocol, conformance_settings.folder.string(), "check", "",
@@ -90,19 +91,20 @@ exit_code test_protocol(const protocol_test_options& options,
   std::vector<std::string> commands;
   auto checks = json_object::array();
   check_conformance(
-    conformance_settings, registry, [&](const conformance_check& x) {
-      auto failed = x.result == verdict::failed;
-      checks.push_back(
-        {{"name", x.name},
-         {"result", json_word(x.result)},
-         {"found", x.finding},
-         {"command", failed ? json_object(x.command) : json_object(nullptr)}});
+    conformance_settings, registry, [&](const conformance_check& check) {
+      auto failed = check.result == verdict::failed;
+      checks.push_back({{"name", check.name},
+                        {"result", json_word(check.result)},
+                        {"found", check.finding},
+                        {"command", failed ? json_object(check.command)
+                                           : json_object(nullptr)}});
       results.commit();
       if (failed)
-        commands.push_back(fmt::format("{}:\n  {}\n", x.name, x.command));
+        commands.push_back(
+          fmt::format("{}:\n  {}\n", check.name, check.command));
       if (options.json)
         return;
-      print("{:<31}{:<7}{}\n", x.name, word(x.result), x.finding);
+      print("{:<31}{:<7}{}\n", check.name, word(check.result), check.finding);
       std::fflush(stdout);
     });
   auto code = commands.empty() ? exit_code::success : exit_code::failure;
@@ -111,13 +113,13 @@ exit_code test_protocol(const protocol_test_options& options,
                 {"folder", conformance_settings.folder.string()},
                 {"checks", checks},
                 {"failed", commands.size()},
-                {"wall_seconds", all.seconds()}});
+                {"wall_seconds", elapsed.seconds()}});
     return code;
   }
   print("\n{} of {} checks failed; {:.1f} s\n", commands.size(), checks.size(),
-        all.seconds());
-  for (const auto& x : commands)
-    print("\n{}", x);
+        elapsed.seconds());
+  for (const auto& command : commands)
+    print("\n{}", command);
   flush_standard_output();
   return code;
 }

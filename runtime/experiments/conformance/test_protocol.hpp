@@ -11,6 +11,7 @@
 
 namespace caps {
 
+/// The options of `caps_runtime test-protocol`.
 struct protocol_test_options : common_options {
   std::string protocol;
   /// The scenario that the checks vary; empty for the standard one.

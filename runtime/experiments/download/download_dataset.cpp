@@ -42,6 +42,7 @@ const char* certificate_bundle() {
   return nullptr;
 }
 
+/// The write callback of libcurl. Returning 0 aborts the transfer.
 size_t append_content(char* data, size_t, size_t count, void* target) noexcept {
   auto& content = *static_cast<std::string*>(target);
   if (content.size() + count > content_bytes_max)
@@ -68,9 +69,10 @@ unique_fd lock_download_folder(const fs::path& folder) {
 bool is_accepted(const std::string& checksum, const published_file& file,
                  const download_options& options) {
   return checksum == file.sha256
-         || std::ranges::any_of(options.checksums, [&](const std::string& x) {
-              return boost::iequals(x, checksum);
-            });
+         || std::ranges::any_of(options.checksums,
+                                [&](const std::string& accepted) {
+                                  return boost::iequals(accepted, checksum);
+                                });
 }
 
 /// Returns whether `path` is the published file, and says why not if it exists.
@@ -113,6 +115,8 @@ std::string fetch_verified(const published_file& file,
 /// Puts the files below an archive's top directory next to the archive.
 void unpack_archive(const fs::path& archive) {
   auto folder = archive.parent_path();
+  // Unpack into a separate directory, so that nothing reaches the dataset's
+  // directory before all entries are known to be regular files.
   auto staging = folder / "unpacking.tmp";
   fs::remove_all(staging);
   fs::create_directory(staging);
@@ -123,8 +127,8 @@ void unpack_archive(const fs::path& archive) {
      fs::absolute(archive).string(), "--directory", staging.string()},
     "tar", {});
   auto files = folder_entries(staging);
-  std::erase_if(files, [](const fs::path& x) {
-    return fs::is_directory(fs::symlink_status(x));
+  std::erase_if(files, [](const fs::path& path) {
+    return fs::is_directory(fs::symlink_status(path));
   });
   for (const auto& file : files)
     if (!fs::is_regular_file(fs::symlink_status(file))) {
@@ -182,7 +186,8 @@ exit_code download_dataset(const download_options& options) {
   auto folder = data_folder() / options.dataset;
   auto lock = lock_download_folder(folder);
   const auto& files = published_datasets().at(options.dataset).files;
-  // Names all files that differ before a download can fail.
+  // Check all files first, so that the user learns of every file that differs
+  // even if a download then fails.
   auto missing = files;
   std::erase_if(missing, [&](const published_file& file) {
     return is_present(folder / file.name, file, options);

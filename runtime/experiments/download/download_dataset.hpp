@@ -14,6 +14,7 @@ namespace caps {
 ///   1 GiB
 std::string fetch_url(const std::string& url);
 
+/// The options of `caps_runtime download`.
 struct download_options : common_options {
   /// A key of `published_datasets()`.
   std::string dataset;

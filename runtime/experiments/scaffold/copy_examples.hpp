@@ -7,6 +7,8 @@
 
 namespace caps {
 
+/// The options of the command that gives users of an installation or wheel an
+/// editable copy of the example scenarios.
 struct copy_examples_options : common_options {
   /// The directory to create.
   std::filesystem::path out = "scenarios";

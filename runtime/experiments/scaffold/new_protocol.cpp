@@ -33,10 +33,10 @@ void check_protocol_name(const std::string& name, const components& registry) {
 std::string camel_case(const std::string& name) {
   std::string result;
   auto begins_word = true;
-  for (auto x : name) {
-    if (x != '_')
-      result += begins_word ? static_cast<char>(std::toupper(x)) : x;
-    begins_word = x == '_';
+  for (auto letter : name) {
+    if (letter != '_')
+      result += begins_word ? static_cast<char>(std::toupper(letter)) : letter;
+    begins_word = letter == '_';
   }
   return result;
 }

@@ -9,6 +9,7 @@
 
 namespace caps {
 
+/// The options of `caps_runtime new protocol`.
 struct new_protocol_options : common_options {
   /// The kind of project; only "protocol".
   std::string kind;

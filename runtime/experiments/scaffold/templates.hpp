@@ -5,7 +5,7 @@
 
 namespace caps {
 
-/// The files that depend on the shape of a protocol.
+/// The files that differ between a peer-to-peer and a federated project.
 struct protocol_template {
   const char* cpp;
   const char* python;
@@ -16,7 +16,8 @@ struct protocol_template {
 extern const protocol_template peer_template;
 extern const protocol_template federated_template;
 
-/// Replaces `peer_template.cpp`, with a test against a plain loop.
+/// For a C++ role: the source that is written instead of `peer_template.cpp`,
+/// and a Python test that compares the role with a plain training loop.
 extern const char* const role_source;
 extern const char* const role_test;
 

@@ -25,11 +25,12 @@ namespace caps {
 
 namespace {
 
-/// Whether `folder` has a recording of exactly the scenario `resolved`. Any
-/// other could name code that the study does not, and resuming would run it.
+/// Whether `folder` has a recording of exactly the scenario `resolved`. A
+/// different recording could name foreign code, which resuming would run.
 bool has_own_recording(const std::filesystem::path& folder,
                        const std::string& resolved) {
-  // Resuming would first replace the recording by that of a backup directory.
+  // An unknown subdirectory may be a backup. Resuming would restore it first,
+  // and so replace the recording that is checked below.
   auto expected = result_file_names(0);
   expected.emplace_back(sources_folder);
   for (const auto& entry : std::filesystem::directory_iterator{folder})

@@ -8,6 +8,8 @@
 
 namespace caps {
 
+/// The options of one trial of a study. The study itself runs in Python, and
+/// starts a `caps_runtime` process for each trial.
 struct trial_options : run_options {
   /// Descriptor of the `json_channel`.
   int channel = -1;

@@ -6,6 +6,8 @@
 
 namespace caps {
 
+/// The options of the helper process through which a study, which runs in
+/// Python, reads scenarios and results.
 struct study_query_options : common_options {
   /// Descriptor of the `json_channel`.
   int channel = -1;

@@ -9,9 +9,9 @@
 
 namespace caps {
 
-/// Aggregates the nodes' metrics after each evaluation, for early stopping.
-/// Reports the value that a key of summary.json would have if the run ended
-/// there.
+/// Gives a study the intermediate results that it needs to stop poor trials
+/// early. After each evaluation, it aggregates the nodes' metrics and reports
+/// the value that a field of summary.json would have if the run ended there.
 class trial_metric_observer final : public run_observer {
 public:
   using listener = std::function<void(int64_t position, double value)>;
@@ -27,6 +27,7 @@ public:
 
 private:
   void add_row(const metrics_row& row);
+  /// Reports the value at the current position, and starts a new aggregate.
   void close();
 
   std::string key_;
@@ -35,6 +36,7 @@ private:
   listener on_value_;
   /// The current or most recently evaluated position.
   int64_t position_ = 0;
+  /// The number of rows received for `position_`; 0 once it has been reported.
   size_t measured_ = 0;
   metric_aggregate metrics_;
 };
