@@ -26,6 +26,7 @@ constexpr std::chrono::seconds cut_off_exit_grace{2};
 struct agent_state {
   static inline const char* name = "agent";
 
+  /// A `stop_request` whose reply waits until all processes have exited.
   struct pending_stop {
     stop_request request;
     idle_timeout grace;
@@ -34,7 +35,8 @@ struct agent_state {
 
   explicit agent_state(agent_actor::pointer owner) : self(owner) {}
 
-  /// Counts the current request as a heartbeat.
+  /// Counts the current request as a heartbeat. The sender of the first request
+  /// is taken to be the head.
   void hear_from_head() {
     silent = {};
     if (head)
@@ -75,14 +77,16 @@ struct agent_state {
     return stop->reply;
   }
 
+  /// Runs on every tick: reports exits, completes a stop, and checks the head.
   void poll() {
     self->delayed_send(self, agent_poll_interval, caf::tick_atom::value);
     if (stop && stop->grace.has_expired())
       launcher.kill_all();
-    for (auto& x : launcher.take_exited()) {
-      config.delegate->on_process_exited(x);
-      self->send(head, std::move(x));
+    for (auto& exited : launcher.take_exited()) {
+      config.delegate->on_process_exited(exited);
+      self->send(head, std::move(exited));
     }
+    // The recording part is complete only once its process has exited.
     if (stop && launcher.empty()) {
       part_file = config.delegate->find_part(stop->request);
       std::exchange(stop, {})->reply.deliver(
@@ -98,6 +102,7 @@ struct agent_state {
   agent_config config;
   process_launcher launcher;
   host_monitor_actor head;
+  /// The time since the head's last request.
   caf::timespan silent{0};
   std::optional<pending_stop> stop;
   /// The offered part.
@@ -124,17 +129,19 @@ agent(agent_actor::stateful_pointer<agent_state> self, agent_config config) {
       return agent_reply{
         {}, self->state.memory ? self->state.memory->peak_bytes() : 0};
     },
-    [self](launch_request& x) {
+    [self](launch_request& request) {
       self->state.hear_from_head();
-      return self->state.launch(std::move(x));
+      return self->state.launch(std::move(request));
     },
-    [self](const stop_request& x) { return self->state.begin_stop(x); },
-    [self](const chunk_request& x) {
+    [self](const stop_request& request) {
+      return self->state.begin_stop(request);
+    },
+    [self](const chunk_request& request) {
       self->state.hear_from_head();
-      return read_part_chunk(self->state.part_file, x);
+      return read_part_chunk(self->state.part_file, request);
     },
-    [self](const release_request& x) {
-      self->state.config.delegate->on_release(x);
+    [self](const release_request& request) {
+      self->state.config.delegate->on_release(request);
       return agent_reply{};
     },
     [self](caf::tick_atom) { self->state.poll(); },

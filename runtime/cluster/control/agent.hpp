@@ -10,8 +10,11 @@
 
 namespace caps {
 
-/// The part of an agent that depends on its host. Called on the agent's thread.
-/// The defaults suit the head's own host.
+/// An agent is the actor that starts, watches and stops the node processes of
+/// one host at the head's request. Its delegate supplies the behavior that
+/// differs between the head's own host and a joined host.
+///
+/// Called on the agent's thread. The defaults suit the head's own host.
 class agent_delegate {
 public:
   virtual ~agent_delegate() = default;
@@ -20,7 +23,8 @@ public:
   /// @throws error if the process cannot be started
   virtual std::filesystem::path prepare(launch_request& request) = 0;
 
-  /// Returns the closed recording part that `x` names; empty if there is none.
+  /// Returns the path of the closed recording part that the request names;
+  /// empty if there is none.
   virtual std::filesystem::path find_part(const stop_request&) { return {}; }
 
   virtual void on_process_exited(const process_exited&) {}

@@ -61,7 +61,8 @@ scenario resolve_for_budget(loaded_scenario loaded) {
   return result;
 }
 
-/// Lets the head describe the private data, unless the scenario does.
+/// Resolves the scenario without loading data. If it omits the sizes or the
+/// schema of the private data, the head may fill in those keys.
 scenario resolve_without_budget(loaded_scenario loaded,
                                 scenario_approval& approval) {
   normalize_scenario(loaded);
@@ -239,7 +240,8 @@ void approve_scenario(host_policy& policy, const fs::path& file,
   loaded.scenario.clock = "real";
   default_to_elastic_membership(loaded);
   auto& approval = policy.approval;
-  // These two are labels: a budget covers the ledgers of all names.
+  // The head may choose the names of the run and of its ledger. They are only
+  // labels, because the host's budget covers the runs of all names.
   approval.open_keys = {"name"};
   if (loaded.scenario.privacy.ledger.empty())
     approval.open_keys.emplace_back("privacy.ledger");
@@ -272,12 +274,16 @@ admit_scenario(host_policy& policy, const std::string& requested,
     copy_setting(key, received, approved);
   compared_settings own{approved, approval.shared_files, approval.derived_keys};
   compared_settings head{received, file_digests, approval.derived_keys};
+  // A difference in a declared key says nothing about the host's files, so the
+  // head may learn the key and try again.
   if (auto keys = report_differences(own.declared, head.declared);
       !keys.empty())
     throw policy_refusal(fmt::format(
       "{}: differs from the scenario that this host has approved; its log has "
       "both values, and its owner can start `join` with another --scenario",
       fmt::join(keys, ", ")));
+  // Derived values depend on the content of files. A head that could retry
+  // might guess that content, so the first mismatch ends the approval.
   if (approval.is_withdrawn
       || !report_differences(own.derived, head.derived).empty()) {
     approval.is_withdrawn = true;
@@ -289,6 +295,7 @@ admit_scenario(host_policy& policy, const std::string& requested,
       "has approved, as its log shows; make the files equal, and have its "
       "owner restart `join`");
   }
+  // Run the host's own copy, never the text that the head sent.
   std::ostringstream result;
   result << toml::toml_formatter{approved,
                                  toml::format_flags::allow_unicode_strings};

@@ -7,9 +7,12 @@
 #include <map>
 #include <string>
 
-// Enforces `join --scenario`. The host runs its own copy of the scenario, and
-// only compares the head's with it. Any setting that a head could vary would be
-// a query on the private data that no budget counts.
+// Enforces `join --scenario FILE`, with which a host's owner allows exactly one
+// scenario. The host runs its own copy, and uses the head's copy only to check
+// that both agree. If the head could vary a setting, it could use that setting
+// to ask questions about the private data, which no privacy budget would count.
+//
+// To "pin" a file is to record its SHA-256, so that a later change is refused.
 
 namespace caps {
 

@@ -22,17 +22,18 @@ namespace {
 /// If the message has type `T`, stores its claimed source node and returns
 /// true.
 template <class T>
-bool claimed_source(const caf::message& x, std::optional<node_id>& result) {
-  if (!x.match_elements<T>())
+bool claimed_source(const caf::message& message,
+                    std::optional<node_id>& result) {
+  if (!message.match_elements<T>())
     return false;
-  result = x.get_as<T>(0).stamp.source;
+  result = message.get_as<T>(0).stamp.source;
   return true;
 }
 
 template <class... Ts>
-std::optional<node_id> claimed_source_of(const caf::message& x) {
+std::optional<node_id> claimed_source_of(const caf::message& message) {
   std::optional<node_id> result;
-  (claimed_source<Ts>(x, result) || ...);
+  (claimed_source<Ts>(message, result) || ...);
   return result;
 }
 
@@ -84,12 +85,12 @@ receiver_and_claimed_source(node_id receiver, const caf::message& message) {
                             node_finished, node_failed>(message)};
 }
 
-/// Whether `x` is a command to nodes that only the head may send.
-bool is_head_command(const caf::message& x) {
+/// Whether `message` is a command to nodes that only the head may send.
+bool is_head_command(const caf::message& message) {
   return has_any_type<start_training, stop_training, worker_lost, view_proposal,
                       node_view, inject_crash, pause_node, resume_node,
                       abandon_training, partition_links, heal_links,
-                      evaluation_due, evaluator_status>(x);
+                      evaluation_due, evaluator_status>(message);
 }
 
 /// Returns a node in a link report that `process` may not report on, if any.
@@ -99,12 +100,14 @@ std::optional<node_id> foreign_node_in(const placement& placement,
   if (!message.match_elements<link_report>())
     return std::nullopt;
   const auto& report = message.get_as<link_report>(0);
-  for (const auto& y : report.sent)
-    if (!placement.is_placed_on(y.from, process) || !placement.has(y.to))
-      return y.from;
-  for (const auto& y : report.received)
-    if (!placement.is_placed_on(y.to, process) || !placement.has(y.from))
-      return y.to;
+  for (const auto& traffic : report.sent)
+    if (!placement.is_placed_on(traffic.from, process)
+        || !placement.has(traffic.to))
+      return traffic.from;
+  for (const auto& traffic : report.received)
+    if (!placement.is_placed_on(traffic.to, process)
+        || !placement.has(traffic.from))
+      return traffic.to;
   return std::nullopt;
 }
 
@@ -171,6 +174,8 @@ std::string authorization_error_at_process(const placement& placement,
   if (to == to_host)
     return "a message for the host actor, which accepts messages only from the "
            "head";
+  // The sender is another node process. The frame and the message each name a
+  // source, and both must name the same node of that process.
   auto claimed_source = sender_of(content).value_or(from);
   if (!placement.is_placed_on(from, process) || claimed_source != from)
     return spoofed_node_error(claimed_source);
@@ -179,6 +184,7 @@ std::string authorization_error_at_process(const placement& placement,
                       process_connected, process_lost, link_report,
                       snapshot_chunk, remote_transfer, transfer_due>(content))
     return "a message that only the head of the run may send";
+  // An envelope must not smuggle in a message that would be refused by itself.
   if (auto inner = wrapped_message(content))
     return authorization_error_at_process(placement, process, from, to, *inner);
   return {};

@@ -8,15 +8,19 @@
 
 namespace caps {
 
-// Authorizes messages between the processes of a run. The head, which hosts the
-// coordinator and evaluator, has the process index after the last node
-// process's.
+// Decides which messages each process of a run may send, so that a faulty or
+// malicious host cannot pose as another host's nodes or as the head. The
+// `data_plane` calls these checks before it delivers a message.
+//
+// With n node processes, numbered from 0, the head has the process index n.
 
 /// Addresses of the actors that are not nodes.
 enum receiver : node_id {
+  /// The head's actor that keeps track of the node processes.
   to_hub = -2,
   to_coordinator = -3,
   to_evaluator = -4,
+  /// The hub's counterpart in a node process.
   to_host = -5,
   to_membership = -6,
   /// The network server at the head, and the network client in a node process.

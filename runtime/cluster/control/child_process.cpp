@@ -62,6 +62,7 @@ child_process::child_process(const std::vector<std::string>& arguments,
     inherited.push_back(server->socket);
     variables.push_back(server->environment_entry());
   }
+  // The child must not allocate, so prepare all that it needs before the fork.
   auto raw = argument_vector(arguments);
   auto environment = environment_with(variables);
   auto [here, there] = make_socket_pair(SOCK_STREAM, "start a process");

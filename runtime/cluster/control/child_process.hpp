@@ -15,8 +15,9 @@
 
 namespace caps {
 
-/// A child process monitored by a heartbeat over its standard input. The
-/// destructor kills it, and so does the kernel when the parent dies.
+/// A child process that runs this executable, such as a node process.
+/// Heartbeats over its standard input reveal if it hangs. The destructor kills
+/// the child, and so does the kernel when the parent dies.
 class child_process {
 public:
   /// Starts this executable with the given arguments.

@@ -12,7 +12,10 @@
 #include <string>
 #include <vector>
 
-// The control plane: messages between the head and the agent of each host.
+// The messages of the control plane, between the head and the agent of each
+// host. The head sends heartbeats throughout a run, and otherwise these
+// requests in order: launch (again after each loss of a process), stop, a chunk
+// request per piece of the recording part, and release.
 
 namespace caps {
 
@@ -73,6 +76,7 @@ struct agent_reply {
   uint64_t peak_memory_bytes = 0;
 };
 
+/// Tells the head that a node process has exited or stopped sending heartbeats.
 struct process_exited {
   uint32_t process = 0;
   uint32_t incarnation = 0;
@@ -85,6 +89,7 @@ struct process_exited {
   caf::timespan silent{0};
 };
 
+/// The reply to `stop_request`: the recording part that the head can download.
 struct part_offer {
   /// Path on the host; empty if the host has no part.
   std::string path;

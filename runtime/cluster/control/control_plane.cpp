@@ -95,6 +95,7 @@ public:
     in_payload_ = !in_payload_;
     if (!is_ignored())
       return scribe_impl::consume(unit, data, size);
+    // The broker never sees an ignored frame, so request the next read here.
     configure_read(caf::io::receive_policy::exactly(
       in_payload_ ? header_.payload_len : basp::header_size));
     return true;
@@ -108,9 +109,10 @@ private:
     return result;
   }
 
-  /// The middleman sends these frames on its own. Named receivers are CAF's
-  /// system actors, and a down message could name the actor of another host;
-  /// monitors still fire when the connection closes.
+  /// Whether to drop the current frame silently. The peer's middleman sends
+  /// these frames by itself, so they are no violation, but they are unsafe:
+  /// named receivers are CAF's system actors, and a down message could name
+  /// another host's actor. Monitors still fire when the connection closes.
   bool is_ignored() const {
     return header_.has(basp::header::named_receiver_flag)
            || header_.operation == basp::message_type::monitor_message
@@ -186,18 +188,18 @@ control_plane::control_plane(bool spans_hosts)
   node_owners_->emplace(system_.node(), "");
 }
 
-void control_plane::publish_agent(connection x) {
-  auto agent = x.receiver;
+void control_plane::publish_agent(connection link) {
+  auto agent = link.receiver;
   caf::io::scribe_ptr scribe = caf::make_counted<checked_scribe>(
-    system_, std::move(x), head_limits, node_owners_);
+    system_, std::move(link), head_limits, node_owners_);
   caf::anon_send(basp_broker_of(system_), caf::publish_atom::value,
                  std::move(scribe), agent_port, std::move(agent),
                  std::set<std::string>{});
 }
 
-agent_actor control_plane::connect_to_agent(connection x) {
+agent_actor control_plane::connect_to_agent(connection link) {
   caf::io::scribe_ptr scribe = caf::make_counted<checked_scribe>(
-    system_, std::move(x), agent_limits, node_owners_);
+    system_, std::move(link), agent_limits, node_owners_);
   agent_actor result;
   caf::scoped_actor self{system_};
   self

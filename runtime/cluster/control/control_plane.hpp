@@ -13,8 +13,9 @@
 
 namespace caps {
 
-/// The actor system of the control plane. It is separate from the actor system
-/// of the run, so that computation never delays a heartbeat.
+/// The actor system through which the head starts, watches and stops processes
+/// on its hosts. Training messages use the `data_plane` instead. It is separate
+/// from the run's actor system, so that computation never delays a heartbeat.
 ///
 /// CAF's middleman connects it to other hosts. Its protocol, BASP, has neither
 /// authentication nor a frame limit, so it opens no port: it is given sessions
@@ -41,14 +42,14 @@ public:
 
   caf::actor_system& system() noexcept { return system_; }
 
-  /// On a host: publishes `x.receiver`, an `agent_actor`, to the head.
+  /// On a host: publishes `link.receiver`, an `agent_actor`, to the head.
   /// @throws error if file descriptors are exhausted
-  void publish_agent(connection x);
+  void publish_agent(connection link);
 
   /// At the head: returns the agent that the peer has published. Blocks for up
   /// to ten seconds. Thread-safe.
   /// @throws error if the handshake fails
-  agent_actor connect_to_agent(connection x);
+  agent_actor connect_to_agent(connection link);
 
 private:
   caf::actor_system_config config_;

@@ -8,9 +8,10 @@
 
 namespace caps {
 
-/// Keeps one file for each node, from which it rejoins after its process
-/// restarts. The file holds the node's latest checkpoint, or what it handed
-/// over when it withdrew. A clean exit deletes the checkpoints.
+/// Keeps each node's state in a file, so that the node can rejoin the run after
+/// its process restarts. The file holds either the state from the latest
+/// `save`, or the state that the node retained when it lost the head
+/// (`hand_over`). The destructor deletes only the first kind.
 class file_state_store final : public state_store {
 public:
   /// @param prefix path prefix, to which the node ID is appended

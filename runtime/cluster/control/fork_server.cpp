@@ -37,7 +37,8 @@ constexpr size_t fork_request_bytes_max = size_t{64} << 10;
   throw error(fmt::format("cannot {}: {}", message, std::strerror(errno)));
 }
 
-/// Forking takes long if the server holds a large dataset.
+/// Waits for the ID of the new process. Forking takes long if the server holds
+/// a large dataset, so only idle time counts toward the timeout.
 bool receive_pid(int channel, pid_t server, pid_t& pid) {
   idle_timeout timeout{std::chrono::seconds{10}, [server] {
                          return is_any_process_busy(process_tree_of(server));
@@ -51,37 +52,41 @@ bool receive_pid(int channel, pid_t server, pid_t& pid) {
   throw fork_timeout_error("the fork server did not answer within 10 s");
 }
 
-/// Waits for the intermediate process `between` to exit, which reparents this
-/// process to the subreaper `parent`. Any other new parent means that `parent`
-/// has died.
-void await_parent(pid_t parent, pid_t between) {
+/// Waits for the intermediate process `intermediate` to exit, which reparents
+/// this process to the subreaper `parent`. Any other new parent means that
+/// `parent` has died.
+void await_parent(pid_t parent, pid_t intermediate) {
   constexpr useconds_t pause = 1'000;
-  while (::getppid() == between)
+  while (::getppid() == intermediate)
     ::usleep(pause);
   if (::getppid() != parent)
     ::_exit(static_cast<int>(exit_code::lost));
 }
 
 /// Entry point of a forked node process.
-[[noreturn]] void forked_process_main(const passed_fds& x, pid_t parent,
-                                      pid_t between,
+[[noreturn]] void forked_process_main(const passed_fds& passed, pid_t parent,
+                                      pid_t intermediate,
                                       const fork_server::task& task) {
   ::setpgid(0, 0);
   set_process_name("caps_runtime");
   exit_immediately(run_guarded_main([&] {
-    auto fork_request = nlohmann::json::parse(x.text);
-    std::map<int, int> now;
-    const std::vector<int> before = fork_request.at("files");
-    for (size_t i = 0; i < before.size(); ++i)
-      now[before[i]] = x.files.at(i + 2);
-    auto spec = read_launch_spec(x.files.at(0));
-    ::close(x.files.at(0));
-    remap_descriptors(spec, [&](int file) { return now.at(file); });
-    ::dup2(x.files.at(1), STDIN_FILENO);
-    ::close(x.files.at(1));
-    await_parent(parent, between);
+    auto fork_request = nlohmann::json::parse(passed.text);
+    // The descriptors are the specification, the heartbeat socket, and then
+    // those that the specification names. Passing them changed their numbers.
+    std::map<int, int> own_number;
+    const std::vector<int> sender_numbers = fork_request.at("files");
+    for (size_t i = 0; i < sender_numbers.size(); ++i)
+      own_number[sender_numbers[i]] = passed.files.at(i + 2);
+    auto spec = read_launch_spec(passed.files.at(0));
+    ::close(passed.files.at(0));
+    remap_descriptors(spec, [&](int file) { return own_number.at(file); });
+    ::dup2(passed.files.at(1), STDIN_FILENO);
+    ::close(passed.files.at(1));
+    // Dying with the intermediate process would be too early, so wait for it to
+    // exit first. Then check again, in case `parent` has died meanwhile.
+    await_parent(parent, intermediate);
     die_with_parent();
-    await_parent(parent, between);
+    await_parent(parent, intermediate);
     return task(
       spec, fork_request.at("threads"),
       std::filesystem::path{fork_request.at("scenario").get<std::string>()});
@@ -97,25 +102,25 @@ void await_parent(pid_t parent, pid_t between) {
   die_with_parent();
   if (::getppid() != parent)
     ::_exit(0);
-  while (auto x = receive_fds(channel, fork_request_bytes_max,
-                              fork_server::files_max)) {
-    auto between = ::fork();
-    if (between == 0) {
+  while (auto passed = receive_fds(channel, fork_request_bytes_max,
+                                   fork_server::files_max)) {
+    auto intermediate = ::fork();
+    if (intermediate == 0) {
       auto own = ::getpid();
-      auto copy = ::fork();
-      if (copy == 0) {
+      auto child_pid = ::fork();
+      if (child_pid == 0) {
         ::close(channel);
-        forked_process_main(*x, parent, own, task);
+        forked_process_main(*passed, parent, own, task);
       }
-      ::send(channel, &copy, sizeof copy, MSG_NOSIGNAL);
+      ::send(channel, &child_pid, sizeof child_pid, MSG_NOSIGNAL);
       ::_exit(0);
     }
-    for (auto file : x->files)
+    for (auto file : passed->files)
       ::close(file);
-    if (between > 0)
-      ::waitpid(between, nullptr, 0);
+    if (intermediate > 0)
+      ::waitpid(intermediate, nullptr, 0);
     else
-      ::send(channel, &between, sizeof between, MSG_NOSIGNAL);
+      ::send(channel, &intermediate, sizeof intermediate, MSG_NOSIGNAL);
   }
   ::_exit(0);
 }
@@ -154,13 +159,13 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
     {"scenario", scenario_file.string()},
     {"files", files}}.dump();
   files.insert(files.begin(), {text.get(), there.get()});
-  pid_t copy = -1;
+  pid_t child_pid = -1;
   if (files.size() > files_max || fork_request.size() > fork_request_bytes_max
       || !send_fds(channel_.get(), fork_request, files)
-      || !receive_pid(channel_.get(), pid_, copy))
+      || !receive_pid(channel_.get(), pid_, child_pid))
     throw error("cannot fork a node process");
   detector.expect_fast_start();
-  return child_process{copy, here.release(), std::move(detector)};
+  return child_process{child_pid, here.release(), std::move(detector)};
 }
 
 } // namespace caps

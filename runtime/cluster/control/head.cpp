@@ -43,26 +43,26 @@ struct hub_handle {
   std::mutex mutex;
   caf::actor hub;
 
-  void lose(process_lost x) {
+  void lose(process_lost loss) {
     std::lock_guard lock{mutex};
     if (hub)
-      caf::anon_send(hub, std::move(x));
+      caf::anon_send(hub, std::move(loss));
   }
 };
 
 data_plane::settings
-head_data_plane_settings(const run_plan& plan, const process_group& all,
+head_data_plane_settings(const run_plan& plan, const process_group& group,
                          std::vector<std::unique_ptr<byte_stream>> streams,
                          const std::shared_ptr<hub_handle>& hub,
                          run_observer& observer) {
   data_plane::settings result;
   result.streams = std::move(streams);
-  result.limits
-    = limits_of(plan, all.node_placement(), all.node_placement().processes());
+  result.limits = limits_of(plan, group.node_placement(),
+                            group.node_placement().processes());
   result.authorize
-    = [where = all.node_placement()](size_t process, node_id, node_id to,
-                                     const caf::message& x) {
-        return authorization_error_at_head(where, process, to, x);
+    = [where = group.node_placement()](size_t process, node_id, node_id to,
+                                       const caf::message& content) {
+        return authorization_error_at_head(where, process, to, content);
       };
   result.broken = [hub](size_t process, const std::string& text) {
     hub->lose({static_cast<uint32_t>(process), text});
@@ -110,8 +110,8 @@ public:
     launch_times_.erase(process);
   }
 
-  /// Ignores recent launches, or a process that fails at every start would
-  /// keep the run waiting forever.
+  /// Whether a process has been loading for over 10 s. Newer launches do not
+  /// count, or a process that fails at every start would keep the run waiting.
   bool any() {
     std::lock_guard lock{mutex_};
     return std::ranges::any_of(launch_times_, [](const auto& entry) {
@@ -158,17 +158,18 @@ caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
                               {actors.network, std::move(clients), placement});
 }
 
+/// Spawns the hub, the head's actor that keeps track of the node processes.
 /// @param config the result of `snapshot_exchange`
 caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
-                     process_group& all, loading_processes& loading,
+                     process_group& group, loading_processes& loading,
                      data_plane& plane, const actor_handles& actors,
                      run_observer& observer, hub_config config) {
-  for (size_t i = 0; i < all.size(); ++i)
-    config.processes.push_back({all.name_of(i),
+  for (size_t i = 0; i < group.size(); ++i)
+    config.processes.push_back({group.name_of(i),
                                 plane.make_proxy(to_hub, to_host, i),
-                                all.node_placement().nodes_of(i)});
+                                group.node_placement().nodes_of(i)});
   config.identity = identity_of(plan);
-  config.warn = std::bind_front(&process_group::warn, &all);
+  config.warn = std::bind_front(&process_group::warn, &group);
   config.on_connected
     = std::bind_front(&loading_processes::mark_joined, &loading);
   config.snapshot_bytes_max = snapshot_share_bytes_max(plan);
@@ -214,36 +215,36 @@ hub_config snapshot_exchange(const placement& placement,
 }
 
 /// Applies the changes of the process group to the links and the hub.
-void apply_events(process_group::events all, bool is_elastic, data_plane& plane,
-                  hub_handle& hub, run_observer& observer) {
-  for (const auto& text : all.warnings)
+void apply_events(process_group::events changes, bool is_elastic,
+                  data_plane& plane, hub_handle& hub, run_observer& observer) {
+  for (const auto& text : changes.warnings)
     observer.notify(node_event{{}, 0, text, event_severity::warning});
-  for (auto& x : all.arrivals)
-    plane.replace(x.process, std::move(x.stream));
-  for (const auto& [x, incarnation] : all.losses) {
-    plane.end(x.process);
+  for (auto& arrived : changes.arrivals)
+    plane.replace(arrived.process, std::move(arrived.stream));
+  for (const auto& [loss, incarnation] : changes.losses) {
+    plane.end(loss.process);
     // Without restarts, no incarnation of the process can return.
-    plane.announce({x.process, is_elastic ? incarnation : UINT32_MAX});
-    hub.lose(x);
+    plane.announce({loss.process, is_elastic ? incarnation : UINT32_MAX});
+    hub.lose(loss);
   }
-  for (auto process : all.leaving)
+  for (auto process : changes.leaving)
     caf::anon_send(hub.hub, drain_request{process, {}, false});
 }
 
 /// Monitors the processes until the run ends.
 run_end supervise_run(completion_observer& watch, const run_settings& settings,
-                      process_group& all, hub_handle& hub, data_plane& plane,
+                      process_group& group, hub_handle& hub, data_plane& plane,
                       released_processes& released,
                       loading_processes& loading) {
   bool stopping = false;
   while (!watch.wait_for(0ms)) {
     auto changes
-      = all.poll(process_poll_interval, watch.started() && !stopping);
+      = group.poll(process_poll_interval, watch.started() && !stopping);
     loading.update(changes);
-    apply_events(std::move(changes), all.is_elastic(), plane, hub, watch);
+    apply_events(std::move(changes), group.is_elastic(), plane, hub, watch);
     // No node waits for the nodes of these leaving hosts any more.
     for (auto process : released.take()) {
-      all.dismiss(process);
+      group.dismiss(process);
       caf::anon_send(hub.hub, drain_request{process, {}, true});
     }
     if (watch.started()) {
@@ -251,6 +252,8 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
       if (settings.setup != nullptr)
         settings.setup->end();
     }
+    // Ask the nodes to stop, but keep supervising until the run reports its
+    // end.
     auto is_interrupted
       = settings.interrupted != nullptr && *settings.interrupted;
     if (!stopping && (is_interrupted || watch.has_stopped_early())) {
@@ -262,13 +265,13 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
 }
 
 /// Stops all processes. Those still starting up get no grace period.
-void stop_processes(process_group& all, const data_plane& plane,
+void stop_processes(process_group& group, const data_plane& plane,
                     exit_code outcome, std::chrono::milliseconds grace) {
   std::vector<uint32_t> starting;
-  for (uint32_t i = 0; i < all.size(); ++i)
+  for (uint32_t i = 0; i < group.size(); ++i)
     if (plane.is_opening(i))
       starting.push_back(i);
-  all.finish(outcome, grace, starting);
+  group.finish(outcome, grace, starting);
 }
 
 } // namespace
@@ -281,12 +284,13 @@ void ensure_head_threads(const run_settings& settings) {
 }
 
 run_end run_head(const run_plan& plan, const run_settings& settings,
-                 const run_services& services, process_group& all,
+                 const run_services& services, process_group& group,
                  placement placement) {
-  shutdown_watchdog leaving;
+  shutdown_watchdog watchdog;
+  // Launch the node processes, and wait until each has a stream to the head.
   if (settings.setup != nullptr)
     settings.setup->begin("setting up the processes");
-  auto streams = all.start(std::move(placement));
+  auto streams = group.start(std::move(placement));
   if (settings.setup != nullptr)
     settings.setup->delegate_interrupts();
   plan.model->reserve(settings.threads);
@@ -299,28 +303,30 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
   local_actors local{{}, &watch};
   local.finish_requested = settings.finish_requested;
   if (auto recording = services.events) {
-    assembler = make_assembler(all.node_placement(), *recording);
+    assembler = make_assembler(group.node_placement(), *recording);
     local.submit = std::bind_front(&snapshot_assembler::add, assembler.get(),
-                                   all.node_placement().processes());
+                                   group.node_placement().processes());
   }
   caf::actor_system_config config;
   configure_process(config, head_actor_threads, plan);
   real_process process{
     plan,         config, settings.threads, std::move(local), services.events,
     settings.from};
-  return leaving.bound([&] {
+  return watchdog.bound([&] {
+    // Spawn the head's actors. The data plane delivers nothing until `start`,
+    // when all of its receivers exist.
     auto& system = process.system();
     auto hub = std::make_shared<hub_handle>();
     data_plane plane{system, head_data_plane_settings(
-                               plan, all, std::move(streams), hub, watch)};
-    auto owner = process.spawn(
-      node_processes_of(plan, all.node_placement(), plane, released, loading));
+                               plan, group, std::move(streams), hub, watch)};
+    auto owner = process.spawn(node_processes_of(plan, group.node_placement(),
+                                                 plane, released, loading));
     const auto& actors = owner.get();
     {
       std::lock_guard lock{hub->mutex};
       hub->hub = owner.adopt(
-        spawn_hub(system, plan, all, loading, plane, actors, watch,
-                  snapshot_exchange(all.node_placement(), assembler.get(),
+        spawn_hub(system, plan, group, loading, plane, actors, watch,
+                  snapshot_exchange(group.node_placement(), assembler.get(),
                                     settings.from)));
     }
     std::map<node_id, caf::actor> receivers{
@@ -328,16 +334,18 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
       {to_coordinator, actors.coordinator},
       {to_evaluator, actors.evaluator},
       {to_membership, actors.membership},
-      {to_network, owner.adopt(serve_network(system, plan, all.node_placement(),
-                                             plane, actors))}};
+      {to_network, owner.adopt(serve_network(
+                     system, plan, group.node_placement(), plane, actors))}};
     std::erase_if(receivers, [](const auto& entry) { return !entry.second; });
     plane.start(std::move(receivers));
     auto end
-      = supervise_run(watch, settings, all, *hub, plane, released, loading);
+      = supervise_run(watch, settings, group, *hub, plane, released, loading);
+    // Tell the processes to exit. That message may be queued behind a model, so
+    // the grace period grows with the model's size.
     caf::anon_send(hub->hub,
                    run_over{static_cast<int32_t>(end.code), end.text});
     auto grace = node_process_exit_grace + transfer_allowance(plan);
-    stop_processes(all, plane, end.code, watch.started() ? grace : 0ms);
+    stop_processes(group, plane, end.code, watch.started() ? grace : 0ms);
     return end;
   });
 }

@@ -13,9 +13,9 @@ void ensure_head_threads(const run_settings& settings);
 /// evaluator and monitors the node processes. If a node process exits or times
 /// out, the run fails with an error that names it, unless membership is
 /// elastic. Node processes exit when they lose the head.
-/// @param all a group whose hosts have been added, and that has not started
+/// @param group a group whose hosts have been added, and that has not started
 run_end run_head(const run_plan& plan, const run_settings& settings,
-                 const run_services& services, process_group& all,
+                 const run_services& services, process_group& group,
                  placement placement);
 
 } // namespace caps

@@ -10,7 +10,8 @@ namespace caps {
 
 namespace {
 
-/// The name of a run's ledger has no hyphen.
+/// Returns the path of the ledger for all runs. It cannot collide with the
+/// ledger of a single run, whose name has no hyphen.
 std::filesystem::path host_ledger_of(const host_policy& policy) {
   return std::filesystem::path{policy.ledger_folder} / "all-runs.ledger";
 }
@@ -41,14 +42,16 @@ void apply_host_budget(run_plan& plan, const launch_spec& spec) {
     throw policy_refusal("privacy: this host has a privacy budget, but "
                          "training.duration does not limit the run's steps; "
                          "set privacy.max_epsilon");
+  // Keep the run's ledger in the host's own directory, and count every step in
+  // the ledger for all runs too.
   auto privacy = *planned;
   std::filesystem::path folder{policy.ledger_folder};
   accountant accounts{plan.scenario.privacy.accountant, policy.delta};
   privacy.run.ledger = folder / privacy.run.ledger.filename();
   privacy.host = {.ledger = host_ledger_of(policy),
                   .spare_steps = accounts.limit(policy.max_epsilon)};
-  // The nodes enforce the limit. This only keeps a run that cannot finish from
-  // using up the budget.
+  // The nodes enforce the limit while they train. This early check only keeps a
+  // run that cannot finish from using up the budget.
   auto spent = privacy_ledger::read(privacy.host->ledger)
                  .events_of(privacy.host->account_of(no_node));
   auto taken = privacy_ledger::read(privacy.run.ledger);
@@ -56,6 +59,7 @@ void apply_host_budget(run_plan& plan, const launch_spec& spec) {
   for (auto id : spec.placement.nodes_of(spec.process)) {
     auto rest = privacy.event_of(
       id, privacy.nodes.at(static_cast<size_t>(id)).planned_steps);
+    // After a restart or resume, `spent` includes this run's earlier steps.
     if (spec.continues())
       rest.steps -= steps_of(taken.accounts[privacy.run.account_of(id)], rest);
     if (rest.steps > 0)

@@ -3,9 +3,9 @@
 #include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/engine/planning/plan.hpp"
 
-// Enforces `join --max-epsilon`: a limit on all that a host ever releases. The
-// steps of all runs and of all nodes on the host are composed, because a head
-// could point each of them at the same samples.
+// Enforces `join --max-epsilon`, a differential-privacy budget for everything
+// that a host ever releases. The steps of all runs and of all nodes on the host
+// count together, because a head could make each of them use the same samples.
 
 namespace caps {
 

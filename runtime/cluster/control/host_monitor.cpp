@@ -43,6 +43,8 @@ struct host_monitor_state {
   void close(std::string reason) {
     if (std::exchange(closed, true))
       return;
+    // If the middleman cut the connection because of a forbidden frame, report
+    // that cause instead of its symptom.
     auto found = violation->get_future();
     auto is_violation
       = found.wait_for(caf::timespan{0}) == std::future_status::ready;
@@ -55,9 +57,10 @@ struct host_monitor_state {
   /// Sends a request and passes the reply, which counts as a heartbeat, to `f`.
   /// A failed request, or an `error` from `f`, closes the monitor.
   template <class Reply, class Request, class F>
-  void ask(Request x, F f) {
+  void ask(Request request, F f) {
     self
-      ->request(config.agent, agent_request_timeout + stop_grace, std::move(x))
+      ->request(config.agent, agent_request_timeout + stop_grace,
+                std::move(request))
       .then(
         [this, f](const Reply& reply) {
           detector.record_heartbeat(std::exchange(silent, {}));
@@ -76,8 +79,9 @@ struct host_monitor_state {
   // -- connection -------------------------------------------------------------
 
   void connect(control_plane& plane) {
-    auto report
-      = [x = violation](const std::string& text) { x->set_value(text); };
+    auto report = [promise = violation](const std::string& text) {
+      promise->set_value(text);
+    };
     config.agent = plane.connect_to_agent(
       {*config.session.stream, config.session.host,
        caf::actor_cast<caf::strong_actor_ptr>(self), report});
@@ -101,9 +105,9 @@ struct host_monitor_state {
       session.revocations.check(session.certificate.get());
       request.revocations = revocations_sent = std::move(text);
     }
-    ask<agent_reply>(std::move(request), [this](const agent_reply& x) {
+    ask<agent_reply>(std::move(request), [this](const agent_reply& reply) {
       if (config.on_peak_memory)
-        config.on_peak_memory(x.peak_memory_bytes);
+        config.on_peak_memory(reply.peak_memory_bytes);
     });
   }
 
@@ -133,7 +137,8 @@ struct host_monitor_state {
                      });
   }
 
-  /// A host speaks only for its own processes.
+  /// Passes on an exit only if this agent runs that incarnation of the process.
+  /// A host thus cannot report the processes of other hosts as lost.
   void report_exit(const process_exited& message) {
     auto i = running.find(message.process);
     if (i == running.end() || i->second != message.incarnation)
@@ -160,9 +165,9 @@ struct host_monitor_state {
   }
 
   void request_chunk() {
-    if (auto x = download->next_request())
-      ask<part_chunk>(*x, [this, x](const part_chunk& chunk) {
-        download->store(*x, chunk) ? release() : request_chunk();
+    if (auto request = download->next_request())
+      ask<part_chunk>(*request, [this, request](const part_chunk& chunk) {
+        download->store(*request, chunk) ? release() : request_chunk();
       });
   }
 
@@ -206,12 +211,12 @@ host_monitor(host_monitor_actor::stateful_pointer<host_monitor_state> self,
     st.close(e.what());
   }
   return {
-    [&st](launch_request& x) { st.launch(std::move(x)); },
-    [&st](stop_request& x, release_request last) {
+    [&st](launch_request& request) { st.launch(std::move(request)); },
+    [&st](stop_request& request, release_request last) {
       st.last_request = last;
-      st.stop(std::move(x));
+      st.stop(std::move(request));
     },
-    [&st](const process_exited& x) { st.report_exit(x); },
+    [&st](const process_exited& exited) { st.report_exit(exited); },
     [&st](caf::tick_atom) { st.tick(); },
   };
 }

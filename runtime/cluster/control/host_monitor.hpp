@@ -16,12 +16,16 @@ struct agent_session {
   std::string host;
   std::shared_ptr<byte_stream> stream;
   std::shared_ptr<X509> certificate;
-  /// Every version is sent to the host, which is lost once it is on the list.
+  /// Sent to the host whenever it changes. The session is closed once the list
+  /// revokes the host's own certificate.
   revocation_list revocations;
   /// See `launch_request::failure_timeout`.
   caf::timespan failure_timeout{0};
 };
 
+/// A host monitor is the head's actor for one host. It passes requests to the
+/// host's agent, detects the loss of the host by heartbeats, and downloads the
+/// host's recording part. `process_group` spawns the monitors.
 struct host_monitor_config {
   /// The agent on the head's own host, which needs no heartbeats; null to
   /// connect to the one at the other end of `session`.

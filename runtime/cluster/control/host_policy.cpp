@@ -33,8 +33,9 @@ fs::path resolved_path(const fs::path& path) {
   std::error_code problem;
   auto result = fs::weakly_canonical(fs::absolute(path, problem), problem);
   // A link that remains is dangling, or follows a missing directory and "..".
-  for (auto x = result; x.has_relative_path(); x = x.parent_path())
-    if (fs::is_symlink(x, problem))
+  for (auto prefix = result; prefix.has_relative_path();
+       prefix = prefix.parent_path())
+    if (fs::is_symlink(prefix, problem))
       return {};
   return result.has_filename() ? result : result.parent_path();
 }
@@ -60,45 +61,48 @@ bool is_per_node(const std::string& path) {
   return path_of_node(path, 0) != path;
 }
 
-/// The policy for one process.
+/// The access policy of a joined host. The scenario parser calls it for each
+/// file or piece of code that a key names, and it throws `policy_refusal`.
 class host_access {
 public:
   host_access(host_policy policy, std::vector<node_id> nodes)
     : policy_(std::move(policy)), nodes_(std::move(nodes)) {}
 
-  bool operator()(const resource& x) const {
-    if (x.key == "include")
+  bool operator()(const resource& named) const {
+    if (named.key == "include")
       throw policy_refusal("include: a head must send a resolved scenario");
-    if (x.type == resource::kind::code) {
-      check_code(x);
-    } else if (x.type == resource::kind::argument) {
-      check_argument(x);
-    } else if (!is_per_node(x.name)) {
-      check_path(x, x.name);
-      if (std::error_code unknown; !fs::exists(x.name, unknown))
-        refuse(x, "does not exist on this host");
+    if (named.type == resource::kind::code) {
+      check_code(named);
+    } else if (named.type == resource::kind::argument) {
+      check_argument(named);
+    } else if (!is_per_node(named.name)) {
+      // Check permission first, or the head could probe which files exist.
+      check_path(named, named.name);
+      if (std::error_code unknown; !fs::exists(named.name, unknown))
+        refuse(named, "does not exist on this host");
     } else {
-      if (std::error_code unknown; fs::exists(x.name, unknown))
-        check_path(x, x.name);
+      if (std::error_code unknown; fs::exists(named.name, unknown))
+        check_path(named, named.name);
       // Which nodes have data is known only in `check_host_scenario`.
-      if (x.key != node_path_key)
-        check_node_paths(x, std::numeric_limits<int64_t>::max());
+      if (named.key != node_path_key)
+        check_node_paths(named, std::numeric_limits<int64_t>::max());
     }
     return true;
   }
 
   /// Checks the paths of this process's nodes with ids below `end`. That
   /// includes missing files, or a refusal would tell the head which exist.
-  void check_node_paths(const resource& x, int64_t end) const {
+  void check_node_paths(const resource& named, int64_t end) const {
     for (auto id : nodes_)
       if (id < end)
-        check_path(x, path_of_node(x.name, id));
+        check_path(named, path_of_node(named.name, id));
   }
 
 private:
-  [[noreturn]] static void refuse(const resource& x,
+  [[noreturn]] static void refuse(const resource& named,
                                   const std::string& reason) {
-    throw policy_refusal(fmt::format("{}: {} {}", x.key, x.name, reason));
+    throw policy_refusal(
+      fmt::format("{}: {} {}", named.key, named.name, reason));
   }
 
   /// Treats a string as a path if it has a directory or names a file.
@@ -195,7 +199,8 @@ host_policy make_host_policy(const host_permissions& permissions,
   host_policy result{.is_enforced = true, .code = permissions.code};
   std::vector<fs::path> readable{permissions.readable.begin(),
                                  permissions.readable.end()};
-  // Services and containers start in the root directory.
+  // The working directory is readable unless it is "/". Services and containers
+  // start there, and would expose the whole file system.
   if (fs::current_path().has_relative_path())
     readable.push_back(fs::current_path());
   readable.emplace_back(system_data_folder);

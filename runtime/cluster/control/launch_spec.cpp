@@ -19,13 +19,13 @@ namespace caps {
 namespace {
 
 /// Calls `f` on each file descriptor field.
-template <class Order, class F>
-void for_each_file(Order& x, F f) {
-  for (auto& socket : x.sockets)
+template <class Spec, class F>
+void for_each_file(Spec& spec, F f) {
+  for (auto& socket : spec.sockets)
     f(socket);
-  f(x.streams);
-  if (x.network)
-    f(x.network->listener);
+  f(spec.streams);
+  if (spec.network)
+    f(spec.network->listener);
 }
 
 } // namespace
@@ -39,13 +39,15 @@ std::vector<int> files_of(const launch_spec& spec) {
   return result;
 }
 
-void remap_descriptors(launch_spec& x, const std::function<int(int)>& number) {
-  for_each_file(x, [&](int& file) { file = file < 0 ? file : number(file); });
+void remap_descriptors(launch_spec& spec,
+                       const std::function<int(int)>& number) {
+  for_each_file(spec,
+                [&](int& file) { file = file < 0 ? file : number(file); });
 }
 
-unique_fd write_launch_spec(const launch_spec& x) {
+unique_fd write_launch_spec(const launch_spec& spec) {
   std::vector<char> text;
-  if (caf::binary_serializer{nullptr, text}(x))
+  if (caf::binary_serializer{nullptr, text}(spec))
     throw error("cannot serialize the launch specification");
   return make_memory_file("launch specification", {text.data(), text.size()});
 }

@@ -49,7 +49,7 @@ struct scenario_approval {
 
 /// The limits that a host sets for the runs of a head; see host_policy.hpp.
 struct host_policy {
-  /// False if the head acts for the host's own user.
+  /// False if the host trusts the head, as with `join --trust`.
   bool is_enforced = false;
   /// Resolved paths that a run may read, except for `secrets`.
   std::vector<std::string> readable{};
@@ -148,11 +148,12 @@ inline constexpr const char* exit_reason_file = "exit_reason.txt";
 std::vector<int> files_of(const launch_spec& spec);
 
 /// Maps each descriptor other than -1 through `number`.
-void remap_descriptors(launch_spec& x, const std::function<int(int)>& number);
+void remap_descriptors(launch_spec& spec,
+                       const std::function<int(int)>& number);
 
 /// Writes the specification to a memory file.
 /// @throws error if the write fails
-unique_fd write_launch_spec(const launch_spec& x);
+unique_fd write_launch_spec(const launch_spec& spec);
 
 /// Reads a specification from the start of `file`.
 /// @throws error if it is unreadable or malformed

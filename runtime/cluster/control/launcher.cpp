@@ -25,13 +25,13 @@ run_end run_processes(const run_plan& plan, const run_settings& settings,
   std::vector<std::string> names;
   for (size_t i = 0; i < count; ++i)
     names.push_back(fmt::format("process {}", i));
-  process_group all{
+  process_group group{
     plan,
     settings,
     {std::move(names), scenario_file, std::nullopt, std::move(forkserver)}};
   // The machine's compute threads are divided among the processes.
-  all.add_local_host(count, {std::max<size_t>(1, settings.threads / count)});
-  return run_head(plan, settings, services, all,
+  group.add_local_host(count, {std::max<size_t>(1, settings.threads / count)});
+  return run_head(plan, settings, services, group,
                   placement::round_robin(plan.training.nodes, count));
 }
 

@@ -33,25 +33,25 @@ size_t vector_bytes_of(const run_plan& plan) {
 std::vector<size_t> edges_of(const run_plan& plan, const placement& placement,
                              size_t own) {
   auto head = placement.processes();
-  std::vector<size_t> there(head + 1);
-  std::vector<size_t> back(head + 1);
-  for (const auto& x : plan.nodes) {
-    auto from = placement.process_of(x.id);
-    for (auto to : x.out_neighbors) {
+  std::vector<size_t> outgoing(head + 1);
+  std::vector<size_t> incoming(head + 1);
+  for (const auto& planned : plan.nodes) {
+    auto from = placement.process_of(planned.id);
+    for (auto to : planned.out_neighbors) {
       auto target = placement.process_of(to);
       if (from == own)
-        ++there[target];
+        ++outgoing[target];
       if (target == own)
-        ++back[from];
+        ++incoming[from];
     }
     if (from == own)
-      ++there[head];
+      ++outgoing[head];
     if (own == head)
-      ++back[from];
+      ++incoming[from];
   }
-  std::ranges::transform(there, back, there.begin(),
+  std::ranges::transform(outgoing, incoming, outgoing.begin(),
                          [](size_t x, size_t y) { return std::max(x, y); });
-  return there;
+  return outgoing;
 }
 
 /// Returns the limits of a link that carries `edges` edges; identical at both
@@ -99,14 +99,15 @@ std::string text_of_plugin(const std::filesystem::path& file) {
 
 std::vector<wire_limits> limits_of(const run_plan& plan,
                                    const placement& placement, size_t process) {
-  const auto& e = plan.training;
-  auto drop_superseded = e.servers.empty()
-                         && e.communication.mode == communication_mode::overlap
-                         && e.protocol->tolerates_drops();
+  const auto& training = plan.training;
+  auto drop_superseded
+    = training.servers.empty()
+      && training.communication.mode == communication_mode::overlap
+      && training.protocol->tolerates_drops();
   std::vector<wire_limits> result;
   for (auto edges : edges_of(plan, placement, process)) {
     result.push_back(limits_for(vector_bytes_of(plan), edges, drop_superseded));
-    result.back().nodes = e.nodes;
+    result.back().nodes = training.nodes;
   }
   return result;
 }
@@ -115,8 +116,8 @@ size_t snapshot_share_bytes_max(const run_plan& plan) {
   // Optimizer and protocol state and queued messages, per node and per edge.
   constexpr size_t vectors_max = 16;
   size_t holders = 0;
-  for (const auto& x : plan.nodes)
-    holders += 1 + x.out_neighbors.size();
+  for (const auto& planned : plan.nodes)
+    holders += 1 + planned.out_neighbors.size();
   return std::max(static_cast<size_t>(plan.scenario.recording_budget),
                   vectors_max * holders * vector_bytes_of(plan));
 }

@@ -13,8 +13,10 @@
 
 namespace caps {
 
-// Link settings that both ends derive from the run plan. The head has the
-// process index after the last node process's.
+// Settings of the links between the processes of a run. Both ends derive them
+// from the run plan, so they agree without negotiating.
+//
+// With n node processes, numbered from 0, the head has the process index n.
 
 /// Returns the limits of each link of `process`, by peer index.
 std::vector<wire_limits> limits_of(const run_plan& plan,

@@ -38,9 +38,9 @@ namespace {
 /// Holds the outcome of the run for this process; the first value set wins.
 class run_outcome_latch {
 public:
-  void set(const run_over& x) {
+  void set(const run_over& outcome) {
     if (!known_.exchange(true))
-      end_.set_value(x);
+      end_.set_value(outcome);
   }
 
   /// Returns the outcome, or `nullopt` on timeout.
@@ -103,12 +103,12 @@ std::set<size_t> neighbors_of(const run_plan& plan, const placement& placement,
     if (placement.process_of(to) == own)
       result.insert(placement.process_of(from));
   };
-  for (const auto& x : plan.nodes) {
-    for (auto to : plan.topology.out[static_cast<size_t>(x.id)])
-      add_edge(x.id, static_cast<node_id>(to));
+  for (const auto& planned : plan.nodes) {
+    for (auto to : plan.topology.out[static_cast<size_t>(planned.id)])
+      add_edge(planned.id, static_cast<node_id>(to));
     // These differ from the topology while nodes that join late are absent.
-    for (auto to : x.out_neighbors)
-      add_edge(x.id, to);
+    for (auto to : planned.out_neighbors)
+      add_edge(planned.id, to);
   }
   return result;
 }
@@ -126,11 +126,13 @@ void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
                      const launch_spec& spec) {
   constexpr std::chrono::milliseconds interval{2};
   auto deadline = std::chrono::steady_clock::now() + rejoin_connect_timeout;
+  // After a restart, the local peers must first accept the new sockets.
   for (size_t i = 0; spec.incarnation > 0 && i < spec.sockets.size(); ++i)
     while (plane.is_opening(i) && std::chrono::steady_clock::now() < deadline)
       if (over.wait_for(interval))
         return;
-  // The head's later messages reach each peer after the announcement.
+  // Across hosts, it suffices that the head has announced this process. Each
+  // peer receives that announcement before the head's later messages.
   while (peers != nullptr && !peers->is_ready())
     if (over.wait_for(interval))
       return;
@@ -255,11 +257,11 @@ private:
 void withdraw_nodes(const std::vector<node_handle>& nodes,
                     file_state_store& store) {
   std::vector<std::future<std::string>> states;
-  for (const auto& x : nodes) {
+  for (const auto& local_node : nodes) {
     auto state = std::make_shared<std::promise<std::string>>();
     states.push_back(state->get_future());
-    caf::anon_send(x.handle, node_visit{[state](node& y) {
-                     state->set_value(y.withdraw());
+    caf::anon_send(local_node.handle, node_visit{[state](node& visited) {
+                     state->set_value(visited.withdraw());
                    }});
   }
   auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{1};
@@ -271,15 +273,15 @@ void withdraw_nodes(const std::vector<node_handle>& nodes,
 /// Passes what `withdraw_nodes` saved to nodes that have not started.
 void inherit_states(const std::vector<node_handle>& nodes,
                     file_state_store& store) {
-  for (const auto& x : nodes) {
-    auto inherit = [bytes = store.take_over(x.id)](node& y) {
+  for (const auto& local_node : nodes) {
+    auto inherit = [bytes = store.take_over(local_node.id)](node& visited) {
       try {
-        y.inherit(bytes);
+        visited.inherit(bytes);
       } catch (const error& e) {
         print_diagnostic("warning: {}\n", e.what());
       }
     };
-    caf::anon_send(x.handle, node_visit{inherit});
+    caf::anon_send(local_node.handle, node_visit{inherit});
   }
 }
 
@@ -312,7 +314,7 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
   // Actors, network and clocks need threads in addition to the compute threads.
   ensure_threads(settings.threads, settings.threads + 4);
   omit_event_numbers();
-  shutdown_watchdog leaving;
+  shutdown_watchdog watchdog;
   plan.model->reserve(settings.threads);
   snapshot_endpoint snapshots{process};
   local_actors local{spec.placement.nodes_of(process), nullptr,
@@ -325,8 +327,9 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
   real_process here{plan,   config,  settings.threads, std::move(local),
                     events, nullptr, std::move(store)};
   auto& system = here.system();
-  return leaving.bound([&] {
+  return watchdog.bound([&] {
     auto over = std::make_shared<run_outcome_latch>();
+    // Set up the links first, because the nodes need proxies for remote actors.
     std::shared_ptr<peer_connections> peers;
     if (spec.network)
       peers = std::make_shared<peer_connections>(
@@ -336,34 +339,39 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
       system, node_data_plane_settings(plan, spec, peers, over));
     auto actors = here.spawn(peers_of(system, plan, spec, plane));
     const auto& nodes = actors.local_nodes();
+    // A restarted process continues from the state that its nodes retained. A
+    // first incarnation discards such files.
     if (spec.incarnation > 0)
       inherit_states(nodes, states);
     else // the run snapshot, if any, supersedes what an earlier term left
-      for (const auto& x : nodes)
-        states.take_over(x.id);
+      for (const auto& local_node : nodes)
+        states.take_over(local_node.id);
     std::map<node_id, caf::actor> receivers;
     for (const auto& [id, handle] : nodes)
       receivers[id] = handle;
     if (auto network = actors.adopt(actors.get().network))
       receivers[to_network] = network;
-    host_config own;
-    own.process = process;
-    own.peer_tables = actors.peer_tables();
-    own.hub = plane->make_proxy(to_host, to_hub, head);
-    own.on_over = [over](const run_over& x) { over->set(x); };
-    own.restore = [&, over, nodes](const std::string& bytes,
-                                   const std::function<void()>& on_success) {
-      snapshots.restore(bytes, plan, system, nodes, here.events(), over,
-                        on_success);
-    };
-    snapshots.connect(own.hub);
+    // The host actor receives the hub's messages for the process as a whole.
+    host_config host_settings;
+    host_settings.process = process;
+    host_settings.peer_tables = actors.peer_tables();
+    host_settings.hub = plane->make_proxy(to_host, to_hub, head);
+    host_settings.on_over = [over](const run_over& x) { over->set(x); };
+    host_settings.restore
+      = [&, over, nodes](const std::string& bytes,
+                         const std::function<void()>& on_success) {
+          snapshots.restore(bytes, plan, system, nodes, here.events(), over,
+                            on_success);
+        };
+    snapshots.connect(host_settings.hub);
     process_joined hello{process, getpid(), identity_of(plan)};
-    auto to_hub_here = own.hub;
-    // A crashed plugin may block all threads of the scheduler.
+    auto hub_proxy = host_settings.hub;
+    // A crashed plugin may block all threads of the scheduler, so with plugins
+    // the host actor gets its own thread.
     receivers[to_host] = actors.adopt(caf::actor_cast<caf::actor>(
       hello.identity.plugins.empty()
-        ? system.spawn(host, std::move(own))
-        : system.spawn<caf::detached>(host, std::move(own))));
+        ? system.spawn(host, std::move(host_settings))
+        : system.spawn<caf::detached>(host, std::move(host_settings))));
     plane->start(receivers);
     crash_listener tells_head{[&](const call_site& site,
                                   const std::string& text) {
@@ -378,13 +386,14 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
       peers->start(*plane);
     // Peers must have their routes before they learn of this process's nodes.
     wait_for_routes(*over, *plane, std::move(peers), spec);
-    caf::anon_send(to_hub_here, hello);
+    caf::anon_send(hub_proxy, hello);
     // Always returns: the link to the head and the heartbeat detect a lost
     // head.
-    auto end = report_links(*over, *plane, spec, plan.training.disclosures,
-                            to_hub_here);
-    // The head gives no reason when it ends the run. A local process that loses
-    // the head is never restarted.
+    auto end
+      = report_links(*over, *plane, spec, plan.training.disclosures, hub_proxy);
+    // A reason in `end.text` means that this process was cut off, because the
+    // head gives none when it ends the run. Save the nodes' state for a
+    // restart, unless the run is local: such a process is never restarted.
     if (!end.text.empty() && plan.membership != nullptr && spec.network)
       withdraw_nodes(nodes, states);
     return run_end{static_cast<exit_code>(end.code), end.text};

@@ -81,6 +81,7 @@ void peer_connections::handle(const caf::message& content) {
 void peer_connections::add(peer_started peer) {
   if (peer.process == spec_.process)
     announced_ = true;
+  // A process that has a local socket to this one needs no session.
   if (peer.process == spec_.process || spec_.sockets.at(peer.process) >= 0)
     return;
   forget(peer.process);

@@ -8,6 +8,9 @@
 
 namespace caps {
 
+// The digests in this file let `join --scenario` detect files that changed
+// after their approval, or that differ from the head's.
+
 /// Returns the SHA-256 of a file, or of the names and contents in a directory.
 /// Follows links. The result is empty if anything is missing, unreadable, or
 /// neither a regular file nor a directory.

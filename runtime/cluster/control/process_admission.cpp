@@ -39,6 +39,7 @@ process_admission::decide(const connection_request& request) {
   auto process = number.get<size_t>();
   auto incarnation = incarnation_field.get<uint32_t>();
   const auto& name = request.subject->name;
+  // The certificate, not the request, says which host is asking.
   std::lock_guard lock{mutex_};
   if (peers_[process].host != name)
     return refused(fmt::format("process {} is not expected from host {}",

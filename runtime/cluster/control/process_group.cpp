@@ -86,15 +86,16 @@ public:
 
   /// Deletes the node state files left by killed processes.
   ~local_delegate() override {
+    // A store deletes the files of all nodes that it was asked about.
     file_state_store left{states_};
     for (node_id id = 0; id < nodes_; ++id)
       static_cast<void>(left.find(id));
   }
 
-  std::filesystem::path prepare(launch_request& x) override {
-    x.spec.states = states_;
+  std::filesystem::path prepare(launch_request& request) override {
+    request.spec.states = states_;
     if (part_paths_)
-      x.spec.part = part_paths_.file(x.spec.process);
+      request.spec.part = part_paths_.file(request.spec.process);
     return scenario_file_;
   }
 
@@ -106,8 +107,8 @@ private:
 };
 
 process_group::process_group(const run_plan& plan, const run_settings& run,
-                             settings all)
-  : settings_(std::move(all)), part_paths_(run.parts),
+                             settings group_settings)
+  : settings_(std::move(group_settings)), part_paths_(run.parts),
     is_elastic_(plan.membership != nullptr), members_(settings_.names.size()),
     delegate_(std::make_unique<local_delegate>(*this, plan.training.nodes)),
     plane_(settings_.network.has_value()) {
@@ -128,9 +129,9 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
 process_group::~process_group() {
   // Hosts that are still in their handshake appear in `members_` only later.
   do {
-    for (const auto& x : members_)
-      if (x.monitor)
-        caf::anon_send_exit(x.monitor, caf::exit_reason::user_shutdown);
+    for (const auto& entry : members_)
+      if (entry.monitor)
+        caf::anon_send_exit(entry.monitor, caf::exit_reason::user_shutdown);
     wait(1ms);
   } while (plane_.system().registry().running() > 0);
 }
@@ -185,11 +186,11 @@ void process_group::add_remote_host(size_t process, host_spec host,
     = std::bind_front(&memory_meter::add_host, settings_.memory, process);
   config.on_connected = [=, this](const host_monitor_actor& monitor) {
     boost::asio::post(io_, [=, this] {
-      auto& x = members_[process];
-      x.monitor = monitor;
-      x.host = host;
-      x.is_stopping = false;
-      x.restart_time = {};
+      auto& entry = members_[process];
+      entry.monitor = monitor;
+      entry.host = host;
+      entry.is_stopping = false;
+      entry.restart_time = {};
     });
   };
   config.on_closed = [report = config.on_closed, on_closed](const auto&... xs) {
@@ -205,10 +206,10 @@ const host_spec* process_group::host_of(size_t process) const {
 
 void process_group::attach(size_t process,
                            std::unique_ptr<byte_stream> stream) {
-  boost::asio::post(io_, [this, process, x = std::move(stream)]() mutable {
+  boost::asio::post(io_, [this, process, opened = std::move(stream)]() mutable {
     members_[process].is_loading = false;
     if (members_[process].is_running)
-      events_.arrivals.push_back({process, std::move(x)});
+      events_.arrivals.push_back({process, std::move(opened)});
   });
 }
 
@@ -237,30 +238,34 @@ void process_group::wait(std::chrono::milliseconds timeout) {
 // -- the run ------------------------------------------------------------------
 
 void process_group::launch(size_t process) {
-  auto& x = members_[process];
-  x.is_running = x.is_loading = x.was_launched = true;
-  x.launch_time = clock::now();
+  auto& entry = members_[process];
+  entry.is_running = entry.is_loading = entry.was_launched = true;
+  entry.launch_time = clock::now();
   auto request = request_;
-  request.threads = x.host.threads;
+  request.threads = entry.host.threads;
   request.spec.process = static_cast<uint32_t>(process);
-  request.spec.incarnation = x.incarnation;
+  request.spec.incarnation = entry.incarnation;
+  // A host that left has already delivered a recording part. Set it aside, so
+  // that the next download does not replace it; see `check_parts`.
   if (auto part_file = part_paths_.file(process);
-      part_paths_ && !x.is_local && exists(part_file))
+      part_paths_ && !entry.is_local && exists(part_file))
     move_part(part_file,
-              x.earlier_parts.emplace_back(fmt::format(
-                "{}.earlier-{}", part_file.string(), x.incarnation)));
-  caf::anon_send(x.monitor, std::move(request));
+              entry.earlier_parts.emplace_back(fmt::format(
+                "{}.earlier-{}", part_file.string(), entry.incarnation)));
+  caf::anon_send(entry.monitor, std::move(request));
 }
 
-void process_group::lose(process_lost what) {
-  auto& x = members_[what.process];
-  x.is_running = false;
-  if (clock::now() - x.launch_time >= backoff_reset_uptime)
-    x.backoff = {};
-  x.restart_time = clock::now() + x.backoff;
-  x.backoff
-    = std::clamp(2 * x.backoff, restart_backoff_min, restart_backoff_max);
-  events_.losses.push_back({std::move(what), x.incarnation++});
+void process_group::lose(process_lost report) {
+  auto& entry = members_[report.process];
+  entry.is_running = false;
+  // Restart at once after a long uptime. A process that keeps failing waits
+  // twice as long each time.
+  if (clock::now() - entry.launch_time >= backoff_reset_uptime)
+    entry.backoff = {};
+  entry.restart_time = clock::now() + entry.backoff;
+  entry.backoff
+    = std::clamp(2 * entry.backoff, restart_backoff_min, restart_backoff_max);
+  events_.losses.push_back({std::move(report), entry.incarnation++});
 }
 
 std::vector<std::unique_ptr<byte_stream>>
@@ -268,6 +273,7 @@ process_group::start(placement placement) {
   request_.spec.placement = std::move(placement);
   for (uint32_t i = 0; i < size(); ++i)
     members_[i].monitor ? launch(i) : lose({i, "has not joined yet"});
+  // Loading has no time limit here, so tell the user which process is slow.
   std::vector<std::unique_ptr<byte_stream>> result(size());
   auto note_delay = first_loading_note;
   for (size_t i = 0; i < size(); ++i)
@@ -278,12 +284,13 @@ process_group::start(placement placement) {
         note_delay *= 2;
       }
       wait(100ms);
-      for (auto& x : std::exchange(events_.arrivals, {}))
-        result[x.process] = std::move(x.stream);
+      for (auto& arrived : std::exchange(events_.arrivals, {}))
+        result[arrived.process] = std::move(arrived.stream);
       if (!is_elastic_ && !events_.losses.empty()) {
-        const auto& x = events_.losses.front().message;
-        throw error(fmt::format("{} {}", name_of(x.process), x.text),
-                    exit_code::lost);
+        const auto& first_loss = events_.losses.front().message;
+        throw error(
+          fmt::format("{} {}", name_of(first_loss.process), first_loss.text),
+          exit_code::lost);
       }
     }
   return result;
@@ -294,11 +301,11 @@ process_group::events process_group::poll(std::chrono::milliseconds timeout,
   // A loss must be reported before the next incarnation starts.
   if (may_restart && is_elastic_ && events_.losses.empty())
     for (size_t i = 0; i < size(); ++i) {
-      const auto& x = members_[i];
-      if (x.is_running || !x.monitor || x.is_stopping
-          || clock::now() < x.restart_time)
+      const auto& entry = members_[i];
+      if (entry.is_running || !entry.monitor || entry.is_stopping
+          || clock::now() < entry.restart_time)
         continue;
-      auto verb = x.was_launched ? "restarting" : "starting";
+      auto verb = entry.was_launched ? "restarting" : "starting";
       print_diagnostic("note: {} {}\n", verb, name_of(i));
       launch(i);
       events_.restarts.push_back(static_cast<uint32_t>(i));
@@ -308,16 +315,16 @@ process_group::events process_group::poll(std::chrono::milliseconds timeout,
 }
 
 void process_group::stop(size_t process, stop_request request, bool leave) {
-  auto& x = members_[process];
+  auto& entry = members_[process];
   // All local processes share the monitor of the first.
-  if (!x.monitor || std::exchange(x.is_stopping, true)
-      || (x.is_local && process > 0))
+  if (!entry.monitor || std::exchange(entry.is_stopping, true)
+      || (entry.is_local && process > 0))
     return;
-  request.recording = x.was_launched ? part_paths_.run : "";
+  request.recording = entry.was_launched ? part_paths_.run : "";
   request.process = static_cast<uint32_t>(process);
-  if (x.is_loading)
+  if (entry.is_loading)
     request.starting.push_back(request.process);
-  caf::anon_send(x.monitor, std::move(request), release_request{leave});
+  caf::anon_send(entry.monitor, std::move(request), release_request{leave});
 }
 
 void process_group::dismiss(size_t process) {
@@ -326,7 +333,8 @@ void process_group::dismiss(size_t process) {
 
 void process_group::finish(exit_code outcome, std::chrono::milliseconds grace,
                            const std::vector<uint32_t>& starting) {
-  // A host that reconnects meanwhile gets another monitor.
+  // Wait only for the current monitors. A host that reconnects meanwhile gets a
+  // new monitor, which has not been told to stop.
   auto awaited = members_;
   for (size_t i = 0; i < size(); ++i)
     stop(i,
@@ -350,17 +358,19 @@ std::vector<launch_spec> process_group::unlaunched() const {
   return result;
 }
 
+/// Warns of events that the recording will lack, and deletes the earlier parts
+/// that the final part contains.
 void process_group::check_parts(size_t process) const {
-  const auto& x = members_[process];
+  const auto& entry = members_[process];
   auto print = [&](const std::string& text) {
     print_diagnostic("warning: {}: {}\n", name_of(process), text);
   };
   auto part_file = part_paths_.file(process);
   if (!exists(part_file))
-    print(
-      "cannot collect its recording part: "
-      + (x.close_reason.empty() ? "the host offered none" : x.close_reason));
-  for (const auto& earlier : x.earlier_parts)
+    print("cannot collect its recording part: "
+          + (entry.close_reason.empty() ? "the host offered none"
+                                        : entry.close_reason));
+  for (const auto& earlier : entry.earlier_parts)
     if (continues_part(part_file, earlier))
       remove_part(earlier);
     else

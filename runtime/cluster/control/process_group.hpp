@@ -62,7 +62,8 @@ public:
     std::vector<uint32_t> restarts;
     /// The streams to restarted processes.
     std::vector<arrival> arrivals;
-    /// Once per incarnation, which is then excluded even if it resumes.
+    /// One entry per lost incarnation. That incarnation stays excluded from the
+    /// run even if it turns out to be alive.
     std::vector<loss> losses;
     /// Processes whose host asked to leave.
     std::vector<uint32_t> leaving;
@@ -70,7 +71,8 @@ public:
   };
 
   /// @throws input_error if `membership.failure_timeout` is too short
-  process_group(const run_plan& plan, const run_settings& run, settings all);
+  process_group(const run_plan& plan, const run_settings& run,
+                settings group_settings);
 
   /// Kills the local processes and disconnects the hosts.
   ~process_group();
@@ -164,7 +166,7 @@ private:
 
   host_monitor_config monitor_config(size_t first, size_t count);
   void launch(size_t process);
-  void lose(process_lost x);
+  void lose(process_lost report);
   void stop(size_t process, stop_request request, bool leave);
   void check_parts(size_t process) const;
 

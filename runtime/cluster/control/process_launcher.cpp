@@ -22,6 +22,8 @@ failure_detector make_failure_detector(caf::timespan timeout) {
 }
 
 unique_fd process_launcher::connect(const launch_spec& spec, uint32_t peer) {
+  // At the start of a run, the lower index of each pair is launched first and
+  // creates the sockets. The other end is kept until its process is launched.
   if (spec.incarnation == 0 && peer < spec.process)
     return std::move(reserved_[{spec.process, peer}]);
   auto pair = make_socket_pair(SOCK_STREAM, socket_purpose);
@@ -29,6 +31,7 @@ unique_fd process_launcher::connect(const launch_spec& spec, uint32_t peer) {
     reserved_[{peer, spec.process}] = std::move(pair.remote);
     return std::move(pair.local);
   }
+  // After a restart the peer is already running, so send it its end.
   auto i = launched_.find(peer);
   auto sent
     = i != launched_.end()
@@ -40,6 +43,7 @@ child_process
 process_launcher::start(const launch_request& request,
                         const std::filesystem::path& scenario_file) {
   auto detector = make_failure_detector(request.failure_timeout);
+  // Prefer the fork server, which is faster. Once it fails, use exec instead.
   if (settings_.forkserver)
     try {
       return settings_.forkserver->start(scenario_file, request.threads,
@@ -90,25 +94,25 @@ void process_launcher::kill(uint32_t process) {
 }
 
 void process_launcher::kill_all(std::chrono::milliseconds grace) {
-  for (auto& [process, x] : launched_)
-    x.child.finish(grace);
+  for (auto& [process, entry] : launched_)
+    entry.child.finish(grace);
 }
 
 std::vector<process_exited> process_launcher::take_exited() {
   std::vector<process_exited> result;
-  for (auto& [process, x] : launched_) {
-    auto reason = x.child.loss();
+  for (auto& [process, entry] : launched_) {
+    auto reason = entry.child.loss();
     if (!reason)
       continue;
-    if (auto text = text_of_file(x.exit_reason); !text.empty())
+    if (auto text = text_of_file(entry.exit_reason); !text.empty())
       *reason += ": " + text;
     std::error_code ignored;
-    remove(x.exit_reason, ignored);
-    result.push_back({process, x.incarnation, x.child.pid(), *reason,
-                      x.child.failed(), x.child.silent_for()});
+    remove(entry.exit_reason, ignored);
+    result.push_back({process, entry.incarnation, entry.child.pid(), *reason,
+                      entry.child.failed(), entry.child.silent_for()});
   }
-  for (const auto& x : result)
-    launched_.erase(x.process);
+  for (const auto& exited : result)
+    launched_.erase(exited.process);
   return result;
 }
 

@@ -27,8 +27,8 @@ constexpr uint64_t transfer_bytes_max = uint64_t{128} << 30;
 /// Far above the delays of any `link_model`, and far from an overflow.
 constexpr std::chrono::hours transfer_delay_max{24 * 365};
 
-bool is_valid_delay(std::chrono::nanoseconds x) {
-  return x.count() >= 0 && x <= transfer_delay_max;
+bool is_valid_delay(std::chrono::nanoseconds delay) {
+  return delay.count() >= 0 && delay <= transfer_delay_max;
 }
 
 struct network_client_state {
@@ -78,21 +78,21 @@ caf::behavior network_client(caf::stateful_actor<network_client_state>* self,
   self->state.config = std::move(config);
   return {
     [self](transfer& x) { self->state.hold(std::move(x)); },
-    [self](const transfer_due& x) {
-      self->state.release(x.ticket, self->context());
+    [self](const transfer_due& due) {
+      self->state.release(due.ticket, self->context());
     },
   };
 }
 
 caf::behavior network_server(network_server_config config) {
   return {
-    [config = std::move(config)](const remote_transfer& x) {
+    [config = std::move(config)](const remote_transfer& message) {
       const auto& client
-        = config.clients[config.placement.process_of(x.request.from)];
+        = config.clients[config.placement.process_of(message.request.from)];
       caf::anon_send(config.injector,
-                     transfer{x.request, client,
-                              caf::make_message(transfer_due{x.ticket}),
-                              x.outcome});
+                     transfer{message.request, client,
+                              caf::make_message(transfer_due{message.ticket}),
+                              message.outcome});
     },
   };
 }

@@ -54,8 +54,8 @@ private:
   struct completion {
     std::optional<boost::system::error_code>& outcome;
 
-    void operator()(const boost::system::error_code& x, size_t = 0) const {
-      outcome = x;
+    void operator()(const boost::system::error_code& status, size_t = 0) const {
+      outcome = status;
     }
   };
 

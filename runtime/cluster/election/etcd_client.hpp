@@ -25,6 +25,7 @@ public:
     : error(message, exit_code::lost) {}
 };
 
+/// The connection to etcd that the election of a head uses (`--rendezvous`).
 /// Calls the etcd v3 API through its JSON gateway, with one connection per
 /// request. Thread-safe.
 class etcd_client {

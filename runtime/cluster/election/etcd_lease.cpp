@@ -47,6 +47,7 @@ void etcd_lease::keep_alive(const std::stop_token& stop) {
 }
 
 void etcd_lease::renew() {
+  // Count from before the request, so that the local deadline precedes etcd's.
   auto sent = clock::now();
   auto reply = client_.call("lease/keepalive", {{"ID", std::to_string(id_)}});
   if (etcd_integer(reply.at("result"), "TTL") <= 0) {

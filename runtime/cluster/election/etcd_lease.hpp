@@ -10,7 +10,8 @@
 namespace caps {
 
 /// An etcd lease that a thread keeps alive. etcd deletes the keys attached to
-/// the lease when it expires or is revoked.
+/// the lease when it expires or is revoked, which removes a dead head candidate
+/// from the `leader_election`.
 class etcd_lease {
 public:
   /// @param client must outlive the lease

@@ -35,14 +35,15 @@ std::pair<std::string, std::string> cut_at(const std::string& text,
 std::vector<std::string> split_at(const std::string& text, char separator) {
   std::vector<std::string> result;
   std::istringstream in{text};
-  for (std::string x; std::getline(in, x, separator);)
-    result.push_back(x);
+  for (std::string item; std::getline(in, item, separator);)
+    result.push_back(item);
   return result;
 }
 
 bool is_run_name(const std::string& text) {
-  return !text.empty() && std::ranges::all_of(text, [](unsigned char x) {
-    return std::isalnum(x) != 0 || x == '.' || x == '-' || x == '_';
+  return !text.empty() && std::ranges::all_of(text, [](unsigned char letter) {
+    return std::isalnum(letter) != 0 || letter == '.' || letter == '-'
+           || letter == '_';
   });
 }
 
@@ -85,11 +86,11 @@ etcd_url parse_etcd_url(const std::string& text) {
                            text));
   etcd_url result;
   result.run = run;
-  for (const auto& x : split_at(members, ','))
+  for (const auto& member : split_at(members, ','))
     result.members.push_back(
-      parse_endpoint(x, "--rendezvous", etcd_client_port));
-  for (const auto& x : split_at(query, '&'))
-    set_parameter(result, x);
+      parse_endpoint(member, "--rendezvous", etcd_client_port));
+  for (const auto& parameter : split_at(query, '&'))
+    set_parameter(result, parameter);
   if (result.cert.empty() != result.key.empty()
       || (!result.cert.empty() && result.cacert.empty()))
     reject_url("a client certificate requires cacert, cert and key");

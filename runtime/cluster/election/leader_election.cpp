@@ -71,6 +71,7 @@ std::string leader_election::committed() const {
 // leads, and a canceled call deletes the key, possibly after a retry has won.
 bool leader_election::campaign() {
   elected_ = false;
+  // An expired lease takes the candidate's key with it, so queue up again.
   if (!lease_ || !lease_->valid()) {
     term_ = 0;
     lease_.emplace(client_, ttl_);
@@ -98,8 +99,9 @@ bool leader_election::commit(const std::string& value) const {
   json write{
     {"request_put", {{"key", committed_key_}, {"value", etcd_encode(value)}}}};
   for (auto holds_key = elected_; holds_key;) {
-    // The second condition keeps a request that timed out from overwriting a
-    // later commit. It also fails after such a request took effect.
+    // Write only if this candidate's key still exists, and the value has not
+    // changed since it was read. The second condition keeps a request that
+    // timed out from overwriting a later commit. If only it fails, retry.
     auto last
       = first_pair_of(client_.call("kv/range", {{"key", committed_key_}}));
     auto reply = client_.call(

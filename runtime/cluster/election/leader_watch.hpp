@@ -21,9 +21,9 @@ struct election_status {
   std::optional<exit_code> outcome{};
 };
 
-/// Follows an election from a thread, so that readers never wait for etcd.
-/// While etcd is unavailable, it keeps its last status and warns on standard
-/// error.
+/// Tells a joined host which head to connect to under `--rendezvous`. A thread
+/// polls the election, so that readers never wait for etcd. While etcd is
+/// unavailable, the last status stays, and a warning goes to standard error.
 class leader_watch {
 public:
   /// @throws input_error if a certificate or key cannot be loaded

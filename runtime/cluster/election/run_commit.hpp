@@ -8,7 +8,8 @@
 
 namespace caps {
 
-/// The value that the leader of a run commits to etcd.
+/// The state of a run that its elected head stores in etcd. It tells the next
+/// head where to resume from, and the hosts whether the run has finished.
 struct run_commit {
   /// The term whose output directory holds the run; 0 before the first commit.
   int64_t term = 0;

@@ -28,10 +28,11 @@ std::string system_name() {
 
 /// Returns the default identity directory.
 fs::path default_identity() {
-  if (auto x = std::getenv("XDG_CONFIG_HOME"); x != nullptr && *x != '\0')
-    return fs::path{x} / "caps" / "identity";
-  if (auto x = std::getenv("HOME"); x != nullptr && *x != '\0')
-    return fs::path{x} / ".config" / "caps" / "identity";
+  if (auto config = std::getenv("XDG_CONFIG_HOME");
+      config != nullptr && *config != '\0')
+    return fs::path{config} / "caps" / "identity";
+  if (auto home = std::getenv("HOME"); home != nullptr && *home != '\0')
+    return fs::path{home} / ".config" / "caps" / "identity";
   throw input_error(
     "--identity is required: neither XDG_CONFIG_HOME nor HOME is set");
 }
@@ -63,6 +64,8 @@ exit_code serve_head(const join_options& options,
   settings.identity = identity_or_default(options.identity);
   settings.threads = options.thread_count();
   std::optional<leader_watch> election;
+  // Collect this host's credentials, which no run may read even if they lie in
+  // an allowed directory.
   std::vector secrets{settings.identity};
   if (options.token_file != "-")
     secrets.push_back(options.token_file);
@@ -79,6 +82,7 @@ exit_code serve_head(const join_options& options,
   }
   if (!options.trust)
     settings.policy = make_host_policy(options.permissions, secrets);
+  // Enrolling needs a head, so wait for the election if there is one.
   if (!options.token_file.empty()) {
     auto token = read_host_token(options.token_file);
     if (election) {
@@ -98,10 +102,10 @@ nlohmann::json request_from_head(const std::string& head,
                                  const nlohmann::json& request) {
   constexpr auto timeout = std::chrono::seconds{10};
   tls_context tls{load_identity(identity_or_default(identity))};
-  auto place = dial(parse_endpoint(head, "head", head_port), tls,
-                    {"", cluster_role::head}, request,
-                    std::chrono::steady_clock::now() + timeout);
-  return std::move(place.reply);
+  auto connection = dial(parse_endpoint(head, "head", head_port), tls,
+                         {"", cluster_role::head}, request,
+                         std::chrono::steady_clock::now() + timeout);
+  return std::move(connection.reply);
 }
 
 } // namespace

@@ -38,17 +38,18 @@ std::string reachable_name(const std::string& address) {
 
 std::set<node_id> servers_of(const run_plan& plan) {
   std::set<node_id> result;
-  for (const auto& x : plan.training.servers)
-    result.insert(x.server);
+  for (const auto& entry : plan.training.servers)
+    result.insert(entry.server);
   return result;
 }
 
 std::vector<std::string> process_names(const std::vector<host_entry>& all) {
   std::vector<std::string> result;
-  for (const auto& x : all)
-    result.push_back(x.is_unlisted    ? fmt::format("process {}", result.size())
-                     : x.name.empty() ? "the node process on the head"
-                                      : "host " + x.name);
+  for (const auto& entry : all)
+    result.push_back(entry.is_unlisted
+                       ? fmt::format("process {}", result.size())
+                     : entry.name.empty() ? "the node process on the head"
+                                          : "host " + entry.name);
   return result;
 }
 
@@ -59,13 +60,14 @@ public:
 
   /// Agents started with `--once` exit on their own.
   ~ssh_agents() {
-    for (auto& x : commands_)
-      x.wait(ssh_exit_timeout);
+    for (auto& command : commands_)
+      command.wait(ssh_exit_timeout);
   }
 
   void start() {
     for (const auto& host : hosts_.hosts) {
-      // Other users could read the token in a command line.
+      // Pass the token on standard input, since other users can read a command
+      // line.
       subprocess_options options;
       options.input
         = create_host_token(hosts_.identity, host.name).text() + "\n";
@@ -76,13 +78,13 @@ public:
   /// @throws error if the command of a missing host has exited
   void check(const std::vector<std::string>& missing) {
     for (size_t i = 0; i < commands_.size(); ++i) {
-      const auto& x = hosts_.hosts[i];
-      if (commands_[i].ended() && std::ranges::count(missing, x.name) > 0)
+      const auto& entry = hosts_.hosts[i];
+      if (commands_[i].ended() && std::ranges::count(missing, entry.name) > 0)
         throw error(
           fmt::format(
             "host {} did not join: its launch command exited ({} {} ...)",
-            x.name, fmt::join(hosts_.ssh, " "),
-            x.address.empty() ? x.name : x.address),
+            entry.name, fmt::join(hosts_.ssh, " "),
+            entry.address.empty() ? entry.name : entry.address),
           exit_code::lost);
     }
   }
@@ -130,6 +132,8 @@ public:
       ssh_.start();
     if (hosts_.term.announce)
       hosts_.term.announce({reachable_name(hosts_.listen.host), head_port_});
+    // Start at once if all hosts are connected. If only optional hosts are
+    // absent, give them `last_call` to arrive.
     auto deadline = clock::now() + hosts_.join_timeout;
     for (;; group_.wait(50ms)) {
       auto missing = missing_hosts();
@@ -173,6 +177,8 @@ private:
   /// Describes the hosts without which the run cannot start; empty if none.
   std::string missing_hosts() {
     auto where = place();
+    // Without `min_hosts`, every listed host is required. The host of a
+    // parameter server always is.
     std::vector<bool> is_needed(all_.size());
     for (size_t i = 0; i < all_.size(); ++i)
       is_needed[i] = !hosts_.min_hosts && !all_[i].is_unlisted;
@@ -241,11 +247,13 @@ run_end run_on_hosts(const run_plan& plan, const run_settings& settings,
                      const std::function<nlohmann::json()>& status,
                      const std::function<void(launch_spec)>& on_unused) {
   ensure_head_threads(settings);
-  cluster_launcher all{plan, settings, hosts, scenario_file, memory, status};
+  cluster_launcher launcher{plan,          settings, hosts,
+                            scenario_file, memory,   status};
   if (settings.setup != nullptr)
     settings.setup->begin("waiting for the hosts");
-  auto end = run_head(plan, settings, services, all.group(), all.gather());
-  std::ranges::for_each(all.group().unlaunched(), on_unused);
+  auto end
+    = run_head(plan, settings, services, launcher.group(), launcher.gather());
+  std::ranges::for_each(launcher.group().unlaunched(), on_unused);
   return end;
 }
 

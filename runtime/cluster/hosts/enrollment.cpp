@@ -60,6 +60,7 @@ void enroll_this_host(const host_service_settings& settings,
   auto enrolled = prepare_identity_folder(folder, token.authority_fingerprint);
   if (enrolled && keep_identity)
     return;
+  // The private key stays on this host. The head signs only its public half.
   auto key = make_key();
   std::optional<enrollment> issued;
   try {

@@ -7,6 +7,9 @@
 
 namespace caps {
 
+// Enrollment gives a new host its certificate, in exchange for a token from
+// `caps_runtime cluster add`.
+
 /// Reads an enrollment token from a file, or from standard input for "-".
 /// @throws input_error if it is unreadable or malformed
 host_token read_host_token(const std::filesystem::path& file);

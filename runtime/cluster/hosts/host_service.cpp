@@ -36,7 +36,8 @@ using clock = std::chrono::steady_clock;
 namespace fs = std::filesystem;
 
 constexpr auto head_dial_timeout = 10s;
-/// For an elected head that was lost: waiting for it delays joining the next.
+/// The shorter timeout for dialing an elected head again. That head may be
+/// dead, and waiting for it delays joining its successor.
 constexpr auto head_redial_timeout = 2s;
 constexpr auto dial_interval = 1s;
 constexpr auto session_poll_interval = 100ms;
@@ -64,7 +65,8 @@ struct session_outcome {
   exit_code code = exit_code::lost;
 };
 
-/// This host's files and log in one session with a head.
+/// The agent's delegate on a joined host, for one session with a head. It
+/// applies the host's policy, manages its files and writes its log.
 class host_session final : public agent_delegate {
 public:
   host_session(host_service_settings& settings, const identity& identity,
@@ -75,6 +77,7 @@ public:
     outcome_.had_run = outcome_.lost_run = true;
     auto text = admit_scenario(settings_.policy, request.scenario,
                                request.file_digests);
+    // Replace the paths and the policy that the head sent by this host's own.
     auto& spec = request.spec;
     auto& network = spec.network.value();
     network.identity = fs::absolute(settings_.identity);
@@ -92,8 +95,8 @@ public:
     return file;
   }
 
-  void on_process_exited(const process_exited& x) override {
-    log("node process " + x.reason);
+  void on_process_exited(const process_exited& exited) override {
+    log("node process " + exited.reason);
   }
 
   /// Saves the head's list where this host's processes check their peers.
@@ -104,13 +107,15 @@ public:
     });
   }
 
-  fs::path find_part(const stop_request& x) override {
+  fs::path find_part(const stop_request& request) override {
     outcome_.lost_run = false;
-    outcome_.code = static_cast<exit_code>(x.outcome);
+    outcome_.code = static_cast<exit_code>(request.outcome);
     if (outcome_.code != exit_code::success)
-      log(fmt::format(
-        "the run ended with exit code {}; the head has the reason", x.outcome));
-    warn_on_error("", [&] { part_file_ = part_path(x.recording, x.process); });
+      log(
+        fmt::format("the run ended with exit code {}; the head has the reason",
+                    request.outcome));
+    warn_on_error(
+      "", [&] { part_file_ = part_path(request.recording, request.process); });
     return close_part() ? part_file_ : "";
   }
 
@@ -189,10 +194,12 @@ private:
   std::string head_loss_;
 };
 
-bool interrupted(const host_service_settings& x) {
-  return x.interrupted != nullptr && *x.interrupted;
+bool interrupted(const host_service_settings& settings) {
+  return settings.interrupted != nullptr && *settings.interrupted;
 }
 
+/// The main loop of `caps_runtime join`: dials the head, runs an agent until
+/// the session ends, and dials again.
 class host_service {
 public:
   explicit host_service(const host_service_settings& settings)
@@ -243,6 +250,7 @@ public:
                       own_.subject.name, settings_.head.text(),
                       to_text(connect_timeout)),
           exit_code::lost);
+      // After a lost session, redial at once: the run may be waiting for us.
       if (!outcome.lost_run)
         std::this_thread::sleep_for(dial_interval);
     }
@@ -281,11 +289,11 @@ private:
       if (term_ == joined_term_)
         timeout = head_redial_timeout;
     }
-    auto place = dial(settings_.head, tls, {"", cluster_role::head}, request,
-                      clock::now() + timeout);
+    auto connection = dial(settings_.head, tls, {"", cluster_role::head},
+                           request, clock::now() + timeout);
     print_diagnostic("host {}: joined {} at {}\n", own_.subject.name,
-                     place.subject.name, settings_.head.text());
-    return place;
+                     connection.subject.name, settings_.head.text());
+    return connection;
   }
 
   /// Runs an agent until the head disconnects.

@@ -15,31 +15,35 @@ namespace caps {
 
 namespace {
 
-[[noreturn]] void fail_at(const toml::node& x, const std::string& description) {
+[[noreturn]] void fail_at(const toml::node& value,
+                          const std::string& description) {
   throw input_error(
-    fmt::format("{}: {}", location_of(x.source()), description));
+    fmt::format("{}: {}", location_of(value.source()), description));
 }
 
-std::string text_of(const toml::node& x, const char* key) {
-  if (auto text = x.value_exact<std::string>())
+std::string text_of(const toml::node& value, const char* key) {
+  if (auto text = value.value_exact<std::string>())
     return *text;
-  fail_at(x, fmt::format("{}: expected a string, found {}", key, found(x)));
+  fail_at(value,
+          fmt::format("{}: expected a string, found {}", key, found(value)));
 }
 
-int64_t number_of(const toml::node& x, const char* key, int64_t least,
+int64_t number_of(const toml::node& value, const char* key, int64_t least,
                   int64_t most) {
-  auto result = x.value_exact<int64_t>();
+  auto result = value.value_exact<int64_t>();
   if (!result || *result < least || *result > most)
-    fail_at(x, fmt::format("{}: expected an integer from {} to {}, found {}",
-                           key, least, most, found(x)));
+    fail_at(value,
+            fmt::format("{}: expected an integer from {} to {}, found {}", key,
+                        least, most, found(value)));
   return *result;
 }
 
-void read_nodes(const toml::node& x, host_entry& result) {
+void read_nodes(const toml::node& value, host_entry& result) {
   constexpr int64_t nodes_max = 1'000'000;
-  auto list = x.as_array();
+  auto list = value.as_array();
   if (list == nullptr) {
-    result.count = static_cast<node_id>(number_of(x, "nodes", 0, nodes_max));
+    result.count
+      = static_cast<node_id>(number_of(value, "nodes", 0, nodes_max));
     return;
   }
   for (const auto& id : *list)
@@ -51,7 +55,7 @@ void read_nodes(const toml::node& x, host_entry& result) {
 /// Reads the keys of a TOML table and rejects unknown keys.
 class known_keys {
 public:
-  explicit known_keys(const toml::table& x) : table_(x) {}
+  explicit known_keys(const toml::table& source) : table_(source) {}
 
   const toml::node* take(const char* key) {
     known_keys_.insert(key);
@@ -71,13 +75,13 @@ private:
   std::set<std::string> known_keys_;
 };
 
-host_entry read_host(const toml::table& x) {
-  known_keys in{x};
+host_entry read_host(const toml::table& host_table) {
+  known_keys in{host_table};
   host_entry result;
-  result.place = location_of(x.source());
+  result.place = location_of(host_table.source());
   auto name = in.take("name");
   if (name == nullptr)
-    fail_at(x, "[[host]] requires a name");
+    fail_at(host_table, "[[host]] requires a name");
   result.name = text_of(*name, "name");
   try {
     check_host_name(result.name);
@@ -97,23 +101,24 @@ host_entry read_host(const toml::table& x) {
   return result;
 }
 
-std::vector<std::string> words_of(const toml::node& x, const char* key) {
-  auto list = x.as_array();
+std::vector<std::string> words_of(const toml::node& value, const char* key) {
+  auto list = value.as_array();
   std::vector<std::string> result;
   if (list != nullptr)
     for (const auto& word : *list)
       result.push_back(text_of(word, key));
   if (result.empty())
-    fail_at(x, fmt::format("{}: expected a nonempty array of strings", key));
+    fail_at(value,
+            fmt::format("{}: expected a nonempty array of strings", key));
   return result;
 }
 
-void read_ssh(const toml::node& x, hosts_file& result) {
-  auto table = x.as_table();
+void read_ssh(const toml::node& value, hosts_file& result) {
+  auto table = value.as_table();
   if (table == nullptr)
-    fail_at(x, "ssh: expected a table");
+    fail_at(value, "ssh: expected a table");
   if (result.launch != hosts_file::launch_kind::ssh)
-    fail_at(x, "ssh: requires launch = \"ssh\"");
+    fail_at(value, "ssh: requires launch = \"ssh\"");
   known_keys in{*table};
   if (auto command = in.take("command"))
     result.ssh = words_of(*command, "command");
@@ -124,10 +129,10 @@ void read_ssh(const toml::node& x, hosts_file& result) {
   in.finish();
 }
 
-void read_hosts(const toml::node& x, hosts_file& result) {
-  auto list = x.as_array();
+void read_hosts(const toml::node& value, hosts_file& result) {
+  auto list = value.as_array();
   if (list == nullptr || !list->is_homogeneous<toml::table>())
-    fail_at(x, "host: expected [[host]] tables");
+    fail_at(value, "host: expected [[host]] tables");
   std::set<std::string> names;
   for (const auto& host : *list) {
     result.hosts.push_back(read_host(*host.as_table()));
@@ -137,23 +142,26 @@ void read_hosts(const toml::node& x, hosts_file& result) {
   }
 }
 
+/// Reads `max_hosts` and `min_hosts`. If no host is listed, `min_hosts`
+/// defaults to `max_hosts`.
 void read_host_counts(known_keys& keys, hosts_file& result) {
   constexpr int64_t hosts_max = 100'000;
   auto listed = static_cast<int64_t>(result.hosts.size());
   auto most = listed;
-  if (auto x = keys.take("max_hosts")) {
-    most = number_of(*x, "max_hosts", std::max<int64_t>(1, listed), hosts_max);
+  if (auto value = keys.take("max_hosts")) {
+    most
+      = number_of(*value, "max_hosts", std::max<int64_t>(1, listed), hosts_max);
     result.unlisted = static_cast<size_t>(most - listed);
     if (listed == 0)
       result.min_hosts = result.unlisted;
     else if (most > listed)
-      result.late_hosts_key = location_of(x->source()) + ": max_hosts";
+      result.late_hosts_key = location_of(value->source()) + ": max_hosts";
   }
-  if (auto x = keys.take("min_hosts"); x != nullptr && most > 0) {
-    auto least = number_of(*x, "min_hosts", 1, most);
+  if (auto value = keys.take("min_hosts"); value != nullptr && most > 0) {
+    auto least = number_of(*value, "min_hosts", 1, most);
     result.min_hosts = static_cast<size_t>(least);
     result.late_hosts_key
-      = least < most ? location_of(x->source()) + ": min_hosts" : "";
+      = least < most ? location_of(value->source()) + ": min_hosts" : "";
   }
 }
 
@@ -176,8 +184,8 @@ pinned_nodes(const std::vector<host_entry>& hosts, node_id nodes) {
   return result;
 }
 
-bool has_gpu(const host_entry& x) {
-  return x.gpus.value_or(0) > 0;
+bool has_gpu(const host_entry& entry) {
+  return entry.gpus.value_or(0) > 0;
 }
 
 /// Returns how many of the unassigned nodes each host gets.
@@ -242,9 +250,9 @@ void move_servers_off_late_hosts(const std::vector<host_entry>& hosts,
                   host_of_node[static_cast<size_t>(server)]);
 }
 
-std::string description_of(const host_entry& x) {
-  return x.name.empty() ? "the head; set nodes = 0 to place none there"
-                        : "host " + x.name;
+std::string description_of(const host_entry& entry) {
+  return entry.name.empty() ? "the head; set nodes = 0 to place none there"
+                            : "host " + entry.name;
 }
 
 } // namespace
@@ -253,44 +261,46 @@ hosts_file read_hosts_file(const std::filesystem::path& file) {
   auto content = parse_toml(read_toml_text(file, "hosts"), file.string());
   hosts_file result;
   known_keys keys{content};
-  if (auto x = keys.take("listen")) {
-    result.listen = parse_endpoint(
-      text_of(*x, "listen"), location_of(x->source()) + ": listen", head_port);
+  if (auto value = keys.take("listen")) {
+    result.listen
+      = parse_endpoint(text_of(*value, "listen"),
+                       location_of(value->source()) + ": listen", head_port);
   } else {
     throw input_error(file.string()
                       + ": listen is missing; set it to an address of this "
                         "host that the other hosts can reach");
   }
   result.identity = file.parent_path() / "cluster";
-  if (auto x = keys.take("identity"))
-    result.identity = file.parent_path() / text_of(*x, "identity");
-  if (auto x = keys.take("join_timeout")) {
-    auto text = text_of(*x, "join_timeout");
+  if (auto value = keys.take("identity"))
+    result.identity = file.parent_path() / text_of(*value, "identity");
+  if (auto value = keys.take("join_timeout")) {
+    auto text = text_of(*value, "join_timeout");
     try {
       result.join_timeout = parse_duration(text);
     } catch (const input_error& e) {
-      fail_at(*x, e.what());
+      fail_at(*value, e.what());
     }
   }
   result.head->place = file.string();
-  if (auto x = keys.take("nodes"))
-    read_nodes(*x, *result.head);
-  if (auto x = keys.take("threads"))
+  if (auto value = keys.take("nodes"))
+    read_nodes(*value, *result.head);
+  if (auto value = keys.take("threads"))
     result.head->threads
-      = static_cast<size_t>(number_of(*x, "threads", 1, 1024));
-  if (auto x = keys.take("gpus"))
-    result.head->gpus = static_cast<size_t>(number_of(*x, "gpus", 0, 1024));
+      = static_cast<size_t>(number_of(*value, "threads", 1, 1024));
+  if (auto value = keys.take("gpus"))
+    result.head->gpus = static_cast<size_t>(number_of(*value, "gpus", 0, 1024));
   if (result.head->count == 0)
     result.head.reset();
-  if (auto x = keys.take("launch")) {
-    if (text_of(*x, "launch") != "ssh")
-      fail_at(*x, fmt::format("launch: expected \"ssh\", found {}", found(*x)));
+  if (auto value = keys.take("launch")) {
+    if (text_of(*value, "launch") != "ssh")
+      fail_at(*value,
+              fmt::format("launch: expected \"ssh\", found {}", found(*value)));
     result.launch = hosts_file::launch_kind::ssh;
   }
-  if (auto x = keys.take("ssh"))
-    read_ssh(*x, result);
-  if (auto x = keys.take("host"))
-    read_hosts(*x, result);
+  if (auto value = keys.take("ssh"))
+    read_ssh(*value, result);
+  if (auto value = keys.take("host"))
+    read_hosts(*value, result);
   read_host_counts(keys, result);
   keys.finish();
   if (result.hosts.size() + result.unlisted == 0)
@@ -322,21 +332,21 @@ placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,
   std::vector<uint32_t> result;
   size_t next = 0;
   for (node_id id = 0; id < nodes; ++id) {
-    auto& x = owner[static_cast<size_t>(id)];
-    if (!x) {
+    auto& assigned = owner[static_cast<size_t>(id)];
+    if (!assigned) {
       auto wants_gpu = !servers.contains(id);
-      auto right = [&](size_t i) {
+      auto is_preferred = [&](size_t i) {
         return free_slots[i] > 0 && has_gpu(hosts[i]) == wants_gpu;
       };
-      auto any = [&](size_t i) { return free_slots[i] > 0; };
-      auto i = find_round_robin(next, hosts.size(), right);
+      auto has_room = [&](size_t i) { return free_slots[i] > 0; };
+      auto i = find_round_robin(next, hosts.size(), is_preferred);
       if (!i)
-        i = find_round_robin(next, hosts.size(), any);
-      x = static_cast<uint32_t>(*i);
+        i = find_round_robin(next, hosts.size(), has_room);
+      assigned = static_cast<uint32_t>(*i);
       --free_slots[*i];
       next = *i + 1;
     }
-    result.push_back(*x);
+    result.push_back(*assigned);
   }
   move_servers_off_late_hosts(hosts, servers, result);
   placement placement{std::move(result), hosts.size()};

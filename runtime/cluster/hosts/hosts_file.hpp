@@ -90,10 +90,16 @@ inline constexpr uint16_t head_port = 7470;
 /// @throws input_error with the source location if the file is invalid
 hosts_file read_hosts_file(const std::filesystem::path& file);
 
-/// Assigns nodes to hosts: explicit IDs first, then requested counts, then the
-/// rest evenly. If only some hosts have GPUs, they get as much of the rest as
-/// leaves each other host one node, and they get training nodes in preference
-/// to servers. A late host gets a server only if that cannot be avoided.
+/// Assigns the nodes of a run to hosts, in this order:
+///
+/// - A host that lists node IDs gets those nodes.
+/// - A host that gives a count gets that many.
+/// - The other hosts share the rest evenly. If only some of them have GPUs,
+///   each host without a GPU gets just one node.
+///
+/// Hosts with GPUs get training nodes in preference to parameter servers. A
+/// host that is absent at the start gets a server only if that cannot be
+/// avoided.
 /// @param servers IDs of the parameter servers
 /// @throws input_error if the constraints cannot be met
 placement place_nodes(const std::vector<host_entry>& hosts, node_id nodes,

@@ -32,10 +32,10 @@ rendezvous::slot_table::find_or_vacant(const std::string& host) {
     return own;
   // A host that was lost keeps its slot for as long as an unused one exists.
   slot* result = nullptr;
-  for (auto& x : slots)
-    if (x.is_unlisted && !x.is_connected
-        && (result == nullptr || (x.host.empty() && !result->host.empty())))
-      result = &x;
+  for (auto& entry : slots)
+    if (entry.is_unlisted && !entry.is_connected
+        && (result == nullptr || (entry.host.empty() && !result->host.empty())))
+      result = &entry;
   return result;
 }
 
@@ -46,8 +46,8 @@ rendezvous::rendezvous(const hosts_file& hosts, std::string run,
     processes_(std::move(run), group.size(),
                std::bind_front(&process_group::attach, &group)),
     status_(std::move(status)) {
-  for (const auto& x : hosts.all())
-    table_->slots.push_back({x.name, x.is_unlisted});
+  for (const auto& entry : hosts.all())
+    table_->slots.push_back({entry.name, entry.is_unlisted});
 }
 
 void rendezvous::mark_started(const placement& placement,
@@ -61,6 +61,8 @@ void rendezvous::mark_started(const placement& placement,
 }
 
 connection_decision rendezvous::decide(const connection_request& request) {
+  // Enrollment is the only request that needs no certificate, since its purpose
+  // is to get one.
   if (request.request.contains("enrol"))
     return enroll_host(request);
   if (!request.subject)
@@ -80,6 +82,8 @@ connection_decision rendezvous::decide(const connection_request& request) {
   return refused("unknown request");
 }
 
+/// Decides whether a host may join. The host takes its slot only in
+/// `connect_agent`, once its session exists.
 connection_decision rendezvous::admit_agent(const connection_request& request) {
   const auto& name = request.subject->name;
   auto version = request.request.value("version", std::string{});
@@ -156,12 +160,12 @@ connection_decision rendezvous::report_status() const {
   auto& hosts = result["hosts"] = nlohmann::json::array();
   std::lock_guard lock{table_->mutex};
   auto connected = table_->started ? "running" : "waiting";
-  for (const auto& x : table_->slots)
-    if (!x.host.empty() || x.is_unlisted)
+  for (const auto& entry : table_->slots)
+    if (!entry.host.empty() || entry.is_unlisted)
       hosts.push_back(
-        {{"name", x.host.empty() ? "(vacant)" : x.host},
-         {"nodes", x.nodes},
-         {"state", x.is_connected ? connected : "not connected"}});
+        {{"name", entry.host.empty() ? "(vacant)" : entry.host},
+         {"nodes", entry.nodes},
+         {"state", entry.is_connected ? connected : "not connected"}});
   return {result, {}};
 }
 

@@ -109,24 +109,24 @@ std::vector<mpi_host> read_hostfile(const std::filesystem::path& file) {
   std::istringstream lines{read_config_file(file, "hosts", "an MPI hostfile")};
   for (std::string line; std::getline(lines, line);) {
     std::istringstream words{line.substr(0, line.find('#'))};
-    mpi_host x;
-    if (!(words >> x.name))
+    mpi_host entry;
+    if (!(words >> entry.name))
       continue;
-    if (auto colon = x.name.find(':'); colon != x.name.npos) {
-      x.slots
-        = number_in(std::string_view{x.name}.substr(colon + 1)).value_or(0);
-      x.name.resize(colon);
+    if (auto colon = entry.name.find(':'); colon != entry.name.npos) {
+      entry.slots
+        = number_in(std::string_view{entry.name}.substr(colon + 1)).value_or(0);
+      entry.name.resize(colon);
     }
     constexpr std::string_view slots = "slots=";
     for (std::string word; words >> word;)
       if (word.starts_with(slots))
-        x.slots
+        entry.slots
           = number_in(std::string_view{word}.substr(slots.size())).value_or(0);
-    auto found = std::ranges::find(result, x.name, &mpi_host::name);
+    auto found = std::ranges::find(result, entry.name, &mpi_host::name);
     if (found != result.end())
-      found->slots += x.slots;
+      found->slots += entry.slots;
     else
-      result.push_back(std::move(x));
+      result.push_back(std::move(entry));
   }
   if (result.size() < 2)
     throw input_error(fmt::format(
@@ -143,15 +143,16 @@ bool same_host(std::string_view x, std::string_view y) {
 } // namespace
 
 std::optional<std::string> environment_variable(const char* name) {
-  auto x = std::getenv(name);
-  return x != nullptr && *x != '\0' ? std::optional<std::string>{x}
-                                    : std::nullopt;
+  auto value = std::getenv(name);
+  return value != nullptr && *value != '\0' ? std::optional<std::string>{value}
+                                            : std::nullopt;
 }
 
 std::vector<std::string> expand_node_list(std::string_view text) {
   std::vector<std::string> result;
   size_t begin = 0;
   int depth = 0;
+  // Split at the commas outside of brackets, and expand each name.
   for (size_t i = 0; i <= text.size(); ++i) {
     if (i < text.size()) {
       depth += (text[i] == '[') - (text[i] == ']');
@@ -222,8 +223,8 @@ job mpi_job(const std::filesystem::path& hostfile,
     own = all.begin() + static_cast<ptrdiff_t>(*rank);
   }
   job result;
-  for (const auto& x : all)
-    result.hosts.push_back(x.name);
+  for (const auto& entry : all)
+    result.hosts.push_back(entry.name);
   result.own = own->name;
   result.threads = own->slots;
   result.head = {all.front().name, head_port};
@@ -251,22 +252,23 @@ job kubernetes_job(const std::string& full_name, size_t count) {
   return result;
 }
 
-hosts_file hosts_of(const job& x, const std::filesystem::path& cluster) {
+hosts_file hosts_of(const job& scheduled,
+                    const std::filesystem::path& cluster) {
   hosts_file result;
-  result.listen = x.head;
+  result.listen = scheduled.head;
   result.identity = cluster;
-  result.head->threads = x.threads;
+  result.head->threads = scheduled.threads;
   result.head->place = "the head";
-  for (size_t i = 1; i < x.hosts.size(); ++i) {
-    check_host_name(x.hosts[i]);
+  for (size_t i = 1; i < scheduled.hosts.size(); ++i) {
+    check_host_name(scheduled.hosts[i]);
     auto& host = result.hosts.emplace_back();
-    host.name = x.hosts[i];
+    host.name = scheduled.hosts[i];
     host.place = "host " + host.name;
   }
   if (result.hosts.empty())
     throw input_error(fmt::format("{} is the only host of this job; omit the "
                                   "scheduler option to run locally",
-                                  x.own));
+                                  scheduled.own));
   return result;
 }
 

@@ -59,6 +59,6 @@ std::vector<std::string> expand_node_list(std::string_view text);
 
 /// Returns the configuration for a run on all hosts of a job.
 /// @param cluster the directory created by `cluster init`
-hosts_file hosts_of(const job& x, const std::filesystem::path& cluster);
+hosts_file hosts_of(const job& scheduled, const std::filesystem::path& cluster);
 
 } // namespace caps

@@ -7,9 +7,9 @@ namespace caps {
 namespace {
 
 /// Quotes a string as one shell word.
-std::string quoted(const std::string& x) {
+std::string quoted(const std::string& text) {
   std::string result = "'";
-  for (auto c : x)
+  for (auto c : text)
     result += c == '\'' ? std::string{"'\\''"} : std::string{c};
   return result + "'";
 }
@@ -20,14 +20,14 @@ std::vector<std::string> ssh_command(const hosts_file& hosts,
                                      const host_entry& host) {
   auto result = hosts.ssh;
   result.push_back(host.address.empty() ? host.name : host.address);
-  auto there
+  auto remote_command
     = fmt::format("{} join {} --trust --once --token-file - --keep-identity",
                   quoted(hosts.program), quoted(hosts.listen.text()));
   if (host.threads > 0)
-    there += fmt::format(" --threads {}", host.threads);
+    remote_command += fmt::format(" --threads {}", host.threads);
   if (!hosts.remote_identity.empty())
-    there += " --identity " + quoted(hosts.remote_identity);
-  result.push_back(there);
+    remote_command += " --identity " + quoted(hosts.remote_identity);
+  result.push_back(remote_command);
   return result;
 }
 

@@ -40,6 +40,7 @@ openssl_ptr<X509> blank_certificate(EVP_PKEY* key, hours lifetime) {
   std::array<unsigned char, 16> serial{};
   if (result == nullptr || RAND_bytes(serial.data(), serial.size()) != 1)
     throw_openssl("cannot create a certificate");
+  // RFC 5280 requires a positive serial number.
   serial[0] &= 0x7f;
   auto number = BN_bin2bn(serial.data(), serial.size(), nullptr);
   BN_to_ASN1_INTEGER(number, X509_get_serialNumber(result.get()));
@@ -73,8 +74,8 @@ void add_extension(X509* target, X509* issuer, int kind, const char* value) {
   X509_EXTENSION_free(extension);
 }
 
-void sign(X509* x, EVP_PKEY* key) {
-  if (X509_sign(x, key, EVP_sha256()) == 0)
+void sign(X509* certificate, EVP_PKEY* key) {
+  if (X509_sign(certificate, key, EVP_sha256()) == 0)
     throw_openssl("cannot sign a certificate");
 }
 
@@ -94,9 +95,9 @@ std::string field_of(X509* certificate, int field) {
   return result;
 }
 
-std::string content_of(BIO* x) {
+std::string content_of(BIO* buffer) {
   char* data = nullptr;
-  auto length = BIO_get_mem_data(x, &data);
+  auto length = BIO_get_mem_data(buffer, &data);
   return {data, static_cast<size_t>(length)};
 }
 
@@ -113,16 +114,16 @@ std::string written(Write write) {
   return content_of(out.get());
 }
 
-std::string time_text(const ASN1_TIME* x) {
+std::string time_text(const ASN1_TIME* moment) {
   std::tm result{};
-  ASN1_TIME_to_tm(x, &result);
+  ASN1_TIME_to_tm(moment, &result);
   return fmt::format("{:%Y-%m-%d %H:%M}", result);
 }
 
 } // namespace
 
-std::string_view to_string(cluster_role x) noexcept {
-  return x == cluster_role::head ? "head" : "host";
+std::string_view to_string(cluster_role role) noexcept {
+  return role == cluster_role::head ? "head" : "host";
 }
 
 openssl_ptr<EVP_PKEY> make_key() {
@@ -160,6 +161,7 @@ openssl_ptr<X509> issue_certificate(X509* authority, EVP_PKEY* authority_key,
                 "critical,CA:FALSE");
   add_extension(result.get(), authority, NID_key_usage,
                 "critical,digitalSignature");
+  // The same certificate serves for dialing and for accepting connections.
   add_extension(result.get(), authority, NID_ext_key_usage,
                 "serverAuth,clientAuth");
   sign(result.get(), authority_key);
@@ -187,19 +189,21 @@ std::string fingerprint_of(X509* certificate) {
   return hexadecimal(std::span{bytes}.first(length));
 }
 
-std::time_t issue_time_of(X509* x) {
+std::time_t issue_time_of(X509* certificate) {
   std::tm not_before{};
-  ASN1_TIME_to_tm(X509_get0_notBefore(x), &not_before);
+  ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &not_before);
   return ::timegm(&not_before) + seconds{clock_tolerance}.count();
 }
 
-std::string validity_of(X509* x) {
-  return fmt::format("{} to {} UTC", time_text(X509_get0_notBefore(x)),
-                     time_text(X509_get0_notAfter(x)));
+std::string validity_of(X509* certificate) {
+  return fmt::format("{} to {} UTC",
+                     time_text(X509_get0_notBefore(certificate)),
+                     time_text(X509_get0_notAfter(certificate)));
 }
 
-std::string to_pem(X509* x) {
-  return written([&](BIO* out) { return PEM_write_bio_X509(out, x); });
+std::string to_pem(X509* certificate) {
+  return written(
+    [&](BIO* out) { return PEM_write_bio_X509(out, certificate); });
 }
 
 std::string to_pem(EVP_PKEY* key) {

@@ -18,7 +18,7 @@ enum class cluster_role {
   host,
 };
 
-std::string_view to_string(cluster_role x) noexcept;
+std::string_view to_string(cluster_role role) noexcept;
 
 /// The subject of a certificate.
 struct certificate_subject {
@@ -48,14 +48,14 @@ certificate_subject subject_of(X509* certificate);
 std::string fingerprint_of(X509* certificate);
 
 /// Returns the Unix time at which `issue_certificate` created a certificate.
-std::time_t issue_time_of(X509* x);
+std::time_t issue_time_of(X509* certificate);
 
 /// Formats the validity period in UTC: "2026-01-01 10:00 to ...".
-std::string validity_of(X509* x);
+std::string validity_of(X509* certificate);
 
 // -- PEM ----------------------------------------------------------------------
 
-std::string to_pem(X509* x);
+std::string to_pem(X509* certificate);
 std::string to_pem(EVP_PKEY* private_key);
 std::string public_to_pem(EVP_PKEY* key);
 

@@ -91,11 +91,11 @@ void check_secret(const fs::path& file) {
 
 /// @throws input_error unless the certificate is currently valid and matches
 ///   the key
-void check_certificate(const identity& x, const std::string& location) {
+void check_certificate(const identity& own, const std::string& location) {
   auto store = X509_STORE_new();
-  X509_STORE_add_cert(store, x.authority.get());
+  X509_STORE_add_cert(store, own.authority.get());
   auto context = X509_STORE_CTX_new();
-  X509_STORE_CTX_init(context, store, x.certificate.get(), nullptr);
+  X509_STORE_CTX_init(context, store, own.certificate.get(), nullptr);
   auto ok = X509_verify_cert(context) == 1;
   std::string reason
     = X509_verify_cert_error_string(X509_STORE_CTX_get_error(context));
@@ -105,11 +105,12 @@ void check_certificate(const identity& x, const std::string& location) {
     throw input_error(
       fmt::format("{}: {} (valid from {}; check this machine's clock, or see "
                   "`caps_runtime cluster --help` for renewal)",
-                  location, reason, validity_of(x.certificate.get())));
-  if (X509_check_private_key(x.certificate.get(), x.key.get()) != 1)
+                  location, reason, validity_of(own.certificate.get())));
+  if (X509_check_private_key(own.certificate.get(), own.key.get()) != 1)
     throw input_error(location + ": certificate does not match host.key");
 }
 
+/// Returns the file of a token. Only a hash of the secret is stored.
 fs::path token_file(const fs::path& folder, const std::string& secret) {
   return folder / "tokens" / sha256_of(secret);
 }
@@ -160,9 +161,10 @@ int64_t unix_time() {
     .count();
 }
 
-bool is_hexadecimal(std::string_view x) {
-  return std::ranges::all_of(
-    x, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
+bool is_hexadecimal(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+  });
 }
 
 } // namespace
@@ -290,6 +292,7 @@ std::string redeem_host_token(const fs::path& folder, const std::string& secret,
   auto file = token_file(folder, secret);
   auto lock = lock_authority(folder);
   auto content = nlohmann::json::parse(text_of_file(file), nullptr, false);
+  // Deleting the file uses the token up, even if a later check fails.
   if (std::error_code problem; !fs::remove(file, problem))
     throw input_error("unknown token; it may already have been used");
   if (!content.is_object() || !content.contains("host")

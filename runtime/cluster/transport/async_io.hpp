@@ -13,8 +13,9 @@
 
 namespace caps {
 
-// Asio still runs a handler that was queued before its operation was canceled.
-// These two classes do not, so their callbacks may refer to their owner.
+// Socket waits and timers whose callbacks may safely refer to their owner. Asio
+// still runs a handler that was queued before its operation was canceled. These
+// two classes drop such a handler once they are destroyed.
 
 /// Waits asynchronously for a socket that another object owns. Must be
 /// destroyed before that socket is closed.

@@ -95,8 +95,9 @@ public:
                std::function<void(const caf::message&)> send)
     : actor_proxy(config), send_(std::move(send)) {}
 
-  void enqueue(caf::mailbox_element_ptr x, caf::execution_unit*) override {
-    send_(with_trace(x->move_content_to_message()));
+  void enqueue(caf::mailbox_element_ptr element,
+               caf::execution_unit*) override {
+    send_(with_trace(element->move_content_to_message()));
   }
 
   void kill_proxy(caf::execution_unit* context, caf::error reason) override {
@@ -127,12 +128,12 @@ data_plane::~data_plane() {
   if (slots_ != nullptr)
     slots_->close(); // the peers may outlive their links
   // Lets all sessions send their remaining data concurrently.
-  for (const auto& x : links_)
-    if (auto link = x.lock())
+  for (const auto& weak_link : links_)
+    if (auto link = weak_link.lock())
       link->end();
   // Stop the links explicitly: nodes that are still sending keep them alive.
-  for (const auto& x : links_)
-    if (auto link = x.lock())
+  for (const auto& weak_link : links_)
+    if (auto link = weak_link.lock())
       link->stop();
   current.clear();
   settings_.route = nullptr; // may own threads that post to `io_`
@@ -179,11 +180,12 @@ std::shared_ptr<slot_pool> data_plane::slots_for(const wire_limits& link) {
 }
 
 caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {
-  auto send = [from, to, process, routes = routes_,
-               may_block = settings_.head.has_value()](const caf::message& x) {
-    if (auto link = routes->open(process))
-      link->send(from, to, x, may_block);
-  };
+  auto send
+    = [from, to, process, routes = routes_,
+       may_block = settings_.head.has_value()](const caf::message& content) {
+        if (auto link = routes->open(process))
+          link->send(from, to, content, may_block);
+      };
   caf::actor_config config;
   return caf::make_actor<remote_proxy, caf::actor>(
     system_.next_actor_id(), system_.node(), &system_, config, send);
@@ -191,8 +193,8 @@ caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {
 
 void data_plane::start(std::map<node_id, caf::actor> receivers) {
   receivers_ = std::move(receivers);
-  for (const auto& x : links_)
-    x.lock()->start();
+  for (const auto& weak_link : links_)
+    weak_link.lock()->start();
   thread_ = std::thread{[this] { io_.run(); }};
 }
 
@@ -204,8 +206,8 @@ void data_plane::end(size_t process) {
 }
 
 void data_plane::replace(size_t process, std::unique_ptr<byte_stream> stream) {
-  boost::asio::dispatch(io_, [=, this, x = std::move(stream)]() mutable {
-    auto next = make_link(process, std::move(x));
+  boost::asio::dispatch(io_, [=, this, opened = std::move(stream)]() mutable {
+    auto next = make_link(process, std::move(opened));
     // Start before publishing the link, so that its handshake precedes any
     // message.
     next->start();
@@ -252,12 +254,13 @@ void data_plane::wait_for_streams() {
                        [this](const auto& problem) {
                          if (problem)
                            return;
-                         auto x = receive_fd(streams_->native_handle());
-                         if (!x) // the sender has disconnected
+                         auto passed = receive_fd(streams_->native_handle());
+                         if (!passed) // the sender has disconnected
                            return;
-                         auto stream = std::make_unique<plain_stream>(x->file);
-                         if (x->number < peers_.size())
-                           replace(x->number, std::move(stream));
+                         auto stream
+                           = std::make_unique<plain_stream>(passed->file);
+                         if (passed->number < peers_.size())
+                           replace(passed->number, std::move(stream));
                          wait_for_streams();
                        });
 }
@@ -278,6 +281,8 @@ link_report data_plane::traffic() const {
 std::string data_plane::receive(size_t process, uint64_t generation,
                                 node_id from, node_id to,
                                 caf::message content) {
+  // Route messages have the address `no_node`, and reach no actor. The head
+  // ignores those from a link that has since been replaced.
   if (!settings_.head && to == no_node)
     return generation == peers_[process].generation
              ? route_at_head(process, content)
@@ -329,7 +334,8 @@ void data_plane::note_route(size_t source, const route_report& report) {
   std::pair<size_t, size_t> route{source, report.peer};
   auto has_changed = report.is_cut ? cut_routes_.insert(route).second
                                    : cut_routes_.erase(route) > 0;
-  // The first end to leave the direct route counts, and the last to return.
+  // Both ends report their route. Tell the user only when the first end leaves
+  // the direct route, and when the last one returns.
   if (!has_changed || cut_routes_.contains({route.second, route.first}))
     return;
   auto [first, second] = std::minmax(sender->host, receiver->host);
@@ -348,9 +354,11 @@ void data_plane::introduce(peer_started message) {
   auto& peer = peers_[message.process];
   if (message.incarnation < peer.incarnation_min)
     return;
+  // Trust the connection and its certificate, not what the process claims.
   message.address = peer.address;
   if (!peer.host.empty())
     message.host = peer.host;
+  // The new process gets its own entry last, and so knows that it has them all.
   for (const auto& other : peers_)
     if (other.started)
       route_sender(message.process)(caf::make_message(*other.started));
@@ -367,9 +375,9 @@ void data_plane::announce(const peer_evicted& message) {
 }
 
 void data_plane::broadcast(const caf::message& content) {
-  for (const auto& x : peers_)
-    if (x.started)
-      route_sender(x.started->process)(content);
+  for (const auto& peer : peers_)
+    if (peer.started)
+      route_sender(peer.started->process)(content);
 }
 
 } // namespace caps

@@ -136,8 +136,11 @@ private:
                       node_id to, caf::message content);
   std::string route_at_head(size_t process, const caf::message& content);
 
+  /// Relays bytes from one node process to another.
   void forward(size_t source, relayed_bytes message);
+  /// Tells the user when two hosts lose or regain their direct connection.
   void note_route(size_t source, const route_report& report);
+  /// Tells a new node process and the running ones how to reach each other.
   void introduce(peer_started message);
   void broadcast(const caf::message& content);
 

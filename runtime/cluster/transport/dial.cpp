@@ -49,16 +49,18 @@ dialed_connection dial_once(const endpoint& address, const tls_context& tls,
                             clock::time_point deadline, session_expiry expiry) {
   dialed_connection result;
   std::string fingerprint;
-  auto authenticate = [&](SSL* x) {
-    result.subject = authenticate_listener(x, tls, expected);
-    fingerprint = fingerprint_of(peer_certificate(x).get());
+  auto authenticate = [&](SSL* ssl) {
+    result.subject = authenticate_listener(ssl, tls, expected);
+    fingerprint = fingerprint_of(peer_certificate(ssl).get());
   };
   client_handshake handshake{connect_to(address, deadline, &result.address),
                              tls, authenticate, request};
   result.reply = await_reply(handshake, address, deadline);
+  // The listener has opened a session. If the connection fails later, resume it
+  // only with a peer that presents the same certificate.
   if (result.reply.erase("session") > 0) {
-    auto check_same_certificate = [fingerprint](SSL* x) {
-      if (fingerprint_of(peer_certificate(x).get()) != fingerprint)
+    auto check_same_certificate = [fingerprint](SSL* ssl) {
+      if (fingerprint_of(peer_certificate(ssl).get()) != fingerprint)
         throw error("the peer's certificate has changed");
     };
     resume_target target{result.address,
@@ -80,9 +82,9 @@ certificate_subject authenticate_listener(SSL* connection,
                                           const certificate_subject& expected) {
   auto certificate = peer_certificate(connection);
   auto found = subject_of(certificate.get());
-  auto right = expected.name.empty() ? found.role == cluster_role::head
-                                     : found.name == expected.name;
-  if (!right)
+  auto is_expected = expected.name.empty() ? found.role == cluster_role::head
+                                           : found.name == expected.name;
+  if (!is_expected)
     throw error(fmt::format("peer is {} {}, expected {} {}",
                             to_string(found.role), found.name,
                             to_string(expected.role), expected.name));
@@ -110,8 +112,9 @@ dialed_connection dial(const endpoint& address, const tls_context& tls,
 enrollment enroll(const endpoint& address, const host_token& token,
                   EVP_PKEY* key, clock::time_point deadline) {
   enrollment result;
-  auto authenticate = [&](SSL* x) {
-    result.authority = authority_by_fingerprint(x, token.authority_fingerprint);
+  auto authenticate = [&](SSL* ssl) {
+    result.authority
+      = authority_by_fingerprint(ssl, token.authority_fingerprint);
   };
   nlohmann::json request{{"enrol", token.secret}, {"key", public_to_pem(key)}};
   client_handshake handshake{connect_to(address, deadline), tls_context{},

@@ -9,8 +9,9 @@
 
 namespace caps {
 
-std::string encode_handshake_message(const nlohmann::json& x) {
-  auto text = x.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+std::string encode_handshake_message(const nlohmann::json& message) {
+  auto text
+    = message.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   auto length = static_cast<uint32_t>(text.size());
   return text.insert(0, reinterpret_cast<const char*>(&length), sizeof length);
 }
@@ -29,6 +30,8 @@ bool send_handshake_message(byte_stream& stream, std::string& rest) {
 std::optional<nlohmann::json> receive_handshake_message(byte_stream& stream,
                                                         std::string& received,
                                                         size_t bytes_max) {
+  // `length` is 0 until the prefix is complete, so the same loop reads first
+  // the prefix and then the body.
   uint32_t length = 0;
   for (;;) {
     if (received.size() >= sizeof length)

@@ -12,7 +12,7 @@
 
 namespace caps {
 
-std::string encode_handshake_message(const nlohmann::json& x);
+std::string encode_handshake_message(const nlohmann::json& message);
 
 /// Sends a prefix of `rest` and removes it. Returns whether nothing is left to
 /// send, which is also true if the peer has disconnected.

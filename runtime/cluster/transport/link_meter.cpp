@@ -50,11 +50,11 @@ void link_meter::take(node_id from, node_id to) {
   if (!is_edge(from, to))
     return;
   std::lock_guard lock{mutex_};
-  auto& x = sent_[{from, to}];
-  x.from = from;
-  x.to = to;
-  ++x.messages;
-  ++x.waiting;
+  auto& counters = sent_[{from, to}];
+  counters.from = from;
+  counters.to = to;
+  ++counters.messages;
+  ++counters.waiting;
 }
 
 void link_meter::begin(node_id from, node_id to, size_t bytes,
@@ -62,9 +62,9 @@ void link_meter::begin(node_id from, node_id to, size_t bytes,
   if (!is_edge(from, to))
     return;
   std::lock_guard lock{mutex_};
-  auto& x = sent_[{from, to}];
-  x.bytes += bytes;
-  x.retransmissions = retransmissions;
+  auto& counters = sent_[{from, to}];
+  counters.bytes += bytes;
+  counters.retransmissions = retransmissions;
 }
 
 void link_meter::leave(node_id from, node_id to) {
@@ -78,10 +78,10 @@ void link_meter::replace(node_id from, node_id to) {
   if (!is_edge(from, to))
     return;
   std::lock_guard lock{mutex_};
-  auto& x = sent_[{from, to}];
-  --x.messages;
-  --x.waiting;
-  ++x.replaced;
+  auto& counters = sent_[{from, to}];
+  --counters.messages;
+  --counters.waiting;
+  ++counters.replaced;
 }
 
 void link_meter::receive(node_id from, node_id to, int64_t nanoseconds) {
@@ -93,12 +93,12 @@ void link_meter::receive(node_id from, node_id to, int64_t nanoseconds) {
 
 void link_meter::add_to(link_report& result) const {
   std::lock_guard lock{mutex_};
-  for (const auto& [ends, x] : sent_)
-    result.sent.push_back(x);
-  for (const auto& [ends, x] : latency_)
+  for (const auto& [ends, counters] : sent_)
+    result.sent.push_back(counters);
+  for (const auto& [ends, histogram] : latency_)
     result.received.push_back({ends.first, ends.second,
-                               x.quantile(0.5).value_or(0),
-                               x.quantile(0.99).value_or(0)});
+                               histogram.quantile(0.5).value_or(0),
+                               histogram.quantile(0.99).value_or(0)});
 }
 
 } // namespace caps

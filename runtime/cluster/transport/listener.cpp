@@ -83,6 +83,8 @@ private:
 
   void add_pending(tcp::socket socket, const asio::ip::address& address) {
     auto id = next_id_++;
+    // A connection counts as idle until it sends a TLS record. With separate
+    // quotas, a flood of idle connections cannot evict a handshake.
     server_handshake::events handlers;
     handlers.started = [this, id, address] {
       idle_.remove(id);

@@ -21,9 +21,12 @@ std::optional<uint64_t> connection_quota::add(uint64_t id,
                                               const address& client) {
   std::optional<uint64_t> evicted;
   if (sources_.size() >= capacity_) {
-    auto largest = std::ranges::min_element(by_source_, {}, [](const auto& x) {
-      return std::pair{-std::ssize(x.second), *x.second.begin()};
-    });
+    // Find the source with the most connections; on a tie, the one with the
+    // oldest connection.
+    auto largest
+      = std::ranges::min_element(by_source_, {}, [](const auto& entry) {
+          return std::pair{-std::ssize(entry.second), *entry.second.begin()};
+        });
     evicted = *largest->second.begin();
     remove(*evicted);
   }

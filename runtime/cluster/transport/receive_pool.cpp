@@ -20,8 +20,8 @@ constexpr size_t spare_bytes_max = size_t{256} << 20;
 /// Payload storage that returns its buffer to the pool on destruction.
 class receive_pool::lease final : public payload_storage {
 public:
-  lease(std::shared_ptr<receive_pool> pool, buffer x, size_t bytes)
-    : pool_(std::move(pool)), buffer_(std::move(x)), bytes_(bytes) {}
+  lease(std::shared_ptr<receive_pool> pool, buffer taken, size_t bytes)
+    : pool_(std::move(pool)), buffer_(std::move(taken)), bytes_(bytes) {}
 
   ~lease() override { pool_->give_back(std::move(buffer_)); }
 
@@ -55,8 +55,9 @@ receive_pool::place receive_pool::take(size_t bytes) {
 
 receive_pool::buffer receive_pool::find_or_allocate(size_t bytes) {
   std::lock_guard lock{mutex_};
-  auto i = std::ranges::find_if(free_, [bytes](const buffer& x) {
-    return bytes <= x.capacity && x.capacity < 2 * bytes;
+  // A small payload must not tie up a buffer of twice its size or more.
+  auto i = std::ranges::find_if(free_, [bytes](const buffer& spare) {
+    return bytes <= spare.capacity && spare.capacity < 2 * bytes;
   });
   if (i == free_.end())
     return {std::make_unique<host_storage>(bytes), bytes};
@@ -66,10 +67,10 @@ receive_pool::buffer receive_pool::find_or_allocate(size_t bytes) {
   return result;
 }
 
-void receive_pool::give_back(buffer x) {
+void receive_pool::give_back(buffer returned) {
   std::lock_guard lock{mutex_};
-  free_bytes_ += x.capacity;
-  free_.push_front(std::move(x));
+  free_bytes_ += returned.capacity;
+  free_.push_front(std::move(returned));
   while (free_.size()
          > (free_bytes_ > spare_bytes_max ? 1 : spare_buffers_max)) {
     free_bytes_ -= free_.back().capacity;

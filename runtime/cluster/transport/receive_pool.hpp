@@ -30,7 +30,7 @@ private:
   };
 
   buffer find_or_allocate(size_t bytes);
-  void give_back(buffer x);
+  void give_back(buffer returned);
 
   std::mutex mutex_;
   /// Most recently used first.

@@ -33,8 +33,9 @@ constexpr int ticks_per_stall = 4;
 /// Allows for one lost SYN.
 constexpr auto first_connection_timeout = 2500ms;
 
-/// A session that can use the relay is in no hurry, and a firewall may refuse
-/// its connections for the whole run.
+/// The longest pause between attempts to reconnect. It is longer with a relay,
+/// because data still flows, and a firewall may refuse every attempt of the
+/// run.
 constexpr auto redial_interval_max = 320ms;
 constexpr auto relayed_redial_interval_max = 2560ms;
 
@@ -139,16 +140,16 @@ public:
   }
 
   void attach(std::unique_ptr<byte_stream> connection) {
-    boost::asio::post(io_, [this, x = std::move(connection)]() mutable {
-      use(std::move(x), false);
+    boost::asio::post(io_, [this, accepted = std::move(connection)]() mutable {
+      use(std::move(accepted), false);
     });
   }
 
   void receive_relayed(std::string bytes) {
-    boost::asio::post(io_, [this, x = std::move(bytes)]() mutable {
+    boost::asio::post(io_, [this, input = std::move(bytes)]() mutable {
       if (ended || !relay_)
         return;
-      relay_->add_input(std::move(x));
+      relay_->add_input(std::move(input));
       hear_peer_on_relay();
       schedule_transfer();
     });
@@ -168,6 +169,8 @@ private:
       boost::asio::post(io_, [this] { transfer(); });
   }
 
+  /// Moves one segment at each stage, and repeats while anything moves. It
+  /// repeats through the event loop, so that timers run in between.
   void transfer() {
     transfer_scheduled_ = false;
     auto progress = !ended && exchange_segments();
@@ -214,6 +217,8 @@ private:
 
   // -- replacing the connection -----------------------------------------------
 
+  /// Runs `ticks_per_stall` times per stall timeout: reviews the route, redials
+  /// if the connection has stalled, and sends keepalives.
   void tick() {
     if (ended)
       return;
@@ -243,12 +248,16 @@ private:
            || status.backoff >= connection_stall_backoff;
   }
 
-  /// The other end of a session with a relay waits for its next tick.
+  /// Whether this end redials at once. With a relay both ends dial, but the
+  /// other end waits for its next tick.
   bool dials_first() const { return !relay_ || settings_.relay->dials_first; }
 
+  /// Continues the session on a new direct connection.
   void use(std::unique_ptr<byte_stream> connection, bool is_dialed_here) {
     if (ended)
       return;
+    // If both ends dialed at once, they must keep the same connection: the one
+    // from the end that dials first, unless it has stalled.
     auto is_preferred = !relay_ || is_dialed_here == dials_first();
     if (connection_ && is_preferred_ && !is_preferred && !stalled())
       return reset_on_close(connection->handle());
@@ -265,6 +274,7 @@ private:
     connected = true;
     resume_timer_.cancel();
     peer_exit_timer_.cancel();
+    // The old connection may have lost any segment that is not acknowledged.
     protocol_.rewind();
     if (relay_) {
       routes_.connected();
@@ -340,8 +350,9 @@ private:
 
   // -- ending -----------------------------------------------------------------
 
-  /// A proxy or firewall can cause the same symptoms, so the peer gets a moment
-  /// to reconnect.
+  /// Called when the peer has closed its connection or port. A proxy or
+  /// firewall can cause the same symptoms as an exit, so it gets a moment to
+  /// reconnect.
   void suspect_peer_exit() {
     if (!connection_)
       expire_after(peer_exit_timer_, peer_exit_timeout);

@@ -62,6 +62,8 @@ session_protocol::next_segment(session_route route) {
   auto& state = state_of(route);
   if (state.close_sent)
     return std::nullopt;
+  // Every segment acknowledges the delivered data. It may also close the
+  // session or, on the selected route, carry the next data.
   outgoing_segment result{{state.next_to_transmit, delivered_}};
   auto is_selected = route == selected_;
   if (peer_closed_
@@ -103,6 +105,8 @@ bool session_protocol::transmit(byte_stream& connection, session_route route) {
 
 bool session_protocol::receive(byte_stream& connection, session_route route) {
   auto& input = state_of(route).input;
+  // `input.data` is empty until the header is complete and checked, so the peer
+  // cannot make this end allocate more than one segment.
   while (input.bytes_received < sizeof input.header + input.data.size()) {
     auto count = connection.read(
       segment_buffers(input.header, input.data, input.bytes_received));
@@ -126,6 +130,7 @@ void session_protocol::accept_header(const segment_header& header) {
     throw error("received a segment out of sequence");
   if (header.acknowledged > acknowledged_ + resend_queue_.size())
     throw error("received an acknowledgment of unsent data");
+  // Acknowledged segments need never be sent again, on either route.
   for (; acknowledged_ < header.acknowledged; ++acknowledged_) {
     resend_bytes_ -= window_cost(resend_queue_.front()->size());
     resend_queue_.pop_front();
@@ -136,6 +141,8 @@ void session_protocol::accept_header(const segment_header& header) {
 
 void session_protocol::accept_segment(incoming_segment segment) {
   peer_closed_ = peer_closed_ || segment.header.closes != 0;
+  // After a reconnection or a change of route, the peer resends segments that
+  // may have arrived before.
   auto is_duplicate
     = segment.header.sequence < delivered_ + receive_queue_.size();
   if (segment.data.empty() || is_duplicate)
@@ -158,6 +165,7 @@ bool session_protocol::deliver(byte_stream& application) {
     return count > 0;
   receive_bytes_ -= window_cost(data.size());
   bytes_to_acknowledge_ += window_cost(data.size());
+  // Acknowledge long before the peer's window fills, even with no data to send.
   if (bytes_to_acknowledge_ >= window_bytes / 16)
     keep_alive(selected_);
   receive_queue_.pop_front();

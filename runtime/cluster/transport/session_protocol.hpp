@@ -67,8 +67,9 @@ public:
     state_of(route).acknowledgment_due = true;
   }
 
-  /// Whether `collect` would accept data. It waits for the connection, so that
-  /// a backlog stays with the application, which may supersede messages.
+  /// Whether `collect` would accept data. It does so only once all earlier data
+  /// is transmitted. A backlog thus stays in the application's queue, where
+  /// newer messages can still replace older ones.
   bool can_collect() const noexcept;
 
   /// Whether the direct connection has accepted only a part of a segment.

@@ -4,10 +4,13 @@ namespace caps {
 
 session_table::response
 session_table::respond(const connection_request& request) {
+  // A client without a certificate can get a reply, but never a session.
   if (!request.subject)
     return {decide_(request).reply};
   std::erase_if(sessions_,
                 [](const auto& entry) { return entry.second.session.ended(); });
+  // A known session gets its original response again, so that a repeated
+  // request is not admitted twice.
   std::pair key{fingerprint_of(request.certificate.get()),
                 request.request.value("session", "")};
   if (auto i = sessions_.find(key); i != sessions_.end())

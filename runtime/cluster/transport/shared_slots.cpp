@@ -99,14 +99,15 @@ std::byte* slot_pool::data(uint32_t slot) const noexcept {
   return memory_.data() + slot * shape_.stride();
 }
 
-void slot_pool::add_receiver(slot_references x) {
+void slot_pool::add_receiver(slot_references references) {
   std::lock_guard lock{mutex_};
-  receivers_.push_back(x);
+  receivers_.push_back(references);
 }
 
-void slot_pool::remove_receiver(slot_references x) {
+void slot_pool::remove_receiver(slot_references references) {
   std::lock_guard lock{mutex_};
-  std::erase_if(receivers_, [x](auto y) { return y.data() == x.data(); });
+  std::erase_if(receivers_,
+                [references](auto y) { return y.data() == references.data(); });
 }
 
 void slot_pool::close() {
@@ -121,6 +122,8 @@ slot_pool::acquire(const payload_segment& segment, slot_references receiver,
   if (closed_ || segment.bytes > shape_.bytes)
     return std::nullopt;
   auto filled = find_filled(segment);
+  // The quota keeps one slow receiver from occupying the whole pool. Another
+  // reference to a slot that it already holds does not count.
   auto is_held = [](const auto& references) { return references > 0; };
   if (slots_.size() >= quota && !(filled && is_held(receiver[*filled]))
       && std::ranges::count_if(receiver.first(slots_.size()), is_held) >= quota)
@@ -132,18 +135,20 @@ slot_pool::acquire(const payload_segment& segment, slot_references receiver,
   return grant{*slot, filled.has_value()};
 }
 
-void slot_pool::mark_filled(uint32_t slot, const payload_segment& x) {
+void slot_pool::mark_filled(uint32_t slot, const payload_segment& segment) {
   std::lock_guard lock{mutex_};
-  slots_[slot].content = x.storage;
-  slots_[slot].content_bytes = x.bytes;
+  slots_[slot].content = segment.storage;
+  slots_[slot].content_bytes = segment.bytes;
 }
 
 std::optional<uint32_t>
 slot_pool::find_filled(const payload_segment& segment) const {
+  // A payload is identified by its storage object, not by its bytes.
   for (uint32_t i = 0; i < slots_.size(); ++i)
-    if (const auto& y = slots_[i]; y.content_bytes == segment.bytes
-                                   && !y.content.owner_before(segment.storage)
-                                   && !segment.storage.owner_before(y.content))
+    if (const auto& state = slots_[i];
+        state.content_bytes == segment.bytes
+        && !state.content.owner_before(segment.storage)
+        && !segment.storage.owner_before(state.content))
       return i;
   return std::nullopt;
 }

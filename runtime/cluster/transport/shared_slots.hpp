@@ -66,8 +66,8 @@ public:
   std::byte* data(uint32_t slot) const noexcept;
 
   /// A slot is in use while a registered receiver refers to it.
-  void add_receiver(slot_references x);
-  void remove_receiver(slot_references x);
+  void add_receiver(slot_references references);
+  void remove_receiver(slot_references references);
 
   struct grant {
     uint32_t slot;
@@ -81,8 +81,8 @@ public:
   std::optional<grant> acquire(const payload_segment& segment,
                                slot_references receiver, uint32_t quota);
 
-  /// Declares that an acquired slot now holds `x`.
-  void mark_filled(uint32_t slot, const payload_segment& x);
+  /// Declares that an acquired slot now holds `segment`.
+  void mark_filled(uint32_t slot, const payload_segment& segment);
 
   /// Makes `acquire` fail from now on. Call before removing receivers that may
   /// still read.

@@ -78,10 +78,10 @@ endpoint parse_endpoint(const std::string& text, const std::string& description,
 
 int listen_on(const endpoint& address) {
   boost::system::error_code problem;
-  for (const auto& x : resolve(address, tcp::resolver::passive)) {
+  for (const auto& entry : resolve(address, tcp::resolver::passive)) {
     try {
       asio::io_context io;
-      tcp::acceptor acceptor{io, x.endpoint()};
+      tcp::acceptor acceptor{io, entry.endpoint()};
       acceptor.non_blocking(true);
       ::fcntl(acceptor.native_handle(), F_SETFD, FD_CLOEXEC);
       return acceptor.release();
@@ -120,18 +120,18 @@ int connect_to(const endpoint& address, clock::time_point deadline,
   auto addresses = resolve(address);
   auto left = std::ssize(addresses);
   boost::system::error_code problem;
-  for (const auto& x : addresses) {
+  for (const auto& entry : addresses) {
     asio::io_context io;
     tcp::socket socket{io};
     problem = asio::error::timed_out;
-    socket.async_connect(x, [&](const auto& result) { problem = result; });
+    socket.async_connect(entry, [&](const auto& result) { problem = result; });
     // Split the remaining time, so that one unresponsive address cannot use all
     // of it.
     io.run_for((deadline - clock::now()) / left--);
     if (problem)
       continue;
     if (resolved != nullptr)
-      *resolved = {x.endpoint().address().to_string(), address.port};
+      *resolved = {entry.endpoint().address().to_string(), address.port};
     return release_connection(socket);
   }
   auto text = fmt::format("cannot connect to {}: {}", address.text(),

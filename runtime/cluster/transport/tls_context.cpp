@@ -17,12 +17,12 @@ constexpr auto ciphers = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:"
 std::shared_ptr<boost::asio::ssl::context> blank_context() {
   using boost::asio::ssl::context;
   auto result = std::make_shared<context>(context::tlsv13);
-  auto x = result->native_handle();
-  if (SSL_CTX_set_ciphersuites(x, ciphers) != 1)
+  auto native = result->native_handle();
+  if (SSL_CTX_set_ciphersuites(native, ciphers) != 1)
     throw_openssl("cannot set up TLS 1.3");
   // No session resumption: every connection verifies certificates.
-  SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_num_tickets(x, 0);
+  SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(native, 0);
   return result;
 }
 
@@ -34,30 +34,30 @@ constexpr int verify_mode = SSL_VERIFY_PEER;
 
 tls_context::tls_context(const identity& identity)
   : context_(blank_context()), revocations_(identity.revocations) {
-  auto x = context_->native_handle();
-  auto store = SSL_CTX_get_cert_store(x);
-  if (SSL_CTX_use_certificate(x, identity.certificate.get()) != 1
-      || SSL_CTX_use_PrivateKey(x, identity.key.get()) != 1
-      || SSL_CTX_add1_chain_cert(x, identity.authority.get()) != 1
+  auto native = context_->native_handle();
+  auto store = SSL_CTX_get_cert_store(native);
+  if (SSL_CTX_use_certificate(native, identity.certificate.get()) != 1
+      || SSL_CTX_use_PrivateKey(native, identity.key.get()) != 1
+      || SSL_CTX_add1_chain_cert(native, identity.authority.get()) != 1
       || X509_STORE_add_cert(store, identity.authority.get()) != 1
-      || SSL_CTX_add_client_CA(x, identity.authority.get()) != 1)
+      || SSL_CTX_add_client_CA(native, identity.authority.get()) != 1)
     throw_openssl("cannot use the identity of this host");
-  SSL_CTX_set_verify(x, verify_mode, nullptr);
+  SSL_CTX_set_verify(native, verify_mode, nullptr);
 }
 
 tls_context::tls_context() : context_(blank_context()) {
   SSL_CTX_set_verify(context_->native_handle(), SSL_VERIFY_NONE, nullptr);
 }
 
-openssl_ptr<X509> peer_certificate(SSL* x) {
-  openssl_ptr<X509> result{SSL_get1_peer_certificate(x)};
+openssl_ptr<X509> peer_certificate(SSL* ssl) {
+  openssl_ptr<X509> result{SSL_get1_peer_certificate(ssl)};
   if (result == nullptr)
     throw error("the peer presented no certificate");
   return result;
 }
 
-std::optional<certificate_subject> peer_of(SSL* x) {
-  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(x)};
+std::optional<certificate_subject> peer_of(SSL* ssl) {
+  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(ssl)};
   if (certificate == nullptr)
     return std::nullopt;
   return subject_of(certificate.get());
@@ -70,6 +70,8 @@ std::string authority_by_fingerprint(SSL* ssl, const std::string& fingerprint) {
     auto authority = sk_X509_value(chain, i);
     if (fingerprint_of(authority) != fingerprint)
       continue;
+    // Anyone can present the CA's certificate, which is public. The peer's own
+    // certificate must be signed by that CA, and be a head's.
     if (X509_verify(certificate.get(), X509_get0_pubkey(authority)) != 1
         || subject_of(certificate.get()).role != cluster_role::head)
       break;

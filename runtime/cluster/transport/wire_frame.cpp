@@ -32,6 +32,8 @@ wire_frame::wire_frame(caf::actor_system& system, node_id from, node_id to,
                        const caf::message& content,
                        std::shared_ptr<slot_writer> slots)
   : writer_(std::move(slots)) {
+  // Leave room for the header, whose sizes are known only at the end. Payloads
+  // are collected by reference, so the serializer does not copy tensors.
   text_.resize(sizeof(wire_header));
   std::vector<payload_segment> payloads;
   {
@@ -42,8 +44,8 @@ wire_frame::wire_frame(caf::actor_system& system, node_id from, node_id to,
       throw error("cannot send a message: " + describe(system, problem));
   }
   auto message_bytes = text_.size() - sizeof(wire_header);
-  for (const auto& x : payloads)
-    add_entry(x);
+  for (const auto& segment : payloads)
+    add_entry(segment);
   finish_header(message_bytes, from, to);
 }
 
@@ -60,9 +62,9 @@ wire_frame::wire_frame(const wire_probe& probe, int64_t now) {
 wire_frame::~wire_frame() {
   // A frame that was moved from has no entries.
   if (rest() > 0)
-    for (const auto& x : entries_)
-      if (x.slot != wire_entry::no_slot)
-        writer_->give_back(x.slot);
+    for (const auto& entry : entries_)
+      if (entry.slot != wire_entry::no_slot)
+        writer_->give_back(entry.slot);
 }
 
 void wire_frame::add_entry(const payload_segment& segment) {
@@ -117,9 +119,9 @@ void wire_frame::append_unsent(std::vector<iovec>& result) const {
                         size - left_out});
   };
   add(text_.data(), text_.size());
-  for (const auto& x : inline_payloads_)
-    if (entries_[x.entry].reuse != payload_reuse::kept)
-      add(x.in_host.storage->host_data(), x.in_host.bytes);
+  for (const auto& payload : inline_payloads_)
+    if (entries_[payload.entry].reuse != payload_reuse::kept)
+      add(payload.in_host.storage->host_data(), payload.in_host.bytes);
 }
 
 void wire_frame::advance(size_t bytes) noexcept {

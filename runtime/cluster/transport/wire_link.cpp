@@ -146,8 +146,11 @@ void wire_link::end() {
 
 void wire_link::send(node_id from, node_id to, const caf::message& content,
                      bool may_block) {
+  // Serialize before locking, so that senders can do it in parallel.
   wire_frame frame{system_, from, to, content, writer_};
   std::unique_lock lock{mutex_};
+  // If the queue is full, drop older messages or wait. The I/O thread must
+  // never wait, because it is the thread that drains the queue.
   if (limits_.drop_superseded && from > no_node && to > no_node)
     make_room(from, to, frame.bytes());
   else if (may_block && !has_room(frame.bytes())
@@ -165,10 +168,10 @@ void wire_link::forward(const std::shared_ptr<wire_link>& next,
   downstream_ = next;
 }
 
-void wire_link::send_probe(const wire_probe& x, int64_t now) {
+void wire_link::send_probe(const wire_probe& probe, int64_t now) {
   std::lock_guard lock{mutex_};
   if (!closed_ && queued_bytes_ < limits_.waiting_bytes)
-    push(no_node, no_node, wire_frame{x, now});
+    push(no_node, no_node, wire_frame{probe, now});
 }
 
 void wire_link::push(node_id from, node_id to, wire_frame frame) {
@@ -177,6 +180,7 @@ void wire_link::push(node_id from, node_id to, wire_frame frame) {
   queue_.push_back({from, to, std::move(frame)});
   if (writing_)
     return; // sent when the stream becomes writable
+  // Write on the sender's thread, and leave only the rest to the I/O thread.
   write();
   if (has_more()) {
     writing_ = true;
@@ -186,14 +190,16 @@ void wire_link::push(node_id from, node_id to, wire_frame frame) {
 }
 
 bool wire_link::has_room(size_t bytes) const {
+  // An empty queue accepts any message, or an oversized one would wait forever.
   return closed_ || queue_.empty()
          || queued_bytes_ + bytes <= limits_.waiting_bytes;
 }
 
 void wire_link::make_room(node_id from, node_id to, size_t bytes) {
   while (!has_room(bytes)) {
-    auto i = std::ranges::find_if(queue_, [&](const queued_frame& x) {
-      return x.from == from && x.to == to && !x.begun && !x.is_essential;
+    auto i = std::ranges::find_if(queue_, [&](const queued_frame& queued) {
+      return queued.from == from && queued.to == to && !queued.begun
+             && !queued.is_essential;
     });
     if (i == queue_.end())
       return;
@@ -210,8 +216,8 @@ void wire_link::make_room(node_id from, node_id to, size_t bytes) {
 
 void wire_link::give_up() {
   closed_ = true;
-  for (const auto& x : queue_)
-    meter_->leave(x.from, x.to);
+  for (const auto& queued : queue_)
+    meter_->leave(queued.from, queued.to);
   queue_.clear();
   queued_bytes_ = 0;
   emptied_.notify_all();
@@ -224,6 +230,8 @@ bool wire_link::has_more() const {
 void wire_link::begin(queued_frame& frame) {
   frame.begun = true;
   auto whole = frame.frame.bytes();
+  // Deduplicate only now. A queued frame could still be dropped, and the two
+  // ends would then disagree about the cache.
   if (limits_.has_node(frame.from))
     frame.frame.deduplicate(dedup_, frame.from);
   queued_bytes_ -= whole - frame.frame.bytes();
@@ -233,21 +241,23 @@ void wire_link::begin(queued_frame& frame) {
 
 void wire_link::write() {
   while (has_more()) {
+    // Gather several small frames into one write.
     parts_.clear();
     size_t bytes = 0;
-    for (auto& x : queue_) {
+    for (auto& queued : queue_) {
       if (parts_.size() + 4 > parts_max || bytes >= call_bytes)
         break;
-      if (!x.begun)
-        begin(x);
-      x.frame.append_unsent(parts_);
-      bytes += x.frame.rest();
+      if (!queued.begun)
+        begin(queued);
+      queued.frame.append_unsent(parts_);
+      bytes += queued.frame.rest();
     }
     auto sent = stream_->write(parts_);
     if (!sent)
       give_up(); // the read side reports the disconnect
     if (!sent || *sent == 0)
       return;
+    // The stream may have accepted only a prefix. Remove the completed frames.
     while (*sent > 0) {
       auto& first = queue_.front();
       auto part = std::min(*sent, first.frame.rest());
@@ -320,8 +330,11 @@ void wire_link::wait_to_read() {
                       });
 }
 
+/// Fills the buffers in `wanted_` and calls the next step, until the stream has
+/// no more data. A frame passes through `on_header`, `on_body` and
+/// `on_payloads`.
 void wire_link::read() {
-  size_t turn = 0;
+  size_t bytes_read = 0;
   for (;;) {
     while (next_buffer_ < wanted_.size()) {
       auto& part = wanted_[next_buffer_];
@@ -329,7 +342,7 @@ void wire_link::read() {
         ++next_buffer_;
         continue;
       }
-      if (turn >= read_quantum_bytes) {
+      if (bytes_read >= read_quantum_bytes) {
         asio::post(socket_->get_executor(),
                    [self = shared_from_this()] { self->read(); });
         return;
@@ -343,14 +356,14 @@ void wire_link::read() {
         wait_to_read();
         return;
       }
-      turn += *count;
+      bytes_read += *count;
       for (auto rest = *count; rest > 0;) {
-        auto& x = wanted_[next_buffer_];
-        auto taken = std::min(rest, x.iov_len);
-        x.iov_base = static_cast<char*>(x.iov_base) + taken;
-        x.iov_len -= taken;
+        auto& target = wanted_[next_buffer_];
+        auto taken = std::min(rest, target.iov_len);
+        target.iov_base = static_cast<char*>(target.iov_base) + taken;
+        target.iov_len -= taken;
         rest -= taken;
-        if (x.iov_len == 0)
+        if (target.iov_len == 0)
           ++next_buffer_;
       }
     }
@@ -365,6 +378,8 @@ bool wire_link::read_frame_header() {
     downstream_.reset();
     return true;
   }
+  // The link that this one relays to is full. Pausing here passes the back
+  // pressure on to the sender.
   throttle_timer_.emplace(io_, throttle_interval);
   throttle_timer_->async_wait([self = shared_from_this()](const auto& problem) {
     if (!problem && self->read_frame_header())
@@ -387,6 +402,7 @@ bool wire_link::on_header() {
     expect_bytes(&probe_, sizeof probe_, &wire_link::on_probe);
     return true;
   }
+  // The sizes come from the peer, so check them before allocating.
   if (head_.magic != wire_header::magic_number
       || head_.payloads > message_payloads_max
       || head_.message_bytes > message_text_bytes_max(limits_.vector_bytes))
@@ -401,6 +417,7 @@ bool wire_link::on_body() {
   wanted_.clear();
   next_buffer_ = 0;
   next_ = &wire_link::on_payloads;
+  // Locate each payload: in shared memory, in the cache, or next in the stream.
   auto next = text_.data() + head_.message_bytes;
   auto room = limits_.message_bytes;
   for (uint32_t i = 0; i < head_.payloads; ++i, next += sizeof(wire_entry)) {
@@ -452,6 +469,7 @@ bool wire_link::expect_inline_payload(const wire_entry& entry) {
 }
 
 bool wire_link::on_payloads() {
+  // Screen the raw bytes before CAF deserializes them.
   std::string_view text{text_.data(), head_.message_bytes};
   if (nests_too_deep(text))
     return fail("a message that is nested too deeply");

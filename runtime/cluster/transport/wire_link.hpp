@@ -111,13 +111,14 @@ private:
     /// Whether transmission has started, after which the frame cannot be
     /// superseded.
     bool begun = false;
-    /// Whether later messages cannot make up for this one.
+    /// Whether the frame must never be dropped for a newer one, as is the case
+    /// for the state that a joining node waits for.
     bool is_essential = false;
   };
 
   // -- sending (guarded by mutex_) --------------------------------------------
 
-  void send_probe(const wire_probe& x, int64_t now);
+  void send_probe(const wire_probe& probe, int64_t now);
   void push(node_id from, node_id to, wire_frame frame);
   bool has_room(size_t bytes) const;
   /// Drops older messages of the edge.
@@ -184,6 +185,8 @@ private:
   std::atomic<bool> opening_{true};
   /// The link that the latest message was forwarded to.
   std::weak_ptr<wire_link> downstream_;
+  /// The buffers to fill, the first that is not full, and the step to call
+  /// then.
   std::vector<iovec> wanted_;
   size_t next_buffer_ = 0;
   step next_ = nullptr;
@@ -191,8 +194,10 @@ private:
   wire_probe probe_;
   clock_offset_estimator clock_;
   int64_t probe_sent_at_ = 0;
+  /// The current frame's serialized message, followed by its payload entries.
   std::vector<char> text_;
   std::vector<payload_segment> payloads_;
+  /// The receiver's side of the `dedup_cache`.
   std::map<dedup_key, payload_segment> kept_;
   dedup_budget kept_budget_{limits_.vector_bytes};
 };
