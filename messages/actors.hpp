@@ -11,9 +11,10 @@
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
 
-// The typed interfaces of a run's services. Those of nodes and delay injectors
-// also have process-local messages, and are declared beside these: see
-// actors/node/node_actor.hpp and actors/links/delay_injector.hpp.
+// The typed interfaces of the actors that manage a run: which messages each
+// accepts. Nodes and delay injectors also take process-local messages, so their
+// interfaces are in actors/node/node_actor.hpp and
+// actors/links/delay_injector.hpp.
 
 namespace caps {
 

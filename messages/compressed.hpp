@@ -23,9 +23,11 @@ struct compressed_payload {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, compressed_payload& x) {
-  return f(caf::meta::type_name("compressed_payload"), x.kind, x.numel,
-           x.values, x.indices, x.scales, x.block, x.seed);
+typename Inspector::result_type inspect(Inspector& f,
+                                        compressed_payload& payload) {
+  return f(caf::meta::type_name("compressed_payload"), payload.kind,
+           payload.numel, payload.values, payload.indices, payload.scales,
+           payload.block, payload.seed);
 }
 
 } // namespace caps

@@ -13,11 +13,11 @@ struct double_bits {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, double_bits& x) {
-  auto bits = std::bit_cast<uint64_t>(x.value);
+typename Inspector::result_type inspect(Inspector& f, double_bits& number) {
+  auto bits = std::bit_cast<uint64_t>(number.value);
   if constexpr (Inspector::writes_state) {
     auto problem = f(bits);
-    x.value = std::bit_cast<double>(bits);
+    number.value = std::bit_cast<double>(bits);
     return problem;
   } else {
     return f(bits);

@@ -36,18 +36,18 @@ public:
 
 private:
   template <class T>
-  void visit(T& x) {
+  void visit(T& field) {
     using type = std::remove_const_t<T>;
     auto& self = static_cast<Self&>(*this);
     if constexpr (std::is_base_of_v<caf::meta::annotation, type>)
       return;
     else if constexpr (std::disjunction_v<std::is_integral<type>,
                                           std::is_same<type, tensor_payload>>)
-      self.add(x);
-    else if constexpr (requires { inspect(self, x); })
-      inspect(self, x);
+      self.add(field);
+    else if constexpr (requires { inspect(self, field); })
+      inspect(self, field);
     else
-      self.add_other(x);
+      self.add_other(field);
   }
 };
 

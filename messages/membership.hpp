@@ -24,9 +24,9 @@ struct weighted_peer {
   double weight = 0;
 };
 
-/// A membership view as sent to one node: the members from a given step on, and
-/// this node's edges. Views are numbered from 0, the initial view. All members
-/// have agreed on the step.
+/// A membership view, the numbered list of live nodes, as sent to one node. It
+/// also has that node's edges and the step at which all members have agreed to
+/// switch. The initial view has the number 0.
 struct node_view {
   int64_t number = 0;
   /// Zero-based step at which the view takes effect; -1 for immediately
@@ -74,8 +74,8 @@ struct sent_in_view {
   caf::message content;
 };
 
-/// A donor's training state for a joining node, excluding data and
-/// node-specific state.
+/// The training state that a live node, the donor, sends to a joining node. It
+/// excludes data and node-specific state.
 struct state_transfer {
   message_stamp stamp;
   /// The view in which the receiver joins.
@@ -171,43 +171,45 @@ struct node_online {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, weighted_peer& x) {
-  return f(caf::meta::type_name("weighted_peer"), x.id, double_bits{x.weight});
+typename Inspector::result_type inspect(Inspector& f, weighted_peer& message) {
+  return f(caf::meta::type_name("weighted_peer"), message.id,
+           double_bits{message.weight});
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_view& x) {
-  return f(caf::meta::type_name("node_view"), x.number, x.from_step,
-           x.live_nodes, x.in, x.out, double_bits{x.self_weight}, x.reset_peers,
-           x.begins, x.ends, x.donor, x.receivers);
+typename Inspector::result_type inspect(Inspector& f, node_view& message) {
+  return f(caf::meta::type_name("node_view"), message.number, message.from_step,
+           message.live_nodes, message.in, message.out,
+           double_bits{message.self_weight}, message.reset_peers,
+           message.begins, message.ends, message.donor, message.receivers);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, view_proposal& x) {
-  return f(caf::meta::type_name("view_proposal"), x.number, x.gone);
+typename Inspector::result_type inspect(Inspector& f, view_proposal& message) {
+  return f(caf::meta::type_name("view_proposal"), message.number, message.gone);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, view_bound& x) {
-  return f(caf::meta::type_name("view_bound"), x.stamp, x.number, x.step,
-           x.finished);
+typename Inspector::result_type inspect(Inspector& f, view_bound& message) {
+  return f(caf::meta::type_name("view_bound"), message.stamp, message.number,
+           message.step, message.finished);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, state_transfer& x) {
-  return f(caf::meta::type_name("state_transfer"), x.stamp, x.view, x.weights,
-           x.buffers, x.rest, x.digest);
+typename Inspector::result_type inspect(Inspector& f, state_transfer& message) {
+  return f(caf::meta::type_name("state_transfer"), message.stamp, message.view,
+           message.weights, message.buffers, message.rest, message.digest);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, sent_in_view& x) {
-  return inspect_envelope(f, x.content, caf::meta::type_name("sent_in_view"),
-                          x.stamp);
+typename Inspector::result_type inspect(Inspector& f, sent_in_view& message) {
+  return inspect_envelope(f, message.content,
+                          caf::meta::type_name("sent_in_view"), message.stamp);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, inject_crash& x) {
-  return f(caf::meta::type_name("inject_crash"), x.returns);
+typename Inspector::result_type inspect(Inspector& f, inject_crash& message) {
+  return f(caf::meta::type_name("inject_crash"), message.returns);
 }
 
 template <class Inspector>
@@ -226,55 +228,61 @@ typename Inspector::result_type inspect(Inspector& f, abandon_training&) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, partition_links& x) {
-  return f(caf::meta::type_name("partition_links"), x.peers);
+typename Inspector::result_type inspect(Inspector& f,
+                                        partition_links& message) {
+  return f(caf::meta::type_name("partition_links"), message.peers);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, heal_links& x) {
-  return f(caf::meta::type_name("heal_links"), x.peers);
+typename Inspector::result_type inspect(Inspector& f, heal_links& message) {
+  return f(caf::meta::type_name("heal_links"), message.peers);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, nodes_lost& x) {
-  return f(caf::meta::type_name("nodes_lost"), x.nodes, x.text, x.silent);
+typename Inspector::result_type inspect(Inspector& f, nodes_lost& message) {
+  return f(caf::meta::type_name("nodes_lost"), message.nodes, message.text,
+           message.silent);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_rejoined& x) {
-  return f(caf::meta::type_name("process_rejoined"), x.nodes);
+typename Inspector::result_type inspect(Inspector& f,
+                                        process_rejoined& message) {
+  return f(caf::meta::type_name("process_rejoined"), message.nodes);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, drain_request& x) {
-  return f(caf::meta::type_name("drain_request"), x.process, x.nodes,
-           x.released);
+typename Inspector::result_type inspect(Inspector& f, drain_request& message) {
+  return f(caf::meta::type_name("drain_request"), message.process,
+           message.nodes, message.released);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_joined& x) {
-  return f(caf::meta::type_name("node_joined"), x.stamp, x.view);
+typename Inspector::result_type inspect(Inspector& f, node_joined& message) {
+  return f(caf::meta::type_name("node_joined"), message.stamp, message.view);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rejoin_request& x) {
-  return f(caf::meta::type_name("rejoin_request"), x.stamp);
+typename Inspector::result_type inspect(Inspector& f, rejoin_request& message) {
+  return f(caf::meta::type_name("rejoin_request"), message.stamp);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_offline& x) {
-  return f(caf::meta::type_name("node_offline"), x.stamp, x.counters_reset);
+typename Inspector::result_type inspect(Inspector& f, node_offline& message) {
+  return f(caf::meta::type_name("node_offline"), message.stamp,
+           message.counters_reset);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_online& x) {
-  return f(caf::meta::type_name("node_online"), x.stamp, x.position);
+typename Inspector::result_type inspect(Inspector& f, node_online& message) {
+  return f(caf::meta::type_name("node_online"), message.stamp,
+           message.position);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, update_rejected& x) {
-  return f(caf::meta::type_name("update_rejected"), x.stamp, x.permanent,
-           x.text);
+typename Inspector::result_type inspect(Inspector& f,
+                                        update_rejected& message) {
+  return f(caf::meta::type_name("update_rejected"), message.stamp,
+           message.permanent, message.text);
 }
 
 } // namespace caps

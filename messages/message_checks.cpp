@@ -48,7 +48,9 @@ bool has_safe_types(std::string_view signature) {
 
 } // namespace
 
-caf::error load_checked(caf::deserializer& source, caf::message& x) {
+caf::error load_checked(caf::deserializer& source, caf::message& message) {
+  // Read the type names with a second deserializer, to check them before CAF
+  // constructs any value.
   caf::binary_deserializer ahead{
     source.context(),
     dynamic_cast<caf::binary_deserializer&>(source).remainder()};
@@ -59,16 +61,16 @@ caf::error load_checked(caf::deserializer& source, caf::message& x) {
   nesting_level level;
   if (level.is_too_deep() || signature == "@<>" || !has_safe_types(signature))
     return caf::make_error(caf::sec::unexpected_message);
-  return x.load(source);
+  return message.load(source);
 }
 
 caf::error load_checked(caf::deserializer& source,
-                        std::vector<caf::message>& xs) {
+                        std::vector<caf::message>& messages) {
   size_t count = 0;
   if (auto problem = source.begin_sequence(count))
     return problem;
-  for (xs.clear(); xs.size() < count;)
-    if (auto problem = load_checked(source, xs.emplace_back()))
+  for (messages.clear(); messages.size() < count;)
+    if (auto problem = load_checked(source, messages.emplace_back()))
       return problem;
   return source.end_sequence();
 }

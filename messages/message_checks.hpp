@@ -10,19 +10,20 @@
 
 namespace caps {
 
-/// Whether `x` consists of a single value of one of the types `Ts`.
+/// Whether `message` consists of a single value of one of the types `Ts`.
 template <class... Ts>
-bool has_any_type(const caf::message& x) {
-  return (x.match_elements<Ts>() || ...);
+bool has_any_type(const caf::message& message) {
+  return (message.match_elements<Ts>() || ...);
 }
 
-/// Deserializes untrusted bytes, in place of `source(x)`, which drops errors.
+/// Deserializes a message from untrusted bytes. Use it in place of
+/// `source(message)`, which drops errors.
 /// @returns an error if a message is malformed, empty or nested too deeply, or
 ///   if it has one of CAF's own types other than numbers, strings and times
 /// @pre `source` is a `caf::binary_deserializer`
-caf::error load_checked(caf::deserializer& source, caf::message& x);
+caf::error load_checked(caf::deserializer& source, caf::message& message);
 caf::error load_checked(caf::deserializer& source,
-                        std::vector<caf::message>& xs);
+                        std::vector<caf::message>& messages);
 
 /// Inspects `fields`, and then `content`, which is one message or a list.
 template <class Inspector, class Content, class... Fields>

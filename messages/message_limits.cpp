@@ -37,7 +37,7 @@ public:
     (add_payload(name, payloads), ...);
   }
 
-  /// Each of their payloads counts as a field.
+  /// Adds values of plugin types. Each tensor in them counts as a field.
   void add_attachments(caf::actor_system& system,
                        std::vector<caf::message> attachments) {
     caf::binary_serializer::container_type text;

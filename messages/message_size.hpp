@@ -20,7 +20,9 @@ public:
     result_ += sizeof(Integer);
   }
 
-  void add(const tensor_payload& x) noexcept { result_ += wire_size(x); }
+  void add(const tensor_payload& payload) noexcept {
+    result_ += wire_size(payload);
+  }
 
   template <class T>
   void add_other(T& x) {
@@ -34,12 +36,12 @@ private:
   size_t result_ = 0;
 };
 
-/// Returns the serialized size of `x` in bytes.
+/// Returns the serialized size of `message` in bytes.
 template <class Message>
-size_t message_size(caf::actor_system& system, const Message& x) {
-  size_inspector f{system};
-  f(const_cast<Message&>(x));
-  return f.result();
+size_t message_size(caf::actor_system& system, const Message& message) {
+  size_inspector inspector{system};
+  inspector(const_cast<Message&>(message));
+  return inspector.result();
 }
 
 } // namespace caps

@@ -22,8 +22,8 @@ out_of_band_payloads* out_of_band_payloads::here() noexcept {
   return innermost;
 }
 
-void out_of_band_payloads::leave(payload_segment x) {
-  segments_.push_back(std::move(x));
+void out_of_band_payloads::leave(payload_segment segment) {
+  segments_.push_back(std::move(segment));
 }
 
 std::shared_ptr<const payload_storage>

@@ -35,7 +35,7 @@ public:
   static out_of_band_payloads* here() noexcept;
 
   /// Appends a segment during serialization.
-  void leave(payload_segment x);
+  void leave(payload_segment segment);
 
   /// Consumes the next segment; returns null if there is none or its size is
   /// not `bytes`.

@@ -67,8 +67,9 @@ void send_snapshot(const caf::actor& to, uint32_t process, std::string bytes) {
   constexpr size_t chunk_bytes_max = size_t{1} << 20;
   auto chunks = to_payload_chunks(
     std::move(bytes), std::min(chunk_bytes_max, payload_bytes_max()));
-  for (const auto& x : chunks)
-    caf::anon_send(to, snapshot_chunk{process, x, &x == &chunks.back()});
+  for (const auto& chunk : chunks)
+    caf::anon_send(to,
+                   snapshot_chunk{process, chunk, &chunk == &chunks.back()});
 }
 
 void append_chunk(std::string& received, const snapshot_chunk& chunk) {

@@ -33,8 +33,10 @@ struct message_body {
   std::vector<caf::message> attachments{};
 };
 
-/// The part that a message plays in an operation. The values are part of the
-/// wire format. Only the first four have a body.
+/// What the receiver does with a `protocol_message`. The first four purposes
+/// carry a protocol's data. The others have no body, and serve to detect and
+/// repair lost messages. `kind`, `number` and `detail` below are fields of the
+/// message. The values are part of the wire format.
 enum class message_purpose : uint8_t {
   /// Calls the handler `kind`.
   send,
@@ -44,11 +46,11 @@ enum class message_purpose : uint8_t {
   /// Answers request `number`.
   reply,
   /// Is queued until the receiver collects round `number` of `kind`. `detail`
-  /// is
-  /// the tag that a group has given it.
+  /// is the tag that the sending group has given it.
   post,
-  /// Ask for a missing reply or post, or check only for liveness. `detail`
-  /// is that of the last `alive`.
+  /// Probes, which a waiting node sends. They ask for a missing reply, for a
+  /// missing post, or only whether the receiver is alive. `detail` repeats that
+  /// of the last `alive` answer.
   probe_reply,
   probe_post,
   probe,
@@ -66,7 +68,8 @@ enum class message_purpose : uint8_t {
   closed,
 };
 
-/// The envelope of every message between the roles of a protocol.
+/// The envelope of every message between the roles of a protocol. The constants
+/// are the bits of `flags`.
 struct protocol_message {
   /// The sender keeps the message until it is acknowledged.
   static constexpr uint8_t stored = 1;
@@ -80,8 +83,9 @@ struct protocol_message {
   static constexpr uint8_t best_effort = 16;
   /// A probe whose sender knows that a copy was sent, but has not received it.
   static constexpr uint8_t is_missing = 32;
-  /// Alternates between the copies of a message. Probes and their answers name
-  /// a copy by it, so that each loss causes one retransmission.
+  /// Alternates with each retransmission of a message. Probes and their answers
+  /// use it to say which copy they mean, so that each loss causes only one
+  /// retransmission.
   static constexpr uint8_t odd_copy = 64;
 
   message_stamp stamp{};
@@ -89,13 +93,15 @@ struct protocol_message {
   uint8_t flags = 0;
   /// Names the message, such as "gradient".
   std::string kind{};
+  /// The meaning of `number` and `detail` depends on the `message_purpose`.
   int64_t number = 0;
   int64_t detail = 0;
   message_body body{};
 
   bool has(uint8_t flag) const noexcept { return (flags & flag) != 0; }
 
-  /// Whether only the channel handles it.
+  /// Whether this is a probe, acknowledgment or the like. The role's channel
+  /// handles those, and no handler of the protocol sees them.
   bool is_control() const noexcept { return purpose > message_purpose::post; }
 
   /// The name under which recordings list the message.
@@ -111,14 +117,14 @@ struct protocol_message {
 };
 
 template <class Inspector, class T>
-typename Inspector::result_type inspect(Inspector& f, message_field<T>& x) {
-  return f(x.name, x.value);
+typename Inspector::result_type inspect(Inspector& f, message_field<T>& field) {
+  return f(field.name, field.value);
 }
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f,
-                                        message_field<double>& x) {
-  return f(x.name, double_bits{x.value});
+                                        message_field<double>& field) {
+  return f(field.name, double_bits{field.value});
 }
 
 template <class Inspector>
@@ -128,9 +134,11 @@ typename Inspector::result_type inspect(Inspector& f, message_body& body) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, protocol_message& x) {
-  return f(caf::meta::type_name("protocol_message"), x.stamp, x.purpose,
-           x.flags, x.kind, x.number, x.detail, x.body);
+typename Inspector::result_type inspect(Inspector& f,
+                                        protocol_message& message) {
+  return f(caf::meta::type_name("protocol_message"), message.stamp,
+           message.purpose, message.flags, message.kind, message.number,
+           message.detail, message.body);
 }
 
 } // namespace caps

@@ -27,7 +27,8 @@ struct run_identity {
   uint64_t data = 0;
   /// Names and digests of the plugins, in load order.
   std::vector<std::string> plugins;
-  /// Version of PyTorch in the Python workers, if there are any. It may differ.
+  /// Version of PyTorch in the Python executors, if there are any. Unlike the
+  /// other fields, a mismatch causes only a warning.
   std::string pytorch{};
 };
 
@@ -115,33 +116,36 @@ struct snapshot_chunk {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, sent_on_edge& x) {
-  return f(caf::meta::type_name("sent_on_edge"), x.from, x.to, x.bytes,
-           x.messages, x.waiting, x.replaced, x.retransmissions);
+typename Inspector::result_type inspect(Inspector& f, sent_on_edge& message) {
+  return f(caf::meta::type_name("sent_on_edge"), message.from, message.to,
+           message.bytes, message.messages, message.waiting, message.replaced,
+           message.retransmissions);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, received_on_edge& x) {
-  return f(caf::meta::type_name("received_on_edge"), x.from, x.to,
-           double_bits{x.latency_median}, double_bits{x.latency_p99});
+typename Inspector::result_type inspect(Inspector& f,
+                                        received_on_edge& message) {
+  return f(caf::meta::type_name("received_on_edge"), message.from, message.to,
+           double_bits{message.latency_median},
+           double_bits{message.latency_p99});
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, link_report& x) {
-  return f(caf::meta::type_name("link_report"), x.process, x.sent, x.received,
-           x.incarnation);
+typename Inspector::result_type inspect(Inspector& f, link_report& message) {
+  return f(caf::meta::type_name("link_report"), message.process, message.sent,
+           message.received, message.incarnation);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, run_identity& x) {
-  return f(caf::meta::type_name("run_identity"), x.version, x.layout, x.data,
-           x.plugins, x.pytorch);
+typename Inspector::result_type inspect(Inspector& f, run_identity& message) {
+  return f(caf::meta::type_name("run_identity"), message.version,
+           message.layout, message.data, message.plugins, message.pytorch);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_joined& x) {
-  return f(caf::meta::type_name("process_joined"), x.process, x.pid,
-           x.identity);
+typename Inspector::result_type inspect(Inspector& f, process_joined& message) {
+  return f(caf::meta::type_name("process_joined"), message.process, message.pid,
+           message.identity);
 }
 
 template <class Inspector>
@@ -150,24 +154,26 @@ typename Inspector::result_type inspect(Inspector& f, all_joined&) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_connected& x) {
-  return f(caf::meta::type_name("process_connected"), x.process);
+typename Inspector::result_type inspect(Inspector& f,
+                                        process_connected& message) {
+  return f(caf::meta::type_name("process_connected"), message.process);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_lost& x) {
-  return f(caf::meta::type_name("process_lost"), x.process, x.text, x.silent,
-           x.failed);
+typename Inspector::result_type inspect(Inspector& f, process_lost& message) {
+  return f(caf::meta::type_name("process_lost"), message.process, message.text,
+           message.silent, message.failed);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, run_over& x) {
-  return f(caf::meta::type_name("run_over"), x.code, x.text);
+typename Inspector::result_type inspect(Inspector& f, run_over& message) {
+  return f(caf::meta::type_name("run_over"), message.code, message.text);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, snapshot_chunk& x) {
-  return f(caf::meta::type_name("snapshot_chunk"), x.process, x.bytes, x.last);
+typename Inspector::result_type inspect(Inspector& f, snapshot_chunk& message) {
+  return f(caf::meta::type_name("snapshot_chunk"), message.process,
+           message.bytes, message.last);
 }
 
 } // namespace caps

@@ -80,8 +80,8 @@ void host_storage::copy_to(std::byte* destination) const {
   std::memcpy(destination, data_.get(), bytes_);
 }
 
-void host_storage::release::operator()(std::byte* x) const noexcept {
-  ::operator delete(x, alignment);
+void host_storage::release::operator()(std::byte* memory) const noexcept {
+  ::operator delete(memory, alignment);
 }
 
 tensor_payload::tensor_payload(element_type type, std::vector<int64_t> shape,
@@ -113,20 +113,20 @@ bool operator==(const tensor_payload& a, const tensor_payload& b) {
     return false;
   if (a.storage_ == b.storage_)
     return true;
-  host_storage x{a.size_bytes()};
-  host_storage y{a.size_bytes()};
-  a.storage_->copy_to(x.data());
-  b.storage_->copy_to(y.data());
-  return std::memcmp(x.data(), y.data(), a.size_bytes()) == 0;
+  host_storage bytes_a{a.size_bytes()};
+  host_storage bytes_b{a.size_bytes()};
+  a.storage_->copy_to(bytes_a.data());
+  b.storage_->copy_to(bytes_b.data());
+  return std::memcmp(bytes_a.data(), bytes_b.data(), a.size_bytes()) == 0;
 }
 
-std::string to_string(const tensor_payload& x) {
-  return x.describe();
+std::string to_string(const tensor_payload& payload) {
+  return payload.describe();
 }
 
-size_t wire_size(const tensor_payload& x) noexcept {
-  auto result = x.empty() ? 0 : x.size_bytes();
-  for_each_header_field(x, [&](auto number) { result += sizeof number; });
+size_t wire_size(const tensor_payload& payload) noexcept {
+  auto result = payload.empty() ? 0 : payload.size_bytes();
+  for_each_header_field(payload, [&](auto number) { result += sizeof number; });
   return result;
 }
 
@@ -142,6 +142,8 @@ caf::error inspect(caf::serializer& sink, tensor_payload& payload) {
   // Computing the size must not trigger a device-to-host copy.
   if (dynamic_cast<caf::detail::serialized_size_inspector*>(&sink) != nullptr)
     return sink.apply_raw(bytes, nullptr);
+  // Avoid copies: pass the storage by reference if possible, or else read it in
+  // place. Only as a last resort, copy it from its device to the host.
   if (auto out_of_band = out_of_band_payloads::here()) {
     out_of_band->leave({payload.storage_, bytes});
     return caf::none;
@@ -159,6 +161,8 @@ caf::error inspect(caf::deserializer& source, tensor_payload& payload) {
   auto malformed = [](std::string text) {
     return make_error(error_code::malformed_payload, std::move(text));
   };
+  // The bytes may come from another host. Validate the whole header before
+  // allocating memory for the data. Type 0 is an empty payload.
   uint8_t type = 0;
   if (auto err = source(type))
     return err;

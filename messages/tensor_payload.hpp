@@ -59,7 +59,7 @@ public:
 
 private:
   struct release {
-    void operator()(std::byte* x) const noexcept;
+    void operator()(std::byte* memory) const noexcept;
   };
 
   size_t bytes_;
@@ -73,7 +73,7 @@ class tensor_payload;
 class payload_reader {
 public:
   /// Called instead of `apply_raw` for the payload's bytes.
-  virtual caf::error apply_payload(const tensor_payload& x) = 0;
+  virtual caf::error apply_payload(const tensor_payload& payload) = 0;
 
 protected:
   ~payload_reader() = default;
@@ -150,10 +150,10 @@ void for_each_header_field(const tensor_payload& payload, F f) {
   f(static_cast<uint64_t>(payload.size_bytes()));
 }
 
-std::string to_string(const tensor_payload& x);
+std::string to_string(const tensor_payload& payload);
 
-/// Returns the serialized size of `x` in bytes.
-size_t wire_size(const tensor_payload& x) noexcept;
+/// Returns the serialized size of `payload` in bytes.
+size_t wire_size(const tensor_payload& payload) noexcept;
 
 /// Maximum number of dimensions of a payload.
 constexpr size_t payload_rank_max = 8;

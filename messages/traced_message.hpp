@@ -30,10 +30,11 @@ struct traced_message {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, traced_message& x) {
-  return inspect_envelope(f, x.content, caf::meta::type_name("traced_message"),
-                          x.stamp, x.versioned, x.bytes, x.digest, x.cause,
-                          x.states);
+typename Inspector::result_type inspect(Inspector& f, traced_message& message) {
+  return inspect_envelope(f, message.content,
+                          caf::meta::type_name("traced_message"), message.stamp,
+                          message.versioned, message.bytes, message.digest,
+                          message.cause, message.states);
 }
 
 } // namespace caps

@@ -121,7 +121,8 @@ struct node_snapshot {
     return !weights.empty() || !buffers.empty();
   }
 
-  /// Whether an `evaluator_status` confirms it on the real clock.
+  /// Whether the report counts toward `unscored_reports_max` on the real clock,
+  /// until an `evaluator_status` confirms that it has been scored.
   bool needs_confirmation() const noexcept { return !final && has_model(); }
 };
 
@@ -258,56 +259,58 @@ struct peer_table {
 };
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, message_stamp& x) {
-  return f(caf::meta::type_name("stamp"), x.source, x.step, x.sequence,
-           x.version);
+typename Inspector::result_type inspect(Inspector& f, message_stamp& stamp) {
+  return f(caf::meta::type_name("stamp"), stamp.source, stamp.step,
+           stamp.sequence, stamp.version);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, worker_lost& x) {
-  return f(caf::meta::type_name("worker_lost"), x.worker, x.text);
+typename Inspector::result_type inspect(Inspector& f, worker_lost& message) {
+  return f(caf::meta::type_name("worker_lost"), message.worker, message.text);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, metric_value& x) {
-  return f(caf::meta::type_name("metric_value"), x.name, x.subject, x.bin,
-           double_bits{x.value});
+typename Inspector::result_type inspect(Inspector& f, metric_value& message) {
+  return f(caf::meta::type_name("metric_value"), message.name, message.subject,
+           message.bin, double_bits{message.value});
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_metrics& x) {
-  return f(caf::meta::type_name("node_metrics"), x.stamp, x.position, x.time,
-           x.values);
+typename Inspector::result_type inspect(Inspector& f, node_metrics& message) {
+  return f(caf::meta::type_name("node_metrics"), message.stamp,
+           message.position, message.time, message.values);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_record& x) {
-  return f(caf::meta::type_name("edge_record"), x.peer, x.bytes_sent,
-           x.messages_sent, x.missed);
+typename Inspector::result_type inspect(Inspector& f, edge_record& message) {
+  return f(caf::meta::type_name("edge_record"), message.peer,
+           message.bytes_sent, message.messages_sent, message.missed);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_report& x) {
-  return f(caf::meta::type_name("node_report"), x.stamp, x.time, x.weights);
+typename Inspector::result_type inspect(Inspector& f, node_report& message) {
+  return f(caf::meta::type_name("node_report"), message.stamp, message.time,
+           message.weights);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_event& x) {
-  return f(caf::meta::type_name("node_event"), x.stamp, x.time, x.text,
-           x.severity);
+typename Inspector::result_type inspect(Inspector& f, node_event& message) {
+  return f(caf::meta::type_name("node_event"), message.stamp, message.time,
+           message.text, message.severity);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, training_metric& x) {
-  return f(caf::meta::type_name("training_metric"), x.name,
-           double_bits{x.mean});
+typename Inspector::result_type inspect(Inspector& f,
+                                        training_metric& message) {
+  return f(caf::meta::type_name("training_metric"), message.name,
+           double_bits{message.mean});
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, privacy_event& x) {
+typename Inspector::result_type inspect(Inspector& f, privacy_event& message) {
   return f(caf::meta::type_name("privacy_event"),
-           double_bits{x.noise_multiplier}, double_bits{x.sampling_rate},
-           x.steps);
+           double_bits{message.noise_multiplier},
+           double_bits{message.sampling_rate}, message.steps);
 }
 
 template <class Inspector>
@@ -323,39 +326,44 @@ typename Inspector::result_type inspect(Inspector& f, node_snapshot& snapshot) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, evaluation_due& x) {
-  return f(caf::meta::type_name("evaluation_due"), x.position);
+typename Inspector::result_type inspect(Inspector& f, evaluation_due& message) {
+  return f(caf::meta::type_name("evaluation_due"), message.position);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, evaluator_status& x) {
-  return f(caf::meta::type_name("evaluator_status"), x.confirms_report,
-           x.must_wait);
+typename Inspector::result_type inspect(Inspector& f,
+                                        evaluator_status& message) {
+  return f(caf::meta::type_name("evaluator_status"), message.confirms_report,
+           message.must_wait);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_finished& x) {
-  return f(caf::meta::type_name("node_finished"), x.stamp);
+typename Inspector::result_type inspect(Inspector& f, node_finished& message) {
+  return f(caf::meta::type_name("node_finished"), message.stamp);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_failed& x) {
-  return f(caf::meta::type_name("node_failed"), x.stamp, x.code, x.text);
+typename Inspector::result_type inspect(Inspector& f, node_failed& message) {
+  return f(caf::meta::type_name("node_failed"), message.stamp, message.code,
+           message.text);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, progress& x) {
-  return f(caf::meta::type_name("progress"), x.stamp);
+typename Inspector::result_type inspect(Inspector& f, progress& message) {
+  return f(caf::meta::type_name("progress"), message.stamp);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, snapshot_marker& x) {
-  return f(caf::meta::type_name("snapshot_marker"), x.stamp, x.number);
+typename Inspector::result_type inspect(Inspector& f,
+                                        snapshot_marker& message) {
+  return f(caf::meta::type_name("snapshot_marker"), message.stamp,
+           message.number);
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, start_training& x) {
-  return f(caf::meta::type_name("start_training"), x.elapsed, x.step);
+typename Inspector::result_type inspect(Inspector& f, start_training& message) {
+  return f(caf::meta::type_name("start_training"), message.elapsed,
+           message.step);
 }
 
 template <class Inspector>

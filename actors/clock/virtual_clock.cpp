@@ -66,10 +66,10 @@ virtual_clock::delivery virtual_clock::pop_next() {
 
 std::vector<const delivery*> virtual_clock::pending_deliveries() const {
   std::vector<const delivery*> result;
-  for (const auto& x : heap_)
-    result.push_back(&deliveries_[x.place]);
-  for (const auto& x : timeouts_)
-    result.push_back(&x);
+  for (const auto& entry : heap_)
+    result.push_back(&deliveries_[entry.place]);
+  for (const auto& timeout : timeouts_)
+    result.push_back(&timeout);
   std::ranges::sort(result, [](const delivery* x, const delivery* y) {
     return is_earlier(*x, *y);
   });
@@ -117,23 +117,25 @@ void virtual_clock::set_request_timeout(time_point due,
 
 void virtual_clock::cancel_ordinary_timeout(caf::abstract_actor* self,
                                             caf::atom_value type) {
-  std::erase_if(timeouts_, [&](const delivery& x) {
-    const auto& content = x.element->content();
-    return x.to->get() == self && content.match_elements<caf::timeout_msg>()
+  std::erase_if(timeouts_, [&](const delivery& timeout) {
+    const auto& content = timeout.element->content();
+    return timeout.to->get() == self
+           && content.match_elements<caf::timeout_msg>()
            && content.get_as<caf::timeout_msg>(0).type == type;
   });
 }
 
 void virtual_clock::cancel_request_timeout(caf::abstract_actor* self,
                                            caf::message_id id) {
-  std::erase_if(timeouts_, [&](const delivery& x) {
-    return x.to->get() == self && x.element->mid == id;
+  std::erase_if(timeouts_, [&](const delivery& timeout) {
+    return timeout.to->get() == self && timeout.element->mid == id;
   });
 }
 
 void virtual_clock::cancel_timeouts(caf::abstract_actor* self) {
-  std::erase_if(timeouts_,
-                [&](const delivery& x) { return x.to->get() == self; });
+  std::erase_if(timeouts_, [&](const delivery& timeout) {
+    return timeout.to->get() == self;
+  });
 }
 
 void virtual_clock::cancel_all() {

@@ -31,13 +31,13 @@ public:
   time_point now() const noexcept override { return now_; }
 
   /// Sets the time.
-  void now(time_point x) noexcept { now_ = x; }
+  void now(time_point time) noexcept { now_ = time; }
 
   /// Advances to the next scheduled message and delivers it. Returns false if
   /// there is none.
   bool deliver_next();
 
-  /// Whether a message is scheduled, but none until after `time`.
+  /// Whether at least one message is scheduled, and all are due after `time`.
   bool is_idle_through(time_point time) const;
 
   /// Returns all pending deliveries in order. Adding or removing a delivery

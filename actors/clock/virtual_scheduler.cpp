@@ -36,7 +36,8 @@ void virtual_scheduler::run_ready() {
 }
 
 void virtual_scheduler::start() {
-  // No other thread runs the actors that an exception leaves behind.
+  // After an exception, some actors may still be alive. No other thread would
+  // run them, so the actor system must not wait for them at shutdown.
   system().await_actors_before_shutdown(false);
   utility_actors_[printer_id] = system().spawn<caf::hidden + caf::lazy_init>(
     [](caf::event_based_actor* self) -> caf::behavior {

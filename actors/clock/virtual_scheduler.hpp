@@ -11,9 +11,11 @@
 
 namespace caps {
 
-/// A deterministic, single-threaded CAF scheduler. It processes one message at
-/// a time, in an order that depends only on the actors. The owner drives it
-/// explicitly and advances its `virtual_clock`.
+/// The CAF scheduler of simulations. It runs on one thread and processes one
+/// message at a time, so the order of events is the same in every execution.
+///
+/// Nothing runs on its own. The owner calls `run_one` until no actor is ready,
+/// and then advances the `virtual_clock` to the next scheduled message.
 class virtual_scheduler final : public caf::scheduler::abstract_coordinator {
 public:
   /// Installs this scheduler in actor systems created from `config`.
@@ -37,7 +39,7 @@ public:
 
   // -- implementation of caf::scheduler::abstract_coordinator -----------------
 
-  void enqueue(caf::resumable* x) override { ready_.push_back(x); }
+  void enqueue(caf::resumable* job) override { ready_.push_back(job); }
 
   virtual_clock& clock() noexcept override { return clock_; }
 
@@ -57,7 +59,7 @@ private:
     explicit serial_execution_unit(virtual_scheduler& scheduler)
       : caf::execution_unit(&scheduler.system()), scheduler_(scheduler) {}
 
-    void exec_later(caf::resumable* x) override { scheduler_.enqueue(x); }
+    void exec_later(caf::resumable* job) override { scheduler_.enqueue(job); }
 
   private:
     virtual_scheduler& scheduler_;

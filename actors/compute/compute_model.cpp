@@ -36,8 +36,8 @@ const gpu_model& gpu_named(std::string_view name) {
 
 std::vector<std::string_view> gpu_names() {
   std::vector<std::string_view> result;
-  for (const auto& x : gpu_models)
-    result.push_back(x.name);
+  for (const auto& model : gpu_models)
+    result.push_back(model.name);
   return result;
 }
 
@@ -73,7 +73,8 @@ void compute_model::describe(option_visitor& visitor) {
   visitor.real("peak_tflops", peak_tflops, non_negative(),
                "peak rate of the device in TFLOP/s; a mini-batch then takes "
                "flops / (peak rate x mfu) instead of step_time; 0: off");
-  // The device of a [[node]] replaces that of [compute].
+  // A [[node]] inherits both keys from [compute]. If it sets only one of them,
+  // clear the other, because `check` refuses the two together.
   if (gpu != inherited.first && peak_tflops == inherited.second)
     peak_tflops = 0;
   else if (gpu == inherited.first && peak_tflops != inherited.second)
@@ -150,13 +151,14 @@ void compute_model::read_trace() {
 
 duration compute_model::draw_step_time(random_stream& stream, size_t gradients,
                                        size_t batches) const {
-  duration x{0};
+  duration total{0};
   if (trace_times)
-    x = (*trace_times)[(trace_start + gradients) % trace_times->size()];
+    total = (*trace_times)[(trace_start + gradients) % trace_times->size()];
   else
     for (size_t i = 0; i < batches; ++i)
-      x = std::min(x + draw(step_time, step_time_std, stream), duration_max);
-  return bounded_duration(x * slowdown);
+      total = std::min(total + draw(step_time, step_time_std, stream),
+                       duration_max);
+  return bounded_duration(total * slowdown);
 }
 
 duration compute_model::draw_delay(random_stream& stream) const {

@@ -11,8 +11,9 @@
 
 namespace caps {
 
-/// Models the time a node takes to compute one gradient, and for the work in
-/// between.
+/// A node's simulated speed, from the scenario's [compute] table. It gives the
+/// time of each gradient computation, and of the optimizer steps and
+/// compression in between.
 struct compute_model {
   using duration = std::chrono::nanoseconds;
 
@@ -41,7 +42,8 @@ struct compute_model {
   double mfu = 0.4;
   /// FLOPs per mini-batch; 0 for those of the target or of a model on text.
   double flops = 0;
-  /// Whether to measure the step time, and the result; 0 until it is measured.
+  /// Whether to measure the step time before the run, and the measured time,
+  /// which is 0 until then.
   bool measure = false;
   duration measured_step_time{0};
   /// See `parse_bandwidth`.
@@ -49,7 +51,7 @@ struct compute_model {
   /// Simulated time per byte of memory traffic, scaled to the target model.
   /// Planning derives it from `memory_bandwidth`.
   double seconds_per_byte = 0;
-  /// The same per byte that is compressed, from `network.compression_rates`.
+  /// Simulated time per compressed byte, from `network.compression_rates`.
   double seconds_per_compressed_byte = 0;
   /// The name and number of the node's GPUs, in place of `peak_tflops`, which
   /// planning then derives.

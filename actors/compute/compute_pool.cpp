@@ -36,21 +36,22 @@ compute_pool::ticket compute_pool::submit(compute_work work, callback done) {
   return result;
 }
 
-void compute_pool::finish(const ticket& x) {
-  if (!x || x->ended)
+void compute_pool::finish(const ticket& handle) {
+  if (!handle || handle->ended)
     return;
   std::unique_lock lock{mutex_};
-  while (threads_.empty() && !x->begun)
+  // Without threads, run the earlier jobs first, to keep the submission order.
+  while (threads_.empty() && !handle->begun)
     compute(pop_next(), lock);
-  if (!x->begun)
-    compute(x, lock);
-  ended_.wait(lock, [&] { return x->ended.load(); });
+  if (!handle->begun)
+    compute(handle, lock);
+  ended_.wait(lock, [&] { return handle->ended.load(); });
 }
 
-void compute_pool::wait(const ticket& x) {
-  finish(x);
-  if (x && x->failure)
-    std::rethrow_exception(x->failure);
+void compute_pool::wait(const ticket& handle) {
+  finish(handle);
+  if (handle && handle->failure)
+    std::rethrow_exception(handle->failure);
 }
 
 compute_pool::ticket compute_pool::pop_next() {
@@ -76,27 +77,27 @@ void compute_pool::run() {
   }
 }
 
-void compute_pool::compute(const ticket& x,
+void compute_pool::compute(const ticket& handle,
                            std::unique_lock<std::mutex>& lock) {
-  x->begun = true;
+  handle->begun = true;
   lock.unlock();
   std::exception_ptr failure;
   try {
-    call_scope scope{x->site};
-    x->work();
+    call_scope scope{handle->site};
+    handle->work();
   } catch (...) {
     failure = std::current_exception();
   }
   // Release the task's resources (mainly tensors) before signaling completion.
-  x->work = {};
-  auto done = std::move(x->done);
+  handle->work = {};
+  auto done = std::move(handle->done);
   lock.lock();
-  x->failure = failure;
-  x->ended = true;
+  handle->failure = failure;
+  handle->ended = true;
   ended_.notify_all();
   if (done) {
     lock.unlock();
-    done(x);
+    done(handle);
     lock.lock();
   }
 }

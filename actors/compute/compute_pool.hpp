@@ -16,7 +16,7 @@
 
 namespace caps {
 
-/// A type-erased task that runs once and owns its inputs.
+/// A job's function for the `compute_pool`. It runs once and owns its inputs.
 class compute_work {
 public:
   compute_work() = default;
@@ -28,11 +28,11 @@ public:
     : callable_(std::make_shared<F>(std::move(f))),
       run_([](void* x) { (*static_cast<F*>(x))(); }) {}
 
-  /// Creates a task that calls `x->run()`, without allocating.
+  /// Creates a task that calls `job->run()`, without allocating.
   template <class T>
-  static compute_work running(std::shared_ptr<T> x) {
+  static compute_work running(std::shared_ptr<T> job) {
     compute_work result;
-    result.callable_ = std::move(x);
+    result.callable_ = std::move(job);
     result.run_ = [](void* y) { static_cast<T*>(y)->run(); };
     return result;
   }
@@ -69,16 +69,17 @@ public:
   /// Blocks until the job completes, running it on the calling thread if it has
   /// not started. Rethrows the job's exception. A null ticket counts as
   /// completed.
-  void wait(const ticket& x);
+  void wait(const ticket& handle);
 
   /// Like `wait`, but does not rethrow; a later `wait` does.
-  void finish(const ticket& x);
+  void finish(const ticket& handle);
 
 private:
   /// Dequeues the first job that has not started; null if there is none.
   ticket pop_next();
   void run();
-  void compute(const ticket& x, std::unique_lock<std::mutex>& lock);
+  /// Runs a job on the calling thread, and releases `lock` meanwhile.
+  void compute(const ticket& handle, std::unique_lock<std::mutex>& lock);
 
   std::mutex mutex_;
   std::condition_variable queued_;

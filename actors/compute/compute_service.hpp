@@ -38,17 +38,19 @@ public:
 
   virtual ~compute_service() = default;
 
-  /// Reports from any thread that a computation has ended, with the time that
-  /// it actually took. Empty on the virtual clock, which needs neither.
+  /// A callback that reports the end of a computation and the time that it
+  /// took; may be called from any thread. It is empty on the virtual clock,
+  /// where the end is scheduled in advance.
   using completion = std::function<void(duration)>;
 
-  /// Starts the time of a computation that the caller runs in the pool. `self`
-  /// receives `computed` when that time has elapsed.
+  /// Starts timing a computation. `self` receives `computed` when its time has
+  /// elapsed. Pass the result to `submit`, together with the work.
   virtual completion begin(caf::scheduled_actor* self, const cost& step_cost)
     = 0;
 
   /// Runs `work` on a compute thread, and then `done`. Wait for the returned
-  /// ticket before reading the results. The default is for an empty `done`.
+  /// ticket before reading the results. The default implementation is that of
+  /// the virtual clock, and ignores `done`.
   virtual compute_pool::ticket submit(compute_work work, completion done);
 
   /// The pool, for work that takes no simulated time (evaluation).

@@ -9,10 +9,13 @@ namespace caps {
 
 class state_visitor;
 
-/// Tracks when a node's device is busy. Handlers run in zero simulated time, so
-/// the memory traffic of their optimizer steps and compression becomes a
-/// backlog, which the node's next messages and gradient wait for. Work during a
-/// gradient computation preempts it, and adds to the backlog at its end.
+/// Charges a node simulated time for optimizer steps and compression.
+///
+/// Handlers run in zero simulated time. Their memory traffic is therefore
+/// converted to a backlog: time for which the device stays busy. The node's
+/// next messages and its next gradient wait for the backlog. For example,
+/// moving 3 GB at 1 TB/s delays them by 3 ms. Work during a gradient
+/// computation is added to the backlog when that computation ends.
 ///
 /// Times are those of `node_messaging::now`.
 class device_timeline {
@@ -34,7 +37,8 @@ public:
   /// Starts a gradient computation after the backlog, and returns that delay.
   duration begin_gradient(duration now);
 
-  /// Returns the duration of the computation, without that delay.
+  /// Ends the gradient computation, and returns its duration without the delay
+  /// at its start.
   duration end_gradient(duration now);
 
   /// Discounts the time for which a finished gradient has waited for its node.

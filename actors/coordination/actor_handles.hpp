@@ -16,7 +16,8 @@ struct actor_handles {
   caf::actor membership;
   /// The `network_injector`, or a node process's client of it.
   caf::actor network;
-  /// On the real clock, `evaluator` is this actor too.
+  /// The actor in front of the evaluator. On the real clock all reports pass
+  /// through it, so `evaluator` is then a handle to the same actor.
   caf::actor evaluation_queue{};
 };
 

@@ -35,18 +35,19 @@ exit_code exit_code_of(uint8_t code) {
 }
 
 void report_end(coordinator_pointer self) {
-  auto& st = self->state;
-  if (st.ended)
+  auto& state = self->state;
+  if (state.ended)
     return;
-  st.ended = true;
-  st.config.observer->notify(st.end);
-  st.config.membership = nullptr;
+  state.ended = true;
+  state.config.observer->notify(state.end);
+  state.config.membership = nullptr;
   self->quit();
 }
 
+/// Has the evaluator report its remaining results, and then ends the run.
 void flush(coordinator_pointer self) {
-  auto& st = self->state;
-  self->request(st.config.evaluator, caf::infinite, caf::flush_atom::value)
+  auto& state = self->state;
+  self->request(state.config.evaluator, caf::infinite, caf::flush_atom::value)
     .then([self](caf::ok_atom) { report_end(self); },
           [self](const caf::error& problem) {
             auto& end = self->state.end;
@@ -63,16 +64,16 @@ void schedule_idle_check(coordinator_pointer self) {
                      caf::timeout_atom::value);
 }
 
-void stop_nodes(const coordinator_state& st) {
-  for (const auto& node : st.config.nodes)
-    if (st.running.contains(node.id))
+void stop_nodes(const coordinator_state& state) {
+  for (const auto& node : state.config.nodes)
+    if (state.running.contains(node.id))
       caf::anon_send(node.handle, stop_training{});
 }
 
-void end_training(const coordinator_state& st) {
-  stop_nodes(st);
-  if (st.config.membership)
-    caf::anon_send(st.config.membership, stop_training{});
+void end_training(const coordinator_state& state) {
+  stop_nodes(state);
+  if (state.config.membership)
+    caf::anon_send(state.config.membership, stop_training{});
 }
 
 /// Ends training, and gives up on the nodes that do not respond.
@@ -87,8 +88,10 @@ std::chrono::nanoseconds time_since_start(coordinator_pointer self) {
   return self->clock().now().time_since_epoch() - self->state.started;
 }
 
-/// On the virtual clock, the driver sends the ticks instead: each must follow
-/// all other events of its instant, and must not hide a deadlock.
+/// Sets the timer for the next evaluation by time, or for the end of the run.
+/// On the virtual clock, the simulation's event loop sends the ticks instead: a
+/// tick must follow all other events with the same time, and a pending timer
+/// would hide a deadlock.
 void schedule_tick(coordinator_pointer self, std::chrono::nanoseconds now) {
   const auto& times = self->state.config.times;
   if (times.is_enabled() && virtual_scheduler::of(self->system()) == nullptr)
@@ -96,59 +99,63 @@ void schedule_tick(coordinator_pointer self, std::chrono::nanoseconds now) {
                        caf::tick_atom::value);
 }
 
+/// Handles a tick: requests an evaluation, or ends training if the time is up.
 void follow_time_plan(coordinator_pointer self) {
-  const auto& st = self->state;
-  const auto& times = st.config.times;
-  if (st.stopping || st.running.empty())
+  const auto& state = self->state;
+  const auto& times = state.config.times;
+  if (state.stopping || state.running.empty())
     return;
   auto now = time_since_start(self);
   if (times.is_over(now))
-    return end_training(st);
+    return end_training(state);
   if (times.has_interval())
-    caf::anon_send(st.config.evaluator, evaluation_due{now / times.interval});
+    caf::anon_send(state.config.evaluator,
+                   evaluation_due{now / times.interval});
   schedule_tick(self, now);
 }
 
-bool is_server(const coordinator_state& st, node_id id) {
-  return std::ranges::find(st.config.servers, id) != st.config.servers.end();
+bool is_server(const coordinator_state& state, node_id id) {
+  return std::ranges::find(state.config.servers, id)
+         != state.config.servers.end();
 }
 
 /// Converts a failure to an event at the current time.
-node_event event_of(coordinator_pointer self, const node_failed& x) {
-  return {x.stamp, time_since_start(self).count(), x.text};
+node_event event_of(coordinator_pointer self, const node_failed& failure) {
+  return {failure.stamp, time_since_start(self).count(), failure.text};
 }
 
 /// Reports a lost node to the observer.
-void report_loss(coordinator_pointer self, const node_failed& x) {
-  self->state.config.observer->notify(node_loss{event_of(self, x)});
+void report_loss(coordinator_pointer self, const node_failed& failure) {
+  self->state.config.observer->notify(node_loss{event_of(self, failure)});
 }
 
 /// Reports a lost worker to the servers, which decide whether the run
 /// continues.
 void lose_worker(coordinator_pointer self, const node_failed& failure) {
-  auto& st = self->state;
+  auto& state = self->state;
   report_loss(self, failure);
-  for (const auto& node : st.config.nodes)
-    if (is_server(st, node.id))
+  for (const auto& node : state.config.nodes)
+    if (is_server(state, node.id))
       caf::anon_send(node.handle,
                      worker_lost{failure.stamp.source, failure.text});
-  caf::anon_send(st.config.evaluator, node_offline{failure.stamp});
+  caf::anon_send(state.config.evaluator, node_offline{failure.stamp});
 }
 
+/// Counts a node as done, and ends the run after the last one.
 void finished(coordinator_pointer self, const message_stamp& last) {
-  auto& st = self->state;
+  auto& state = self->state;
   auto id = last.source;
-  if (st.running.erase(id) == 0)
+  if (state.running.erase(id) == 0)
     return;
-  st.config.observer->notify(node_done{id});
-  if (st.config.membership)
-    caf::anon_send(st.config.membership, node_finished{last});
-  if (!st.running.empty())
+  state.config.observer->notify(node_done{id});
+  if (state.config.membership)
+    caf::anon_send(state.config.membership, node_finished{last});
+  if (!state.running.empty())
     return;
-  if (!st.survived && st.end.code == exit_code::success)
-    st.end = {exit_code::lost, "no node is left: all have crashed"};
-  if (st.lost_server && st.end.code == exit_code::success)
-    st.end = {exit_code::lost, "a server crashed before it saved the model"};
+  if (!state.survived && state.end.code == exit_code::success)
+    state.end = {exit_code::lost, "no node is left: all have crashed"};
+  if (state.lost_server && state.end.code == exit_code::success)
+    state.end = {exit_code::lost, "a server crashed before it saved the model"};
   flush(self);
 }
 
@@ -170,63 +177,68 @@ namespace {
 /// Snapshots the state and releases buffered reports once all markers have
 /// arrived.
 void open_if_complete(coordinator_pointer self) {
-  auto& st = self->state;
-  if (!st.gate.is_complete())
+  auto& state = self->state;
+  if (!state.gate.is_complete())
     return;
-  if (st.config.save_state && !st.stopping) {
-    st.config.save_state(st);
-    if (st.config.membership)
-      self->send(st.config.membership, snapshot_marker{{}, st.gate.number()});
+  if (state.config.save_state && !state.stopping) {
+    state.config.save_state(state);
+    if (state.config.membership)
+      self->send(state.config.membership,
+                 snapshot_marker{{}, state.gate.number()});
   }
-  st.gate.open();
+  state.gate.open();
 }
 
-/// Finished and offline nodes are part of a run snapshot, but do not handle the
-/// neighbor messages that would announce it. An idle client receives none.
-void send_marker_to_inactive(coordinator_pointer self, int64_t state) {
-  auto& st = self->state;
-  if (state <= st.states)
+/// Asks inactive nodes to save themselves for run snapshot `number`. Other
+/// nodes learn of a snapshot from their neighbors' messages. But finished and
+/// offline nodes do not handle those, and an idle client receives none.
+void send_marker_to_inactive(coordinator_pointer self, int64_t number) {
+  auto& state = self->state;
+  if (number <= state.states)
     return;
-  st.states = state;
-  for (const auto& node : st.config.nodes)
-    if (st.config.has_idle_nodes || !st.running.contains(node.id)
-        || !st.gate.expects(node.id))
-      caf::anon_send(node.handle, snapshot_marker{{}, state});
+  state.states = number;
+  for (const auto& node : state.config.nodes)
+    if (state.config.has_idle_nodes || !state.running.contains(node.id)
+        || !state.gate.expects(node.id))
+      caf::anon_send(node.handle, snapshot_marker{{}, number});
 }
 
 /// Handles a node's final message.
 void leave(coordinator_pointer self, const message_stamp& last) {
-  auto& st = self->state;
+  auto& state = self->state;
   auto id = last.source;
   finished(self, last);
-  st.gate.leave(id);
-  if (st.states > 0)
-    for (const auto& node : st.config.nodes)
+  state.gate.leave(id);
+  // The node may have ended before it saved itself for the current snapshot.
+  if (state.states > 0)
+    for (const auto& node : state.config.nodes)
       if (node.id == id)
-        caf::anon_send(node.handle, snapshot_marker{{}, st.states});
+        caf::anon_send(node.handle, snapshot_marker{{}, state.states});
   open_if_complete(self);
 }
 
 /// Stops the workers once all servers have finished. Workers with a shared step
 /// budget rely on a server's final message, which may have been dropped.
 void end_workers(coordinator_pointer self) {
-  const auto& st = self->state;
-  auto runs = [&](node_id id) { return st.running.contains(id); };
-  if (st.config.shared_steps && std::ranges::none_of(st.config.servers, runs))
-    stop_nodes(st);
+  const auto& state = self->state;
+  auto runs = [&](node_id id) { return state.running.contains(id); };
+  if (state.config.shared_steps
+      && std::ranges::none_of(state.config.servers, runs))
+    stop_nodes(state);
 }
 
 /// Fails the run if the crashed node is a server, whose model is then lost.
-/// Workers first get the chance to report what they waited for.
+/// Workers are left to time out and report what they waited for. Idle clients
+/// never time out, so a federated run is stopped here.
 void fail_if_server(coordinator_pointer self, const node_failed& crash) {
-  auto& st = self->state;
-  if (!is_server(st, crash.stamp.source))
+  auto& state = self->state;
+  if (!is_server(state, crash.stamp.source))
     return;
-  st.lost_server = true;
-  if (!st.config.has_idle_nodes)
+  state.lost_server = true;
+  if (!state.config.has_idle_nodes)
     return;
-  if (st.end.code == exit_code::success)
-    st.end = {exit_code::lost, "the server is lost: " + crash.text};
+  if (state.end.code == exit_code::success)
+    state.end = {exit_code::lost, "the server is lost: " + crash.text};
   stop(self);
 }
 
@@ -242,27 +254,27 @@ void fail_in_livelock(coordinator_pointer self, int64_t views) {
 
 /// Starts the nodes, or lets restored nodes continue.
 void start_nodes(coordinator_pointer self) {
-  auto& st = self->state;
-  auto resumes = st.config.from != nullptr;
-  auto elapsed = -st.started;
-  st.started = self->clock().now().time_since_epoch() - elapsed;
-  st.config.observer->notify(run_started{});
+  auto& state = self->state;
+  auto resumes = state.config.from != nullptr;
+  auto elapsed = -state.started;
+  state.started = self->clock().now().time_since_epoch() - elapsed;
+  state.config.observer->notify(run_started{});
   if (resumes)
-    st.config.on_resume();
-  for (const auto& node : st.config.nodes)
+    state.config.on_resume();
+  for (const auto& node : state.config.nodes)
     if (resumes)
       caf::anon_send(node.handle, resume_node{});
     else
       caf::anon_send(node.handle, start_training{});
-  if (st.config.membership)
-    self->send(st.config.membership, start_training{elapsed.count()});
-  // A snapshot may fall between the time of a cut and the nodes' reports, so
-  // the latest cut is requested again. Nodes that have reported it ignore that.
+  if (state.config.membership)
+    self->send(state.config.membership, start_training{elapsed.count()});
+  // A snapshot may have been taken after an evaluation was due, but before the
+  // nodes reported. Request it again; nodes that did report ignore the request.
   if (resumes && virtual_scheduler::of(self->system()) == nullptr)
     follow_time_plan(self);
   else
     schedule_tick(self, time_since_start(self));
-  if (st.running.empty()) // the snapshot was taken as the last node finished
+  if (state.running.empty()) // the snapshot was taken as the last node finished
     flush(self);
 }
 
@@ -270,30 +282,30 @@ void start_nodes(coordinator_pointer self) {
 /// from abandoned nodes are ignored because the results are already being
 /// written.
 template <class T, class F>
-void receive_report(coordinator_pointer self, const T& x, F take) {
+void receive_report(coordinator_pointer self, const T& report, F process) {
   if (self->state.running.empty())
     return;
   self->state.idle_checks = 0;
   auto& gate = self->state.gate;
-  if (gate.holds(x.stamp.source))
-    gate.hold([x, take] { take(x); });
+  if (gate.holds(report.stamp.source))
+    gate.hold([report, process] { process(report); });
   else
-    take(x);
+    process(report);
 }
 
 } // namespace
 
 coordinator_actor::behavior_type coordinator(coordinator_pointer self,
                                              coordinator_config config) {
-  auto& st = self->state;
+  auto& initial = self->state;
   if (config.from)
-    st = *config.from;
+    initial = *config.from;
   else
     for (const auto& node : config.nodes)
-      st.running.insert(node.id);
-  st.gate.begin(config.nodes.size());
+      initial.running.insert(node.id);
+  initial.gate.begin(config.nodes.size());
   auto livelock = std::make_shared<livelock_detector>(std::ssize(config.nodes));
-  st.config = std::move(config);
+  initial.config = std::move(config);
   return {
     [self](start_training) { start_nodes(self); },
     [self, livelock](const node_view& view) {
@@ -302,29 +314,30 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         fail_in_livelock(self, livelock->limit());
     },
     [self, livelock](const progress& progress) {
-      const auto& all = self->state.config;
-      // A client counts its steps even if no round ever ends.
-      if (!all.has_idle_nodes || is_server(self->state, progress.stamp.source))
+      const auto& settings = self->state.config;
+      // Ignore a client's steps: they increase even if no round ever ends.
+      if (!settings.has_idle_nodes
+          || is_server(self->state, progress.stamp.source))
         livelock->record_step(progress.stamp.source, progress.stamp.step);
-      all.observer->notify(
+      settings.observer->notify(
         step_progress{progress.stamp.source, progress.stamp.step});
       // This is the only record of a worker's step count if it restarts.
-      if (all.membership && !all.servers.empty())
-        self->send(all.membership, progress);
+      if (settings.membership && !settings.servers.empty())
+        self->send(settings.membership, progress);
     },
-    [self](const node_event& x) {
-      receive_report(self, x, [self](const node_event& event) {
+    [self](const node_event& report) {
+      receive_report(self, report, [self](const node_event& event) {
         self->state.config.observer->notify(event);
       });
     },
-    [self](const node_metrics& x) {
-      receive_report(self, x, [self](const node_metrics& metrics) {
+    [self](const node_metrics& report) {
+      receive_report(self, report, [self](const node_metrics& metrics) {
         self->state.config.observer->notify(metrics);
       });
     },
-    [self](const snapshot_marker& x) {
-      self->state.gate.mark(x);
-      send_marker_to_inactive(self, x.number);
+    [self](const snapshot_marker& marker) {
+      self->state.gate.mark(marker);
+      send_marker_to_inactive(self, marker.number);
       open_if_complete(self);
     },
     [self](const node_finished& message) {
@@ -339,6 +352,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       });
     },
     [self](const node_failed& failure) {
+      // An injected crash does not stop the run. The other nodes must detect it
+      // and cope with it.
       if (failure.code == static_cast<uint8_t>(error_code::node_crashed)) {
         receive_report(self, failure, [self](const node_failed& last) {
           report_loss(self, last);
@@ -359,6 +374,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         finished(self, failure.stamp);
         return;
       }
+      // Any other failure stops the whole run.
       self->state.config.observer->notify(
         node_failure{event_of(self, failure)});
       auto& end = self->state.end;
@@ -384,6 +400,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         schedule_idle_check(self);
         return;
       }
+      // The remaining nodes have not responded to the stop. End without them.
       self->state.gate.open();
       if (!self->state.running.empty()) {
         self->state.running.clear();

@@ -39,7 +39,7 @@ struct coordinator_config {
   /// After a stop request, how long to wait without a message from any
   /// unfinished node.
   std::chrono::nanoseconds stop_timeout = std::chrono::seconds{5};
-  /// Called with the coordinator's state at the cut of a run snapshot.
+  /// Saves the coordinator for a run snapshot, once all markers have arrived.
   std::function<void(coordinator_state&)> save_state{};
   /// State to resume from on the real clock; null for a new run. Its `started`
   /// is the elapsed time so far, negated.
@@ -48,6 +48,7 @@ struct coordinator_config {
   std::function<void()> on_resume{};
 };
 
+/// The state of the `coordinator` actor.
 struct coordinator_state {
   static inline const char* name = "coordinator";
 

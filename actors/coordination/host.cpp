@@ -22,14 +22,16 @@ host_actor::behavior_type host(host_actor::stateful_pointer<host_state> self,
       else
         own.restore(std::exchange(self->state.snapshot, {}), report_connected);
     },
-    [self](const snapshot_chunk& x) { append_chunk(self->state.snapshot, x); },
+    [self](const snapshot_chunk& chunk) {
+      append_chunk(self->state.snapshot, chunk);
+    },
     [self](const run_over& message) {
-      auto& st = self->state;
-      if (st.over)
+      auto& state = self->state;
+      if (state.over)
         return;
-      st.over = true;
+      state.over = true;
       // The hub's process reports the reason to the user.
-      st.config.on_over({message.code, ""});
+      state.config.on_over({message.code, ""});
       self->quit();
     },
   };

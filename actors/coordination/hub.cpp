@@ -17,42 +17,44 @@ void fail(hub_pointer self, const std::string& text) {
   self->state.config.observer->notify(run_end{exit_code::lost, text});
 }
 
-std::string name_of(const hub_state& st, uint32_t process) {
-  const auto& name = st.config.processes[process].name;
-  auto i = st.joined.find(process);
-  return i == st.joined.end() ? name
-                              : fmt::format("{} (pid {})", name, i->second);
+std::string name_of(const hub_state& state, uint32_t process) {
+  const auto& name = state.config.processes[process].name;
+  auto entry = state.joined.find(process);
+  return entry == state.joined.end()
+           ? name
+           : fmt::format("{} (pid {})", name, entry->second);
 }
 
 /// Whether the process's nodes enter the run through a view change.
-bool is_rejoining(const hub_state& st, uint32_t process) {
-  return st.started || st.late.contains(process);
+bool is_rejoining(const hub_state& state, uint32_t process) {
+  return state.started || state.late.contains(process);
 }
 
 /// Returns the processes that are neither late nor in `done`.
 template <class Set>
-std::vector<uint32_t> awaited(const hub_state& st, const Set& done) {
+std::vector<uint32_t> awaited(const hub_state& state, const Set& done) {
   std::vector<uint32_t> result;
-  for (uint32_t i = 0; i < st.config.processes.size(); ++i)
-    if (!st.late.contains(i) && !done.contains(i))
+  for (uint32_t i = 0; i < state.config.processes.size(); ++i)
+    if (!state.late.contains(i) && !done.contains(i))
       result.push_back(i);
   return result;
 }
 
-/// Takes the next steps of the start sequence that no process holds up.
-void advance(hub_state& st) {
-  if (!st.wiring && awaited(st, st.joined).empty()) {
-    st.wiring = true;
-    for (auto i : awaited(st, st.wired))
-      caf::anon_send(st.config.processes[i].host, all_joined{});
+/// Moves to the next phase of the start, if no process is still awaited.
+void advance(hub_state& state) {
+  if (!state.wiring && awaited(state, state.joined).empty()) {
+    state.wiring = true;
+    for (auto i : awaited(state, state.wired))
+      caf::anon_send(state.config.processes[i].host, all_joined{});
   }
-  if (awaited(st, st.wired).empty()) {
-    st.started = true;
-    caf::anon_send(st.config.coordinator, start_training{});
+  if (awaited(state, state.wired).empty()) {
+    state.started = true;
+    caf::anon_send(state.config.coordinator, start_training{});
   }
 }
 
-/// Other versions may round differently, or initialize the model differently.
+/// Warns if a process has another PyTorch version than the head. It may round
+/// differently, or initialize the model differently.
 void compare_pytorch(const hub_config& config, const process_joined& message) {
   const auto& own = config.identity.pytorch;
   const auto& other = message.identity.pytorch;
@@ -65,86 +67,92 @@ void compare_pytorch(const hub_config& config, const process_joined& message) {
 }
 
 void admit_process(hub_pointer self, const process_joined& message) {
-  auto& st = self->state;
-  const auto& all = st.config.processes;
-  if (message.process >= all.size() || (st.started && !st.config.membership))
+  auto& state = self->state;
+  const auto& processes = state.config.processes;
+  if (message.process >= processes.size()
+      || (state.started && !state.config.membership))
     return;
-  st.joined[message.process] = message.pid;
-  st.snapshots.erase(message.process);
-  compare_pytorch(st.config, message);
-  auto problem = difference(st.config.identity, message.identity);
+  state.joined[message.process] = message.pid;
+  state.snapshots.erase(message.process);
+  compare_pytorch(state.config, message);
+  // A process with another version, plugins, data or model is a setup error.
+  // Once the run has started, only that process is turned away.
+  auto problem = difference(state.config.identity, message.identity);
   if (!problem.empty()) {
-    auto text = fmt::format("{} {}", name_of(st, message.process), problem);
-    st.joined.erase(message.process);
-    if (!st.started)
+    auto text = fmt::format("{} {}", name_of(state, message.process), problem);
+    state.joined.erase(message.process);
+    if (!state.started)
       fail(self, text);
     else
-      caf::anon_send(all[message.process].host,
+      caf::anon_send(processes[message.process].host,
                      run_over{static_cast<int32_t>(exit_code::lost), text});
     return;
   }
-  if (is_rejoining(st, message.process)) {
-    caf::anon_send(all[message.process].host, all_joined{});
+  if (is_rejoining(state, message.process)) {
+    caf::anon_send(processes[message.process].host, all_joined{});
     return;
   }
-  if (st.config.snapshot_for)
-    send_snapshot(all[message.process].host, message.process,
-                  st.config.snapshot_for(message.process));
-  advance(st);
+  if (state.config.snapshot_for)
+    send_snapshot(processes[message.process].host, message.process,
+                  state.config.snapshot_for(message.process));
+  advance(state);
 }
 
-void receive_chunk(hub_state& st, const snapshot_chunk& chunk) {
-  if (!st.config.on_snapshot)
+void receive_chunk(hub_state& state, const snapshot_chunk& chunk) {
+  if (!state.config.on_snapshot)
     return;
-  if (auto& bytes = st.snapshots[chunk.process];
-      bytes.size() < st.config.snapshot_bytes_max)
+  if (auto& bytes = state.snapshots[chunk.process];
+      bytes.size() < state.config.snapshot_bytes_max)
     append_chunk(bytes, chunk);
   if (chunk.last)
-    st.config.on_snapshot(chunk.process,
-                          st.snapshots.extract(chunk.process).mapped());
+    state.config.on_snapshot(chunk.process,
+                             state.snapshots.extract(chunk.process).mapped());
 }
 
 void mark_connected(hub_pointer self, uint32_t process) {
-  auto& st = self->state;
-  if (!st.joined.contains(process))
+  auto& state = self->state;
+  if (!state.joined.contains(process))
     return;
-  st.wired.insert(process);
-  st.config.on_connected(process);
-  if (!is_rejoining(st, process))
-    advance(st);
-  else if (st.config.membership)
-    self->send(st.config.membership,
-               process_rejoined{st.config.processes[process].nodes});
+  state.wired.insert(process);
+  state.config.on_connected(process);
+  if (!is_rejoining(state, process))
+    advance(state);
+  else if (state.config.membership)
+    self->send(state.config.membership,
+               process_rejoined{state.config.processes[process].nodes});
 }
 
+/// Handles a lost process. With elastic membership, the run continues without
+/// its nodes. Otherwise the coordinator is told that they have failed.
 void lose(hub_pointer self, const process_lost& loss) {
-  auto& st = self->state;
-  if (loss.process >= st.config.processes.size())
+  auto& state = self->state;
+  if (loss.process >= state.config.processes.size())
     return;
-  auto text
-    = fmt::format("{} {}", st.config.processes[loss.process].name, loss.text);
-  if (!st.started && (!st.config.membership || loss.failed)) {
+  auto text = fmt::format("{} {}", state.config.processes[loss.process].name,
+                          loss.text);
+  if (!state.started && (!state.config.membership || loss.failed)) {
     fail(self, text);
     return;
   }
-  const auto& ids = st.config.processes[loss.process].nodes;
-  if (st.config.membership) {
-    // The nodes are already outside the view, so no new one reports this.
-    if (st.joined.erase(loss.process) == 0 && st.started
-        && st.join_failures.insert(text).second)
-      st.config.observer->notify(
+  const auto& ids = state.config.processes[loss.process].nodes;
+  if (state.config.membership) {
+    // A process that fails before it has rejoined causes no view change, so
+    // only this warning tells the user.
+    if (state.joined.erase(loss.process) == 0 && state.started
+        && state.join_failures.insert(text).second)
+      state.config.observer->notify(
         node_event{{}, 0, "cannot join: " + text, event_severity::warning});
-    self->send(st.config.membership, nodes_lost{ids, text, loss.silent});
-    if (!st.started) {
-      st.late.insert(loss.process);
-      advance(st);
+    self->send(state.config.membership, nodes_lost{ids, text, loss.silent});
+    if (!state.started) {
+      state.late.insert(loss.process);
+      advance(state);
     }
     return;
   }
   text += fmt::format("; node{} {} lost", ids.size() > 1 ? "s" : "",
                       fmt::join(ids, ", "));
   for (auto id : ids)
-    caf::anon_send(st.config.coordinator,
+    caf::anon_send(state.config.coordinator,
                    node_failed{{id, 0, 0, 0},
                                static_cast<uint8_t>(error_code::node_lost),
                                text});
@@ -177,31 +185,37 @@ std::string difference(const run_identity& expected,
 hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
   self->state.config = std::move(config);
   return {
-    [self](const process_joined& x) { admit_process(self, x); },
-    [self](process_connected x) { mark_connected(self, x.process); },
-    [self](const link_report& x) { self->state.config.observer->notify(x); },
-    [self](const process_lost& x) { lose(self, x); },
+    [self](const process_joined& message) { admit_process(self, message); },
+    [self](process_connected message) {
+      mark_connected(self, message.process);
+    },
+    [self](const link_report& message) {
+      self->state.config.observer->notify(message);
+    },
+    [self](const process_lost& message) { lose(self, message); },
     [self](const drain_request& request) {
-      const auto& st = self->state;
-      const auto& process = st.config.processes.at(request.process);
+      const auto& state = self->state;
+      const auto& process = state.config.processes.at(request.process);
       if (request.released)
         caf::anon_send(process.host, run_over{});
-      else if (st.config.membership)
-        self->send(st.config.membership,
+      else if (state.config.membership)
+        self->send(state.config.membership,
                    drain_request{request.process, process.nodes, false});
     },
     [self](stop_training) {
-      auto& st = self->state;
-      if (st.started)
-        caf::anon_send(st.config.coordinator, stop_training{});
+      auto& state = self->state;
+      if (state.started)
+        caf::anon_send(state.config.coordinator, stop_training{});
       else
-        st.config.observer->notify(
+        state.config.observer->notify(
           run_end{exit_code::interrupted, "interrupted"});
     },
-    [self](const snapshot_chunk& x) { receive_chunk(self->state, x); },
-    [self](const run_over& x) {
+    [self](const snapshot_chunk& message) {
+      receive_chunk(self->state, message);
+    },
+    [self](const run_over& message) {
       for (const auto& process : self->state.config.processes)
-        caf::anon_send(process.host, x);
+        caf::anon_send(process.host, message);
     },
   };
 }

@@ -44,10 +44,11 @@ struct hub_config {
   std::function<std::string(uint32_t process)> snapshot_for{};
   /// Receives a process's serialized share of a run snapshot; may be empty.
   std::function<void(uint32_t process, const std::string&)> on_snapshot{};
-  /// Larger shares are truncated.
+  /// The size beyond which the rest of a process's share is dropped.
   size_t snapshot_bytes_max = 0;
 };
 
+/// The state of the `hub` actor.
 struct hub_state {
   static inline const char* name = "hub";
 

@@ -7,15 +7,18 @@
 
 namespace caps {
 
-/// Detects a run whose faults recur faster than it recovers from them. No
-/// timeout ends such a run, because each view starts the waits anew.
+/// Lets the coordinator detect a run whose faults recur faster than it recovers
+/// from them. No timeout ends such a run, because each membership view restarts
+/// the timeouts. The detector counts the views since a node last made progress.
 class livelock_detector {
 public:
-  /// Nodes report about every hundredth of a run, so the limit must be far
-  /// above the views that a working run has in that time.
+  /// Nodes report their progress only about 100 times per run. The limit must
+  /// be far above the number of views that a healthy run has between two
+  /// reports.
   explicit livelock_detector(int64_t nodes) : limit_(1000 + 200 * nodes) {}
 
-  /// Steps that a restarted node repeats are no progress.
+  /// Resets the count if the node has reached a new step. Steps that a
+  /// restarted node repeats do not count.
   void record_step(node_id node, int64_t step) {
     if (auto& furthest = steps_[node]; step > furthest) {
       furthest = step;

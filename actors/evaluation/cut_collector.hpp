@@ -14,9 +14,13 @@ struct evaluator_parts {
   restart_history restarts;
 };
 
-/// Groups the reports of nodes into cuts, has them scored and judged, and
-/// passes their rows to the observer. A *cut* has one result model of each node
-/// that holds one, all at the same position: an epoch, step, round or interval.
+/// The part of the evaluator that groups the nodes' reports into cuts. A *cut*
+/// has one model from each result node, all at the same position (epoch, step,
+/// round or time interval), for example all peers' models after epoch 3.
+///
+/// The collector has the models scored, passes the rows to the observer, and
+/// asks `early_stopping` whether the run ends. `peer_cuts` and `server_cuts`
+/// implement it.
 class cut_collector {
 public:
   virtual ~cut_collector() = default;

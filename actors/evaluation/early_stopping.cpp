@@ -23,8 +23,9 @@ bool early_stopping::stops_after(const std::vector<metrics_row>& rows,
     report.position = row.position;
     report.step = std::max(report.step, row.step);
   }
-  // Patience in epochs or steps counts the work within a round too, but must
-  // not end a run with its initial model.
+  // If a round is longer than the evaluation interval, the same models are
+  // scored again. With evaluations by time, that costs no patience. With epochs
+  // or steps it does, except that the initial model must not end the run.
   auto is_repeated = std::exchange(model_steps_, model_steps) == model_steps
                      && (config_->times.has_interval() || model_steps == 0);
   if (config_->stopping.options.is_enabled())

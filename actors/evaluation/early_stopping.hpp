@@ -7,8 +7,9 @@
 
 namespace caps {
 
-/// Decides after each cut whether the run ends there: by [stopping], because a
-/// privacy budget is spent, or at the request of a callback.
+/// Decides after each cut (one evaluation of all result models) whether the run
+/// ends early: by [stopping], because a privacy budget is spent, or at the
+/// request of a callback.
 ///
 /// The models of the deciding cut are the result of the run. Later progress is
 /// discarded, so that the result does not depend on how quickly nodes stop.
@@ -40,7 +41,7 @@ public:
 private:
   const evaluator_config* config_ = nullptr;
   stopping_rule rule_;
-  /// Of the previous cut.
+  /// The `model_steps` of the previous cut, to recognize unchanged models.
   uint64_t model_steps_ = 0;
   std::optional<int64_t> stopped_at_;
   std::optional<int64_t> budget_spent_at_;

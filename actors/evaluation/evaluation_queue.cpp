@@ -45,10 +45,14 @@ caf::behavior evaluation_queue::make_behavior() {
     [this](const node_snapshot& report) { add(report); },
     [this](const node_report& report) { add(report); },
     [this](evaluation_due cut) { request_cut(cut); },
-    [this](const snapshot_marker& x) { caf::anon_send(evaluator_, x); },
-    [this](const node_view& x) { caf::anon_send(evaluator_, x); },
-    [this](const node_offline& x) { caf::anon_send(evaluator_, x); },
-    [this](const node_online& x) { caf::anon_send(evaluator_, x); },
+    [this](const snapshot_marker& message) {
+      caf::anon_send(evaluator_, message);
+    },
+    [this](const node_view& message) { caf::anon_send(evaluator_, message); },
+    [this](const node_offline& message) {
+      caf::anon_send(evaluator_, message);
+    },
+    [this](const node_online& message) { caf::anon_send(evaluator_, message); },
     [this](caf::flush_atom) {
       is_flushed_ = true;
       time_wait(false);
@@ -61,6 +65,8 @@ caf::behavior evaluation_queue::make_behavior() {
 
 template <class F>
 void evaluation_queue::when_handled(F f) {
+  // The evaluator handles messages in order, so its reply to this request means
+  // that it has handled all earlier ones.
   request(evaluator_, caf::infinite, caf::get_atom::value)
     .then(
       [this, f](bool has_stopped) {
@@ -77,13 +83,15 @@ void evaluation_queue::add(const node_snapshot& report) {
   if (report.final)
     save(report);
   caf::anon_send(evaluator_, report);
-  // The node has brought this cut forward; see `report_if_budget_is_spent`.
+  // This node has reported early because its privacy budget is spent. Ask the
+  // others to report too, so that the cut completes and ends the run.
   if (report.is_budget_spent && !report.final && training_->times.has_interval()
       && !std::exchange(is_budget_spent_, true))
     send_to_all(nodes_, evaluation_due{report.position});
   if (!report.needs_confirmation()
       || virtual_scheduler::of(system()) != nullptr)
     return;
+  // Count the model as unscored until the evaluator has handled it.
   auto source = report.stamp.source;
   if (++unscored_[source] == unscored_reports_max)
     ++nodes_at_limit_;

@@ -13,14 +13,15 @@
 
 namespace caps {
 
-/// The actor in front of the evaluator, which stays responsive while that one
-/// scores a model. It forwards all messages in order, and has final models
-/// saved as soon as they arrive.
+/// The actor in front of the evaluator. The evaluator blocks while it scores a
+/// model, whereas this actor stays responsive. It forwards all messages in
+/// order, and has final models saved as soon as they arrive.
 ///
-/// On the real clock it also bounds the backlog, by sending the nodes
-/// `evaluator_status`. When one node has `unscored_reports_max` models in the
-/// queue, all nodes wait, so that none times out on another. Waiting would not
-/// delay a cut by time, so those are skipped instead.
+/// On the real clock it also limits the number of unscored models, by sending
+/// the nodes `evaluator_status`. When one node has `unscored_reports_max`
+/// models in the queue, all nodes wait, so that none times out on another. With
+/// `evaluation.interval`, waiting would not help, because the next evaluation
+/// is due at a fixed time. Evaluations are then skipped instead.
 ///
 /// On the virtual clock there is no backlog, and only the reports that end a
 /// run pass through here.
@@ -69,7 +70,8 @@ private:
   bool has_warned_ = false;
   bool has_stopped_early_ = false;
   bool is_flushed_ = false;
-  /// Final reports that are only a part of a model.
+  /// Final reports that are only part of a model, and wait for the other parts:
+  /// the servers' parameter slices and the workers' private tensors.
   std::map<node_id, node_snapshot> slices_;
   std::vector<node_snapshot> private_parts_;
   std::optional<node_snapshot> server_model_;

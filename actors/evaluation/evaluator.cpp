@@ -12,6 +12,7 @@ void evaluator_state::start(evaluator_config config) {
   if (from != nullptr)
     *this = *from;
   gate.begin(static_cast<size_t>(config.nodes));
+  // A copied state still points to the parts of the original, so attach anew.
   parts.config = std::move(config);
   parts.scorer.attach(parts.config);
   parts.stopping.attach(parts.config);
@@ -73,36 +74,36 @@ using evaluator_pointer = evaluator_actor::stateful_pointer<evaluator_state>;
 
 /// Snapshots the state and releases buffered reports once all markers have
 /// arrived.
-void open_if_complete(evaluator_state& st) {
-  if (!st.gate.is_complete())
+void open_if_complete(evaluator_state& state) {
+  if (!state.gate.is_complete())
     return;
-  if (st.parts.config.save_state && !st.parts.stopping.stopped_at())
-    st.parts.config.save_state(st);
-  st.gate.open();
+  if (state.parts.config.save_state && !state.parts.stopping.stopped_at())
+    state.parts.config.save_state(state);
+  state.gate.open();
 }
 
 /// Processes a node's report, or buffers it during barrier alignment.
 template <class T>
-void receive_report(evaluator_pointer self, const T& x) {
-  auto& st = self->state;
-  if (st.flushed)
+void receive_report(evaluator_pointer self, const T& message) {
+  auto& state = self->state;
+  if (state.flushed)
     return; // from an abandoned node; the other results omit it too
-  if (st.gate.holds(x.stamp.source)) {
-    auto held = x;
-    if (st.gate.is_backlogged())
-      held.weights = st.spilled.store(x.weights);
-    st.gate.hold([self, held] {
+  if (state.gate.holds(message.stamp.source)) {
+    auto held = message;
+    if (state.gate.is_backlogged())
+      held.weights = state.spilled.store(message.weights);
+    state.gate.hold([self, held] {
       auto report = held;
       report.weights = spill_file::load(held.weights);
       receive_report(self, report);
     });
     return;
   }
-  st.take(x);
+  state.take(message);
   if constexpr (std::is_same_v<T, node_snapshot>) {
-    if (x.final) {
-      st.gate.leave(x.stamp.source);
-      open_if_complete(st);
+    if (message.final) {
+      state.gate.leave(message.stamp.source);
+      open_if_complete(state);
     }
   }
 }
@@ -113,10 +114,10 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
                                          evaluator_config config) {
   self->state.start(std::move(config));
   return {
-    [self](const node_snapshot& x) { receive_report(self, x); },
-    [self](const node_report& x) { receive_report(self, x); },
-    [self](const snapshot_marker& x) {
-      self->state.gate.mark(x);
+    [self](const node_snapshot& message) { receive_report(self, message); },
+    [self](const node_report& message) { receive_report(self, message); },
+    [self](const snapshot_marker& message) {
+      self->state.gate.mark(message);
       open_if_complete(self->state);
     },
     [self](const node_offline& message) {
@@ -126,9 +127,11 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
         self->state.gate.leave(message.stamp.source);
       open_if_complete(self->state);
     },
-    [self](const node_view& x) { self->state.gate.change_view(x.live_nodes); },
-    [self](const node_online& x) {
-      self->state.cuts().set_online(x.stamp.source, x.position);
+    [self](const node_view& message) {
+      self->state.gate.change_view(message.live_nodes);
+    },
+    [self](const node_online& message) {
+      self->state.cuts().set_online(message.stamp.source, message.position);
     },
     [self](caf::get_atom) {
       return self->state.parts.stopping.stopped_at().has_value();

@@ -10,6 +10,7 @@
 
 namespace caps {
 
+/// The state of the `evaluator` actor.
 struct evaluator_state {
   static inline const char* name = "evaluator";
 
@@ -19,7 +20,7 @@ struct evaluator_state {
   server_cuts servers;
   /// Buffers reports while the markers of a run snapshot are being aligned.
   barrier_aligner gate;
-  /// Holds their models if a marker is long in coming.
+  /// Moves the models of buffered reports to disk if there are many.
   spill_file spilled;
   /// Whether the run is over and all results are reported.
   bool flushed = false;

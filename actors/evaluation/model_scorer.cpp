@@ -15,13 +15,13 @@
 
 namespace caps {
 
-metric_set to_metric_set(const evaluation& x) {
+metric_set to_metric_set(const evaluation& scores) {
   metric_set result;
-  for (const auto& [name, value] : x.metrics)
+  for (const auto& [name, value] : scores.metrics)
     result.set(name, value);
-  result.set(loss_metric, x.loss);
-  if (x.accuracy)
-    result.set(accuracy_metric, x.accuracy);
+  result.set(loss_metric, scores.loss);
+  if (scores.accuracy)
+    result.set(accuracy_metric, scores.accuracy);
   return result;
 }
 

@@ -7,7 +7,7 @@
 namespace caps {
 
 /// Returns all results of an evaluation by name.
-metric_set to_metric_set(const evaluation& x);
+metric_set to_metric_set(const evaluation& scores);
 
 /// Scores models on validation and test data, using the whole compute pool and
 /// no simulated time.

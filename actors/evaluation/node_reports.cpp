@@ -13,8 +13,8 @@ namespace caps {
 
 namespace {
 
-std::optional<double> unless_nan(double x) {
-  return std::isnan(x) ? std::nullopt : std::optional{x};
+std::optional<double> unless_nan(double value) {
+  return std::isnan(value) ? std::nullopt : std::optional{value};
 }
 
 /// Returns the counters of the edge to `peer`, or null.

@@ -22,8 +22,8 @@ std::vector<at::Tensor> tensors(const std::map<node_id, Record>& nodes,
                                 c10::Device device) {
   std::vector<at::Tensor> result;
   result.reserve(nodes.size());
-  for (const auto& [id, x] : nodes)
-    result.push_back(to_tensor(x.*which).to(device));
+  for (const auto& [id, model] : nodes)
+    result.push_back(to_tensor(model.*which).to(device));
   return result;
 }
 
@@ -64,6 +64,7 @@ void peer_cuts::add(node_snapshot snapshot) {
   if (has_model) // final weights are saved before they are scored
     notify(snapshot);
   auto row = scorer().score(snapshot);
+  // A cut does not wait for offline nodes, so it may already be closed.
   if (snapshot.position <= closed_position_) {
     report_late(snapshot, row);
   } else {
@@ -77,6 +78,7 @@ void peer_cuts::add(node_snapshot snapshot) {
       record.parameters[id]
         = keep(open_, snapshot.position, {snapshot.weights, snapshot.buffers});
   }
+  // Keep a finished node's model, because it is part of all later cuts.
   if (snapshot.final) {
     auto& last = ended_[id] = {row, std::nullopt, snapshot.edges};
     // Exclude a node that has left from later averages.
@@ -101,7 +103,8 @@ void peer_cuts::report_late(const node_snapshot& snapshot,
 }
 
 void peer_cuts::close_complete_positions() {
-  // Nodes report positions in order.
+  // Each node reports positions in order, so a position is complete once the
+  // slowest live node has reached it.
   while (!open_.empty() && !stopping().stopped_at()) {
     auto& [position, record] = *open_.begin();
     if (!live_count_by_position_.empty()
@@ -118,9 +121,10 @@ void peer_cuts::close(int64_t position, position_record& record) {
   if (config().times.has_interval())
     repeat_final_rows(position, record);
   auto nodes = record.parameters;
-  for (const auto& [id, x] : ended_)
-    if (x.row.position < position && x.last)
-      nodes.emplace(id, *x.last);
+  for (const auto& [id, ended] : ended_)
+    if (ended.row.position < position && ended.last)
+      nodes.emplace(id, *ended.last);
+  // Compute the columns that need all models, and add them to every row.
   std::optional<double> disagreement;
   metric_set mean_model;
   if (!nodes.empty()) {
@@ -180,9 +184,9 @@ bool peer_cuts::is_last(int64_t position) const {
 }
 
 void peer_cuts::stop_if_due(int64_t position, const position_record& record) {
-  // A node may have skipped the cut, or not have reached it within the
-  // duration. The others do not represent the run, and a stop would lose its
-  // model.
+  // Never stop at a cut that lacks a live node, which may have skipped it or
+  // not have reached it in time. The other nodes alone do not represent the
+  // run, and the missing node would have no final model.
   if (config().times.is_enabled())
     for (node_id id = 0; id < config().nodes; ++id) {
       auto end = ended_.find(id);
@@ -213,6 +217,7 @@ peer_cuts::evaluate_mean_model(const std::map<node_id, vectors>& nodes,
                                const at::Tensor& weights) {
   if (config().result.test.common.indices.empty())
     return {};
+  // The average of a single model is that model, so reuse its score.
   auto only = record.rows.find(nodes.begin()->first);
   if (nodes.size() == 1 && only != record.rows.end()
       && config().result.test.own.empty())
@@ -275,10 +280,10 @@ void peer_cuts::close_complete_rounds() {
     auto missing = static_cast<size_t>(config().nodes) - nodes.size();
     // Nodes that finished before this round contribute their final parameters.
     if (missing > 0 && missing <= ended_.size() + offline_.size()) {
-      for (const auto& [id, x] : ended_) {
+      for (const auto& [id, ended] : ended_) {
         missing -= record.nodes.count(id) == 0 ? 1 : 0;
-        if (x.last)
-          nodes.emplace(id, *x.last);
+        if (ended.last)
+          nodes.emplace(id, *ended.last);
       }
       for (auto id : offline_)
         missing -= record.nodes.count(id) == 0 ? 1 : 0;
@@ -338,40 +343,41 @@ void peer_cuts::flush() {
 // -- run snapshots ------------------------------------------------------------
 
 void peer_cuts::visit_state(state_visitor& visitor, caf::actor_system& system) {
-  auto sent = [&](const char* description, auto& x) {
-    visit_serialized(system, visitor, description, x);
+  auto visit_field = [&](const char* description, auto& value) {
+    visit_serialized(system, visitor, description, value);
   };
-  auto visit_vectors = [&](vectors& x) {
-    sent("weights", x.weights);
-    sent("buffers", x.buffers);
+  auto visit_vectors = [&](vectors& model) {
+    visit_field("weights", model.weights);
+    visit_field("buffers", model.buffers);
   };
-  auto visit_edges = [&](std::vector<edge_record>& x) { sent("edges", x); };
-  visit_map(visitor, "epochs", open_, [&](position_record& x) {
-    visit_map(visitor, "rows", x.rows,
+  auto visit_edges
+    = [&](std::vector<edge_record>& edges) { visit_field("edges", edges); };
+  visit_map(visitor, "epochs", open_, [&](position_record& record) {
+    visit_map(visitor, "rows", record.rows,
               [&](metrics_row& row) { visit_value(visitor, "row", row); });
-    visit_map(visitor, "parameters", x.parameters, visit_vectors);
-    visit_value(visitor, "model_steps", x.model_steps);
-    visit_map(visitor, "edges", x.edges, visit_edges);
+    visit_map(visitor, "parameters", record.parameters, visit_vectors);
+    visit_value(visitor, "model_steps", record.model_steps);
+    visit_map(visitor, "edges", record.edges, visit_edges);
   });
-  visit_map(visitor, "rounds", rounds_, [&](round_record& x) {
-    visit_value(visitor, "time", x.time);
-    visit_map(visitor, "nodes", x.nodes, visit_vectors);
+  visit_map(visitor, "rounds", rounds_, [&](round_record& record) {
+    visit_value(visitor, "time", record.time);
+    visit_map(visitor, "nodes", record.nodes, visit_vectors);
   });
-  visit_map(visitor, "ended", ended_, [&](ended_node& x) {
-    visit_value(visitor, "row", x.row);
-    auto has_model = x.last.has_value();
+  visit_map(visitor, "ended", ended_, [&](ended_node& ended) {
+    visit_value(visitor, "row", ended.row);
+    auto has_model = ended.last.has_value();
     visit_value(visitor, "lives", has_model);
-    if (has_model && !x.last)
-      x.last.emplace();
+    if (has_model && !ended.last)
+      ended.last.emplace();
     if (has_model)
-      visit_vectors(*x.last);
-    visit_edges(x.edges);
+      visit_vectors(*ended.last);
+    visit_edges(ended.edges);
   });
   visit_value(visitor, "reported", reported_);
   visit_value(visitor, "living_at", live_count_by_position_);
   visit_value(visitor, "closed_epoch", closed_position_);
   visit_value(visitor, "closed_round", closed_round_);
-  sent("offline", offline_);
+  visit_field("offline", offline_);
 }
 
 } // namespace caps

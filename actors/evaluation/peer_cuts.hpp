@@ -10,12 +10,14 @@
 
 namespace caps {
 
-/// Collects the cuts of a decentralized run.
+/// Collects the cuts of a decentralized run. A cut is the models of all peers
+/// at one position, such as the end of epoch 3.
 ///
-/// Each model is scored on arrival. A cut is reported once all live nodes have
-/// reached its position, because the consensus distance and the average model
-/// need them all. A fast node may be many cuts ahead of a slow one, so only the
-/// two oldest open cuts keep their models in memory.
+/// Each model is scored on arrival. The cut's rows are reported once all live
+/// nodes have reached its position, because the consensus distance and the
+/// average model need all models. A fast node may be many cuts ahead of a slow
+/// one, so only the two oldest open cuts keep their models in memory. The other
+/// models wait in a `spill_file`.
 class peer_cuts final : public cut_collector {
 public:
   /// Starts waiting for all nodes; call it in a new run, after `attach`.
@@ -64,18 +66,22 @@ private:
     std::map<node_id, vectors> nodes;
   };
 
-  /// Returns the model for the record `key`, on disk if it must wait long.
+  /// Returns the copy of `model` to store in `records[key]`. It is on disk
+  /// unless that record is one of the two oldest.
   template <class Record>
   vectors keep(const std::map<int64_t, Record>& records, int64_t key,
                const vectors& model);
+  /// Reads back the models that `keep` has moved to disk.
   static void load(std::map<node_id, vectors>& models);
   /// Returns a node's model in a cut, as its final one.
   static node_snapshot final_snapshot(const position_record& record,
                                       node_id id);
-  /// Adds the finished nodes to a later cut by time.
+  /// With evaluations by time, adds the final rows and models of the nodes that
+  /// finished earlier, so that every cut covers all nodes.
   void repeat_final_rows(int64_t position, position_record& record) const;
-  /// Whether no node trains on after the cut, so that a stop saves nothing.
+  /// Whether training ends with this cut anyway, so that it cannot stop early.
   bool is_last(int64_t position) const;
+  /// Advances the reporting node in `live_count_by_position_`.
   void count(const node_snapshot& snapshot);
   /// Reports a node's result for a position that was closed without it.
   void report_late(const node_snapshot& snapshot, const metrics_row& row);
@@ -84,7 +90,8 @@ private:
   /// Reports a position. Nodes that finished earlier contribute their final
   /// parameters.
   void close(int64_t position, position_record& record);
-  /// Has a cut judged, and makes its models the final ones if the run stops.
+  /// Asks `early_stopping` about a cut. If the run stops, reports the cut's
+  /// models as the final ones.
   void stop_if_due(int64_t position, const position_record& record);
   /// Returns the test metrics of `weights`, the average of `nodes`.
   metric_set evaluate_mean_model(const std::map<node_id, vectors>& nodes,

@@ -8,11 +8,11 @@
 namespace caps {
 
 void restart_history::add_earlier_traffic(node_snapshot& snapshot) {
-  if (auto i = sent_before_reset_.find(snapshot.stamp.source);
-      i != sent_before_reset_.end()) {
-    snapshot.bytes_sent += i->second.bytes;
-    snapshot.messages_sent += i->second.messages;
-    for (const auto& before : i->second.edges) {
+  if (auto earlier = sent_before_reset_.find(snapshot.stamp.source);
+      earlier != sent_before_reset_.end()) {
+    snapshot.bytes_sent += earlier->second.bytes;
+    snapshot.messages_sent += earlier->second.messages;
+    for (const auto& before : earlier->second.edges) {
       auto edge
         = std::ranges::find(snapshot.edges, before.peer, &edge_record::peer);
       if (edge == snapshot.edges.end()) {

@@ -11,8 +11,9 @@ namespace caps {
 
 class state_visitor;
 
-/// Joins the reports of a node's incarnations. A node whose process was lost
-/// starts its traffic counters at 0, and does not know what it has reported.
+/// Lets the evaluator present a restarted node as one continuous node. After
+/// its process is lost, a node starts its traffic counters at 0 and does not
+/// know which positions it has reported. This class corrects both.
 class restart_history {
 public:
   /// Notes that the node's process was lost.

@@ -30,9 +30,9 @@ struct scoring_samples {
   }
 };
 
-/// The models that are the result of a run, as decided by `plan_result`. Only
-/// their rows have validation and test metrics, so an output that averages
-/// those needs no rule of its own.
+/// Says which nodes hold the models that are the result of a run, and on which
+/// samples these are scored. `plan_result` decides that. Only their rows have
+/// validation and test metrics, so outputs can simply average over all rows.
 struct result_models {
   /// Whether each training node trains a model that is meant to differ from
   /// the others: one with private tensors, or a protocol's personal model.

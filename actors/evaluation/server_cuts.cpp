@@ -30,8 +30,9 @@ std::vector<edge_record> active_edges(const std::vector<edge_record>& now,
   return result;
 }
 
-/// A client's final model belongs to the run's last round. If the run ends at a
-/// time, only the server knows which round that is.
+/// Whether a client's report must wait for the server's to get its position. A
+/// client's final model belongs to the run's last round, and if the run ends at
+/// a time, only the server knows which round that is.
 bool needs_last_round(const node_snapshot& client,
                       const evaluator_config& config) {
   return client.final && config.has_idle_nodes && config.times.has_duration()
@@ -70,6 +71,7 @@ void server_cuts::route(node_snapshot snapshot) {
     = std::exchange(edge_counters_[snapshot.stamp.source], snapshot.edges);
   auto first = config().servers.front().server;
   auto is_server = config().is_server(snapshot.stamp.source);
+  // A report for a later position ends the wait for slower workers.
   if (awaits_workers() && snapshot.position > server_model_.position)
     close(std::exchange(server_model_, {}));
   if (config().result.are_personal
@@ -83,12 +85,14 @@ void server_cuts::route(node_snapshot snapshot) {
     if (!snapshot.has_model())
       personal_models_.erase(snapshot.stamp.source);
   }
+  // After an early stop, discard the progress beyond the deciding cut.
   if (stopping().stopped_at() && snapshot.position > *stopping().stopped_at()) {
-    // Personal models may arrive only when their clients stop.
+    // Keep final personal models, which a client may send only when it stops.
     if (is_server || !snapshot.final || !snapshot.has_model())
       return;
     snapshot.position = *stopping().stopped_at() + 1;
   }
+  // Most clients are idle in a round. Write no rows for them or their edges.
   if (config().has_idle_nodes) {
     snapshot.edges = active_edges(snapshot.edges, before);
     auto was_idle = snapshot.edges.empty() && snapshot.train_samples == 0
@@ -96,6 +100,8 @@ void server_cuts::route(node_snapshot snapshot) {
     if (!is_server && was_idle && !snapshot.has_model())
       return;
   }
+  // A worker's whole model can be scored now. Its private tensors alone must
+  // wait for the servers' parameters.
   if (!is_server && !snapshot.weights.empty()
       && !needs_last_round(snapshot, config()))
     return report_personal_model(snapshot);
@@ -123,7 +129,8 @@ void server_cuts::report_personal_model(node_snapshot snapshot) {
   report_rows(snapshot, row);
   if (config().stopping.options.is_enabled())
     personal_models_[row.node] = {snapshot, row};
-  // An idle client's model may be its best, but is in no round's checkpoint.
+  // An idle client's final model may be its best. Position 0 keeps it out of
+  // the checkpoint of a round in which the client did not train.
   if (config().has_idle_nodes && !config().times.has_interval()
       && snapshot.final && snapshot.train_samples == 0)
     snapshot.position = 0;
@@ -135,6 +142,7 @@ void server_cuts::complete_personal_models() {
     return;
   auto is_by_time = config().times.has_interval();
   for (auto& [id, snapshot] : std::exchange(awaiting_server_, {})) {
+    // Keep waiting if the report needs a later model of the servers.
     if (!server_model_.final
         && ((snapshot.final && !is_by_time)
             || snapshot.position > server_model_.position)) {
@@ -143,6 +151,7 @@ void server_cuts::complete_personal_models() {
     }
     if (is_by_time || needs_last_round(snapshot, config()))
       snapshot.position = std::max(snapshot.position, server_model_.position);
+    // The worker has finished before the servers, so it is in the next cut too.
     if (snapshot.final && !server_model_.final) {
       awaiting_server_[id] = for_next_cut(snapshot);
       snapshot.final = false;
@@ -168,6 +177,7 @@ void server_cuts::add_slice(const node_snapshot& snapshot) {
   notify(whole);
   if (config().times.has_duration() && config().tracks_counter_resets)
     fallback_ = whole.final ? node_snapshot{} : whole;
+  // Close the cut now, unless it has to wait for the workers' personal models.
   if (!config().result.are_personal || whole.position == 0
       || (stopping().is_budget_spent() && !whole.final
           && !config().times.has_interval()))
@@ -208,6 +218,7 @@ void server_cuts::close(node_snapshot whole) {
   if (is_result && config().mean_model)
     row.mean_model = row.test;
   report_rows(whole, row);
+  // Early stopping sees the latest score of each live worker's personal model.
   std::vector<metrics_row> rows;
   for (const auto& [id, model] : personal_models_)
     if (!offline_.contains(id)) {
@@ -228,6 +239,7 @@ void server_cuts::close(node_snapshot whole) {
       scored, *config().result.server);
     notify(node_event{{}, whole.time, text, event_severity::warning});
   }
+  // The run stops here, so this cut's models become the final ones.
   slices_.clear();
   whole.final = true;
   notify(whole);
@@ -236,7 +248,8 @@ void server_cuts::close(node_snapshot whole) {
     if (!offline_.contains(id))
       notify(model.snapshot);
   }
-  // After another kind of stop, the workers' final reports have their models.
+  // Without [stopping], no personal models were kept. After a stop by a privacy
+  // budget or a callback, they come with the workers' final reports.
   if (!is_result && !config().stopping.options.is_enabled()) {
     server_model_ = std::move(whole);
     complete_personal_models();
@@ -276,9 +289,9 @@ void server_cuts::flush() {
     close(std::exchange(server_model_, {}));
   // An incomplete set of slices cannot be evaluated, but still yields a row.
   for (auto& [position, known] : slices_) {
-    const auto& x = known.begin()->second;
-    if (x.stamp.source == config().servers.front().server)
-      report_rows(x, unscored_row(x));
+    const auto& report = known.begin()->second;
+    if (report.stamp.source == config().servers.front().server)
+      report_rows(report, unscored_row(report));
   }
   slices_.clear();
   for (const auto& [id, snapshot] : std::exchange(awaiting_server_, {}))
@@ -287,26 +300,27 @@ void server_cuts::flush() {
 
 void server_cuts::visit_state(state_visitor& visitor,
                               caf::actor_system& system) {
-  auto sent = [&](const char* description, auto& x) {
-    visit_serialized(system, visitor, description, x);
+  auto visit_field = [&](const char* description, auto& value) {
+    visit_serialized(system, visitor, description, value);
   };
-  visit_map(visitor, "parts", slices_,
-            [&](std::map<node_id, node_snapshot>& x) {
-              visit_map(visitor, "servers", x,
-                        [&](node_snapshot& part) { sent("part", part); });
-            });
-  sent("server_model", server_model_);
+  visit_map(
+    visitor, "parts", slices_, [&](std::map<node_id, node_snapshot>& reports) {
+      visit_map(visitor, "servers", reports,
+                [&](node_snapshot& part) { visit_field("part", part); });
+    });
+  visit_field("server_model", server_model_);
   visit_map(visitor, "awaiting_server", awaiting_server_,
-            [&](node_snapshot& x) { sent("report", x); });
+            [&](node_snapshot& report) { visit_field("report", report); });
   visit_map(visitor, "personal_models", personal_models_,
-            [&](snapshot_evaluated& x) {
-              sent("report", x.snapshot);
-              visit_value(visitor, "row", x.row);
+            [&](snapshot_evaluated& model) {
+              visit_field("report", model.snapshot);
+              visit_value(visitor, "row", model.row);
             });
   visit_value(visitor, "reported", reported_);
-  sent("offline", offline_);
-  visit_map(visitor, "accounts", edge_counters_,
-            [&](std::vector<edge_record>& x) { sent("edges", x); });
+  visit_field("offline", offline_);
+  visit_map(
+    visitor, "accounts", edge_counters_,
+    [&](std::vector<edge_record>& edges) { visit_field("edges", edges); });
 }
 
 } // namespace caps

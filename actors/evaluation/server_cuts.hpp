@@ -8,13 +8,15 @@
 
 namespace caps {
 
-/// Collects the cuts of a run with parameter servers.
+/// Collects the cuts of a run with parameter servers. A cut is the set of
+/// models that are evaluated together at one position. There are two cases:
 ///
-/// The slices are concatenated and scored as the first server's model. Workers
-/// and other servers get their rows immediately, without scores. If the workers
-/// hold the result, their rows have the scores. The server's row then follows
-/// theirs: it waits until all have reached its position, or any node has passed
-/// it.
+/// - Usually the servers hold the result. Their parameter slices are joined and
+///   scored as the first server's model. Workers and the other servers get
+///   their rows at once, without scores.
+/// - With personal models, the workers hold the result, and their rows have the
+///   scores. The server's row ends the cut. It waits until all workers have
+///   reached its position, or any node has passed it.
 class server_cuts final : public cut_collector {
 public:
   void add(node_snapshot snapshot) override;
@@ -26,7 +28,8 @@ public:
   void visit_state(state_visitor& visitor, caf::actor_system& system);
 
 private:
-  /// Passes a report to the one of the next three functions that it needs.
+  /// Decides whether a report is a server's slice, a personal model or only a
+  /// row, and passes it on.
   void route(node_snapshot snapshot);
   void add_slice(const node_snapshot& snapshot);
   void report_personal_model(node_snapshot snapshot);
@@ -37,7 +40,8 @@ private:
   metrics_row score_beside_result(const node_snapshot& whole);
   /// Reports the servers' row, which ends a cut, and may stop the run.
   void close(node_snapshot whole);
-  /// Whether `server_model_` belongs to an open cut before the last.
+  /// Whether `server_model_` waits for the workers' reports of its cut. The
+  /// final model does not count, because it waits for `flush`.
   bool awaits_workers() const;
 
   /// Positions that some servers have not reached yet.
@@ -46,8 +50,8 @@ private:
   /// waits for theirs, and the reports of workers that wait for that model.
   node_snapshot server_model_;
   std::map<node_id, node_snapshot> awaiting_server_;
-  /// The servers' latest model until their final one arrives. A duration may
-  /// end while a server restarts. Not part of run snapshots.
+  /// The model to save if `training.duration` ends while a server is down: the
+  /// latest one that was evaluated. Not part of run snapshots.
   node_snapshot fallback_;
   /// With [stopping]: each worker's latest personal model, and its scores.
   std::map<node_id, snapshot_evaluated> personal_models_;

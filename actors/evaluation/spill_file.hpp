@@ -6,8 +6,9 @@
 
 namespace caps {
 
-/// Keeps vectors in an unnamed temporary file until they are needed. The disk
-/// space of each is reused once its last payload is destroyed. Not thread-safe.
+/// Moves flat vectors to an unnamed temporary file, so that models that wait in
+/// the evaluator do not fill the memory. A vector's disk space is reused once
+/// its last payload is destroyed. Not thread-safe.
 class spill_file {
 public:
   /// Returns an equal payload whose bytes are in the file. Returns `vector`

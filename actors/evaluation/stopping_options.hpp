@@ -9,7 +9,7 @@
 
 namespace caps {
 
-/// The table [stopping].
+/// The options of the scenario's [stopping] table, for early stopping.
 struct stopping_options {
   /// A column of metrics.csv, a metric without a split, or "auto".
   std::string metric = "auto";

@@ -41,6 +41,8 @@ std::string stopping_rule::add(const stopping_config& config,
     return {};
   const auto& options = config.options;
   auto score = objective.score(*value);
+  // Any improvement sets a new best value, but only one larger than `min_delta`
+  // resets the patience.
   if (!best_ || score > objective.score(best_->value))
     best_ = {column, *value, position, step};
   if (score - options.min_delta > reference_) {

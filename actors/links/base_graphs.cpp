@@ -17,11 +17,11 @@ struct base_graph_edge {
 /// One edge list per step.
 using edge_steps = std::vector<std::vector<base_graph_edge>>;
 
-/// Merges the steps of `x` into `to`, starting at step `after`.
-void add(edge_steps& to, size_t after, edge_steps x) {
-  to.resize(std::max(to.size(), after + x.size()));
-  for (size_t i = 0; i < x.size(); ++i)
-    to[after + i].insert(to[after + i].end(), x[i].begin(), x[i].end());
+/// Merges the steps of `more` into `to`, starting at step `after`.
+void add(edge_steps& to, size_t after, edge_steps more) {
+  to.resize(std::max(to.size(), after + more.size()));
+  for (size_t i = 0; i < more.size(); ++i)
+    to[after + i].insert(to[after + i].end(), more[i].begin(), more[i].end());
 }
 
 /// A range of node ids, `stride` apart.
@@ -37,6 +37,7 @@ struct strided_nodes {
   }
 };
 
+/// Constructs the edges of each step of `base_graphs`.
 class base_graph_builder {
 public:
   explicit base_graph_builder(int64_t peers) : base_(peers + 1) {}
@@ -44,6 +45,8 @@ public:
   /// Returns the shorter of the direct and the factored construction.
   edge_steps all(const strided_nodes& nodes) {
     auto result = uneven(nodes);
+    // `even` is the product of the count's prime factors that are at most k +
+    // 1.
     int64_t even = 1;
     for (auto rest = nodes.count;;) {
       auto factor = smallest_factor(rest);
@@ -69,9 +72,9 @@ private:
   using factors = std::optional<std::vector<int64_t>>;
 
   std::optional<int64_t> smallest_factor(int64_t n) const {
-    for (int64_t x = 2; x <= std::min(base_, n); ++x)
-      if (n % x == 0)
-        return x;
+    for (int64_t factor = 2; factor <= std::min(base_, n); ++factor)
+      if (n % factor == 0)
+        return factor;
     return std::nullopt;
   }
 
@@ -83,13 +86,13 @@ private:
     factors result;
     if (n == 1)
       result.emplace();
-    for (auto x = std::min(base_, n); x > 1; --x) {
-      if (n % x != 0)
+    for (auto factor = std::min(base_, n); factor > 1; --factor) {
+      if (n % factor != 0)
         continue;
-      const auto& rest = factors_of(n / x);
+      const auto& rest = factors_of(n / factor);
       if (rest && (!result || rest->size() + 1 < result->size())) {
         result = rest;
-        result->push_back(x);
+        result->push_back(factor);
       }
     }
     return factors_[n] = std::move(result);
@@ -123,6 +126,7 @@ private:
       /// Nodes per hypercube.
       int64_t cube;
     };
+    // Split by digits: with k = 1, 7 nodes become grids of 4, 2 and 1.
     std::vector<part> parts;
     int64_t cube = 1;
     while (cube * base_ <= nodes.count)
@@ -133,24 +137,26 @@ private:
         parts.push_back({nodes.part(first, count), cube});
       first += count;
     }
+    // First, all grids average internally, in parallel.
     edge_steps result;
-    for (const auto& x : parts)
-      add(result, 0, grid_steps(x.nodes));
+    for (const auto& grid : parts)
+      add(result, 0, grid_steps(grid.nodes));
     auto after = result.size();
+    // Then each grid exchanges with the nodes behind it, and averages again.
     auto left = nodes.count;
-    for (const auto& x : parts) {
-      auto behind = left - x.nodes.count;
+    for (const auto& grid : parts) {
+      auto behind = left - grid.nodes.count;
       if (behind == 0)
         break;
-      auto share = static_cast<double>(x.cube) / static_cast<double>(left);
+      auto share = static_cast<double>(grid.cube) / static_cast<double>(left);
       std::vector<base_graph_edge> cross_edges;
       for (int64_t i = 0; i < behind; ++i)
-        for (int64_t c = 0; c < x.nodes.count; c += x.cube)
+        for (int64_t c = 0; c < grid.nodes.count; c += grid.cube)
           cross_edges.push_back(
-            {x.nodes[c + i], x.nodes[x.nodes.count + i], share});
+            {grid.nodes[c + i], grid.nodes[grid.nodes.count + i], share});
       add(result, after++, {std::move(cross_edges)});
-      for (int64_t c = 0; c < x.nodes.count; c += x.cube)
-        add(result, after, grid_steps(x.nodes.part(c, x.cube)));
+      for (int64_t c = 0; c < grid.nodes.count; c += grid.cube)
+        add(result, after, grid_steps(grid.nodes.part(c, grid.cube)));
       left = behind;
     }
     return result;
@@ -169,8 +175,8 @@ base_graphs::base_graphs(int64_t nodes, int64_t peers) {
       step[static_cast<size_t>(a)].push_back({b, share});
       step[static_cast<size_t>(b)].push_back({a, share});
     }
-    for (auto& xs : step)
-      std::ranges::sort(xs, {}, &partner::node);
+    for (auto& neighbors : step)
+      std::ranges::sort(neighbors, {}, &partner::node);
   }
 }
 

@@ -12,6 +12,7 @@ namespace caps {
 
 namespace {
 
+/// Uses the graphs of `base_graphs` in turn, one per step.
 class base_schedule final : public exchange_schedule {
 public:
   explicit base_schedule(base_graphs graphs) : graphs_(std::move(graphs)) {}
@@ -48,13 +49,13 @@ public:
   }
 
   std::shared_ptr<const exchange_schedule>
-  make(const exchange_graph& g) const override {
-    auto nodes = static_cast<int64_t>(g.out.size());
+  make(const exchange_graph& graph) const override {
+    auto nodes = static_cast<int64_t>(graph.out.size());
     base_graphs graphs{nodes, max_degree_};
     for (int64_t step = 0; step < graphs.steps(); ++step)
       for (int64_t i = 0; i < nodes; ++i)
         for (const auto& to : graphs.partners(step, i))
-          if (!std::ranges::binary_search(g.out[static_cast<size_t>(i)],
+          if (!std::ranges::binary_search(graph.out[static_cast<size_t>(i)],
                                           to.node))
             throw input_error(fmt::format(
               "base_k needs the edge from {} to {}; use topology.kind = "

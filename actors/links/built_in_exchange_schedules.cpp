@@ -24,22 +24,23 @@ using schedule_ptr = std::shared_ptr<const exchange_schedule>;
 using edge = std::pair<node_id, node_id>;
 
 /// All edges, each undirected one as (smaller id, larger id), in order.
-std::vector<edge> edges_of(const exchange_graph& g) {
+std::vector<edge> edges_of(const exchange_graph& graph) {
   std::vector<edge> result;
-  for (size_t from = 0; from < g.out.size(); ++from)
-    for (auto to : g.out[from])
-      if (g.directed || static_cast<int64_t>(from) < to)
+  for (size_t from = 0; from < graph.out.size(); ++from)
+    for (auto to : graph.out[from])
+      if (graph.directed || static_cast<int64_t>(from) < to)
         result.emplace_back(static_cast<node_id>(from),
                             static_cast<node_id>(to));
   return result;
 }
 
-bool has_edge(const exchange_graph& g, int64_t from, int64_t to) {
-  return std::ranges::binary_search(g.out[static_cast<size_t>(from)], to);
+bool has_edge(const exchange_graph& graph, int64_t from, int64_t to) {
+  return std::ranges::binary_search(graph.out[static_cast<size_t>(from)], to);
 }
 
 // -- every step ---------------------------------------------------------------
 
+/// Every edge exchanges after every step.
 class every_step final : public exchange_schedule {
 public:
   bool due(int64_t, node_id, node_id) const override { return true; }
@@ -104,17 +105,17 @@ public:
       "take turns");
   }
 
-  schedule_ptr make(const exchange_graph& g) const override {
-    if (g.directed)
+  schedule_ptr make(const exchange_graph& graph) const override {
+    if (graph.directed)
       throw input_error("the round schedule exchanges in both directions and "
                         "needs an undirected graph");
     std::map<edge, std::vector<int64_t>> result;
     if (positions_.empty()) {
       int64_t turn = 0;
-      for (const auto& x : edges_of(g))
-        result[x] = {turn++ % steps_};
+      for (const auto& ends : edges_of(graph))
+        result[ends] = {turn++ % steps_};
     } else {
-      read_positions(g, result);
+      read_positions(graph, result);
     }
     rounds::initiator_set initiators;
     for (size_t k = 0; k < positions_.size(); k += 3)
@@ -124,7 +125,7 @@ public:
   }
 
 private:
-  void read_positions(const exchange_graph& g,
+  void read_positions(const exchange_graph& graph,
                       std::map<edge, std::vector<int64_t>>& result) const {
     if (positions_.size() % 3 != 0)
       throw input_error(
@@ -133,8 +134,8 @@ private:
                     positions_.size()));
     for (size_t k = 0; k < positions_.size(); k += 3) {
       auto i = positions_[k], j = positions_[k + 1], c = positions_[k + 2];
-      auto nodes = static_cast<int64_t>(g.out.size());
-      if (i >= nodes || j >= nodes || !has_edge(g, i, j))
+      auto nodes = static_cast<int64_t>(graph.out.size());
+      if (i >= nodes || j >= nodes || !has_edge(graph, i, j))
         throw input_error(
           fmt::format("positions: nodes {} and {} share no edge", i, j));
       if (c >= steps_)
@@ -144,11 +145,11 @@ private:
       result[std::minmax(static_cast<node_id>(i), static_cast<node_id>(j))]
         .push_back(c);
     }
-    for (const auto& x : edges_of(g))
-      if (result.count(x) == 0)
+    for (const auto& ends : edges_of(graph))
+      if (result.count(ends) == 0)
         throw input_error(fmt::format("positions: edge {} - {} has no "
                                       "exchange; list every edge at least once",
-                                      x.first, x.second));
+                                      ends.first, ends.second));
   }
 
   int64_t steps_ = 1;
@@ -164,8 +165,8 @@ public:
   rotation(int64_t interval, const std::vector<std::vector<int64_t>>& out)
     : interval_(interval), out_(out) {
     int64_t degree_max = 1;
-    for (const auto& xs : out_)
-      degree_max = std::max(degree_max, static_cast<int64_t>(xs.size()));
+    for (const auto& neighbors : out_)
+      degree_max = std::max(degree_max, static_cast<int64_t>(neighbors.size()));
     round_ = checked_product(
       {interval, degree_max},
       "communication.interval: the number of steps per round");
@@ -188,10 +189,11 @@ public:
 
 private:
   node_id partner(int64_t turn, node_id of) const {
-    const auto& xs = out_[static_cast<size_t>(of)];
-    if (xs.empty())
+    const auto& neighbors = out_[static_cast<size_t>(of)];
+    if (neighbors.empty())
       return no_node;
-    return static_cast<node_id>(xs[static_cast<size_t>(turn) % xs.size()]);
+    return static_cast<node_id>(
+      neighbors[static_cast<size_t>(turn) % neighbors.size()]);
   }
 
   int64_t interval_;
@@ -206,11 +208,11 @@ public:
                     "local steps between a node's exchanges");
   }
 
-  schedule_ptr make(const exchange_graph& g) const override {
-    if (g.directed)
+  schedule_ptr make(const exchange_graph& graph) const override {
+    if (graph.directed)
       throw input_error(
         "rotation exchanges in both directions and needs an undirected graph");
-    return std::make_shared<rotation>(interval_, g.out);
+    return std::make_shared<rotation>(interval_, graph.out);
   }
 
 private:
@@ -244,11 +246,11 @@ private:
 
 class one_peer_exponential_factory final : public exchange_schedule_factory {
 public:
-  schedule_ptr make(const exchange_graph& g) const override {
-    auto nodes = static_cast<int64_t>(g.out.size());
+  schedule_ptr make(const exchange_graph& graph) const override {
+    auto nodes = static_cast<int64_t>(graph.out.size());
     for (int64_t i = 0; i < nodes; ++i)
       for (int64_t hop = 1; hop < nodes; hop *= 2)
-        if (!has_edge(g, i, (i + hop) % nodes))
+        if (!has_edge(graph, i, (i + hop) % nodes))
           throw input_error(fmt::format(
             "one_peer_exponential needs the edge from {} to {}; use "
             "topology.kind = \"exponential\"",
@@ -298,11 +300,11 @@ private:
     stream.shuffle(std::span{order});
     std::vector<node_id> result(nodes_, no_node);
     for (auto [a, b] : order) {
-      auto& x = result[static_cast<size_t>(a)];
-      auto& y = result[static_cast<size_t>(b)];
-      if (x == no_node && y == no_node) {
-        x = b;
-        y = a;
+      auto& partner_of_a = result[static_cast<size_t>(a)];
+      auto& partner_of_b = result[static_cast<size_t>(b)];
+      if (partner_of_a == no_node && partner_of_b == no_node) {
+        partner_of_a = b;
+        partner_of_b = a;
       }
     }
     return std::make_shared<const std::vector<node_id>>(std::move(result));
@@ -317,16 +319,18 @@ private:
 
 class random_matching_factory final : public exchange_schedule_factory {
 public:
-  schedule_ptr make(const exchange_graph& g) const override {
-    if (g.directed)
+  schedule_ptr make(const exchange_graph& graph) const override {
+    if (graph.directed)
       throw input_error("random_matching exchanges in both directions and "
                         "needs an undirected graph");
-    return std::make_shared<random_matching>(edges_of(g), g.out.size(), g.seed);
+    return std::make_shared<random_matching>(edges_of(graph), graph.out.size(),
+                                             graph.seed);
   }
 };
 
 // -- periodic exchanges -------------------------------------------------------
 
+/// Implements `with_local_steps`.
 class periodic_schedule final : public exchange_schedule {
 public:
   periodic_schedule(schedule_ptr each, int64_t steps)

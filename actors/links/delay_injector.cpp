@@ -10,11 +10,12 @@ namespace {
 using injector_pointer
   = delay_injector_actor::stateful_pointer<delay_injector_state>;
 
-void deliver(injector_pointer self, const envelope& x,
+void deliver(injector_pointer self, const envelope& message,
              link_traffic::duration delay) {
-  auto destination = caf::actor_cast<caf::strong_actor_ptr>(x.destination);
+  auto destination
+    = caf::actor_cast<caf::strong_actor_ptr>(message.destination);
   auto element = caf::make_mailbox_element(
-    self->current_sender(), caf::make_message_id(), {}, x.content);
+    self->current_sender(), caf::make_message_id(), {}, message.content);
   // A zero-delay timer would let later messages overtake this one.
   if (delay.count() == 0)
     destination->enqueue(std::move(element), self->context());
@@ -30,19 +31,20 @@ delay_injector(injector_pointer self, const link_traffic& traffic) {
   if (!self->state.traffic)
     self->state.traffic = traffic;
   return {
-    [self](const envelope& x) {
+    [self](const envelope& message) {
       auto now = self->clock().now().time_since_epoch();
-      auto outcome = self->state.traffic->send(now, x.bytes, x.may_be_lost);
+      auto outcome
+        = self->state.traffic->send(now, message.bytes, message.may_be_lost);
       for (size_t i = 0; i < outcome.copies; ++i)
-        deliver(self, x, outcome.delays[i]);
+        deliver(self, message, outcome.delays[i]);
     },
-    [self](transfer& x, size_t bytes, bool may_be_lost,
+    [self](transfer& message, size_t bytes, bool may_be_lost,
            const caf::actor& network) {
-      self->state.traffic->apply_to(x, self->clock().now().time_since_epoch(),
-                                    bytes, may_be_lost);
-      caf::anon_send(network, std::move(x));
+      self->state.traffic->apply_to(
+        message, self->clock().now().time_since_epoch(), bytes, may_be_lost);
+      caf::anon_send(network, std::move(message));
     },
-    [self](const link_model& x) { self->state.traffic->change(x); },
+    [self](const link_model& model) { self->state.traffic->change(model); },
   };
 }
 

@@ -40,6 +40,8 @@ struct delay_injector_state {
   std::optional<link_traffic> traffic;
 };
 
+/// The actor that delays, drops and duplicates the messages of one link. A
+/// node's `outbox` spawns one for each outgoing link that is not ideal.
 delay_injector_actor::behavior_type delay_injector(
   delay_injector_actor::stateful_pointer<delay_injector_state> self,
   const link_traffic& traffic);

@@ -98,8 +98,9 @@ struct exchange_plan {
   /// Consecutive exchanges a neighbor may miss before the node stops waiting
   /// for it. With 0, the first miss ends the run.
   int64_t missed_max = 3;
-  /// Whether the scenario injects faults that lose messages. Otherwise a
-  /// message that a newer one has overtaken is still awaited in `sync` mode.
+  /// Whether the scenario injects faults that lose messages. If it does not, a
+  /// node in `sync` mode keeps waiting for a message even after a newer one has
+  /// arrived, because the older one can only be late.
   bool loses_messages = false;
   /// For a protocol that forms a ring.
   ring_layout ring{};

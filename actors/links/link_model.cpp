@@ -12,10 +12,10 @@ namespace {
 /// Rejects implausible times and keeps their sums from overflowing.
 constexpr std::chrono::seconds time_max = std::chrono::hours{24};
 
-void check_time(const char* name, link_model::duration x) {
-  if (x > time_max)
+void check_time(const char* name, link_model::duration time) {
+  if (time > time_max)
     throw input_error(
-      fmt::format("{} is {}; the maximum is one day", name, to_text(x)));
+      fmt::format("{} is {}; the maximum is one day", name, to_text(time)));
 }
 
 } // namespace

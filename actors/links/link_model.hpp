@@ -9,7 +9,8 @@
 
 namespace caps {
 
-/// Latency, bandwidth and fault rates of one direction of an edge.
+/// Latency, bandwidth and fault rates of one direction of an edge, from the
+/// scenario's [link] table. `link_traffic` applies them to messages.
 struct link_model {
   using duration = std::chrono::nanoseconds;
 

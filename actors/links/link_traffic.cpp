@@ -20,10 +20,10 @@ send_outcome link_traffic::send(duration now, size_t bytes, bool may_be_lost) {
   return result;
 }
 
-void link_traffic::apply_to(transfer& x, duration now, size_t bytes,
+void link_traffic::apply_to(transfer& message, duration now, size_t bytes,
                             bool may_be_lost) {
-  x.request.edge_time = leave(now, bytes);
-  x.outcome = draw_outcome(may_be_lost);
+  message.request.edge_time = leave(now, bytes);
+  message.outcome = draw_outcome(may_be_lost);
 }
 
 send_outcome link_traffic::draw_outcome(bool may_be_lost) {

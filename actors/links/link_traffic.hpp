@@ -28,7 +28,7 @@ public:
 
   /// Like `send`, for a message that also crosses the simulated network.
   /// @param bytes the full size, even if the network carries less
-  void apply_to(transfer& x, duration now, size_t bytes,
+  void apply_to(transfer& message, duration now, size_t bytes,
                 bool may_be_lost = true);
 
   /// Replaces the link model for subsequent messages.

@@ -14,7 +14,7 @@ namespace {
 
 class moshpit_schedule final : public exchange_schedule {
 public:
-  explicit moshpit_schedule(node_grid box) : grid_(std::move(box)) {}
+  explicit moshpit_schedule(node_grid grid) : grid_(std::move(grid)) {}
 
   bool due(int64_t step, node_id from, node_id to) const override {
     return grid_.axes() > 0
@@ -38,17 +38,17 @@ public:
   }
 
   std::shared_ptr<const exchange_schedule>
-  make(const exchange_graph& g) const override {
-    auto nodes = static_cast<int64_t>(g.out.size());
-    node_grid box{nodes, grid_shape_};
+  make(const exchange_graph& graph) const override {
+    auto nodes = static_cast<int64_t>(graph.out.size());
+    node_grid grid{nodes, grid_shape_};
     for (int64_t i = 0; i < nodes; ++i)
-      for (auto j : box.axis_neighbors(i))
-        if (!std::ranges::binary_search(g.out[static_cast<size_t>(i)], j))
+      for (auto j : grid.axis_neighbors(i))
+        if (!std::ranges::binary_search(graph.out[static_cast<size_t>(i)], j))
           throw input_error(fmt::format(
             "moshpit needs the edge from {} to {}; use topology.kind = "
             "\"hamming\" with the same grid_shape",
             i, j));
-    return std::make_shared<moshpit_schedule>(std::move(box));
+    return std::make_shared<moshpit_schedule>(std::move(grid));
   }
 
 private:

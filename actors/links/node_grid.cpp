@@ -37,15 +37,15 @@ node_grid::node_grid(int64_t nodes, std::vector<int64_t> sides) {
                   fmt::join(sides, " x "), nodes));
 }
 
-int64_t node_grid::first_of(const stride& x, int64_t node) {
-  return node - node / x.step % x.side * x.step;
+int64_t node_grid::first_of(const stride& axis, int64_t node) {
+  return node - node / axis.step % axis.side * axis.step;
 }
 
 std::vector<int64_t> node_grid::axis_neighbors(int64_t node) const {
   std::vector<int64_t> result;
-  for (const auto& x : strides_) {
-    auto other = first_of(x, node);
-    for (int64_t i = 0; i < x.side; ++i, other += x.step)
+  for (const auto& axis : strides_) {
+    auto other = first_of(axis, node);
+    for (int64_t i = 0; i < axis.side; ++i, other += axis.step)
       if (other != node)
         result.push_back(other);
   }
@@ -53,8 +53,8 @@ std::vector<int64_t> node_grid::axis_neighbors(int64_t node) const {
 }
 
 bool node_grid::on_same_line(int64_t axis, int64_t a, int64_t b) const {
-  const auto& x = strides_[static_cast<size_t>(axis)];
-  return a != b && first_of(x, a) == first_of(x, b);
+  const auto& along = strides_[static_cast<size_t>(axis)];
+  return a != b && first_of(along, a) == first_of(along, b);
 }
 
 } // namespace caps

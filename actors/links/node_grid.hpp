@@ -39,8 +39,8 @@ private:
     int64_t step = 1;
   };
 
-  /// Returns the first node of the line through `node` along axis `x`.
-  static int64_t first_of(const stride& x, int64_t node);
+  /// Returns the first node of the line through `node` along axis `axis`.
+  static int64_t first_of(const stride& axis, int64_t node);
 
   std::vector<stride> strides_;
 };

@@ -38,6 +38,8 @@ ring_layout::routes(const std::vector<node_id>& ring) const {
   auto slices = ring.size();
   for (const auto& site : groups)
     slices = std::min(slices, site.size());
+  // Each site is a ring. Then the owners of each slice form a ring across
+  // sites.
   std::vector<allreduce_route> result(ring.size(),
                                       {.slices = static_cast<int64_t>(slices)});
   for (const auto& site : groups)

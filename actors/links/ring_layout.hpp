@@ -30,7 +30,8 @@ struct allreduce_route {
   int64_t slices = 1;
 };
 
-/// The order of the nodes in a ring, and their sites. Views keep both.
+/// The order of the nodes in a ring, and their sites. When nodes leave or join,
+/// the others keep their relative order and their sites.
 struct ring_layout {
   /// Position by node id; empty for ascending ids.
   std::vector<int64_t> positions{};

@@ -32,15 +32,15 @@ std::string_view to_string(fault_kind kind) {
 }
 
 fault_schedule::fault_schedule(std::vector<fault> faults, uint64_t seed) {
-  for (auto& x : faults) {
-    if (!x.gap) {
-      due_.emplace(x.at, std::move(x));
+  for (auto& entry : faults) {
+    if (!entry.gap) {
+      due_.emplace(entry.at, std::move(entry));
       continue;
     }
     auto number = processes_.size();
-    auto at = x.at;
+    auto at = entry.at;
     processes_.push_back(
-      {std::move(x),
+      {std::move(entry),
        random_stream{seed, no_node, fmt::format("faults {}", number)}});
     draw(number, at);
   }
@@ -65,19 +65,20 @@ fault fault_schedule::take() {
   }
   auto [at, number] = *drawn_.begin();
   drawn_.erase(drawn_.begin());
-  auto& x = processes_[number];
-  auto result = x.what;
+  auto& source = processes_[number];
+  auto result = source.what;
   result.gap.reset();
   result.at = at;
-  result.nodes
-    = {x.what.nodes[static_cast<size_t>(x.stream.below(x.what.nodes.size()))]};
+  result.nodes = {source.what.nodes[static_cast<size_t>(
+    source.stream.below(source.what.nodes.size()))]};
   draw(number, at);
   return result;
 }
 
 void fault_schedule::draw(size_t number, duration after) {
-  auto& x = processes_[number];
-  auto gap = -std::log1p(-x.stream.uniform()) * *x.what.gap;
+  auto& source = processes_[number];
+  // The gaps of a Poisson process are exponentially distributed.
+  auto gap = -std::log1p(-source.stream.uniform()) * *source.what.gap;
   drawn_.emplace(after + bounded_duration(gap), number);
 }
 

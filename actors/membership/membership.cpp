@@ -26,59 +26,60 @@ const caf::actor& membership_state::handle_of(node_id id) const {
   return config.nodes[static_cast<size_t>(id)].handle;
 }
 
-void membership_state::schedule(const membership_timer& x) {
-  timers.emplace(now() + x.delay, x);
+void membership_state::schedule(const membership_timer& timer) {
+  timers.emplace(now() + timer.delay, timer);
   arm();
 }
 
-void membership_state::expire(const membership_timer& x) {
-  auto id = x.node;
+void membership_state::expire(const membership_timer& timer) {
+  auto id = timer.node;
   auto pause = paused.find(id);
-  auto awaits_rejoin = x.what == membership_timer::action::await_server
-                       || x.what == membership_timer::action::await_workers;
+  // Extend the deadline while a restarted process is still loading.
+  auto awaits_rejoin = timer.what == membership_timer::action::await_server
+                       || timer.what == membership_timer::action::await_workers;
   if (awaits_rejoin && config.is_process_loading && config.is_process_loading())
-    return schedule(x);
-  switch (x.what) {
+    return schedule(timer);
+  switch (timer.what) {
     case membership_timer::action::restart:
       readmit(id);
       return;
     case membership_timer::action::end_pause:
-      if (pause != paused.end() && pause->second != x.number)
+      if (pause != paused.end() && pause->second != timer.number)
         return; // superseded by a later pause
       paused.erase(id);
       caf::anon_send(handle_of(id), resume_node{});
       return;
     case membership_timer::action::detect_pause:
-      if (pause != paused.end() && pause->second == x.number)
-        evict_unresponsive(id, x.delay);
+      if (pause != paused.end() && pause->second == timer.number)
+        evict_unresponsive(id, timer.delay);
       return;
     case membership_timer::action::heal_partition:
-      heal_partition(x.number);
+      heal_partition(timer.number);
       return;
     case membership_timer::action::detect_partition:
-      if (auto detected = partitions.detect(x.number))
-        change_after_failure(detected->describe("lost contact"), x.delay);
+      if (auto detected = partitions.detect(timer.number))
+        change_after_failure(detected->describe("lost contact"), timer.delay);
       return;
     case membership_timer::action::await_server:
       // A later outage has its own timer.
-      if (!(joined_in.contains(id) && joined_in.at(id) > x.number)
+      if (!(joined_in.contains(id) && joined_in.at(id) > timer.number)
           && nodes[static_cast<size_t>(id)] == member_status::offline)
         fail(id,
              fmt::format("parameter server {} did not rejoin within {}", id,
                          to_text(std::chrono::round<std::chrono::milliseconds>(
-                           x.delay))));
+                           timer.delay))));
       return;
     case membership_timer::action::await_workers:
-      if (isolated_since == x.number)
+      if (isolated_since == timer.number)
         fail(id, fmt::format(
                    "parameter server {} has had no reachable worker for {}", id,
-                   to_text(
-                     std::chrono::round<std::chrono::milliseconds>(x.delay))));
+                   to_text(std::chrono::round<std::chrono::milliseconds>(
+                     timer.delay))));
       return;
     case membership_timer::action::await_bounds:
-      if (proposing && attempt == x.number)
+      if (proposing && attempt == timer.number)
         for (auto silent : std::exchange(awaited, {}))
-          evict_unresponsive(silent, x.delay);
+          evict_unresponsive(silent, timer.delay);
       return;
   }
 }
@@ -130,6 +131,8 @@ void membership_state::initialize(membership_config settings) {
 void membership_state::attach(caf::actor head, duration start_time) {
   coordinator = std::move(head);
   started = start_time;
+  // The seed determines the schedule, so a restored run only needs to skip the
+  // faults that were already injected.
   for (int64_t i = 0; i < injected_faults && faults->next(); ++i)
     faults->take();
 }
@@ -139,22 +142,23 @@ void membership_state::start(caf::actor head, duration elapsed) {
   announce_members();
   // When a run resumes, all of its processes are up unless reported lost.
   process_rejoined up;
-  for (const auto& [id, x] : unreachable)
+  for (const auto& [id, entry] : unreachable)
     up.nodes.push_back(id);
   for (const auto& change : early_changes)
     if (auto lost = std::get_if<nodes_lost>(&change))
       for (auto id : lost->nodes)
         std::erase(up.nodes, id);
   readmit(up);
-  for (const auto& x : std::exchange(early_changes, {}))
-    handle_process_change(x);
+  for (const auto& event : std::exchange(early_changes, {}))
+    handle_process_change(event);
   arm();
 }
 
 bool membership_state::is_settled() const {
-  auto is_changing = [](member_status x) {
-    return x == member_status::joining || x == member_status::rejoining
-           || x == member_status::leaving;
+  auto is_changing = [](member_status status) {
+    return status == member_status::joining
+           || status == member_status::rejoining
+           || status == member_status::leaving;
   };
   return !stopped && !proposing && ending.empty() && paused.empty()
          && suspected.empty() && draining.empty() && partitions.empty()
@@ -204,6 +208,7 @@ void membership_state::inject_fault(const fault& fault, node_id id) {
         return;
       caf::anon_send(handle_of(id), pause_node{});
       schedule({membership_timer::action::end_pause, id, pauses, *fault.lasts});
+      // A pause that outlasts the deadline looks like a failure to the others.
       schedule({membership_timer::action::detect_pause, id, pauses,
                 config.rules->deadline});
       return;
@@ -226,8 +231,8 @@ void membership_state::crash(node_id id, bool returns) {
 
 void membership_state::begin_absence(const fault& fault, node_id id) {
   auto time = now();
-  // The real clock may be late, and a fork that changes the faults injects past
-  // ones again.
+  // The absence may already be over: the real clock can be late, and a fork
+  // that changes the faults injects past ones again.
   if (!fault.covers(time)) {
     if (fault.starts_offline() && !joined_in.contains(id))
       readmit(id);
@@ -244,9 +249,9 @@ void membership_state::begin_absence(const fault& fault, node_id id) {
 }
 
 bool membership_state::is_unavailable(node_id id) const {
-  return std::ranges::any_of(config.rules->faults, [&](const fault& x) {
-    return x.kind == fault_kind::unavailable && x.nodes.front() == id
-           && x.covers(now());
+  return std::ranges::any_of(config.rules->faults, [&](const fault& entry) {
+    return entry.kind == fault_kind::unavailable && entry.nodes.front() == id
+           && entry.covers(now());
   });
 }
 
@@ -263,24 +268,24 @@ std::set<node_id> membership_state::live_nodes() const {
 
 void membership_state::lose(node_id id, member_status to,
                             const std::string& reason, duration silent) {
-  auto& it = nodes[static_cast<size_t>(id)];
-  if (it == member_status::gone || it == member_status::finished
-      || it == member_status::offline)
+  auto& status = nodes[static_cast<size_t>(id)];
+  if (status == member_status::gone || status == member_status::finished
+      || status == member_status::offline)
     return;
-  it = to;
+  status = to;
   if (check_min_nodes())
     change_after_failure(reason, silent);
 }
 
 void membership_state::readmit(node_id id) {
-  auto& it = nodes[static_cast<size_t>(id)];
-  if (it != member_status::offline || is_unavailable(id))
+  auto& status = nodes[static_cast<size_t>(id)];
+  if (status != member_status::offline || is_unavailable(id))
     return;
   if (auto i = unreachable.find(id); i != unreachable.end()) {
     i->second.returns = true;
     return;
   }
-  it = member_status::rejoining;
+  status = member_status::rejoining;
   change(fmt::format(
     "node {} is {}", id,
     joined_in.contains(id) || !config.rules->absent.contains(id) ? "back"
@@ -289,15 +294,17 @@ void membership_state::readmit(node_id id) {
 
 void membership_state::handle_rejoin_request(node_id id) {
   suspected.erase(id);
-  auto& it = nodes[static_cast<size_t>(id)];
+  auto& status = nodes[static_cast<size_t>(id)];
   auto donor = donors.find(id);
-  if (it != member_status::joining || donor == donors.end()
+  if (status != member_status::joining || donor == donors.end()
       || donor->second != id) {
     readmit(id);
     return;
   }
+  // The node was told to load its own saved state, but has none. Admit it
+  // again, this time with another node as its donor.
   stateless.insert(id);
-  it = member_status::rejoining;
+  status = member_status::rejoining;
   change(fmt::format("node {} has no saved state", id));
 }
 
@@ -315,7 +322,8 @@ void membership_state::handle_rejected_update(
     }
     return;
   }
-  // Servers can restore a worker even if it is their only one.
+  // The run has diverged if too few healthy nodes remain. With servers, even
+  // the only worker can recover, because the servers have the parameters.
   auto others
     = count_training_nodes() - (status == member_status::member ? 1 : 0);
   auto needs_others = config.servers.empty() || config.rules->min_nodes > 1
@@ -332,57 +340,59 @@ void membership_state::handle_rejected_update(
 
 void membership_state::handle_finish(const message_stamp& last) {
   auto id = last.source;
-  auto is_on_ring = [this](node_id x) {
-    return edges[static_cast<size_t>(x)].self_weight > 0;
+  auto is_on_ring = [this](node_id other) {
+    return edges[static_cast<size_t>(other)].self_weight > 0;
   };
   auto was_on_ring = config.rules->graph.ring && is_on_ring(id);
   ending.erase(id);
-  if (auto& it = nodes[static_cast<size_t>(id)]; it != member_status::gone)
-    it = member_status::finished;
+  if (auto& status = nodes[static_cast<size_t>(id)];
+      status != member_status::gone)
+    status = member_status::finished;
   if (config.servers.contains(id))
     stop_partitioned_workers(id);
   abandon_offline_nodes();
   if (!was_on_ring)
     return;
-  // The ring of a view that the node has not entered would wait for it. After
-  // the whole ring has finished, the nodes outside of it get their turn.
+  // A ring needs a new view in two cases. If the node finished before it
+  // entered the latest view, that view's ring would wait for it. And once the
+  // whole ring has finished, the nodes outside of it can form their own.
   if (view_tracker::view_number(last) < number
       || std::ranges::none_of(active_senders(), is_on_ring))
     change(fmt::format("node {} has finished", id));
 }
 
-void membership_state::handle_process_change(const process_change& x) {
+void membership_state::handle_process_change(const process_change& event) {
   if (!coordinator)
-    early_changes.push_back(x);
-  else if (auto lost = std::get_if<nodes_lost>(&x))
+    early_changes.push_back(event);
+  else if (auto lost = std::get_if<nodes_lost>(&event))
     lose(*lost);
-  else if (auto leaving = std::get_if<drain_request>(&x))
+  else if (auto leaving = std::get_if<drain_request>(&event))
     drain(*leaving);
   else
-    readmit(std::get<process_rejoined>(x));
+    readmit(std::get<process_rejoined>(event));
 }
 
 void membership_state::lose(const nodes_lost& message) {
   std::vector<node_id> lost;
   for (auto id : message.nodes) {
-    auto& it = nodes[static_cast<size_t>(id)];
-    if (it == member_status::gone || it == member_status::finished) {
+    auto& status = nodes[static_cast<size_t>(id)];
+    if (status == member_status::gone || status == member_status::finished) {
       ended_and_down.insert(id);
       continue;
     }
     // A node that was already offline keeps its scheduled rejoin time.
     auto& lost_node = unreachable[id];
     lost_node
-      = {message.text, lost_node.returns || it != member_status::offline};
+      = {message.text, lost_node.returns || status != member_status::offline};
     paused.erase(id);
     suspected.erase(id);
     caf::anon_send(config.evaluator, node_offline{{id, 0, 0, 0}, true});
-    if (it == member_status::leaving)
+    if (status == member_status::leaving)
       declare_dead(id, message.text);
-    else if (it != member_status::offline)
+    else if (status != member_status::offline)
       lost.push_back(id);
-    it = it == member_status::leaving ? member_status::gone
-                                      : member_status::offline;
+    status = status == member_status::leaving ? member_status::gone
+                                              : member_status::offline;
   }
   if (!lost.empty() && check_min_nodes())
     change_after_failure(fmt::format("{}: node{} {} lost", message.text,
@@ -401,6 +411,7 @@ void membership_state::readmit(const process_rejoined& message) {
     auto was = unreachable.extract(id);
     if (stopped || was.empty())
       continue;
+    // The new process does not know the run's time or the node's step count.
     caf::anon_send(handle_of(id), start_training{now().count(), steps[id]});
     if (!was.mapped().returns || is_unavailable(id))
       continue;
@@ -413,8 +424,8 @@ void membership_state::readmit(const process_rejoined& message) {
 }
 
 bool membership_state::is_draining(node_id id) const {
-  return std::ranges::any_of(draining, [id](const auto& x) {
-    return std::ranges::find(x.second, id) != x.second.end();
+  return std::ranges::any_of(draining, [id](const auto& entry) {
+    return std::ranges::find(entry.second, id) != entry.second.end();
   });
 }
 
@@ -423,9 +434,9 @@ void membership_state::drain(const drain_request& request) {
     return; // duplicate request
   std::vector<node_id> leaving;
   for (auto id : request.nodes)
-    if (auto& it = nodes[static_cast<size_t>(id)];
-        it == member_status::member) {
-      it = member_status::leaving;
+    if (auto& status = nodes[static_cast<size_t>(id)];
+        status == member_status::member) {
+      status = member_status::leaving;
       leaving.push_back(id);
     }
   if (leaving.empty()) {
@@ -443,8 +454,8 @@ void membership_state::drain(const drain_request& request) {
 void membership_state::release() {
   if (draining.empty())
     return;
-  for (const auto& [process, its] : std::exchange(draining, {})) {
-    for (auto id : its) {
+  for (const auto& [process, ids] : std::exchange(draining, {})) {
+    for (auto id : ids) {
       nodes[static_cast<size_t>(id)] = member_status::offline;
       // The nodes rejoin when their process does.
       unreachable[id] = {fmt::format("process {} has left", process), true};
@@ -461,9 +472,9 @@ void membership_state::release() {
 /// last one-time fault in the scenario.
 membership_state::duration membership_state::rejoin_timeout() const {
   auto last = now();
-  for (const auto& x : config.rules->faults)
-    if (!x.gap)
-      last = std::max(last, x.at + x.lasts.value_or(duration{0}));
+  for (const auto& entry : config.rules->faults)
+    if (!entry.gap)
+      last = std::max(last, entry.at + entry.lasts.value_or(duration{0}));
   return last - now() + std::chrono::minutes{1};
 }
 
@@ -484,8 +495,8 @@ void membership_state::declare_dead(node_id id, const std::string& text) {
 
 void membership_state::stop() {
   stopped = true;
-  for (const auto& [id, x] : std::exchange(unreachable, {}))
-    declare_dead(id, x.text);
+  for (const auto& [id, entry] : std::exchange(unreachable, {}))
+    declare_dead(id, entry.text);
 }
 
 /// An unresponsive node may resume later, unaware of its eviction.
@@ -515,6 +526,7 @@ int64_t membership_state::count_training_nodes() const {
   };
   int64_t result = 0;
   for (size_t i = 0; i < end; ++i) {
+    // A worker counts only if it still has a server or site to send to.
     auto is_live = nodes[i] == member_status::member
                    || nodes[i] == member_status::finished;
     auto is_served
@@ -526,18 +538,19 @@ int64_t membership_state::count_training_nodes() const {
 }
 
 bool membership_state::any_offline() const {
-  return std::ranges::any_of(nodes, [](member_status x) {
-    return x == member_status::offline || x == member_status::rejoining;
+  return std::ranges::any_of(nodes, [](member_status status) {
+    return status == member_status::offline
+           || status == member_status::rejoining;
   });
 }
 
 /// Returns whether enough nodes remain to continue; fails the run otherwise.
 bool membership_state::check_min_nodes() {
   for (auto id : config.servers) {
-    auto it = nodes[static_cast<size_t>(id)];
-    if (it == member_status::offline)
+    auto status = nodes[static_cast<size_t>(id)];
+    if (status == member_status::offline)
       await_server(id);
-    if (it != member_status::gone && it != member_status::leaving)
+    if (status != member_status::gone && status != member_status::leaving)
       continue;
     fail(id,
          fmt::format("parameter server {} is lost and has no replacement", id));
@@ -565,8 +578,8 @@ bool membership_state::check_min_nodes() {
 
 /// Terminates offline nodes once all others have finished.
 void membership_state::abandon_offline_nodes() {
-  auto trains = [](member_status x) {
-    return x == member_status::member || x == member_status::leaving;
+  auto trains = [](member_status status) {
+    return status == member_status::member || status == member_status::leaving;
   };
   if (stopped || std::ranges::any_of(nodes, trains))
     return;
@@ -628,6 +641,8 @@ void membership_state::heal_partition(int64_t id) {
     change(fmt::format("node{} {} may have missed a state transfer",
                        waiting.size() > 1 ? "s" : "",
                        fmt::join(waiting, ", ")));
+  // An undetected partition has changed no view, but it has dropped messages
+  // that nodes may be waiting for.
   if (ended.detected)
     change(ended.describe("contact") + " again");
   else if (config.synchronous || !config.tolerates_drops)
@@ -638,7 +653,7 @@ void membership_state::recover_from_drops(const network_partition& ended) {
   auto lost_some = [&](const std::set<node_id>& from) {
     auto to = static_cast<node_id>(&from - senders.data());
     return std::ranges::any_of(
-      from, [&](node_id x) { return ended.separates(x, to); });
+      from, [&](node_id sender) { return ended.separates(sender, to); });
   };
   if (!std::ranges::any_of(senders, lost_some))
     return;
@@ -648,9 +663,10 @@ void membership_state::recover_from_drops(const network_partition& ended) {
 
 std::optional<node_id> membership_state::isolated_server() const {
   for (auto server : config.servers) {
-    auto reaches = [&](const member_status& x) {
-      auto id = static_cast<node_id>(&x - nodes.data());
-      return (x == member_status::member || x == member_status::finished)
+    auto reaches = [&](const member_status& status) {
+      auto id = static_cast<node_id>(&status - nodes.data());
+      return (status == member_status::member
+              || status == member_status::finished)
              && !config.servers.contains(id)
              && !partitions.detected_between(id, server);
     };
@@ -739,27 +755,28 @@ void membership_state::send_proposals(int64_t view) {
       recipients.insert(id);
   }
   for (auto id : recipients) {
-    view_proposal x;
-    x.number = view;
-    x.gone = missing;
+    view_proposal proposal;
+    proposal.number = view;
+    proposal.gone = missing;
     for (auto peer : senders[static_cast<size_t>(id)])
       if (partitions.detected_between(id, peer)
           || partitions.dropped_messages(id, peer))
-        x.gone.push_back(peer);
-    caf::anon_send(handle_of(id), std::move(x));
+        proposal.gone.push_back(peer);
+    caf::anon_send(handle_of(id), std::move(proposal));
   }
 }
 
-void membership_state::handle_bound(const view_bound& x) {
-  if (x.finished)
-    nodes[static_cast<size_t>(x.stamp.source)] = member_status::finished;
-  if (!proposing || x.number != number + 1)
+void membership_state::handle_bound(const view_bound& reply) {
+  if (reply.finished)
+    nodes[static_cast<size_t>(reply.stamp.source)] = member_status::finished;
+  if (!proposing || reply.number != number + 1)
     return;
+  // A joining node is not awaited, but its bound counts if it has replied.
   auto begins_now
-    = nodes[static_cast<size_t>(x.stamp.source)] == member_status::joining;
-  auto asked = awaited.erase(x.stamp.source) != 0;
-  if (!x.finished && (asked || begins_now))
-    bound = std::max(bound, x.step);
+    = nodes[static_cast<size_t>(reply.stamp.source)] == member_status::joining;
+  auto asked = awaited.erase(reply.stamp.source) != 0;
+  if (!reply.finished && (asked || begins_now))
+    bound = std::max(bound, reply.step);
   if (asked && awaited.empty())
     commit();
 }
@@ -772,17 +789,19 @@ node_id membership_state::donor_of(node_id id) const {
       && !config.rules->absent.contains(id))
     return id;
   std::optional<std::pair<int64_t, node_id>> best;
-  auto consider = [&](node_id x) {
-    if (nodes[static_cast<size_t>(x)] != member_status::member
-        || partitions.detected_between(id, x))
+  auto consider = [&](node_id candidate) {
+    if (nodes[static_cast<size_t>(candidate)] != member_status::member
+        || partitions.detected_between(id, candidate))
       return;
-    int64_t others = std::ranges::count_if(
-      donors, [x](const auto& y) { return y.second == x; });
-    if (!best || others < best->first)
-      best = {others, x};
+    int64_t transfers
+      = std::ranges::count_if(donors, [candidate](const auto& entry) {
+          return entry.second == candidate;
+        });
+    if (!best || transfers < best->first)
+      best = {transfers, candidate};
   };
-  for (auto x : config.rules->graph.in[static_cast<size_t>(id)])
-    consider(static_cast<node_id>(x));
+  for (auto candidate : config.rules->graph.in[static_cast<size_t>(id)])
+    consider(static_cast<node_id>(candidate));
   if (!best)
     for (size_t i = 0; i < nodes.size(); ++i)
       consider(static_cast<node_id>(i));
@@ -817,7 +836,8 @@ bool membership_state::servers_have_finished() const {
   });
 }
 
-/// Workers need the last reply of each slice, also if the others have finished.
+/// Whether `id` is a server that a worker still waits for. Workers need the
+/// last reply for each parameter slice, even if other servers have finished.
 bool membership_state::is_awaited_server(node_id id) const {
   for (size_t i = 0; i < nodes.size(); ++i)
     if (nodes[i] == member_status::member
@@ -829,8 +849,8 @@ bool membership_state::is_awaited_server(node_id id) const {
 /// Admits every rejoining node that has a donor, and replaces donors that have
 /// been lost.
 void membership_state::admit_joiners() {
-  std::erase_if(donors, [this](const auto& x) {
-    return nodes[static_cast<size_t>(x.first)] != member_status::joining;
+  std::erase_if(donors, [this](const auto& entry) {
+    return nodes[static_cast<size_t>(entry.first)] != member_status::joining;
   });
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto id = static_cast<node_id>(i);
@@ -867,22 +887,24 @@ node_view membership_state::view_of(node_id id,
                                     const std::vector<node_id>& live_nodes,
                                     const node_edges& before) const {
   const auto& own = edges[static_cast<size_t>(id)];
-  node_view x;
-  x.number = number;
-  x.from_step = from_step;
-  x.live_nodes = live_nodes;
-  x.in = own.in;
-  x.out = own.out;
-  x.self_weight = own.self_weight;
-  x.begins = begins(id);
-  x.ends = nodes[static_cast<size_t>(id)] == member_status::leaving
-           && !is_draining(id);
+  node_view view;
+  view.number = number;
+  view.from_step = from_step;
+  view.live_nodes = live_nodes;
+  view.in = own.in;
+  view.out = own.out;
+  view.self_weight = own.self_weight;
+  view.begins = begins(id);
+  view.ends = nodes[static_cast<size_t>(id)] == member_status::leaving
+              && !is_draining(id);
   for (const auto& [to, from] : donors) {
-    if (to == id && x.begins)
-      x.donor = from;
+    if (to == id && view.begins)
+      view.donor = from;
     if (from == id && to != id && begins(to))
-      x.receivers.push_back(to);
+      view.receivers.push_back(to);
   }
+  // Per-edge protocol state must start afresh if the edge is new, the neighbor
+  // has rejoined, or the edge has lost messages that the protocol needs.
   auto needs_reset = [&](node_id peer) {
     return !config.tolerates_drops && partitions.dropped_messages(id, peer);
   };
@@ -896,14 +918,17 @@ node_view membership_state::view_of(node_id id,
     if (needs_reset(to)
         || std::ranges::find(before.out, to) == before.out.end())
       reset_peers.insert(to);
-  x.reset_peers.assign(reset_peers.begin(), reset_peers.end());
-  return x;
+  view.reset_peers.assign(reset_peers.begin(), reset_peers.end());
+  return view;
 }
 
-/// Returns the members that may still send. Asynchronous decentralized runs
-/// exclude finished nodes, which may finish long before others; in synchronous
-/// runs their last messages are still in flight. A server knows which workers
-/// have finished, unless it has restarted: it would then wait for them.
+/// Returns the members that get edges in the next view. Finished nodes are left
+/// out where others would wait for them in vain:
+///
+/// - among asynchronous peers, which may finish long before each other;
+/// - after a server has restarted and forgotten which workers have finished.
+///
+/// Synchronous peers keep them, because their last messages may be in flight.
 std::set<node_id> membership_state::active_senders() const {
   auto result = live_nodes();
   auto has_restarted = [this](node_id id) { return joined_in.contains(id); };
@@ -920,8 +945,10 @@ std::set<node_id> membership_state::active_senders() const {
 void membership_state::commit() {
   proposing = false;
   ++number;
+  // Choose a step that no node has passed, and not before the previous view's.
   from_step = config.synchronous ? std::max(from_step, bound + 1) : -1;
   admit_joiners();
+  // Derive the new edges and mixing weights from the remaining nodes.
   auto participants = live_nodes();
   auto before = std::exchange(
     edges, edges_among(config.rules->graph, active_senders(),
@@ -932,6 +959,7 @@ void membership_state::commit() {
   std::vector<node_id> members{participants.begin(), participants.end()};
   report_view(members);
   announce_members();
+  // Leaving and evicted nodes get the view too, to learn that they are out.
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto id = static_cast<node_id>(i);
     if (!participants.contains(id) && nodes[i] != member_status::leaving
@@ -950,22 +978,22 @@ void membership_state::commit() {
 }
 
 void membership_state::report_view(const std::vector<node_id>& members) {
-  view_row x{
+  view_row row{
     number,      now(),
     detected_at, from_step,
     members,     fmt::format("{}", fmt::join(std::exchange(causes, {}), "; "))};
-  x.happened = happened;
-  x.after_failure = std::exchange(after_failure, false);
-  config.observer->notify(x);
+  row.happened = happened;
+  row.after_failure = std::exchange(after_failure, false);
+  config.observer->notify(row);
 }
 
 void membership_state::announce_members() const {
   auto members = live_nodes();
-  node_view x;
-  x.number = number;
-  x.live_nodes.assign(members.begin(), members.end());
-  caf::anon_send(coordinator, x);
-  caf::anon_send(config.evaluator, x);
+  node_view view;
+  view.number = number;
+  view.live_nodes.assign(members.begin(), members.end());
+  caf::anon_send(coordinator, view);
+  caf::anon_send(config.evaluator, view);
 }
 
 // -- the actor ----------------------------------------------------------------
@@ -975,35 +1003,45 @@ membership(membership_actor::stateful_pointer<membership_state> self,
            membership_config config) {
   self->state.initialize(std::move(config));
   return {
-    [self](const start_training& x) {
+    [self](const start_training& message) {
       self->state.start(caf::actor_cast<caf::actor>(self->current_sender()),
-                        std::chrono::nanoseconds{x.elapsed});
+                        std::chrono::nanoseconds{message.elapsed});
     },
-    [self](const node_finished& x) { self->state.handle_finish(x.stamp); },
-    [self](const view_bound& x) { self->state.handle_bound(x); },
-    [self](const node_joined& x) {
-      auto& st = self->state;
-      auto& it = st.nodes[static_cast<size_t>(x.stamp.source)];
-      if (it != member_status::joining
-          || st.joined_in[x.stamp.source] != x.view)
+    [self](const node_finished& message) {
+      self->state.handle_finish(message.stamp);
+    },
+    [self](const view_bound& message) { self->state.handle_bound(message); },
+    [self](const node_joined& message) {
+      auto& state = self->state;
+      auto& status = state.nodes[static_cast<size_t>(message.stamp.source)];
+      if (status != member_status::joining
+          || state.joined_in[message.stamp.source] != message.view)
         return;
-      it = member_status::member;
-      st.donors.erase(x.stamp.source);
+      status = member_status::member;
+      state.donors.erase(message.stamp.source);
     },
-    [self](const rejoin_request& x) {
-      self->state.handle_rejoin_request(x.stamp.source);
+    [self](const rejoin_request& message) {
+      self->state.handle_rejoin_request(message.stamp.source);
     },
-    [self](const nodes_lost& x) { self->state.handle_process_change(x); },
-    [self](const process_rejoined& x) { self->state.handle_process_change(x); },
-    [self](const drain_request& x) { self->state.handle_process_change(x); },
-    [self](const progress& x) {
-      auto& step = self->state.steps[x.stamp.source];
-      step = std::max(step, x.stamp.step);
+    [self](const nodes_lost& message) {
+      self->state.handle_process_change(message);
     },
-    [self](const update_rejected& x) { self->state.handle_rejected_update(x); },
-    [self](const snapshot_marker& x) {
+    [self](const process_rejoined& message) {
+      self->state.handle_process_change(message);
+    },
+    [self](const drain_request& message) {
+      self->state.handle_process_change(message);
+    },
+    [self](const progress& message) {
+      auto& step = self->state.steps[message.stamp.source];
+      step = std::max(step, message.stamp.step);
+    },
+    [self](const update_rejected& message) {
+      self->state.handle_rejected_update(message);
+    },
+    [self](const snapshot_marker& message) {
       if (const auto& save_state = self->state.config.save_state)
-        save_state(self->state, x.number);
+        save_state(self->state, message.number);
     },
     [self](stop_training) { self->state.stop(); },
     [self](caf::tick_atom) { self->state.tick(); },

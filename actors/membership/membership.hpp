@@ -42,6 +42,7 @@ struct membership_rules {
 
 struct membership_state;
 
+/// Configuration of the `membership` actor.
 struct membership_config {
   std::shared_ptr<const membership_rules> rules;
   uint64_t seed = 0;
@@ -73,6 +74,9 @@ struct membership_config {
   run_observer* observer = nullptr;
 };
 
+/// The state and logic of the `membership` actor. The base class has the part
+/// that run snapshots store. This class adds the state of changes in progress.
+/// See actors/membership/rules.md for the rules.
 struct membership_state : membership_record {
   static inline const char* name = "membership";
 
@@ -92,6 +96,7 @@ struct membership_state : membership_record {
   /// Whether the `membership_record` is the whole state: no view change, join,
   /// pause or partition is in progress.
   bool is_settled() const;
+  /// Handles all timers and injected faults that are due, in time order.
   void tick();
 
   // -- faults -----------------------------------------------------------------
@@ -117,11 +122,13 @@ struct membership_state : membership_record {
 
   // -- leaving and rejoining --------------------------------------------------
 
+  /// Removes a node from the next view, and gives it the status `to`.
+  /// @param silent how long ago the node was last known to be alive
   void lose(node_id id, member_status to, const std::string& reason,
             duration silent = {});
   /// Applies a process's loss, return or leave, or defers it until the run
   /// starts.
-  void handle_process_change(const process_change& x);
+  void handle_process_change(const process_change& event);
   /// Removes all nodes of a failed process; their state is lost.
   void lose(const nodes_lost& message);
   void readmit(const process_rejoined& message);
@@ -133,6 +140,7 @@ struct membership_state : membership_record {
   /// Fails the run if the server does not rejoin in time.
   void await_server(node_id id);
   void evict_unresponsive(node_id id, duration silent);
+  /// Starts a view change that lets an offline node join, if it is reachable.
   void readmit(node_id id);
   /// Handles a node's request to rejoin with a donor's state.
   void handle_rejoin_request(node_id id);
@@ -160,13 +168,17 @@ struct membership_state : membership_record {
   void change(const std::string& cause, duration ago = {});
   /// Like `change`, for a cause that degrades the run.
   void change_after_failure(const std::string& cause, duration ago = {});
+  /// Asks all members for their step bounds, or commits at once if the run is
+  /// asynchronous. Restarts a proposal that is in progress.
   void propose();
   std::set<node_id> active_senders() const;
   void record_senders();
   /// Proposes `view`, listing the lost nodes so that members stop waiting for
   /// them before it takes effect.
   void send_proposals(int64_t view);
-  void handle_bound(const view_bound& x);
+  /// Counts a reply to the proposal, and commits after the last one.
+  void handle_bound(const view_bound& reply);
+  /// Creates the next view and sends it to the nodes.
   void commit();
   void report_view(const std::vector<node_id>& members);
   /// Tells the coordinator and the evaluator which nodes are in the view.
@@ -181,14 +193,18 @@ struct membership_state : membership_record {
   /// parameters.
   bool servers_have_finished() const;
   bool is_awaited_server(node_id id) const;
+  /// Whether the node joins in the latest view.
   bool begins(node_id id) const;
   /// Whether the node's process has asked to leave.
   bool is_draining(node_id id) const;
+  /// Returns the latest view as it is sent to node `id`.
+  /// @param before the node's edges in the previous view
   node_view view_of(node_id id, const std::vector<node_id>& live_nodes,
                     const node_edges& before) const;
 
-  void schedule(const membership_timer& x);
-  void expire(const membership_timer& x);
+  void schedule(const membership_timer& timer);
+  void expire(const membership_timer& timer);
+  /// Requests a tick for the next timer or fault, unless one comes by then.
   void arm();
   duration now() const;
   const caf::actor& handle_of(node_id id) const;
@@ -233,11 +249,13 @@ struct membership_state : membership_record {
 };
 
 /// The actor that manages elastic membership. It injects faults, detects nodes
-/// that fail or rejoin, and moves all live nodes from one view to the next:
+/// that fail or rejoin, and maintains the view: the numbered list of live
+/// nodes, with their edges. Synchronous nodes must all switch to a new view at
+/// the same step, or they would wait for messages that are never sent:
 ///
-/// 1. On a change, it sends `view_proposal` to all live nodes.
+/// 1. On a change, the actor sends `view_proposal` to all live nodes.
 /// 2. Each node promises not to start a step after some b (`view_bound`).
-/// 3. It commits a `node_view` that all nodes enter at step max(b) + 1.
+/// 3. The actor commits a `node_view` that all nodes enter at step max(b) + 1.
 ///
 /// In asynchronous runs, a node enters a view as soon as it receives it.
 membership_actor::behavior_type

@@ -16,13 +16,13 @@ void visit_timers(
   using entry = std::pair<std::chrono::nanoseconds, membership_timer>;
   std::vector<entry> list{timers.begin(), timers.end()};
   visit_list(visitor, "timers", list, {},
-             [&](const std::string& name, entry& x) {
+             [&](const std::string& name, entry& timer) {
                visitor.enter(name);
-               visit_value(visitor, "due", x.first);
-               visit_value(visitor, "what", x.second.what);
-               visit_value(visitor, "node", x.second.node);
-               visit_value(visitor, "number", x.second.number);
-               visit_value(visitor, "delay", x.second.delay);
+               visit_value(visitor, "due", timer.first);
+               visit_value(visitor, "what", timer.second.what);
+               visit_value(visitor, "node", timer.second.node);
+               visit_value(visitor, "number", timer.second.number);
+               visit_value(visitor, "delay", timer.second.delay);
                visitor.leave();
              });
   timers = {list.begin(), list.end()};
@@ -52,21 +52,21 @@ void membership_record::visit_state(state_visitor& visitor,
                                     caf::actor_system& system,
                                     size_t node_count) {
   visit_list(visitor, "nodes", nodes, {},
-             [&](const std::string& name, member_status& x) {
-               visit_value(visitor, name, x);
+             [&](const std::string& name, member_status& status) {
+               visit_value(visitor, name, status);
              });
   visit_list(visitor, "edges", edges, {},
-             [&](const std::string& name, node_edges& x) {
-               visit_serialized(system, visitor, name + ".in", x.in);
-               visit_serialized(system, visitor, name + ".out", x.out);
-               visit_value(visitor, name + ".self_weight", x.self_weight);
+             [&](const std::string& name, node_edges& own) {
+               visit_serialized(system, visitor, name + ".in", own.in);
+               visit_serialized(system, visitor, name + ".out", own.out);
+               visit_value(visitor, name + ".self_weight", own.self_weight);
              });
   visit_serialized(system, visitor, "senders", senders);
   visit_serialized(system, visitor, "joined_in", joined_in);
   visit_serialized(system, visitor, "stateless", stateless);
-  visit_map(visitor, "unreachable", unreachable, [&](unreachable_node& x) {
-    visitor.bytes("text", x.text);
-    visit_value(visitor, "returns", x.returns);
+  visit_map(visitor, "unreachable", unreachable, [&](unreachable_node& lost) {
+    visitor.bytes("text", lost.text);
+    visit_value(visitor, "returns", lost.returns);
   });
   visit_serialized(system, visitor, "steps", steps);
   visit_value(visitor, "partitions", partitions.next_id());

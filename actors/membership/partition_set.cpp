@@ -26,8 +26,8 @@ std::string network_partition::describe(std::string_view phrase) const {
                      phrase);
 }
 
-int64_t partition_set::add(network_partition x) {
-  active_.emplace(next_id_, std::move(x));
+int64_t partition_set::add(network_partition partition) {
+  active_.emplace(next_id_, std::move(partition));
   return next_id_++;
 }
 
@@ -54,12 +54,12 @@ std::optional<int64_t> partition_set::oldest() const {
 
 bool partition_set::separates(node_id a, node_id b) const {
   return std::ranges::any_of(
-    active_, [&](const auto& x) { return x.second.separates(a, b); });
+    active_, [&](const auto& entry) { return entry.second.separates(a, b); });
 }
 
 bool partition_set::detected_between(node_id a, node_id b) const {
-  return std::ranges::any_of(active_, [&](const auto& x) {
-    return x.second.detected && x.second.separates(a, b);
+  return std::ranges::any_of(active_, [&](const auto& entry) {
+    return entry.second.detected && entry.second.separates(a, b);
   });
 }
 

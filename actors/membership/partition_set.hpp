@@ -31,7 +31,7 @@ struct network_partition {
 class partition_set {
 public:
   /// Starts a partition and returns its id.
-  int64_t add(network_partition x);
+  int64_t add(network_partition partition);
 
   /// Marks a partition as detected. Returns it, or null if it has healed.
   const network_partition* detect(int64_t id);
@@ -49,7 +49,9 @@ public:
   bool detected_between(node_id a, node_id b) const;
 
   /// Remembers, until `clear_drops`, a partition that healed undetected.
-  void record_drops(const network_partition& x) { undetected_.push_back(x); }
+  void record_drops(const network_partition& partition) {
+    undetected_.push_back(partition);
+  }
 
   /// Whether such a partition may have dropped messages between the nodes.
   bool dropped_messages(node_id a, node_id b) const;

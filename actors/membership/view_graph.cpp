@@ -34,8 +34,8 @@ std::vector<graph_component> strong_components(const adjacency& out,
     for (size_t i = 0; i < out.size(); ++i)
       if (there[i] && back[i])
         added.push_back(static_cast<node_id>(i));
-    for (auto x : added)
-      left.erase(x);
+    for (auto id : added)
+      left.erase(id);
   }
   return result;
 }
@@ -59,13 +59,14 @@ bridge_endpoints(const graph_component& a, const graph_component& b,
   return result;
 }
 
-/// Inserts `x` unless it is present.
-void add_sorted(std::vector<int64_t>& xs, node_id x) {
-  auto i = std::ranges::lower_bound(xs, int64_t{x});
-  if (i == xs.end() || *i != x)
-    xs.insert(i, x);
+/// Inserts `id` unless it is present.
+void add_sorted(std::vector<int64_t>& ids, node_id id) {
+  auto i = std::ranges::lower_bound(ids, int64_t{id});
+  if (i == ids.end() || *i != id)
+    ids.insert(i, id);
 }
 
+/// Adds edges in both directions to reconnect the graph; see `edges_among`.
 void heal(adjacency& out, adjacency& in, const std::set<node_id>& live_nodes,
           const partition_predicate& partitioned) {
   auto parts = strong_components(out, in, live_nodes);
@@ -85,14 +86,14 @@ void heal(adjacency& out, adjacency& in, const std::set<node_id>& live_nodes,
     }
 }
 
-/// Inserts `x` at the last position where it reaches both of its neighbors.
+/// Inserts `id` at the last position where it reaches both of its neighbors.
 /// Returns false if there is none.
-bool insert_into_ring(std::vector<node_id>& ring, node_id x,
+bool insert_into_ring(std::vector<node_id>& ring, node_id id,
                       const partition_predicate& partitioned) {
   for (auto i = ring.size(); i > 0; --i)
-    if (!partitioned(ring[i - 1], x)
-        && !partitioned(x, ring[i % ring.size()])) {
-      ring.insert(ring.begin() + static_cast<std::ptrdiff_t>(i), x);
+    if (!partitioned(ring[i - 1], id)
+        && !partitioned(id, ring[i % ring.size()])) {
+      ring.insert(ring.begin() + static_cast<std::ptrdiff_t>(i), id);
       return true;
     }
   return false;
@@ -138,7 +139,8 @@ directed_edges butterfly_edges(const std::vector<node_id>& ring) {
   return result;
 }
 
-/// Adds no edge if one is partitioned.
+/// Adds the `needed` edges with a mixing weight of 0. Adds none of them if a
+/// network partition blocks any.
 void add_all_or_none(const directed_edges& needed,
                      const partition_predicate& partitioned,
                      std::vector<node_edges>& edges) {
@@ -156,12 +158,14 @@ void add_all_or_none(const directed_edges& needed,
   }
 }
 
-/// A ring whose full graph is complete is a butterfly, and stays complete.
+/// Implements `edges_among` for a ring. A complete full graph means that the
+/// protocol uses a butterfly all-reduce, so the view's graph is complete too.
 std::vector<node_edges> ring_edges(const full_graph& all,
                                    const std::set<node_id>& live_nodes,
                                    const partition_predicate& partitioned) {
   auto left = all.layout.sorted({live_nodes.begin(), live_nodes.end()});
   std::vector<node_id> ring;
+  // Build rings until the remaining nodes cannot form a larger one.
   while (left.size() > ring.size())
     if (auto next = take_ring(left, partitioned); next.size() > ring.size())
       ring = std::move(next);

@@ -31,12 +31,12 @@ constexpr bandwidth_unit other_units[]{
 
 /// Returns 0 for an unknown unit.
 double bits_per_second_of(std::string_view name) {
-  for (const auto& x : decimal_bit_units)
-    if (x.name == name)
-      return x.bits_per_second;
-  for (const auto& x : other_units)
-    if (x.name == name)
-      return x.bits_per_second;
+  for (const auto& known : decimal_bit_units)
+    if (known.name == name)
+      return known.bits_per_second;
+  for (const auto& known : other_units)
+    if (known.name == name)
+      return known.bits_per_second;
   return 0;
 }
 

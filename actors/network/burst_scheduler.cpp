@@ -8,8 +8,8 @@ namespace caps {
 
 namespace {
 
-/// A queued burst is ahead of the streams on its link, but must not starve
-/// them.
+/// The weight of a burst on its link, where a stream has about 1. The burst
+/// goes ahead of the streams, but does not starve them.
 constexpr double burst_weight = 8;
 
 } // namespace
@@ -43,6 +43,8 @@ void burst_scheduler::start_burst(size_t id) {
   auto& [now, plan] = transmissions_[id];
   std::span<const link_id> route = routes_[id];
   now = phase::bursting;
+  // Use two flows, so that a slow later link does not block the queue. The
+  // second flow cannot be faster than the first link.
   flows_.start(flow_of(id, front), route.first(1), plan.burst_bytes, unlimited,
                burst_weight);
   flows_.start(flow_of(id, rest), route.subspan(1), plan.burst_bytes,
@@ -104,6 +106,7 @@ void burst_scheduler::visit_state(state_visitor& visitor) {
   visit_records(visitor, "transmissions", transmissions_);
   routes_.resize(transmissions_.size());
   flows_.visit_routes(visitor, "routes", routes_);
+  // Store the queues as one list of ids. Each id's route identifies its queue.
   std::vector<size_t> waiting;
   for (const auto& [link, queue] : std::exchange(queues_, {}))
     waiting.insert(waiting.end(), queue.begin(), queue.end());

@@ -23,14 +23,15 @@ struct transmission_plan {
   double acknowledgment_bytes = 0;
 };
 
-/// Adds the granularity of real transmissions to a `flow_model`.
+/// Makes messages that share a link finish one after another, as they do on a
+/// real network. `network_model` uses it on top of a `flow_model`.
 ///
-/// In a fluid model, equal messages that start together all finish last. Real
-/// connections take turns in bursts, so their messages finish one after
-/// another, and the first receiver can already work. The last burst of each
-/// message therefore queues at the first limited link of its route, first in,
-/// first out. The other links share their capacity as usual, and their buffers
-/// keep them from holding up that queue.
+/// In a pure fluid model, equal messages that start together also finish
+/// together. Real connections take turns in bursts, so the first receiver can
+/// start working earlier. This class therefore splits a message into a stream,
+/// which shares the links as usual, and a final burst. Bursts queue at the
+/// first limited link of their route, first in, first out. Later links are
+/// assumed to have buffers, so they do not hold up that queue.
 class burst_scheduler {
 public:
   using duration = flow_model::duration;
@@ -84,8 +85,8 @@ private:
   /// link, the burst on the other links, and the acknowledgments.
   enum part : size_t { front, rest, acknowledgments, parts };
 
-  static flow_model::flow_id flow_of(size_t id, part x) {
-    return parts * id + x;
+  static flow_model::flow_id flow_of(size_t id, part which) {
+    return parts * id + which;
   }
 
   bool has_flows(size_t id) const noexcept;

@@ -22,7 +22,8 @@ constexpr std::chrono::nanoseconds latest_finish = std::chrono::years{200};
 /// An inexact model rounds the ends of flows if a change affects more of them.
 constexpr size_t exact_flows_max = 512;
 
-/// Rounds to a power of two, which flows of different lengths have in common.
+/// Rounds a finish time to a multiple of about 1/64 of the flow's duration. The
+/// unit is a power of two, so that different flows round to the same times.
 std::chrono::nanoseconds rounded_finish(std::chrono::nanoseconds finish,
                                         std::chrono::nanoseconds length) {
   std::chrono::nanoseconds unit{
@@ -35,8 +36,8 @@ std::chrono::nanoseconds rounded_finish(std::chrono::nanoseconds finish,
 flow_model::flow_model(const std::vector<link_properties>& links, bool is_exact)
   : is_exact_(is_exact) {
   links_.reserve(links.size());
-  for (const auto& x : links)
-    links_.push_back({.capacity = x.capacity});
+  for (const auto& properties : links)
+    links_.push_back({.capacity = properties.capacity});
 }
 
 void flow_model::start(flow_id id, std::span<const link_id> route, double bytes,
@@ -86,25 +87,28 @@ std::optional<flow_model::duration> flow_model::next_finish() const {
 double flow_model::remaining(flow_id id, duration now) const {
   if (!is_running(id))
     return 0;
-  const auto& x = flows_[id].state;
-  return remaining_at(x, now) * x.weight;
+  const auto& state = flows_[id].state;
+  return remaining_at(state, now) * state.weight;
 }
 
-double flow_model::remaining_at(const progress& x, duration now) {
-  auto seconds = std::chrono::duration<double>(now - x.updated).count();
-  return seconds > 0 ? std::max(0.0, x.remaining - x.rate * seconds)
-                     : x.remaining;
+double flow_model::remaining_at(const progress& state, duration now) {
+  auto seconds = std::chrono::duration<double>(now - state.updated).count();
+  return seconds > 0 ? std::max(0.0, state.remaining - state.rate * seconds)
+                     : state.remaining;
 }
 
 void flow_model::update_rates(duration now) {
+  // Start with the new flows, and those whose bottleneck link has changed.
   std::ranges::sort(changed_links_);
   auto repeated = std::ranges::unique(changed_links_);
   changed_links_.erase(repeated.begin(), repeated.end());
   for (auto id : changed_links_)
-    for (const auto& x : links_[id].flows)
-      if (flows_[x.id].state.bottleneck == id)
-        mark_affected(x.id, now);
+    for (const auto& entry : links_[id].flows)
+      if (flows_[entry.id].state.bottleneck == id)
+        mark_affected(entry.id, now);
   changed_links_.clear();
+  // Solve for these flows alone. That may make other flows' rates unfair, so
+  // add those and solve again, until the set stops growing.
   for (size_t solved = 0; solved < affected_.size();) {
     solved = affected_.size();
     fill();
@@ -112,38 +116,42 @@ void flow_model::update_rates(duration now) {
       mark_unfair_flows(id, now);
     touched_.clear();
   }
+  // Derive the finish times from the new rates.
   for (auto id : affected_) {
-    auto& x = flows_[id].state;
-    x.updated = now;
-    x.finish = now + bounded_duration(x.remaining / x.rate);
+    auto& state = flows_[id].state;
+    state.updated = now;
+    state.finish = now + bounded_duration(state.remaining / state.rate);
     if (!is_exact_ && affected_.size() > exact_flows_max)
-      x.finish = rounded_finish(x.finish, bounded_duration(x.size / x.rate));
-    x.finish = std::max(now, std::min(x.finish, latest_finish));
-    finishes_.emplace(x.finish, id);
+      state.finish = rounded_finish(state.finish,
+                                    bounded_duration(state.size / state.rate));
+    state.finish = std::max(now, std::min(state.finish, latest_finish));
+    finishes_.emplace(state.finish, id);
     flows_[id].is_affected = false;
   }
   affected_.clear();
 }
 
 void flow_model::mark_affected(flow_id id, duration now) {
-  auto& x = flows_[id];
-  if (std::exchange(x.is_affected, true))
+  auto& target = flows_[id];
+  if (std::exchange(target.is_affected, true))
     return;
-  finishes_.erase({x.state.finish, id});
-  x.state.remaining = remaining_at(x.state, now);
-  x.state.updated = now;
+  finishes_.erase({target.state.finish, id});
+  target.state.remaining = remaining_at(target.state, now);
+  target.state.updated = now;
   affected_.push_back(id);
 }
 
 void flow_model::fill() {
   for (auto id : affected_) {
-    auto& x = flows_[id];
-    x.is_fixed = false;
-    if (x.state.max_rate != unlimited || x.route.empty())
-      limits_.push_back({x.state.max_rate, false, id});
-    for (auto crossed : x.route)
+    auto& target = flows_[id];
+    target.is_fixed = false;
+    if (target.state.max_rate != unlimited || target.route.empty())
+      limits_.push_back({target.state.max_rate, false, id});
+    for (auto crossed : target.route)
       touch(crossed);
   }
+  // Raise all rates together. Each time the lowest limit is reached, fix the
+  // flows that it applies to.
   std::ranges::make_heap(limits_, std::greater{});
   while (!limits_.empty()) {
     std::ranges::pop_heap(limits_, std::greater{});
@@ -156,15 +164,16 @@ void flow_model::fill() {
     auto& own = links_[next.index];
     if (own.open_flows == 0)
       continue;
-    // Flows that other limits have fixed leave more to the remaining ones.
+    // The entry may be stale: flows that were fixed at lower rates have left
+    // more capacity to the remaining ones. Requeue the link at its new share.
     if (auto share = own.residual / own.open_weight; share > next.rate) {
       limits_.push_back({share, true, next.index});
       std::ranges::push_heap(limits_, std::greater{});
       continue;
     }
-    for (const auto& x : own.flows)
-      if (flows_[x.id].is_affected)
-        fix_rate(flows_[x.id], next.rate, next.index);
+    for (const auto& entry : own.flows)
+      if (flows_[entry.id].is_affected)
+        fix_rate(flows_[entry.id], next.rate, next.index);
   }
 }
 
@@ -176,26 +185,26 @@ void flow_model::touch(link_id id) {
   own.residual = own.capacity;
   own.open_weight = 0;
   own.open_flows = 0;
-  for (const auto& x : own.flows) {
-    if (flows_[x.id].is_affected) {
-      own.open_weight += x.weight;
+  for (const auto& entry : own.flows) {
+    if (flows_[entry.id].is_affected) {
+      own.open_weight += entry.weight;
       ++own.open_flows;
     } else {
-      own.residual -= x.weight * flows_[x.id].state.rate;
+      own.residual -= entry.weight * flows_[entry.id].state.rate;
     }
   }
   limits_.push_back({std::max(0.0, own.residual) / own.open_weight, true, id});
 }
 
-void flow_model::fix_rate(flow& x, double rate, link_id bottleneck) {
-  if (std::exchange(x.is_fixed, true))
+void flow_model::fix_rate(flow& target, double rate, link_id bottleneck) {
+  if (std::exchange(target.is_fixed, true))
     return;
-  x.state.rate = rate;
-  x.state.bottleneck = bottleneck;
-  for (auto crossed : x.route) {
+  target.state.rate = rate;
+  target.state.bottleneck = bottleneck;
+  for (auto crossed : target.route) {
     auto& own = links_[crossed];
-    own.residual -= x.state.weight * rate;
-    own.open_weight -= x.state.weight;
+    own.residual -= target.state.weight * rate;
+    own.open_weight -= target.state.weight;
     --own.open_flows;
   }
 }
@@ -205,28 +214,30 @@ void flow_model::mark_unfair_flows(link_id id, duration now) {
   own.is_touched = false;
   double highest = 0;
   double lowest_limited = unlimited;
-  for (const auto& x : own.flows) {
-    const auto& state = flows_[x.id].state;
+  for (const auto& entry : own.flows) {
+    const auto& state = flows_[entry.id].state;
     highest = std::max(highest, state.rate);
     if (state.bottleneck == id)
       lowest_limited = std::min(lowest_limited, state.rate);
   }
+  // Max-min fairness requires that a flow's bottleneck link is saturated, and
+  // that no flow on it is faster.
   auto has_slack = own.residual > fairness_tolerance * own.capacity;
-  for (const auto& x : own.flows) {
-    const auto& state = flows_[x.id].state;
+  for (const auto& entry : own.flows) {
+    const auto& state = flows_[entry.id].state;
     auto gets_too_much = state.rate > lowest_limited * (1 + fairness_tolerance);
     auto gets_too_little
       = state.bottleneck == id
         && (has_slack || highest > state.rate * (1 + fairness_tolerance));
     if (gets_too_much || gets_too_little)
-      mark_affected(x.id, now);
+      mark_affected(entry.id, now);
   }
 }
 
 void flow_model::visit_state(state_visitor& visitor) {
   std::vector<double> capacities;
-  for (const auto& x : std::exchange(links_, {}))
-    capacities.push_back(x.capacity);
+  for (const auto& old : std::exchange(links_, {}))
+    capacities.push_back(old.capacity);
   visit_records(visitor, "capacities", capacities);
   for (auto capacity : capacities) {
     check_network_state(capacity > 0);
@@ -235,9 +246,9 @@ void flow_model::visit_state(state_visitor& visitor) {
   // A flow that is not running is stored with a rate of 0.
   std::vector<progress> states;
   std::vector<std::vector<link_id>> routes;
-  for (auto& x : std::exchange(flows_, {})) {
-    states.push_back(x.is_running ? x.state : progress{});
-    routes.push_back(x.is_running ? x.route : std::vector<link_id>{});
+  for (auto& old : std::exchange(flows_, {})) {
+    states.push_back(old.is_running ? old.state : progress{});
+    routes.push_back(old.is_running ? old.route : std::vector<link_id>{});
   }
   visit_records(visitor, "progress", states);
   routes.resize(states.size());
@@ -245,14 +256,15 @@ void flow_model::visit_state(state_visitor& visitor) {
   flows_.resize(states.size());
   finishes_.clear();
   for (flow_id id = 0; id < states.size(); ++id) {
-    const auto& x = states[id];
-    if (x.rate == 0)
+    const auto& state = states[id];
+    if (state.rate == 0)
       continue;
-    check_network_state(x.rate > 0 && x.max_rate > 0 && x.remaining >= 0
-                        && x.weight > 0 && x.size >= 0
-                        && std::isfinite(x.size + x.remaining + x.weight));
-    add(id, routes[id], x);
-    finishes_.emplace(x.finish, id);
+    check_network_state(
+      state.rate > 0 && state.max_rate > 0 && state.remaining >= 0
+      && state.weight > 0 && state.size >= 0
+      && std::isfinite(state.size + state.remaining + state.weight));
+    add(id, routes[id], state);
+    finishes_.emplace(state.finish, id);
   }
 }
 

@@ -31,9 +31,10 @@ public:
   /// Chosen by the caller; the model keeps a table up to the largest id.
   using flow_id = size_t;
 
-  /// @param is_exact if false, a change that affects hundreds of flows rounds
-  ///   their ends by less than 1 % of their durations. They then end in groups,
-  ///   so that not every single end needs another such change.
+  /// @param is_exact if false, trades accuracy for speed. When a change affects
+  ///   hundreds of flows, their finish times are rounded by less than 1 % of
+  ///   their durations. The flows then finish in groups, and rates are
+  ///   recomputed once per group.
   explicit flow_model(const std::vector<link_properties>& links,
                       bool is_exact = true);
 
@@ -143,12 +144,12 @@ private:
 
   void add(flow_id id, std::span<const link_id> route, const progress& state);
   /// Returns `progress::remaining` as of `now`.
-  static double remaining_at(const progress& x, duration now);
+  static double remaining_at(const progress& state, duration now);
   void mark_affected(flow_id id, duration now);
   /// Progressive filling for the affected flows; all others keep their rates.
   void fill();
   void touch(link_id id);
-  void fix_rate(flow& x, double rate, link_id bottleneck);
+  void fix_rate(flow& target, double rate, link_id bottleneck);
   /// Marks the flows on a link for which the new rates are not max-min fair.
   void mark_unfair_flows(link_id id, duration now);
 

@@ -21,8 +21,8 @@ network_injector::behavior_type network_injector::make_behavior() {
                                         transfer.outcome.delays[i]});
       release_arrivals();
     },
-    [this](const network_tick& x) {
-      ticks_.erase(x.due);
+    [this](const network_tick& tick) {
+      ticks_.erase(tick.due);
       model_.advance(now());
       release_arrivals();
     },

@@ -22,8 +22,10 @@ using network_injector_actor = caf::typed_actor<
   // The model's next event is due.
   caf::reacts_to<network_tick>>;
 
-/// The delay injector of the simulated network, one per run. It holds each
-/// `transfer` for as long as its `network_model` determines, on either clock.
+/// The actor that delivers messages over the simulated network; a run has one.
+/// Nodes send it a `transfer` for each message to another host. It holds the
+/// message until the arrival time that `network_model` computes, on either
+/// clock.
 class network_injector final : public network_injector_actor::base {
 public:
   using duration = std::chrono::nanoseconds;

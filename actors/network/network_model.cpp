@@ -12,17 +12,19 @@ namespace caps {
 
 namespace {
 
-double seconds_of(std::chrono::nanoseconds x) {
-  return std::chrono::duration<double>(x).count();
+double seconds_of(std::chrono::nanoseconds time) {
+  return std::chrono::duration<double>(time).count();
 }
 
-burst_scheduler scheduler_for(const network_topology& x) {
-  return burst_scheduler{x.links(), x.description().transport.is_fair_queueing};
+burst_scheduler scheduler_for(const network_topology& topology) {
+  return burst_scheduler{topology.links(),
+                         topology.description().transport.is_fair_queueing};
 }
 
 /// A smaller part of a message is not worth simulating as a burst.
 constexpr double burst_fraction_min = 0.005;
 
+/// Converts TCP's result for one message to a plan for the `burst_scheduler`.
 /// @param max_rate see `tcp_conditions`
 /// @param can_queue whether the route has a limited link
 transmission_plan plan_of(const packetized_size& size,
@@ -72,6 +74,7 @@ network_model::duration
 network_model::prepare(const transfer_request& request) {
   const auto& costs = topology_->description().costs;
   auto start = now_;
+  // Only a node's first tensors in a round pay the cost per synchronization.
   auto& round = rounds_[static_cast<size_t>(request.from)];
   if (request.round != no_round
       && std::exchange(round, request.round) != request.round)
@@ -91,6 +94,7 @@ void network_model::start_when_ready(size_t index) {
 }
 
 void network_model::advance(duration now) {
+  // Rates are constant between events, so jump from each event to the next.
   for (;;) {
     flows_.update_rates(now_);
     auto next = next_event();
@@ -105,6 +109,7 @@ void network_model::advance(duration now) {
           preparing_.extract(preparing_.begin()).value().second);
       continue;
     }
+    // Messages that finish together are handled in the order they were sent.
     auto finished = flows_.finish_next();
     std::ranges::sort(finished, {}, [this](size_t i) {
       return connections_[i].queue.front().ticket;
@@ -136,81 +141,90 @@ size_t network_model::connection_between(size_t from_host, size_t to_host) {
   return entry->second;
 }
 
-void network_model::update_route(connection& x) const {
-  x.forward = topology_->route(x.state.from_host, x.state.to_host);
-  x.reverse = topology_->route(x.state.to_host, x.state.from_host);
+void network_model::update_route(connection& channel) const {
+  channel.forward
+    = topology_->route(channel.state.from_host, channel.state.to_host);
+  channel.reverse
+    = topology_->route(channel.state.to_host, channel.state.from_host);
 }
 
-std::span<tcp_window> network_model::streams_for(connection& x,
+std::span<tcp_window> network_model::streams_for(connection& channel,
                                                  int64_t count) const {
-  auto& state = x.state;
+  auto& state = channel.state;
   state.streams_in_use = static_cast<size_t>(count);
   for (; state.streams < state.streams_in_use; ++state.streams) {
     auto name = fmt::format("connection {}", state.to_host);
     if (state.streams > 0)
       name += fmt::format(", stream {}", state.streams);
-    x.streams.emplace_back(
+    channel.streams.emplace_back(
       random_stream{seed_, static_cast<int64_t>(state.from_host), name});
   }
-  return std::span{x.streams}.first(state.streams_in_use);
+  return std::span{channel.streams}.first(state.streams_in_use);
 }
 
 void network_model::start_transmission(size_t index) {
-  auto& x = connections_[index];
-  auto [path, settings, max_rate] = conditions_of(
-    x.forward.total, x.reverse.total, topology_->description().transport);
+  auto& channel = connections_[index];
+  auto [path, settings, max_rate]
+    = conditions_of(channel.forward.total, channel.reverse.total,
+                    topology_->description().transport);
+  // This message's segments reveal a lost last segment of the previous one
+  // within a round trip, which may be sooner than its timeout.
   end_stall(index, now_ + bounded_duration(path.round_trip));
-  auto size = packetize(x.queue.front().bytes);
-  x.state.started = now_;
-  x.state.transmission = send_striped(
-    streams_for(x, std::min(settings.connections, size.segments)),
+  auto size = packetize(channel.queue.front().bytes);
+  channel.state.started = now_;
+  channel.state.transmission = send_striped(
+    streams_for(channel, std::min(settings.connections, size.segments)),
     seconds_of(now_), size.segments, path, settings);
-  flows_.start(
-    index, x.forward.links, x.reverse.links,
-    plan_of(size, x.state.transmission, max_rate, !x.forward.links.empty()));
+  flows_.start(index, channel.forward.links, channel.reverse.links,
+               plan_of(size, channel.state.transmission, max_rate,
+                       !channel.forward.links.empty()));
 }
 
 void network_model::finish_transmission(size_t index) {
-  auto& x = connections_[index];
-  auto message = x.queue.front();
-  x.queue.pop_front();
-  for (auto& stream : std::span{x.streams}.first(x.state.streams_in_use))
+  auto& channel = connections_[index];
+  auto message = channel.queue.front();
+  channel.queue.pop_front();
+  for (auto& stream :
+       std::span{channel.streams}.first(channel.state.streams_in_use))
     stream.finish(seconds_of(now_));
-  // The segments after a loss were sent during its recovery.
-  const auto& sent = x.state.transmission;
-  auto overlap = seconds_of(now_ - x.state.started)
+  // Recovery from a loss overlaps with sending the segments that follow it.
+  const auto& sent = channel.state.transmission;
+  auto overlap = seconds_of(now_ - channel.state.started)
                  * static_cast<double>(sent.segments_after_loss)
                  / static_cast<double>(packetize(message.bytes).segments);
   auto done
     = now_ + bounded_duration(std::max(0.0, sent.recovery_time - overlap));
+  // If the very last segment is lost, the arrival time depends on whether
+  // another message follows, so it cannot be announced yet.
   if (sent.recovery_time > 0 && sent.segments_after_loss == 0) {
-    x.state.stalled = message;
-    x.state.timeout = done;
+    channel.state.stalled = message;
+    channel.state.timeout = done;
     timeouts_.emplace(done, index);
   } else {
-    deliver(x, message, done);
+    deliver(channel, message, done);
   }
-  if (!x.queue.empty())
+  if (!channel.queue.empty())
     start_when_ready(index);
 }
 
 void network_model::end_stall(size_t index, duration time) {
-  auto& x = connections_[index];
-  auto message = std::exchange(x.state.stalled, {});
+  auto& channel = connections_[index];
+  auto message = std::exchange(channel.state.stalled, {});
   if (message.ticket == no_ticket)
     return;
-  timeouts_.erase({x.state.timeout, index});
-  deliver(x, message, std::min(time, x.state.timeout));
+  timeouts_.erase({channel.state.timeout, index});
+  deliver(channel, message, std::min(time, channel.state.timeout));
 }
 
-void network_model::deliver(connection& x, const queued_message& message,
+void network_model::deliver(connection& channel, const queued_message& message,
                             duration time) {
   // TCP delivers in order.
-  x.state.last_arrival
-    = std::max(x.state.last_arrival, time + x.forward.total.latency);
+  channel.state.last_arrival = std::max(channel.state.last_arrival,
+                                        time + channel.forward.total.latency);
   arrivals_.push_back(
-    {message.ticket, std::max(x.state.last_arrival,
-                              message.edge_finish + x.forward.total.latency)});
+    {message.ticket,
+     std::max(channel.state.last_arrival,
+              message.edge_finish + channel.forward.total.latency)});
 }
 
 void network_model::change(std::shared_ptr<const network_topology> topology,
@@ -227,22 +241,25 @@ void network_model::reroute() {
   auto before = std::exchange(flows_, scheduler_for(*topology_));
   busy_until_.resize(topology_->description().hosts.size());
   for (size_t i = 0; i < connections_.size(); ++i) {
-    auto& x = connections_[i];
-    update_route(x);
+    auto& channel = connections_[i];
+    update_route(channel);
     if (before.is_running(i))
-      flows_.start(i, x.forward.links, x.reverse.links,
+      flows_.start(i, channel.forward.links, channel.reverse.links,
                    before.remainder(i, now_));
   }
 }
 
 void network_model::visit_state(state_visitor& visitor, duration now) {
+  // Flatten the connections into lists of plain records, and rebuild them from
+  // these lists afterward. The same code thus saves and restores.
   std::vector<connection_state> states;
   std::vector<tcp_window> streams;
   std::vector<queued_message> messages;
-  for (const auto& x : connections_) {
-    states.push_back(x.state);
-    streams.insert(streams.end(), x.streams.begin(), x.streams.end());
-    messages.insert(messages.end(), x.queue.begin(), x.queue.end());
+  for (const auto& channel : connections_) {
+    states.push_back(channel.state);
+    streams.insert(streams.end(), channel.streams.begin(),
+                   channel.streams.end());
+    messages.insert(messages.end(), channel.queue.begin(), channel.queue.end());
   }
   auto digest = topology_->digest();
   visit_value(visitor, "topology", digest);

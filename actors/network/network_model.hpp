@@ -17,14 +17,17 @@
 
 namespace caps {
 
-/// Computes when messages arrive. A message first waits for its `host_costs`.
-/// Each ordered pair of hosts has one TCP
-/// connection of one or more parallel streams, which sends its messages one
-/// after another. `tcp_window` limits the rate of the message in transmission,
-/// which shares its links with others through `burst_scheduler` and
-/// `flow_model`.
+/// Computes when messages arrive on the simulated network, for
+/// `network_injector`. A message passes through these stages:
 ///
-/// The results depend only on the topology, the seed and the requests.
+/// 1. Its host prepares it, which takes the time of `host_costs`.
+/// 2. It waits for the earlier messages on its TCP connection.
+/// 3. It is transmitted, at a rate limited by TCP and by the shared links.
+/// 4. It arrives after the latency of its route.
+///
+/// Each ordered pair of hosts has one connection, with one or more parallel
+/// streams. `tcp_window` models a stream, and `burst_scheduler` shares the
+/// links. The results depend only on the topology, the seed and the requests.
 class network_model {
 public:
   using duration = std::chrono::nanoseconds;
@@ -110,9 +113,9 @@ private:
 
   /// Returns the index of a connection, which is also the id of its flow.
   size_t connection_between(size_t from_host, size_t to_host);
-  void update_route(connection& x) const;
+  void update_route(connection& channel) const;
   /// Returns the streams for a message, and opens those that are new.
-  std::span<tcp_window> streams_for(connection& x, int64_t count) const;
+  std::span<tcp_window> streams_for(connection& channel, int64_t count) const;
   /// Queues a message at its host, and returns when it is ready.
   duration prepare(const transfer_request& request);
   /// Transmits a connection's first message once it is ready.
@@ -123,7 +126,8 @@ private:
   /// Retransmits the last segment of a stalled message at `time` at the latest.
   void end_stall(size_t index, duration time);
   /// Announces a message whose last segment leaves the sender at `time`.
-  void deliver(connection& x, const queued_message& message, duration time);
+  void deliver(connection& channel, const queued_message& message,
+               duration time);
   /// Recomputes all routes and restarts the flows with their remaining bytes.
   void reroute();
   void restore_connections(const std::vector<connection_state>& states,

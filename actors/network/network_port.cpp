@@ -24,12 +24,13 @@ std::vector<payload_segment> payloads_of(caf::actor_system& system,
 }
 
 /// Compares contents, because a restored snapshot has no shared tensors.
-bool is_same_payload(const payload_segment& segment, const payload_segment& y) {
-  if (segment.bytes != y.bytes || segment.bytes == 0)
+bool is_same_payload(const payload_segment& segment,
+                     const payload_segment& other) {
+  if (segment.bytes != other.bytes || segment.bytes == 0)
     return false;
   const auto* a = segment.storage->host_data();
-  const auto* b = y.storage->host_data();
-  return segment.storage == y.storage
+  const auto* b = other.storage->host_data();
+  return segment.storage == other.storage
          || (a != nullptr && b != nullptr
              && std::equal(a, a + segment.bytes, b));
 }
@@ -51,14 +52,15 @@ size_t network_port::repeated_bytes(
     return 0;
   size_t result = 0;
   size_t index = 0;
-  for (const auto& x : payloads_of(system, content)) {
-    if (!is_same_payload(x, std::exchange(sent_[{host, index++}], x)))
+  for (const auto& segment : payloads_of(system, content)) {
+    if (!is_same_payload(segment,
+                         std::exchange(sent_[{host, index++}], segment)))
       continue;
-    auto factor = factors.find(x.storage.get());
-    result
-      += factor == factors.end()
-           ? x.bytes
-           : static_cast<size_t>(static_cast<double>(x.bytes) * factor->second);
+    auto factor = factors.find(segment.storage.get());
+    result += factor == factors.end()
+                ? segment.bytes
+                : static_cast<size_t>(static_cast<double>(segment.bytes)
+                                      * factor->second);
   }
   return result;
 }

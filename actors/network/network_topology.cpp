@@ -13,18 +13,19 @@ namespace caps {
 
 namespace {
 
-uint64_t digest_of(const network_description& x,
+uint64_t digest_of(const network_description& network,
                    const std::vector<link_properties>& links) {
   std::vector<uint64_t> words{
     checksum(std::as_bytes(std::span{links})),
-    static_cast<uint64_t>(x.transport.algorithm),
-    static_cast<uint64_t>(x.transport.is_fair_queueing),
-    static_cast<uint64_t>(x.transport.max_window),
-    static_cast<uint64_t>(x.transport.connections),
-    checksum(std::as_bytes(std::span{&x.costs, 1}))};
-  for (const auto& host : x.hosts)
+    static_cast<uint64_t>(network.transport.algorithm),
+    static_cast<uint64_t>(network.transport.is_fair_queueing),
+    static_cast<uint64_t>(network.transport.max_window),
+    static_cast<uint64_t>(network.transport.connections),
+    checksum(std::as_bytes(std::span{&network.costs, 1}))};
+  for (const auto& host : network.hosts)
     words.insert(words.end(), {host.site.value_or(SIZE_MAX), host.place});
-  words.insert(words.end(), x.host_of_node.begin(), x.host_of_node.end());
+  words.insert(words.end(), network.host_of_node.begin(),
+               network.host_of_node.end());
   return checksum(std::as_bytes(std::span{words}));
 }
 
@@ -37,17 +38,19 @@ std::chrono::nanoseconds host_costs::time_of(uint64_t bytes) const {
 network_topology::network_topology(network_description description)
   : description_(std::move(description)),
     nodes_of_host_(description_.hosts.size()) {
-  for (const auto& x : description_.hosts)
-    links_.insert(links_.end(), {x.link.up, x.link.down});
-  for (const auto& x : description_.sites)
-    links_.insert(links_.end(), {x.link.up, x.link.down});
+  // Link ids follow this order: uplink and downlink of each host, the same for
+  // each site, and then the paths between places.
+  for (const auto& host : description_.hosts)
+    links_.insert(links_.end(), {host.link.up, host.link.down});
+  for (const auto& site : description_.sites)
+    links_.insert(links_.end(), {site.link.up, site.link.down});
   links_.insert(links_.end(), description_.paths.begin(),
                 description_.paths.end());
   for (auto host : description_.host_of_node)
     ++nodes_of_host_[host];
   is_ideal_ = description_.costs == host_costs{}
-              && std::ranges::all_of(links_, [](const link_properties& x) {
-                   return x == link_properties{};
+              && std::ranges::all_of(links_, [](const link_properties& link) {
+                   return link == link_properties{};
                  });
   digest_ = digest_of(description_, links_);
 }

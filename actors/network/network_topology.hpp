@@ -33,6 +33,7 @@ struct access_link {
   link_properties down;
 };
 
+/// A simulated machine, on which one or more nodes run.
 struct network_host {
   std::string name;
   access_link link;
@@ -78,6 +79,7 @@ struct host_costs {
   bool operator==(const host_costs&) const = default;
 };
 
+/// The scenario's [network] settings, from which a `network_topology` is built.
 struct network_description {
   std::vector<network_host> hosts;
   std::vector<network_site> sites;

@@ -70,6 +70,8 @@ tcp_conditions conditions_of(const link_properties& forward,
                              const transport_settings& settings) {
   std::chrono::duration<double> round_trip = forward.latency + reverse.latency;
   tcp_conditions result{{round_trip.count(), forward.packet_loss}, settings};
+  // A measured rate already includes the effects of packet loss and of the
+  // window limit, so do not apply those again.
   if (forward.connection_rate != unlimited) {
     result.max_rate = forward.connection_rate * packet_bytes
                       / segment_payload_bytes
@@ -104,7 +106,10 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
     result.share = std::exp(share_deviation(segments) * stream_.normal());
   auto has_waited = false;
   int64_t work = 0;
+  // Each iteration is one round trip, which sends at most one window.
   for (auto time = now;; next_round(time, path, settings)) {
+    // To bound the work for a long message, skip to its last window at the
+    // path's long-run rate.
     if (is_steady(path, settings)
           ? static_cast<double>(segments) > 2 * window_
           : work > work_per_message && segments > skipped_segments_min) {
@@ -133,6 +138,7 @@ tcp_transmission tcp_window::send(double now, int64_t segments,
       result.segments_after_loss = lost.trailing;
       return result;
     }
+    // The window is full. Wait for acknowledgments, and resend lost segments.
     segments -= burst - lost.count;
     auto resumes = window_opens(time, path);
     has_waited |= resumes > time;
@@ -225,6 +231,8 @@ double tcp_window::draw_recovery_time(const losses& lost,
 void tcp_window::next_round(double now, const tcp_path& path,
                             const transport_settings& settings) {
   auto sent = static_cast<double>(sent_in_round_);
+  // Shrink the window after a loss. Otherwise double it in slow start, or let
+  // it follow the CUBIC curve if the sender has used all of it.
   if (lost_in_round_ > 0 && settings.algorithm == congestion_control::cubic) {
     window_before_loss_ = window_;
     growth_time_ = 0;
@@ -244,6 +252,8 @@ void tcp_window::next_round(double now, const tcp_path& path,
 
 void tcp_window::avoid_congestion(double round_trip) {
   growth_time_ += round_trip;
+  // The cubic curve returns to the window before the loss after `plateau`
+  // seconds. The window grows at least as fast as with Reno.
   auto plateau
     = std::cbrt(window_before_loss_ * (1 - cubic_decrease) / cubic_scale);
   auto cubic
@@ -252,6 +262,7 @@ void tcp_window::avoid_congestion(double round_trip) {
 }
 
 void tcp_window::restart_after_idle(double idle, const tcp_path& path) {
+  // Halve the window for each idle timeout, down to the initial window.
   auto timeouts = std::floor(idle / retransmission_timeout(path));
   if (timeouts < 1)
     return;
@@ -285,6 +296,8 @@ tcp_transmission send_striped(std::span<tcp_window> streams, double now,
   std::vector<tcp_transmission> parts;
   for (int64_t i = 0; auto& stream : streams)
     parts.push_back(stream.send(now, (segments + i++) / count, path, settings));
+  // Start from the slowest stream. A faster stream delays the message only if
+  // its recovery from a loss takes longer than its head start.
   auto result
     = std::ranges::max(parts, {}, &tcp_transmission::window_limited_time);
   result.retransmissions = result.burst_segments = 0;

@@ -38,7 +38,7 @@ struct tcp_path {
   double packet_time = 0;
 };
 
-/// What the streams of a connection run on.
+/// The path and settings that apply to the streams of one connection.
 struct tcp_conditions {
   tcp_path path;
   transport_settings settings;
@@ -46,12 +46,14 @@ struct tcp_conditions {
   double max_rate = unlimited;
 };
 
+/// Derives a connection's conditions from its routes.
 /// @param forward, reverse the totals of the two routes
 tcp_conditions conditions_of(const link_properties& forward,
                              const link_properties& reverse,
                              const transport_settings& settings);
 
-/// The course of one message on an otherwise idle path. Times are in seconds.
+/// The result of sending one message on an otherwise idle path. Times are in
+/// seconds.
 struct tcp_transmission {
   int64_t retransmissions = 0;
   /// Number of segments at the end that are sent back to back.
@@ -107,12 +109,14 @@ private:
     bool waits = false;
   };
 
-  /// Whether a round begins, and all further ones will be like it.
+  /// Whether a round trip is beginning with the largest window on a lossless
+  /// path, so that all further round trips will be the same.
   bool is_steady(const tcp_path& path,
                  const transport_settings& settings) const;
-  /// Depends only on its arguments.
+  /// Returns the result of `sample_long_run`, cached per thread.
   static long_run long_run_of(const tcp_path& path,
                               const transport_settings& settings);
+  /// Simulates a long transfer with a fixed seed, and returns its means.
   static long_run sample_long_run(const tcp_path& path,
                                   const transport_settings& settings);
   /// Sends segments of the current round back to back.

@@ -43,7 +43,8 @@ parameter_vector initial_parameter_vector(const node_environment& environment,
           buffers.to(*config.device)};
 }
 
-/// Returns the vectors of a client that holds no model.
+/// Returns the vectors of a federated client between its rounds: the initial
+/// weights and a zero gradient, which all clients share to save memory.
 parameter_vector placeholders(const node_environment& environment,
                               c10::Device device) {
   auto common = environment.first->of(environment, no_node);
@@ -58,7 +59,8 @@ std::string saved_state_of(optimizer& rule) {
   return to_safetensors(writer.contents());
 }
 
-/// Saves one of the `placeholders` as undefined until it is written to.
+/// Saves or restores a client's vector. An unchanged placeholder is saved as an
+/// undefined tensor, which keeps snapshots with many idle clients small.
 void visit_unless_placeholder(state_visitor& visitor, std::string_view name,
                               flat_buffer& vector) {
   // A reader needs the tensor to check the saved one's shape.
@@ -146,6 +148,7 @@ void training_state::take_optimizers(optimizer_copies& trained) {
 void training_state::step_personal(const at::Tensor& gradient,
                                    tensor_mask missing) {
   catch_up();
+  // The personal parameters are the last elements of the local vector.
   auto weights = vectors_.local().writable().slice(0, -gradient.numel());
   if (custom_step() != nullptr) { // it has applied its own optimizers
     weights.sub_(gradient);
@@ -172,6 +175,8 @@ bool training_state::is_evaluation_due(int64_t step) const noexcept {
 }
 
 void training_state::count_step() {
+  // Skip this check while the Python executor holds the model, because
+  // `custom_step` would interrupt its local steps.
   if (auto custom = update_ ? nullptr : custom_step())
     custom->require_applied();
   if (steps_to_repeat_ > 0)
@@ -203,7 +208,7 @@ training_state::percent_at(std::chrono::nanoseconds time) const noexcept {
 }
 
 void training_state::follow_time(std::chrono::nanoseconds time) {
-  // Also without a schedule by time, because a fork may add one.
+  // Track the time even without a schedule by time, because a fork may add one.
   if (environment_->times.has_duration()
       && !environment_->protocol->forms_ring())
     set_percent(percent_at(time));
@@ -292,8 +297,8 @@ int64_t training_state::position_after(int64_t step) const {
     return percent_;
   if (rates.unit() == schedule_unit::epoch)
     return step / steps_per_epoch_;
-  // A schedule that is as long as `training.steps` ends with the run, also at a
-  // server that makes several updates per step.
+  // A server may make several updates per training step. Convert its count, so
+  // that a schedule as long as `training.steps` still ends with the run.
   if (environment_->steps > 0 || environment_->times.has_duration())
     step /= steps_per_unit_ / environment_->steps_per_unit();
   if (rates.unit() == schedule_unit::round)
@@ -320,6 +325,7 @@ void training_state::change_optimizer() {
     personal_optimizer_ = make_personal_optimizer(*environment_, vectors_);
     move_optimizer_state(*old, *personal_optimizer_, device);
   }
+  // The moved state includes the old learning rate, so set the new one again.
   auto rule = make_node_optimizer(*environment_, vectors_);
   base_rate_ = rule->learning_rate();
   move_optimizer_state(*optimizer_, *rule, device);
@@ -365,6 +371,7 @@ void training_state::visit_client_state(state_visitor& visitor) {
   visit_unless_placeholder(visitor, "gradient", vectors_.gradient());
   visit_unless_placeholder(visitor, "buffers", vectors_.buffers());
   visit_unless_placeholder(visitor, "local", vectors_.local());
+  // An idle client's optimizer is usually new, and then need not be saved.
   auto has_optimizer = vectors_.weights().version() > 0 || !is_optimizer_new();
   visit_value(visitor, "has_optimizer", has_optimizer);
   if (has_optimizer)

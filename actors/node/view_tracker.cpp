@@ -10,13 +10,16 @@ namespace caps {
 
 namespace {
 
-edge_changes::positions positions_of(const std::vector<node_id>& now,
+/// Returns the index in `before` of each neighbor in `current`, or nothing if
+/// its edge is new or `view` resets it.
+edge_changes::positions positions_of(const std::vector<node_id>& current,
                                      const std::vector<node_id>& before,
-                                     const node_view& x) {
+                                     const node_view& view) {
   edge_changes::positions result;
-  for (auto id : now) {
+  for (auto id : current) {
     auto i = std::ranges::find(before, id);
-    auto is_reset = x.begins || std::ranges::binary_search(x.reset_peers, id);
+    auto is_reset
+      = view.begins || std::ranges::binary_search(view.reset_peers, id);
     result.push_back(
       i == before.end() || is_reset
         ? std::nullopt
@@ -25,9 +28,9 @@ edge_changes::positions positions_of(const std::vector<node_id>& now,
   return result;
 }
 
-std::vector<node_id> ids_of(const std::vector<neighbor>& xs) {
-  std::vector<node_id> result(xs.size());
-  std::ranges::transform(xs, result.begin(), &neighbor::id);
+std::vector<node_id> ids_of(const std::vector<neighbor>& neighbors) {
+  std::vector<node_id> result(neighbors.size());
+  std::ranges::transform(neighbors, result.begin(), &neighbor::id);
   return result;
 }
 
@@ -35,15 +38,18 @@ std::vector<node_id> ids_of(const std::vector<neighbor>& xs) {
 
 view_tracker::verdict view_tracker::classify(const message_stamp& stamp,
                                              const node_config& config,
-                                             bool begins) const {
+                                             bool is_joining) const {
   auto sent_in = view_number(stamp);
-  if (begins) {
+  // A joining node keeps only messages from the view that admits it, or later.
+  if (is_joining) {
     auto first = joining_view();
     return first != nullptr && sent_in >= first->number ? verdict::defer
                                                         : verdict::drop;
   }
   if (sent_in > number_)
     return verdict::defer;
+  // A message from an earlier view is still valid if its edge has been neither
+  // removed nor reset since.
   if (!has_neighbor(config.in_neighbors, stamp.source)
       && !std::ranges::binary_search(config.out_neighbors, stamp.source))
     return verdict::drop;
@@ -52,11 +58,11 @@ view_tracker::verdict view_tracker::classify(const message_stamp& stamp,
                                                           : verdict::deliver;
 }
 
-void view_tracker::add(node_view x) {
-  latest_ = std::max(latest_, x.number);
-  if (x.number >= promised_)
+void view_tracker::add(node_view view) {
+  latest_ = std::max(latest_, view.number);
+  if (view.number >= promised_)
     bound_.reset();
-  next_.push_back(std::move(x));
+  next_.push_back(std::move(view));
 }
 
 std::optional<node_view> view_tracker::take_next(int64_t step) {
@@ -78,17 +84,18 @@ std::set<node_id> view_tracker::lost() const {
   return result;
 }
 
-edge_changes view_tracker::enter(const node_view& x, node_config& config) {
+edge_changes view_tracker::enter(const node_view& view, node_config& config) {
   auto in_before = ids_of(config.in_neighbors);
-  auto out_before = std::exchange(config.out_neighbors, x.out);
+  auto out_before = std::exchange(config.out_neighbors, view.out);
   config.in_neighbors.clear();
-  for (const auto& peer : x.in)
+  for (const auto& peer : view.in)
     config.in_neighbors.push_back({peer.id, peer.weight});
-  config.self_weight = x.self_weight;
-  number_ = x.number;
+  config.self_weight = view.self_weight;
+  number_ = view.number;
   lost_.erase(lost_.begin(), lost_.upper_bound(number_));
-  edge_changes result{positions_of(ids_of(config.in_neighbors), in_before, x),
-                      positions_of(config.out_neighbors, out_before, x)};
+  edge_changes result{
+    positions_of(ids_of(config.in_neighbors), in_before, view),
+    positions_of(config.out_neighbors, out_before, view)};
   for (size_t i = 0; i < result.in.size(); ++i)
     if (!result.in[i])
       since_[config.in_neighbors[i].id] = number_;
@@ -109,9 +116,9 @@ void view_tracker::visit_state(state_visitor& visitor,
   visit_serialized(system, visitor, "lost", lost_);
   visit_serialized(system, visitor, "since", since_);
   visit_list(visitor, "in", config.in_neighbors, {},
-             [&](const std::string& name, neighbor& x) {
-               visit_value(visitor, name + ".id", x.id);
-               visit_value(visitor, name + ".weight", x.weight);
+             [&](const std::string& name, neighbor& peer) {
+               visit_value(visitor, name + ".id", peer.id);
+               visit_value(visitor, name + ".weight", peer.weight);
              });
   visit_serialized(system, visitor, "out", config.out_neighbors);
   visit_value(visitor, "self_weight", config.self_weight);

@@ -15,11 +15,13 @@ namespace caps {
 
 class state_visitor;
 
-/// Tracks a node's current and pending membership views, and filters messages
-/// by the view they were sent in.
+/// Tracks a node's current and pending membership views for `node_membership`.
+/// A view is a numbered list of the live nodes. Nodes enter a view at different
+/// times, so a message may come from an earlier or a later view than the
+/// receiver's. `classify` decides what to do with it.
 ///
-/// A message's sequence number encodes its view: those of view v start at v *
-/// `sequences_per_view`.
+/// A message's sequence number encodes its view: the numbers of view v start at
+/// v * `sequences_per_view`.
 class view_tracker {
 public:
   static constexpr uint64_t sequences_per_view = 1'000'000'000;
@@ -41,9 +43,9 @@ public:
   int64_t number() const noexcept { return number_; }
 
   /// Classifies a message from another node.
-  /// @param begins whether this node is waiting to join
+  /// @param is_joining whether this node is waiting to join
   verdict classify(const message_stamp& stamp, const node_config& config,
-                   bool begins) const;
+                   bool is_joining) const;
 
   /// Promises to pause after `step` updates until view `number` arrives. An
   /// earlier promise for the same view takes precedence. Returns the bound in
@@ -68,7 +70,7 @@ public:
   std::set<node_id> lost() const;
 
   /// Queues a view.
-  void add(node_view x);
+  void add(node_view view);
 
   /// Whether the view was already received.
   bool has_seen(int64_t number) const noexcept { return number <= latest_; }
@@ -83,8 +85,8 @@ public:
   /// Whether the node leaves in the last view received.
   bool ends() const noexcept { return !next_.empty() && next_.back().ends; }
 
-  /// Applies view `x` to `config` and returns the edge changes.
-  edge_changes enter(const node_view& x, node_config& config);
+  /// Applies view `view` to `config` and returns the edge changes.
+  edge_changes enter(const node_view& view, node_config& config);
 
   /// Discards all pending views when the node goes offline.
   void clear();

@@ -6,11 +6,13 @@
 
 namespace caps {
 
-/// Gives each cut the time of its latest member, for all outputs. Nodes that
-/// ended at an earlier position are members too, so times never decrease.
+/// Assigns a time to each cut (the models evaluated at one position), so that
+/// all outputs agree on it. It is the latest time of any report at that or an
+/// earlier position. Times thus never decrease, even if a slow node ends early.
 template <class Time>
 class cut_times {
 public:
+  /// Adds the time of one node's report.
   /// Members may be added in any order.
   void add(int64_t position, Time time) {
     if (time <= at(position))

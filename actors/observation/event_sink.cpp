@@ -67,6 +67,8 @@ bool is_message_name(std::string_view name) {
 }
 
 std::string_view message_kind(const caf::type_erased_tuple& content) {
+  // This runs for every traced message, so demangled names are cached. The last
+  // type is also cached per thread, which avoids the lock.
   thread_local const std::type_info* last_type = nullptr;
   thread_local std::string_view last_kind;
   static std::mutex mutex;

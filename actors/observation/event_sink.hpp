@@ -177,7 +177,8 @@ public:
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
   virtual void add_run_snapshot(run_snapshot /*x*/) {}
 
-  /// Called instead of `keep` if a snapshot was taken but is not stored here.
+  /// Called instead of `add_run_snapshot` if a snapshot was taken but is not
+  /// stored here.
   /// @param bytes its size; 0 if it was abandoned
   virtual void count_run_snapshot(size_t /*bytes*/) {}
 
@@ -222,6 +223,7 @@ inline constexpr std::string_view stop = "stop";
 inline constexpr std::string_view crash = "crash";
 /// A report for `evaluation.interval`; `stamp.sequence` is its position.
 inline constexpr std::string_view evaluation = "evaluation_due";
+/// The node crashes but may restart, whereas `crash` is permanent.
 inline constexpr std::string_view down = "down";
 inline constexpr std::string_view proposal = "proposal";
 inline constexpr std::string_view view = "view";

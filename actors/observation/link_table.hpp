@@ -21,18 +21,19 @@ struct edge_traffic {
 class link_table {
 public:
   void take(const link_report& report) {
-    for (const auto& y : report.sent) {
-      auto& entry = senders_[{y.from, y.to}];
-      auto& sent = all_[{y.from, y.to}].sent;
+    for (const auto& counters : report.sent) {
+      auto& entry = senders_[{counters.from, counters.to}];
+      auto& sent = all_[{counters.from, counters.to}].sent;
+      // A restarted process counts from zero, so carry over the totals so far.
       if (entry.incarnation != report.incarnation)
         entry = {report.incarnation, sent.value_or(sent_on_edge{})};
-      sent = y;
+      sent = counters;
       sent->bytes += entry.before.bytes;
       sent->messages += entry.before.messages;
       sent->replaced += entry.before.replaced;
     }
-    for (const auto& y : report.received)
-      all_[{y.from, y.to}].received = y;
+    for (const auto& counters : report.received)
+      all_[{counters.from, counters.to}].received = counters;
   }
 
   /// Returns the statistics of an edge; empty for edges within a process.

@@ -21,19 +21,19 @@ void add_names_of(const metrics_row& row, metric_names& to) {
 
 void metric_statistics::add(const metric_set& metrics, double weight) {
   for (const auto& [name, value] : metrics) {
-    auto& x = totals_[name];
-    auto replaces = x.weight == 0 || std::isnan(value);
-    x.min = replaces ? value : std::min(x.min, value);
-    x.max = replaces ? value : std::max(x.max, value);
-    x.sum += weight * value;
-    x.weight += weight;
+    auto& total = totals_[name];
+    auto replaces = total.weight == 0 || std::isnan(value);
+    total.min = replaces ? value : std::min(total.min, value);
+    total.max = replaces ? value : std::max(total.max, value);
+    total.sum += weight * value;
+    total.weight += weight;
   }
 }
 
 metric_set metric_statistics::mean() const {
   metric_set result;
-  for (const auto& [name, x] : totals_)
-    result.set(name, x.sum / x.weight);
+  for (const auto& [name, total] : totals_)
+    result.set(name, total.sum / total.weight);
   if (auto loss = result.get(loss_metric);
       loss && result.get(perplexity_metric))
     result.set(perplexity_metric, std::exp(*loss));
@@ -85,15 +85,16 @@ metric_aggregate final_aggregate(const std::map<node_id, metrics_row>& last,
                                  std::span<const node_id> excluded,
                                  int64_t training_nodes) {
   metric_aggregate result;
-  // A Flower app logs its own scores, and may do so on both sides.
-  auto has_server = std::ranges::any_of(last, [&](const auto& x) {
-    const auto& [node, row] = x;
+  // A Flower app may log scores on both the server and the clients. If the
+  // server has scores, only these count.
+  auto has_server = std::ranges::any_of(last, [&](const auto& entry) {
+    const auto& [node, row] = entry;
     return node >= training_nodes
            && !(row.validation.empty() && row.test.empty());
   });
-  // Only the server of a Flower app knows the training metrics.
-  auto has_workers = std::ranges::any_of(last, [&](const auto& x) {
-    return x.first < training_nodes && !x.second.train.empty();
+  // If no client has training metrics, as in a Flower app, use the server's.
+  auto has_workers = std::ranges::any_of(last, [&](const auto& entry) {
+    return entry.first < training_nodes && !entry.second.train.empty();
   });
   for (auto [node, row] : last) {
     if (has_server && node < training_nodes)
@@ -110,10 +111,10 @@ double train_weight(const metrics_row& row) {
   return static_cast<double>(std::max<int64_t>(1, row.train_samples));
 }
 
-metric_set progress_values(const metrics_row& x) {
+metric_set progress_values(const metrics_row& row) {
   metric_set result;
-  result.set("bytes_sent", static_cast<double>(x.bytes_sent));
-  result.set("learning_rate", x.learning_rate);
+  result.set("bytes_sent", static_cast<double>(row.bytes_sent));
+  result.set("learning_rate", row.learning_rate);
   return result;
 }
 

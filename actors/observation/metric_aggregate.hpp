@@ -36,7 +36,8 @@ private:
   std::map<std::string, totals> totals_;
 };
 
-/// Aggregates one row per node. All outputs use it, so that they agree.
+/// Combines one metrics row per node into the metrics of the whole run. All
+/// outputs use this class, so that they agree.
 struct metric_aggregate {
   /// Weighted by samples. In the other splits, all nodes count equally.
   metric_statistics train;
@@ -73,6 +74,6 @@ double train_weight(const metrics_row& row);
 
 /// Returns "bytes_sent" and "learning_rate", which are plotted and
 /// averaged like metrics.
-metric_set progress_values(const metrics_row& x);
+metric_set progress_values(const metrics_row& row);
 
 } // namespace caps

@@ -20,7 +20,8 @@ inline constexpr auto perplexity_metric = "perplexity";
 inline constexpr auto epsilon_metric = "epsilon";
 inline constexpr auto privacy_steps_metric = "privacy_steps";
 
-/// Mark a node's own metrics that are not training metrics.
+/// Prefixes with which a node marks a metric that it has computed itself as a
+/// test or validation metric.
 inline constexpr std::string_view test_metric_prefix = "test:";
 inline constexpr std::string_view validation_metric_prefix = "val:";
 

@@ -21,18 +21,18 @@ struct numbers {
   std::vector<double> reals;
 };
 
-void visit(state_visitor& visitor, std::string_view name, numbers& x) {
-  auto integers = x.integers.size();
-  auto reals = x.reals.size();
+void visit(state_visitor& visitor, std::string_view name, numbers& packed) {
+  auto integers = packed.integers.size();
+  auto reals = packed.reals.size();
   visitor.enter(name);
-  visitor.integers("integers", x.integers);
-  visit_value(visitor, "reals", x.reals);
+  visitor.integers("integers", packed.integers);
+  visit_value(visitor, "reals", packed.reals);
   visitor.leave();
-  if (x.integers.size() != integers || x.reals.size() != reals)
-    throw input_error(
-      fmt::format("the state '{}' has {} integers and {} reals, expected {} "
-                  "and {}",
-                  name, x.integers.size(), x.reals.size(), integers, reals));
+  if (packed.integers.size() != integers || packed.reals.size() != reals)
+    throw input_error(fmt::format(
+      "the state '{}' has {} integers and {} reals, expected {} "
+      "and {}",
+      name, packed.integers.size(), packed.reals.size(), integers, reals));
 }
 
 /// Columns that are stored by position. All others are stored by name.
@@ -76,23 +76,24 @@ void set_optional_columns(metrics_row& row,
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  metrics_row& value) {
-  numbers x{{value.node, value.position, value.step,
-             static_cast<int64_t>(value.bytes_sent),
-             static_cast<int64_t>(value.messages_sent), value.crashed,
-             value.train_samples, value.compute_time.count(), value.batches},
-            {value.time}};
+  numbers packed{{value.node, value.position, value.step,
+                  static_cast<int64_t>(value.bytes_sent),
+                  static_cast<int64_t>(value.messages_sent), value.crashed,
+                  value.train_samples, value.compute_time.count(),
+                  value.batches},
+                 {value.time}};
   auto columns = optional_columns(value);
   for (auto column : positional_columns) {
     auto entry = columns.extract(column);
-    x.integers.push_back(entry ? 1 : 0);
-    x.reals.push_back(entry ? entry.mapped() : 0);
+    packed.integers.push_back(entry ? 1 : 0);
+    packed.reals.push_back(entry ? entry.mapped() : 0);
   }
-  visit(visitor, name, x);
+  visit(visitor, name, packed);
   visit_named_values(visitor, fmt::format("{}.metrics", name), columns);
   // Every snapshot saves all rows so far, so skip rebuilding them.
   if (dynamic_cast<state_writer*>(&visitor) != nullptr)
     return;
-  auto integer = x.integers.begin();
+  auto integer = packed.integers.begin();
   value = {};
   value.node = static_cast<node_id>(*integer++);
   value.position = *integer++;
@@ -103,7 +104,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
   value.train_samples = *integer++;
   value.compute_time = std::chrono::nanoseconds{*integer++};
   value.batches = *integer++;
-  auto real = x.reals.begin();
+  auto real = packed.reals.begin();
   value.time = *real++;
   for (auto column : positional_columns) {
     if (*integer++ != 0)
@@ -115,13 +116,14 @@ void visit_value(state_visitor& visitor, std::string_view name,
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  edge_row& value) {
-  numbers x{{value.position, value.from, value.to,
-             static_cast<int64_t>(value.bytes_sent),
-             static_cast<int64_t>(value.messages_sent),
-             static_cast<int64_t>(value.missed), value.distance.has_value()},
-            {value.distance.value_or(0)}};
-  visit(visitor, name, x);
-  auto integer = x.integers.begin();
+  numbers packed{{value.position, value.from, value.to,
+                  static_cast<int64_t>(value.bytes_sent),
+                  static_cast<int64_t>(value.messages_sent),
+                  static_cast<int64_t>(value.missed),
+                  value.distance.has_value()},
+                 {value.distance.value_or(0)}};
+  visit(visitor, name, packed);
+  auto integer = packed.integers.begin();
   value.position = *integer++;
   value.from = static_cast<node_id>(*integer++);
   value.to = static_cast<node_id>(*integer++);
@@ -129,16 +131,16 @@ void visit_value(state_visitor& visitor, std::string_view name,
   value.messages_sent = static_cast<uint64_t>(*integer++);
   value.missed = static_cast<uint64_t>(*integer++);
   value.distance
-    = *integer++ != 0 ? std::optional{x.reals.front()} : std::nullopt;
+    = *integer++ != 0 ? std::optional{packed.reals.front()} : std::nullopt;
 }
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  round_row& value) {
-  numbers x{{value.step}, {value.time, value.consensus_distance}};
-  visit(visitor, name, x);
-  value.step = x.integers.front();
-  value.time = x.reals.front();
-  value.consensus_distance = x.reals.back();
+  numbers packed{{value.step}, {value.time, value.consensus_distance}};
+  visit(visitor, name, packed);
+  value.step = packed.integers.front();
+  value.time = packed.reals.front();
+  value.consensus_distance = packed.reals.back();
 }
 
 void visit_value(state_visitor& visitor, std::string_view name,

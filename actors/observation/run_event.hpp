@@ -56,8 +56,8 @@ struct metrics_row {
   /// server model that completes it. Not in metrics.csv.
   std::optional<double> report_time{};
 
-  /// Becomes the node's next row, but keeps the training metrics if the node
-  /// has not trained since.
+  /// Replaces this row with the node's next one. Keeps the training metrics if
+  /// the node has not trained in between.
   void advance_to(metrics_row next) {
     if (next.train.empty() && !next.crashed)
       next.train = std::move(train);

@@ -30,8 +30,8 @@ template <class... Handlers>
 void match(const run_event& event, Handlers&&... handlers) {
   auto offer = [&event](auto& handler) {
     using type = decltype(handled_event(std::function{handler}));
-    if (auto x = std::get_if<type>(&event))
-      handler(*x);
+    if (auto matched = std::get_if<type>(&event))
+      handler(*matched);
   };
   (offer(handlers), ...);
 }

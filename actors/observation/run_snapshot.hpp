@@ -49,18 +49,19 @@ struct run_snapshot {
   /// and the head's elapsed time in nanoseconds.
   std::vector<process_state> processes{};
   int64_t elapsed = 0;
-  /// Only in a share, by node id. From a node process: `saved_node::view` of
-  /// its nodes. From the head: the value that its membership state implies;
-  /// empty if membership is fixed.
+  /// The membership view of each node, by id; set only in one process's share.
+  /// A node process gives the `saved_node::view` of its nodes. The head gives
+  /// the values that its membership state implies, or none if membership is
+  /// fixed.
   std::vector<int64_t> views{};
 
   size_t size_bytes() const noexcept {
     auto result = run.size();
-    for (const auto& x : processes)
-      result += x.run.size();
+    for (const auto& share : processes)
+      result += share.run.size();
     for (const auto* list : {&nodes, &observed})
-      for (const auto& x : *list)
-        result += x.size();
+      for (const auto& file : *list)
+        result += file.size();
     return result;
   }
 };

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// The `message_stamp::sequence` of the start event of a node whose process
-/// restarted. Only nodes that start offline have a value other than 0.
+/// A node's start event records how the node started, in its
+/// `message_stamp::sequence`. A normal start has 0. This value means that the
+/// node's process has restarted.
 inline constexpr uint64_t restart_sequence = 1;
 
 /// Replaces `restart_sequence` if the node has the retained state of its

@@ -61,6 +61,8 @@ void atomic_file::write(std::span<const std::byte> bytes) {
 }
 
 void atomic_file::commit(fsync_mode sync_mode) {
+  // Sync the data before the rename, so that the name never refers to a partial
+  // file. Then sync the directory, which makes the rename itself durable.
   if (sync_mode == fsync_mode::now && ::fsync(descriptor_) != 0)
     throw refused("sync", temporary_);
   close();

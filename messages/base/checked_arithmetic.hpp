@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-// Keeps what is derived from options within the limits of the options
-// themselves, `count_max` and `duration_max`.
+// Overflow-safe arithmetic on scenario options. It keeps derived counts and
+// times within the limits of the options, `count_max` and `duration_max`.
 
 namespace caps {
 

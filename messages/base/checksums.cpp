@@ -45,8 +45,8 @@ void block_checksums::finish() {
   filled_ = 0;
 }
 
-std::string checksum_text(uint64_t x) {
-  return fmt::format("{:0{}x}", x, checksum_digits);
+std::string checksum_text(uint64_t value) {
+  return fmt::format("{:0{}x}", value, checksum_digits);
 }
 
 } // namespace caps

@@ -45,7 +45,7 @@ private:
 /// Length of a checksum as text: hexadecimal, lower case, leading zeros kept.
 inline constexpr size_t checksum_digits = 16;
 
-std::string checksum_text(uint64_t x);
+std::string checksum_text(uint64_t value);
 
 /// Hashes contiguous ranges of numbers or characters, in order (XXH3).
 /// Used for dataset fingerprints and cache names.

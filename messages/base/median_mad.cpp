@@ -6,9 +6,10 @@ namespace caps {
 
 namespace {
 
-std::chrono::nanoseconds median_of(std::vector<std::chrono::nanoseconds>& x) {
-  auto middle = x.begin() + static_cast<ptrdiff_t>(x.size() / 2);
-  std::ranges::nth_element(x, middle);
+std::chrono::nanoseconds
+median_of(std::vector<std::chrono::nanoseconds>& times) {
+  auto middle = times.begin() + static_cast<ptrdiff_t>(times.size() / 2);
+  std::ranges::nth_element(times, middle);
   return *middle;
 }
 
@@ -18,8 +19,8 @@ std::chrono::nanoseconds
 median_plus_mad(std::vector<std::chrono::nanoseconds> seen,
                 int64_t deviations) {
   auto median = median_of(seen);
-  for (auto& x : seen)
-    x = std::chrono::abs(x - median);
+  for (auto& time : seen)
+    time = std::chrono::abs(time - median);
   return median + deviations * median_of(seen);
 }
 

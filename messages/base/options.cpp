@@ -27,23 +27,24 @@ constexpr std::array units{
 
 } // namespace
 
-std::string to_text(double x) {
-  if (std::isnan(x))
+std::string to_text(double value) {
+  if (std::isnan(value))
     return "nan"; // ignore the sign
   std::array<char, 32> buffer{};
   auto [end, failure]
-    = std::to_chars(buffer.data(), buffer.data() + buffer.size(), x);
+    = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value);
   static_cast<void>(failure); // 32 characters hold any double
   return {buffer.data(), end};
 }
 
-std::string to_text(std::chrono::nanoseconds x) {
-  if (x.count() == 0)
+std::string to_text(std::chrono::nanoseconds time) {
+  if (time.count() == 0)
     return "0s";
-  for (const auto& u : units)
-    if (x.count() % u.nanoseconds == 0)
-      return std::to_string(x.count() / u.nanoseconds) + std::string{u.name};
-  return std::to_string(x.count()) + "ns";
+  for (const auto& known : units)
+    if (time.count() % known.nanoseconds == 0)
+      return std::to_string(time.count() / known.nanoseconds)
+             + std::string{known.name};
+  return std::to_string(time.count()) + "ns";
 }
 
 std::chrono::nanoseconds parse_duration(std::string_view text) {
@@ -61,10 +62,10 @@ std::chrono::nanoseconds parse_duration(std::string_view text) {
   auto name = std::string_view{end, static_cast<size_t>(last - end)};
   while (!name.empty() && name.front() == ' ')
     name.remove_prefix(1);
-  for (const auto& u : units) {
-    if (u.name != name)
+  for (const auto& known : units) {
+    if (known.name != name)
       continue;
-    auto count = std::round(number * static_cast<double>(u.nanoseconds));
+    auto count = std::round(number * static_cast<double>(known.nanoseconds));
     if (count > static_cast<double>(duration_max.count()))
       throw input_error("'" + std::string{text}
                         + "' exceeds the maximum of 30 years ("

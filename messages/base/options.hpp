@@ -16,8 +16,9 @@ namespace caps {
 /// bits; products need `checked_product`.
 inline constexpr int64_t count_max = 1'000'000'000'000;
 
-/// Upper limit of durations and of the simulated time: 30 years. The sum of
-/// nine fits in 64 bits; products need `bounded_duration`.
+/// Upper limit of durations and of the simulated time: 30 years. Up to nine
+/// such durations can be added without overflow; products need
+/// `bounded_duration`.
 inline constexpr std::chrono::nanoseconds duration_max
   = std::chrono::days{30 * 365};
 
@@ -29,8 +30,9 @@ struct interval {
   bool min_open = false;
   bool max_open = false;
 
-  bool contains(T x) const {
-    return (min_open ? x > min : x >= min) && (max_open ? x < max : x <= max);
+  bool contains(T value) const {
+    return (min_open ? value > min : value >= min)
+           && (max_open ? value < max : value <= max);
   }
 };
 
@@ -65,8 +67,9 @@ inline interval<int64_t> at_least(int64_t min) {
 /// all visitors, so they stay consistent.
 ///
 /// An option's value before the visit is its default. Declare every path with
-/// `file` and all code with `code_file` or `entry_point`: a host's policy and
-/// `--trust` apply by declaration.
+/// `file`, and all code with `code_file` or `entry_point`. A host's security
+/// policy and `--trust` find such options only by their declaration, so they
+/// would miss a path that is declared as `text`.
 class option_visitor {
 public:
   using duration = std::chrono::nanoseconds;
@@ -160,10 +163,10 @@ public:
 
 /// Formats a number as the shortest text that round-trips. Used in messages,
 /// tables and scenarios.
-std::string to_text(double x);
+std::string to_text(double value);
 
 /// Formats a duration in the largest unit that represents it exactly.
-std::string to_text(std::chrono::nanoseconds x);
+std::string to_text(std::chrono::nanoseconds time);
 
 /// Parses a duration such as "30ms", "1.5 s", "250us" or "2min".
 /// @throws input_error if the text is invalid or exceeds `duration_max`

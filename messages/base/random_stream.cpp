@@ -8,9 +8,9 @@ namespace caps {
 namespace {
 
 // splitmix64 (Steele, Lea and Flood 2014), used to expand a seed.
-uint64_t split_mix(uint64_t& x) {
-  x += 0x9e3779b97f4a7c15u;
-  auto z = x;
+uint64_t split_mix(uint64_t& state) {
+  state += 0x9e3779b97f4a7c15u;
+  auto z = state;
   z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
   z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
   return z ^ (z >> 31);
@@ -22,12 +22,12 @@ uint64_t derive_seed(uint64_t seed, int64_t node, std::string_view purpose) {
   auto hash = uint64_t{0xcbf29ce484222325u}; // FNV-1a over the purpose
   for (auto c : purpose)
     hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3u;
-  auto x = seed;
-  auto result = split_mix(x);
-  x ^= static_cast<uint64_t>(node) * 0xd6e8feb86659fd93u;
-  result ^= split_mix(x);
-  x ^= hash;
-  return result ^ split_mix(x);
+  auto state = seed;
+  auto result = split_mix(state);
+  state ^= static_cast<uint64_t>(node) * 0xd6e8feb86659fd93u;
+  result ^= split_mix(state);
+  state ^= hash;
+  return result ^ split_mix(state);
 }
 
 random_stream::random_stream(uint64_t seed) : state_{} {
@@ -59,9 +59,9 @@ uint64_t random_stream::below(uint64_t bound) {
   // Rejects the incomplete last block of the 64-bit range.
   auto rejected = (0 - bound) % bound;
   for (;;) {
-    auto x = next();
-    if (x >= rejected)
-      return x % bound;
+    auto bits = next();
+    if (bits >= rejected)
+      return bits % bound;
   }
 }
 
@@ -76,6 +76,7 @@ double random_stream::normal() {
 }
 
 double random_stream::gamma(double shape) {
+  // The method needs shape >= 1. Gamma(a) equals Gamma(a + 1) * U^(1/a).
   if (shape < 1) {
     auto u = uniform();
     while (u == 0)

@@ -40,15 +40,15 @@ public:
   /// @pre shape > 0.
   double gamma(double shape);
 
-  /// Permutes `xs` uniformly (Fisher-Yates).
+  /// Permutes `values` uniformly (Fisher-Yates).
   template <class T>
-  void shuffle(std::span<T> xs) {
-    for (auto i = xs.size(); i > 1; --i)
-      std::swap(xs[i - 1], xs[below(i)]);
+  void shuffle(std::span<T> values) {
+    for (auto i = values.size(); i > 1; --i)
+      std::swap(values[i - 1], values[below(i)]);
   }
 
   const state& save() const noexcept { return state_; }
-  void restore(const state& x) noexcept { state_ = x; }
+  void restore(const state& saved) noexcept { state_ = saved; }
 
 private:
   state state_;

@@ -8,6 +8,8 @@ namespace {
 
 /// Counts insertions, deletions, substitutions and adjacent transpositions.
 size_t edit_distance(std::string_view a, std::string_view b) {
+  // row[j] is the distance from the current prefix of `a` to the first j
+  // letters of `b`. Transpositions need the two previous rows.
   std::vector<size_t> before, last, row(b.size() + 1);
   std::iota(row.begin(), row.end(), size_t{0});
   for (size_t i = 0; i < a.size(); ++i) {

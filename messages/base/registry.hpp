@@ -37,10 +37,10 @@ public:
   explicit registry(std::string kind) : kind_(std::move(kind)) {}
 
   /// Adds an entry; throws `input_error` when the name is taken.
-  void add(entry x) {
-    if (find(x.name) != nullptr)
-      throw input_error(kind_ + " '" + x.name + "' is registered twice");
-    entries_.push_back(std::move(x));
+  void add(entry added) {
+    if (find(added.name) != nullptr)
+      throw input_error(kind_ + " '" + added.name + "' is registered twice");
+    entries_.push_back(std::move(added));
   }
 
   /// Returns the entry or nullptr.
@@ -52,8 +52,8 @@ public:
 
   /// Returns the entry; throws `input_error` listing the known names.
   const entry& at(std::string_view name) const {
-    if (auto x = find(name))
-      return *x;
+    if (auto found = find(name))
+      return *found;
     auto valid_names = names();
     auto close = nearest(name, valid_names);
     throw input_error(
@@ -69,8 +69,8 @@ public:
 
   std::vector<std::string> names() const {
     std::vector<std::string> result;
-    for (const auto& x : entries_)
-      result.push_back(x.name);
+    for (const auto& known : entries_)
+      result.push_back(known.name);
     return result;
   }
 
