@@ -51,28 +51,35 @@ duration draw(duration mean, duration deviation, random_stream& stream) {
 
 void compute_model::describe(option_visitor& visitor) {
   visitor.time("step_time", step_time,
-               "mean simulated time per mini-batch; the real clock uses the "
-               "actual compute time");
+               "mean simulated time to compute the gradient of one mini-batch. "
+               "The real clock uses the actual compute time instead");
   visitor.time("step_time_std", step_time_std,
-               "standard deviation of step_time (normal, clamped at 0)");
+               "standard deviation of step_time. Times are drawn from a normal "
+               "distribution, and negative ones become 0");
   visitor.real("slowdown", slowdown, positive(),
-               "compute slowdown factor of the node, on both clocks");
+               "factor on the compute time, on both clocks. For example, 4 "
+               "makes a straggler that takes four times as long");
   visitor.time("delay", delay,
-               "mean of a delay added to every gradient, on both clocks");
+               "mean extra time that is added to every gradient computation, "
+               "on both clocks");
   visitor.time("delay_std", delay_std,
-               "standard deviation of delay (normal, clamped at 0)");
-  visitor.file(
-    "trace", trace,
-    "file of step times in seconds, one per line, used cyclically instead of "
-    "step_time; nodes that share a file start at different offsets");
+               "standard deviation of delay. Delays are drawn from a normal "
+               "distribution, and negative ones become 0");
+  visitor.file("trace", trace,
+               "file of step times in seconds, one per line, that replaces "
+               "step_time. It repeats after its last line. Nodes that share a "
+               "file start at different lines");
   auto inherited = std::pair{gpu, peak_tflops};
   visitor.choice("gpu", gpu, gpu_names(),
-                 "the simulated GPU, which sets the 16-bit peak rate in place "
-                 "of peak_tflops, and the memory that a target must fit in");
-  visitor.integer("gpus", gpus, at_least(1), "number of these GPUs in a node");
-  visitor.real("peak_tflops", peak_tflops, non_negative(),
-               "peak rate of the device in TFLOP/s; a mini-batch then takes "
-               "flops / (peak rate x mfu) instead of step_time; 0: off");
+                 "the GPU to simulate. Its 16-bit peak rate takes the place of "
+                 "peak_tflops, and a target model must fit in its memory");
+  visitor.integer(
+    "gpus", gpus, at_least(1),
+    "number of GPUs per node. Their peak rates and their memory add up");
+  visitor.real(
+    "peak_tflops", peak_tflops, non_negative(),
+    "peak rate of the simulated device in TFLOP/s. A mini-batch then takes "
+    "flops / (peak rate x mfu) instead of step_time. 0 turns this off");
   // A [[node]] inherits both keys from [compute]. If it sets only one of them,
   // clear the other, because `check` refuses the two together.
   if (gpu != inherited.first && peak_tflops == inherited.second)
@@ -82,17 +89,21 @@ void compute_model::describe(option_visitor& visitor) {
   visitor.real("mfu", mfu, {.min = 0, .max = 1, .min_open = true},
                "model FLOPs utilization: the fraction of peak_tflops that "
                "forward and backward passes reach");
-  visitor.real("flops", flops, non_negative(),
-               "FLOPs per mini-batch; 0: those of [target], or 6 x parameters "
-               "x tokens of a model on text");
+  visitor.real(
+    "flops", flops, non_negative(),
+    "floating-point operations per mini-batch. With 0, they follow from "
+    "[target], or are 6 x parameters x tokens for a model that trains on text");
   visitor.boolean("measure", measure,
                   "measure a mini-batch on this machine before the run, and "
                   "use that time instead of step_time");
-  visitor.time("measured_step_time", measured_step_time,
-               "result of measure, which the run saves here; 0s: measure anew");
+  visitor.time(
+    "measured_step_time", measured_step_time,
+    "the step time that measure has found. The run saves it here, so that a "
+    "repetition uses the same time. With 0s, the time is measured again");
   visitor.text("memory_bandwidth", memory_bandwidth,
-               "such as \"3TB/s\"; optimizer steps and compression take the "
-               "simulated time of their memory traffic");
+               "memory bandwidth of the simulated device, such as \"3TB/s\". "
+               "Optimizer steps and compression then take the simulated time "
+               "needed to read and write their data");
   if (!trace.empty())
     visitor.mark_ineffective("step_time", "step times come from the trace");
   else if (total_tflops() > 0)

@@ -96,13 +96,14 @@ private:
 class rounds_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integer("steps", steps_, at_least(1), "K, local steps per round");
+    visitor.integer("steps", steps_, at_least(1),
+                    "K, the number of local steps per round");
     visitor.integers(
       "positions", positions_, at_least(0),
-      "triples [i, j, c, ...]: nodes i and "
-      "j exchange after step c of every round, initiated by i in "
-      "async mode; empty: the edges "
-      "take turns");
+      "when each edge exchanges, as a flat list of triples i, j, c: nodes i "
+      "and j exchange after step c of every round, counted from 0. In async "
+      "mode, i initiates the exchange. Every edge must be listed. If the list "
+      "is empty, the edges take turns");
   }
 
   schedule_ptr make(const exchange_graph& graph) const override {
@@ -205,7 +206,8 @@ class rotation_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
     visitor.integer("interval", interval_, at_least(1),
-                    "local steps between a node's exchanges");
+                    "number of local steps after which a node starts an "
+                    "exchange with its next neighbor");
   }
 
   schedule_ptr make(const exchange_graph& graph) const override {

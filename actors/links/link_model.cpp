@@ -26,30 +26,35 @@ bool link_model::ideal() const noexcept {
 }
 
 void link_model::describe(option_visitor& visitor) {
-  visitor.time("latency", latency, "mean time from sending to delivery");
+  visitor.time("latency", latency,
+               "mean time from sending a message to its delivery");
   visitor.time("jitter", jitter,
-               "latency variation per message; may reorder messages");
+               "random variation of the latency of each message; see "
+               "distribution. Messages may then arrive out of order");
   visitor.choice("distribution", distribution, {"gaussian", "uniform"},
-                 "latency distribution (clamped at 0): gaussian with jitter as "
-                 "standard deviation, or uniform with jitter as half-width");
+                 "distribution of the latency. gaussian: jitter is the "
+                 "standard deviation. uniform: from latency - jitter to "
+                 "latency + jitter. Negative latencies become 0");
   visitor.real("bandwidth", bandwidth, non_negative(),
-               "limit of each edge on its own, in bytes per second or with a "
-               "unit, such as \"20Mbit/s\"; 0 for no limit; for a limit that "
-               "all edges of a host share, use network.uplink");
+               "bandwidth of each edge on its own, in bytes per second or with "
+               "a unit, such as \"20Mbit/s\". 0 means no limit. For a limit "
+               "that all edges of a host share, use network.uplink");
   visitor.real("message_loss", drop, between(0, 1),
-               "probability that a whole message is dropped, as an injected "
-               "fault; unlike network.packet_loss, which TCP repairs, the "
-               "protocol must cope with it; state transfers are exempt");
+               "probability that a whole message is dropped. The protocol must "
+               "cope with this fault, whereas TCP repairs network.packet_loss. "
+               "State transfers to joining nodes are exempt");
   visitor.real("duplicate", duplicate, between(0, 1),
                "probability that a message arrives twice");
   visitor.real("reorder", reorder, between(0, 1),
-               "probability that a message is held back by reorder_delay");
+               "probability that a message is held back by reorder_delay, so "
+               "that later messages can overtake it");
   visitor.time("reorder_delay", reorder_delay,
                "extra delay of a reordered message");
-  visitor.file("trace", trace,
-               "file of message latencies in seconds, one per line, used "
-               "cyclically instead of latency and jitter; edges that share the "
-               "file set in [link] start at different offsets");
+  visitor.file(
+    "trace", trace,
+    "file of message latencies in seconds, one per line, that replaces latency "
+    "and jitter. It repeats after its last line. Edges that share the file set "
+    "in [link] start at different lines");
   if (jitter.count() == 0)
     visitor.mark_ineffective("distribution", "there is no jitter");
   if (reorder == 0)

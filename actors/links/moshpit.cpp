@@ -32,9 +32,10 @@ private:
 class moshpit_factory final : public exchange_schedule_factory {
 public:
   void describe(option_visitor& visitor) override {
-    visitor.integers("grid_shape", grid_shape_, at_least(1),
-                     "nodes along each grid axis, as in the hamming topology; "
-                     "empty: the 2-D grid closest to a square");
+    visitor.integers(
+      "grid_shape", grid_shape_, at_least(1),
+      "number of nodes along each axis of the grid, as in the hamming "
+      "topology. If empty, the 2-D grid closest to a square is used");
   }
 
   std::shared_ptr<const exchange_schedule>

@@ -175,7 +175,7 @@ public:
 
   /// Receives a snapshot of the run after the last event.
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
-  virtual void add_run_snapshot(run_snapshot /*x*/) {}
+  virtual void add_run_snapshot(run_snapshot /*snapshot*/) {}
 
   /// Called instead of `add_run_snapshot` if a snapshot was taken but is not
   /// stored here.
@@ -185,7 +185,7 @@ public:
   /// Receives a node's state before the event whose ticket requested it. An
   /// inactive node has no events, so the coordinator requests its state.
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
-  virtual void save_node(saved_node /*x*/) {}
+  virtual void save_node(saved_node /*saved*/) {}
 
   /// Called when a node ends. Returns whether it must notify its neighbors.
   virtual bool end_node(node_id) { return false; }
