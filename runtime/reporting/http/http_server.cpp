@@ -104,29 +104,29 @@ private:
   }
 
   http_responder responder() {
-    return [self = shared_from_this()](http_response x) mutable {
+    return [self = shared_from_this()](http_response response) mutable {
       // Move the reference, so that the handler's thread does not keep the
       // connection alive.
       auto executor = self->stream_.get_executor();
-      asio::post(executor,
-                 [self = std::move(self), x = std::move(x)]() mutable {
-                   self->send(std::move(x));
-                 });
+      asio::post(executor, [self = std::move(self),
+                            response = std::move(response)]() mutable {
+        self->send(std::move(response));
+      });
     };
   }
 
-  void send(http_response x) {
+  void send(http_response response) {
     response_ = {};
-    response_.result(x.status);
+    response_.result(response.status);
     response_.version(11);
-    response_.keep_alive(x.keep_alive && parser_->get().keep_alive());
-    response_.set(http::field::content_type, x.content_type);
+    response_.keep_alive(response.keep_alive && parser_->get().keep_alive());
+    response_.set(http::field::content_type, response.content_type);
     response_.set(http::field::cache_control, "no-store");
     response_.set("Content-Security-Policy", content_security_policy);
     response_.set("X-Content-Type-Options", "nosniff");
     response_.set("Referrer-Policy", "no-referrer");
     response_.set("Cross-Origin-Resource-Policy", "same-origin");
-    response_.body() = std::move(x.body);
+    response_.body() = std::move(response.body);
     response_.prepare_payload();
     stream_.expires_after(http_timeout);
     http::async_write(
@@ -167,6 +167,7 @@ http_server::http_server(asio::io_context& io, uint16_t port,
 void http_server::accept() {
   if (shared_->connections >= connections_max)
     return accept_later();
+  // Each accepted connection keeps itself alive through its pending operations.
   acceptor_.async_accept(
     [this](beast::error_code problem, asio::ip::tcp::socket socket) {
       if (problem)

@@ -261,19 +261,19 @@ exit_code export_landscape(const landscape_options& options,
   const auto& interrupted = watch_interrupts(!options.json);
   setup_phase setup{{&interrupted, !options.json}};
   input_settings.setup = &setup;
-  auto subject
+  auto inputs
     = read_landscape_inputs(options.input_runs, registry, input_settings);
   setup.begin("finding the directions");
-  auto plan = plan_landscape(subject, settings);
+  auto plan = plan_landscape(inputs, settings);
   setup.end();
-  for (const auto& remark : subject.remarks)
+  for (const auto& remark : inputs.remarks)
     print_diagnostic("warning: {}\n", remark);
   stopwatch time;
   landscape_outcome outcome;
   {
     row_progress progress{!options.json};
     outcome = compute_landscape(
-      subject, plan,
+      inputs, plan,
       {folder, options.force, &interrupted,
        [&](int64_t rows, int64_t of) { progress.show(rows, of); }});
   }

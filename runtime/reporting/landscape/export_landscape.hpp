@@ -11,6 +11,7 @@
 
 namespace caps {
 
+/// The options of the `landscape` command.
 struct landscape_options : common_options {
   /// Run directories or recordings; at least one.
   std::vector<std::filesystem::path> input_runs;

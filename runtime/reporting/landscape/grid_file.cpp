@@ -81,6 +81,7 @@ void grid_file::read() {
     if (in.real("alpha") == alpha_.at(std::ssize(values)))
       values.push_back({in.real("loss").value_or(NAN), in.real("accuracy")});
   }
+  // Keep only complete rows. The others are computed again.
   for (auto& [row, values] : found)
     if (std::ssize(values) == alpha_.points)
       rows_.emplace(row, std::move(values));
@@ -90,10 +91,10 @@ std::string grid_file::lines_of(int64_t row) const {
   std::string result;
   const auto& values = rows_.at(row);
   for (int64_t i = 0; i < alpha_.points; ++i) {
-    const auto& x = values[static_cast<size_t>(i)];
+    const auto& value = values[static_cast<size_t>(i)];
     result += fmt::format("{},{},{},{}\n", to_text(alpha_.at(i)),
-                          to_text(beta_.at(row)), to_text(x.loss),
-                          csv_field(x.accuracy));
+                          to_text(beta_.at(row)), to_text(value.loss),
+                          csv_field(value.accuracy));
   }
   return result;
 }

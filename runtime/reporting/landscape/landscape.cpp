@@ -38,42 +38,42 @@ std::vector<int64_t> drawn_samples(std::vector<int64_t> all, int64_t wanted,
   return all;
 }
 
-void find_directions(const landscape_inputs& subject, landscape_plan& plan) {
-  plan.plane.origin = subject.origin;
+void find_directions(const landscape_inputs& inputs, landscape_plan& plan) {
+  plan.plane.origin = inputs.origin;
   if (plan.settings.directions == landscape_directions::random) {
     random_stream stream{plan.settings.seed, no_node, "landscape directions"};
-    const auto& layout = subject.model->layout();
-    plan.plane.first = random_direction(layout, subject.origin, stream);
-    plan.plane.second = random_direction(layout, subject.origin, stream);
+    const auto& layout = inputs.model->layout();
+    plan.plane.first = random_direction(layout, inputs.origin, stream);
+    plan.plane.second = random_direction(layout, inputs.origin, stream);
     return;
   }
   std::vector<at::Tensor> points;
-  for (const auto& track : subject.trajectories)
-    for (const auto& x : track.points)
-      points.push_back(x.weights);
+  for (const auto& track : inputs.trajectories)
+    for (const auto& point : track.points)
+      points.push_back(point.weights);
   if (points.size() < 3)
     throw input_error(
       fmt::format("{}: the recording has {} parameter snapshots, but principal "
                   "directions need at least 3; record more "
                   "(recording.snapshot_every = 1 and snapshot_steps = 0, or "
                   "recording.snapshots_per_epoch), or use --directions random",
-                  subject.title, points.size()));
+                  inputs.title, points.size()));
   auto found = principal_directions_of(points);
   plan.plane.first = found.first;
   plan.plane.second = found.second;
   plan.explained = found.explained;
 }
 
-void project_trajectories(const landscape_inputs& subject,
+void project_trajectories(const landscape_inputs& inputs,
                           landscape_plan& plan) {
-  for (const auto& track : subject.trajectories) {
-    projected_trajectory x{track.name, {}, {}, {}, track.unit};
+  for (const auto& track : inputs.trajectories) {
+    projected_trajectory projected{track.name, {}, {}, {}, track.unit};
     for (const auto& point : track.points) {
-      x.positions.push_back(point.position);
-      x.steps.push_back(point.step);
-      x.points.push_back(project(plan.plane, point.weights));
+      projected.positions.push_back(point.position);
+      projected.steps.push_back(point.step);
+      projected.points.push_back(project(plan.plane, point.weights));
     }
-    plan.trajectories.push_back(std::move(x));
+    plan.trajectories.push_back(std::move(projected));
   }
 }
 
@@ -90,9 +90,9 @@ grid_axis axis_around(double low, double high, int64_t points) {
 
 void choose_range(landscape_plan& plan) {
   auto points = plan.settings.grid;
-  if (const auto& x = plan.settings.range) {
-    plan.alpha = {x->alpha[0], x->alpha[1], points};
-    plan.beta = {x->beta[0], x->beta[1], points};
+  if (const auto& range = plan.settings.range) {
+    plan.alpha = {range->alpha[0], range->alpha[1], points};
+    plan.beta = {range->beta[0], range->beta[1], points};
     return;
   }
   // Random directions are scaled to the filter norms, so [-1, 1] is the natural
@@ -113,11 +113,13 @@ void choose_range(landscape_plan& plan) {
   plan.beta = choose(&plane_point::b);
 }
 
-std::string describe(const landscape_inputs& subject,
+/// Returns the text of landscape.json. A saved grid is resumed only if this
+/// text is unchanged.
+std::string describe(const landscape_inputs& inputs,
                      const landscape_plan& plan) {
   const auto& options = plan.settings;
-  nlohmann::ordered_json x{
-    {"about", subject.title},
+  nlohmann::ordered_json result{
+    {"about", inputs.title},
     {"directions", options.directions == landscape_directions::random
                      ? "random"
                      : "principal"},
@@ -126,19 +128,19 @@ std::string describe(const landscape_inputs& subject,
     {"alpha", {plan.alpha.min, plan.alpha.max}},
     {"beta", {plan.beta.min, plan.beta.max}},
     {"samples", plan.indices.size()},
-    {"layout", checksum_text(subject.model->layout().digest())},
+    {"layout", checksum_text(inputs.model->layout().digest())},
     {"origin", checksum_text(checksum_of(plan.plane.origin))},
-    {"buffers", checksum_text(checksum_of(subject.buffers))},
+    {"buffers", checksum_text(checksum_of(inputs.buffers))},
     {"first_direction", checksum_text(checksum_of(plan.plane.first))},
     {"second_direction", checksum_text(checksum_of(plan.plane.second))},
     {"sample_numbers",
      checksum_text(checksum(std::as_bytes(std::span{plan.indices})))}};
   // Sample indices alone do not identify the dataset split.
-  auto labels = subject.data->labels();
-  x["labels"] = checksum_text(checksum(std::as_bytes(labels)));
+  auto labels = inputs.data->labels();
+  result["labels"] = checksum_text(checksum(std::as_bytes(labels)));
   if (plan.explained)
-    x["explained"] = *plan.explained;
-  return x.dump(2) + "\n";
+    result["explained"] = *plan.explained;
+  return result.dump(2) + "\n";
 }
 
 /// Computes the missing rows, with one job per grid point.
@@ -147,17 +149,17 @@ public:
   row_computer(const plane_losses& losses, const landscape_plan& plan,
                const data_shape& shape, grid_file& to,
                const landscape_run& options)
-    : losses_(losses), plan_(plan), shape_(shape), to_(to), how_(options) {
+    : losses_(losses), plan_(plan), shape_(shape), to_(to), options_(options) {
     for (int64_t row = 0; row < plan.beta.points; ++row)
       if (!to.has(row))
         rows_.push_back({row, plan.alpha.points, {}});
-    for (auto& x : rows_)
-      x.values.resize(static_cast<size_t>(plan.alpha.points));
+    for (auto& pending : rows_)
+      pending.values.resize(static_cast<size_t>(plan.alpha.points));
   }
 
   void compute() {
     auto width = static_cast<size_t>(plan_.alpha.points);
-    run_jobs(rows_.size() * width, plan_.settings.threads, how_.interrupted,
+    run_jobs(rows_.size() * width, plan_.settings.threads, options_.interrupted,
              [&](size_t i) { compute(rows_[i / width], i % width); });
   }
 
@@ -168,44 +170,44 @@ private:
     std::vector<evaluation> values;
   };
 
-  void compute(pending_row& x, size_t column) {
+  void compute(pending_row& pending, size_t column) {
     auto sum = losses_.at(plan_.alpha.at(static_cast<int64_t>(column)),
-                          plan_.beta.at(x.row));
+                          plan_.beta.at(pending.row));
     std::lock_guard guard{mutex_};
-    x.values[column] = to_evaluation(sum, shape_);
-    if (--x.left > 0)
+    pending.values[column] = to_evaluation(sum, shape_);
+    if (--pending.left > 0)
       return;
-    to_.add(x.row, std::move(x.values));
-    if (how_.progress)
-      how_.progress(to_.rows(), plan_.beta.points);
+    to_.add(pending.row, std::move(pending.values));
+    if (options_.progress)
+      options_.progress(to_.rows(), plan_.beta.points);
   }
 
   const plane_losses& losses_;
   const landscape_plan& plan_;
   data_shape shape_;
   grid_file& to_;
-  const landscape_run& how_;
+  const landscape_run& options_;
   std::vector<pending_row> rows_;
   std::mutex mutex_;
 };
 
 } // namespace
 
-landscape_plan plan_landscape(const landscape_inputs& subject,
+landscape_plan plan_landscape(const landscape_inputs& inputs,
                               const landscape_settings& settings) {
   landscape_plan result;
   result.settings = settings;
-  result.title = subject.title;
-  find_directions(subject, result);
-  project_trajectories(subject, result);
+  result.title = inputs.title;
+  find_directions(inputs, result);
+  project_trajectories(inputs, result);
   choose_range(result);
   result.indices
-    = drawn_samples(subject.indices, settings.samples, settings.seed);
-  result.description = describe(subject, result);
+    = drawn_samples(inputs.indices, settings.samples, settings.seed);
+  result.description = describe(inputs, result);
   return result;
 }
 
-landscape_outcome compute_landscape(const landscape_inputs& subject,
+landscape_outcome compute_landscape(const landscape_inputs& inputs,
                                     const landscape_plan& plan,
                                     const landscape_run& options) {
   grid_file file{options.folder, plan.description, plan.alpha, plan.beta,
@@ -215,11 +217,11 @@ landscape_outcome compute_landscape(const landscape_inputs& subject,
   write_results_manifest(options.folder, landscape_file_names());
   auto plain = (options.folder / "").parent_path();
   add_to_manifest(plain.parent_path(), plain.filename());
-  plane_losses losses{subject.model, plan.plane,   subject.buffers,
-                      subject.data,  plan.indices, subject.batch_size};
+  plane_losses losses{inputs.model, plan.plane,   inputs.buffers,
+                      inputs.data,  plan.indices, inputs.batch_size};
   landscape_outcome result;
   result.rows_before = file.rows();
-  auto shape = subject.data->shape();
+  auto shape = inputs.data->shape();
   result.center = to_evaluation(losses.at(0, 0), shape);
   row_computer{losses, plan, shape, file, options}.compute();
   result.rows_computed = file.rows() - result.rows_before;

@@ -15,6 +15,13 @@
 
 namespace caps {
 
+// A loss landscape (Li et al. 2018) is the loss at the parameters
+//
+//   origin + alpha * first direction + beta * second direction
+//
+// for a grid of alpha and beta. `plan_landscape` chooses the plane and the
+// grid, and `compute_landscape` evaluates the loss.
+
 /// The directions that span the plane of a loss landscape.
 enum class landscape_directions : uint8_t {
   /// Two filter-normalized random directions.
@@ -71,7 +78,7 @@ struct landscape_plan {
 /// Chooses the directions, samples and range.
 /// @throws input_error if there are fewer than three trajectory points for
 ///   principal directions
-landscape_plan plan_landscape(const landscape_inputs& subject,
+landscape_plan plan_landscape(const landscape_inputs& inputs,
                               const landscape_settings& settings);
 
 /// The result of `compute_landscape`.
@@ -84,6 +91,7 @@ struct landscape_outcome {
   int64_t rows_computed = 0;
 };
 
+/// Where `compute_landscape` saves the grid, and how it reports progress.
 struct landscape_run {
   std::filesystem::path folder;
   /// Start over if the directory has other contents.
@@ -97,7 +105,7 @@ struct landscape_run {
 
 /// Computes the loss grid in parallel and saves it row by row (see
 /// `grid_file`).
-landscape_outcome compute_landscape(const landscape_inputs& subject,
+landscape_outcome compute_landscape(const landscape_inputs& inputs,
                                     const landscape_plan& plan,
                                     const landscape_run& options);
 

@@ -31,11 +31,13 @@ std::vector<int64_t> training_samples(const run_plan& plan) {
   return {all.begin(), all.end()};
 }
 
+/// Reads the runs of a landscape. The first run supplies the model, the samples
+/// and the origin, and every run adds its trajectories.
 class landscape_input_reader {
 public:
   landscape_input_reader(const components& registry,
                          const landscape_input_settings& options)
-    : registry_(registry), how_(options) {}
+    : registry_(registry), options_(options) {}
 
   landscape_inputs read(std::span<const fs::path> paths) {
     begin("reading the runs");
@@ -45,8 +47,8 @@ public:
       runs.push_back(sources.emplace_back(path).run());
     auto names = names_of(runs);
     for (size_t i = 0; i < sources.size(); ++i) {
-      auto& x = sources[i];
-      auto plan = x.rebuild_plan(registry_, how_.setup);
+      auto& reader = sources[i];
+      auto plan = reader.rebuild_plan(registry_, options_.setup);
       plan.facts.require_model("a loss landscape");
       if (!plan.facts.has_weights)
         throw input_error(
@@ -54,46 +56,47 @@ public:
                       "trains no model",
                       names[i]));
       begin("reading the parameters");
-      add(x, names[i], sources.size(), plan);
+      add(reader, names[i], sources.size(), plan);
     }
     return std::move(result_);
   }
 
 private:
   void begin(std::string_view description) const {
-    if (how_.setup != nullptr)
-      how_.setup->begin(description);
+    if (options_.setup != nullptr)
+      options_.setup->begin(description);
   }
 
-  void add(const run_reader& x, const std::string& name, size_t runs,
+  void add(const run_reader& reader, const std::string& name, size_t runs,
            const run_plan& plan) {
     auto is_first = result_.model == nullptr;
     if (is_first)
-      take_samples(x, plan);
+      take_samples(reader, plan);
     else if (plan.model->layout().digest() != result_.model->layout().digest())
       throw input_error(fmt::format("{}: uses a different model than {}",
-                                    x.run().source.string(), first_.string()));
+                                    reader.run().source.string(),
+                                    first_.string()));
     auto bytes = plan.model->layout().numel() * int64_t{sizeof(float)};
     auto points
       = std::min(trajectory_points_max,
                  trajectory_bytes_max / bytes / static_cast<int64_t>(runs));
     std::vector<trajectory> run_trajectories;
-    if (x.recording() != nullptr)
+    if (reader.recording() != nullptr)
       run_trajectories
-        = read_trajectories(*x.recording(), plan, how_.whose,
+        = read_trajectories(*reader.recording(), plan, options_.whose,
                             static_cast<size_t>(std::max<int64_t>(2, points)));
     if (run_trajectories.empty())
       result_.remarks.push_back(
         fmt::format("{}: no parameter snapshots for a trajectory; record with "
                     "recording.level = \"events\"",
-                    x.run().source.string()));
+                    reader.run().source.string()));
     if (plan.result.are_personal)
       result_.remarks.push_back(
         fmt::format("{}: the run's scores are those of personal models, but "
                     "the landscape shows one model on the samples of all nodes",
-                    x.run().source.string()));
+                    reader.run().source.string()));
     if (is_first)
-      set_origin(x, plan, run_trajectories);
+      set_origin(reader, plan, run_trajectories);
     for (auto& path : run_trajectories) {
       if (runs > 1)
         path.name
@@ -107,12 +110,12 @@ private:
     }
   }
 
-  void take_samples(const run_reader& x, const run_plan& plan) {
-    first_ = x.run().source;
-    result_.title = x.run().name;
+  void take_samples(const run_reader& reader, const run_plan& plan) {
+    first_ = reader.run().source;
+    result_.title = reader.run().name;
     result_.model = plan.model;
     result_.batch_size = plan.scenario.evaluation_batch_size;
-    if (how_.samples == landscape_samples::test) {
+    if (options_.samples == landscape_samples::test) {
       auto test = plan.result.test.common;
       result_.data = test.data;
       result_.indices = std::move(test.indices);
@@ -127,12 +130,12 @@ private:
     }
     if (result_.data == nullptr || result_.indices.empty())
       throw input_error(fmt::format("{}: the selected dataset split is empty",
-                                    x.run().source.string()));
+                                    reader.run().source.string()));
   }
 
   /// Uses the end of the trajectory as the origin, or else the run's final
   /// model.
-  void set_origin(const run_reader& x, const run_plan& plan,
+  void set_origin(const run_reader& reader, const run_plan& plan,
                   const std::vector<trajectory>& run_trajectories) {
     std::vector<at::Tensor> ends;
     for (const auto& path : run_trajectories)
@@ -142,31 +145,34 @@ private:
       result_.origin = ends.front();
     else if (!ends.empty())
       result_.origin = mean_of(ends).to(type);
+    // Trajectories have no buffers, so a model with buffers takes them from the
+    // run's final model.
     auto numel = plan.model->layout().buffer_numel();
     if (result_.origin.defined() && numel == 0) {
       result_.buffers = at::Tensor{result_.origin.narrow(0, 0, 0)};
       return;
     }
-    auto model = final_model_of(x, plan);
+    auto model = final_model_of(reader, plan);
     if (!result_.origin.defined())
       result_.origin = model.weights;
     result_.buffers = model.buffers;
   }
 
-  final_model final_model_of(const run_reader& x, const run_plan& plan) const {
-    auto models = read_final_models(plan, x);
-    if (how_.whose.node)
+  final_model final_model_of(const run_reader& reader,
+                             const run_plan& plan) const {
+    auto models = read_final_models(plan, reader);
+    if (options_.whose.node)
       std::erase_if(models, [&](const final_model& m) {
-        return m.node != *how_.whose.node;
+        return m.node != *options_.whose.node;
       });
     if (models.empty())
       throw input_error(fmt::format("{}: the run saved no final parameters",
-                                    x.run().source.string()));
-    return mean_model(plan, x.run(), models).value_or(models.front());
+                                    reader.run().source.string()));
+    return mean_model(plan, reader.run(), models).value_or(models.front());
   }
 
   const components& registry_;
-  landscape_input_settings how_;
+  landscape_input_settings options_;
   fs::path first_;
   landscape_inputs result_;
 };

@@ -23,7 +23,8 @@ struct parameter_snapshot_ref {
   int64_t step = 0;
 };
 
-/// The position and the snapshot's index within it. Unlike step counts, these
+/// Identifies a point of a trajectory: a position, such as the epoch, and the
+/// index of the snapshot within that position. Unlike step counts, these pairs
 /// are comparable between nodes.
 using moment = std::pair<int64_t, int64_t>;
 using moments = std::map<moment, parameter_snapshot_ref>;
@@ -31,21 +32,21 @@ using moments = std::map<moment, parameter_snapshot_ref>;
 /// Indexes the parameter snapshots by node and time.
 std::map<node_id, moments> find_snapshots(recording_file& file) {
   std::map<node_id, moments> result;
-  query q{file, "SELECT id, node, step, epoch FROM snapshot WHERE kind = "
-                "'parameters' ORDER BY id"};
-  while (q.next()) {
-    parameter_snapshot_ref x{q.integer(0).value_or(0),
-                             q.integer(2).value_or(0)};
-    auto& own = result[static_cast<node_id>(q.integer(1).value_or(no_node))];
-    auto position = q.integer(3).value_or(0);
+  query rows{file, "SELECT id, node, step, epoch FROM snapshot WHERE kind = "
+                   "'parameters' ORDER BY id"};
+  while (rows.next()) {
+    parameter_snapshot_ref snapshot{rows.integer(0).value_or(0),
+                                    rows.integer(2).value_or(0)};
+    auto& own = result[static_cast<node_id>(rows.integer(1).value_or(no_node))];
+    auto position = rows.integer(3).value_or(0);
     auto number = int64_t{0};
     if (!own.empty() && own.rbegin()->first.first == position) {
       // Skip duplicate snapshots of the same step.
-      if (own.rbegin()->second.step == x.step)
+      if (own.rbegin()->second.step == snapshot.step)
         continue;
       number = own.rbegin()->first.second + 1;
     }
-    own.insert_or_assign(moment{position, number}, x);
+    own.insert_or_assign(moment{position, number}, snapshot);
   }
   return result;
 }
@@ -74,8 +75,8 @@ public:
     const auto& servers = plan_.training.servers;
     if (!servers.empty()) {
       std::vector<node_id> all;
-      for (const auto& x : servers)
-        all.push_back(x.server);
+      for (const auto& slice : servers)
+        all.push_back(slice.server);
       if (whose.node && *whose.node != all.front())
         refuse(*whose.node);
       return {read_one("", all, points_max)};
@@ -112,8 +113,8 @@ private:
     return result;
   }
 
-  /// Returns the nodes that were not lost. In a run that ends at a time, little
-  /// progress is no sign of a crash.
+  /// Returns the nodes that were not lost, for a run with `training.duration`.
+  /// In such a run, a node with little progress may simply be slow.
   std::vector<node_id> included_nodes() const {
     auto end = read_run_end(file_);
     std::vector<node_id> result;
@@ -138,15 +139,16 @@ private:
     return result;
   }
 
-  /// Returns the points at which all `nodes` have a snapshot. If the run
-  /// ended at a time, the last point stands for the final one of each node.
+  /// Returns the points at which all `nodes` have a snapshot. With
+  /// `training.duration`, nodes end at different steps, so a last point
+  /// combines each node's final snapshot.
   std::vector<moment> common(const std::vector<node_id>& nodes) const {
     std::vector<moment> result;
     if (nodes.empty() || !snapshots_.contains(nodes.front()))
       return result;
     for (const auto& [when, unused] : snapshots_.at(nodes.front()))
-      if (std::ranges::all_of(nodes, [&, when = when](node_id x) {
-            auto own = snapshots_.find(x);
+      if (std::ranges::all_of(nodes, [&, when = when](node_id node) {
+            auto own = snapshots_.find(node);
             return own != snapshots_.end() && own->second.contains(when);
           }))
         result.push_back(when);
@@ -165,28 +167,31 @@ private:
     std::vector<at::Tensor> vectors;
     trajectory_point result{when.first, 0, {}};
     for (auto node : nodes) {
-      const auto& x = std::prev(snapshots_.at(node).upper_bound(when))->second;
-      vectors.push_back(read_vector(file_, x.id));
-      result.step = std::max(result.step, x.step);
+      const auto& snapshot
+        = std::prev(snapshots_.at(node).upper_bound(when))->second;
+      vectors.push_back(read_vector(file_, snapshot.id));
+      result.step = std::max(result.step, snapshot.step);
     }
-    auto shared = !plan_.training.servers.empty();
-    if (!shared)
-      for (const auto& x : vectors)
-        check(x);
+    // Servers hold slices of one model, and peers hold whole models to average.
+    auto has_servers = !plan_.training.servers.empty();
+    if (!has_servers)
+      for (const auto& weights : vectors)
+        check(weights);
     result.weights = vectors.size() == 1 ? vectors.front()
-                     : shared            ? at::cat(vectors)
+                     : has_servers       ? at::cat(vectors)
                                          : mean_of(vectors);
     check(result.weights);
     result.weights = result.weights.to(plan_.training.options.dtype());
     return result;
   }
 
-  void check(const at::Tensor& x) const {
+  void check(const at::Tensor& weights) const {
     auto numel = plan_.model->layout().numel();
-    if (x.numel() != numel)
+    if (weights.numel() != numel)
       throw data_error(fmt::format("{}: corrupt recording: a snapshot has {} "
                                    "parameters, but the model has {}",
-                                   file_.path().string(), x.numel(), numel));
+                                   file_.path().string(), weights.numel(),
+                                   numel));
   }
 
   [[noreturn]] void refuse(node_id node) const {

@@ -29,16 +29,16 @@ live_status live_status_tracker::current_status() const {
   }
   int64_t steps = 0;
   auto least = std::numeric_limits<int64_t>::max();
-  for (const auto& x : result.nodes) {
-    steps += x.step;
-    if (!x.finished && !x.offline)
-      least = std::min(least, x.step);
+  for (const auto& node : result.nodes) {
+    steps += node.step;
+    if (!node.finished && !node.offline)
+      least = std::min(least, node.step);
   }
   if (result.seconds > 0)
     result.steps_per_second = static_cast<double>(steps) / result.seconds;
   for (size_t i = 0; i < result.nodes.size(); ++i)
-    if (const auto& x = result.nodes[i];
-        !x.finished && !x.offline && x.step == least)
+    if (const auto& node = result.nodes[i];
+        !node.finished && !node.offline && node.step == least)
       result.behind.push_back(static_cast<node_id>(i));
   return result;
 }
@@ -52,30 +52,30 @@ void live_status_tracker::update(const run_event& event) {
   std::lock_guard lock{mutex_};
   match(
     event, [&](const run_started&) { started_ = clock::now(); },
-    [&](const step_progress& x) {
-      if (auto status = find(x.node))
-        status->step = std::max(status->step, x.step);
+    [&](const step_progress& progress) {
+      if (auto status = find(progress.node))
+        status->step = std::max(status->step, progress.step);
     },
     [&](const link_report& x) { status_.links.take(x); },
-    [&](const view_row& x) {
+    [&](const view_row& view) {
       for (auto& status : status_.nodes)
         status.offline = true;
-      for (auto id : x.live_nodes)
+      for (auto id : view.live_nodes)
         if (auto status = find(id))
           status->offline = false;
     },
-    [&](const node_done& x) {
-      if (auto status = find(x.node))
+    [&](const node_done& done) {
+      if (auto status = find(done.node))
         status->finished = true;
     },
-    [&](const metrics_row& x) {
-      if (auto status = find(x.node)) {
-        status->step = std::max(status->step, x.step);
-        status->position = x.position;
-        status->train = x.train;
-        status->test = x.test;
-        status->bytes_sent = x.bytes_sent;
-        status->messages_sent = x.messages_sent;
+    [&](const metrics_row& row) {
+      if (auto status = find(row.node)) {
+        status->step = std::max(status->step, row.step);
+        status->position = row.position;
+        status->train = row.train;
+        status->test = row.test;
+        status->bytes_sent = row.bytes_sent;
+        status->messages_sent = row.messages_sent;
       }
     },
     [&](const run_end&) { ended_ = clock::now(); });

@@ -39,9 +39,9 @@ nlohmann::json links_of(const link_table& table) {
 std::string links_text(const nlohmann::json& links) {
   if (links.empty())
     return {};
-  auto time = [](const nlohmann::json& x, const char* key) {
-    auto i = x.find(key);
-    return i != x.end() && i->is_number()
+  auto time = [](const nlohmann::json& link, const char* key) {
+    auto i = link.find(key);
+    return i != link.end() && i->is_number()
              ? fmt::format("{:.3g}", 1e3 * i->get<double>())
              : std::string{"-"};
   };
@@ -111,24 +111,25 @@ std::string status_text(const nlohmann::json& status) {
   auto online = std::ranges::count_if(
     nodes, [](const auto& x) { return !x.value("offline", false); });
   metric_text_columns train{"train", {loss_metric}, 11}, test{"test", {}, 11};
-  for (const auto& x : nodes)
-    test.names.merge(parse_status_metrics(x).test.names());
+  for (const auto& node : nodes)
+    test.names.merge(parse_status_metrics(node).test.names());
   result += fmt::format("{:>8}{:>10}{:>7}{}{}\n", "node", "step", "epoch",
                         train.header(), test.header());
-  for (const auto& x : nodes) {
-    const auto& id = x.at("node");
+  for (const auto& node : nodes) {
+    const auto& id = node.at("node");
     auto is_behind = std::find(behind.begin(), behind.end(), id) != behind.end()
                      && std::ssize(behind) < online;
-    auto metrics = parse_status_metrics(x);
-    result += fmt::format(
-      "{:>8}{:>10}{:>7}{}{}  {}\n", id.get<int64_t>(),
-      x.at("step").get<int64_t>(),
-      x.contains("epoch") ? std::to_string(x.at("epoch").get<int64_t>()) : "-",
-      train.row(metrics.train), test.row(metrics.test),
-      x.at("finished").get<bool>() ? "finished"
-      : x.value("offline", false)  ? "offline"
-      : is_behind                  ? "slowest"
-                                   : "");
+    auto metrics = parse_status_metrics(node);
+    result += fmt::format("{:>8}{:>10}{:>7}{}{}  {}\n", id.get<int64_t>(),
+                          node.at("step").get<int64_t>(),
+                          node.contains("epoch")
+                            ? std::to_string(node.at("epoch").get<int64_t>())
+                            : "-",
+                          train.row(metrics.train), test.row(metrics.test),
+                          node.at("finished").get<bool>() ? "finished"
+                          : node.value("offline", false)  ? "offline"
+                          : is_behind                     ? "slowest"
+                                                          : "");
   }
   if (auto links = status.find("links"); links != status.end())
     result += links_text(*links);

@@ -16,7 +16,7 @@ namespace caps {
 
 namespace {
 
-error refused(const std::filesystem::path& file) {
+error write_failure(const std::filesystem::path& file) {
   return error(
     fmt::format("cannot write {}: {}", file.string(), std::strerror(errno)));
 }
@@ -26,7 +26,7 @@ error refused(const std::filesystem::path& file) {
 append_only_file::append_only_file(std::filesystem::path file)
   : file_(std::move(file)), descriptor_(create_file(file_)) {
   if (descriptor_ < 0)
-    throw refused(file_);
+    throw write_failure(file_);
 }
 
 append_only_file::append_only_file(std::filesystem::path file,
@@ -43,15 +43,17 @@ void append_only_file::append(std::string_view bytes) {
   auto end = size_ + static_cast<off_t>(bytes.size());
   for (auto at = size_; at < end;) {
     auto left = bytes.substr(static_cast<size_t>(at - size_));
-    auto n = ::pwrite(descriptor_, left.data(), left.size(), at);
-    if (n < 0 && errno == EINTR)
+    auto written = ::pwrite(descriptor_, left.data(), left.size(), at);
+    if (written < 0 && errno == EINTR)
       continue;
-    if (n < 0) {
-      auto problem = refused(file_);
+    if (written < 0) {
+      auto problem = write_failure(file_);
+      // Remove the partial append, so that the file ends with a complete
+      // record.
       static_cast<void>(::ftruncate(descriptor_, size_));
       throw problem;
     }
-    at += n;
+    at += written;
   }
   size_ = end;
 }
@@ -62,7 +64,7 @@ void append_only_file::replace(std::string_view bytes) {
     ::close(descriptor_);
   descriptor_ = ::open(file_.c_str(), O_WRONLY | O_CLOEXEC);
   if (descriptor_ < 0)
-    throw refused(file_);
+    throw write_failure(file_);
   size_ = static_cast<off_t>(bytes.size());
 }
 

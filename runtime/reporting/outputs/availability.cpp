@@ -17,49 +17,52 @@ void availability::notify(const run_event& event) {
     [&](const node_metrics& x) { add_metrics(x); });
 }
 
-void availability::add_row(const metrics_row& x) {
-  if (x.node >= nodes_)
+void availability::add_row(const metrics_row& row) {
+  if (row.node >= nodes_)
     return;
-  last_[x.node] = {x.time, x.step};
-  auto& start = interval_starts_[x.node];
-  auto steps = x.step - start.step;
-  // A part of a round has too much or too little communication.
+  last_[row.node] = {row.time, row.step};
+  auto& start = interval_starts_[row.node];
+  auto steps = row.step - start.step;
+  // An interval that ends within a round has too much or too little
+  // communication for its steps. Extend such an interval to ten rounds, which
+  // makes that error small.
   auto splits_round = has_interval_ || steps % local_steps_ != 0;
   if (constexpr int64_t many_rounds = 10;
       steps >= 0 && splits_round && steps / local_steps_ < many_rounds)
     return;
   if (steps > 0)
-    intervals_.push_back({start.time, x.time, static_cast<double>(steps)});
-  start = last_[x.node];
+    intervals_.push_back({start.time, row.time, static_cast<double>(steps)});
+  start = last_[row.node];
 }
 
 void availability::add_metrics(const node_metrics& metrics) {
-  for (const auto& y : metrics.values) {
-    if (y.name == "skipped_steps")
-      skipped_by_workers_[std::atoi(y.subject.c_str())] = y.value;
+  for (const auto& metric : metrics.values) {
+    if (metric.name == "skipped_steps")
+      skipped_by_workers_[std::atoi(metric.subject.c_str())] = metric.value;
     if (metrics.stamp.source >= nodes_)
       continue;
-    if (y.name == "stall_seconds")
-      longest_stall_ = std::max(longest_stall_, y.value);
-    if (y.name == "state_transfer_seconds")
-      longest_transfer_ = std::max(longest_transfer_.value_or(0), y.value);
+    if (metric.name == "stall_seconds")
+      longest_stall_ = std::max(longest_stall_, metric.value);
+    if (metric.name == "state_transfer_seconds")
+      longest_transfer_ = std::max(longest_transfer_.value_or(0), metric.value);
   }
 }
 
 std::optional<double> availability::median_step_time() const {
-  std::vector<double> paces;
+  std::vector<double> step_times;
   for (const auto& interval : intervals_) {
-    auto disturbed = std::ranges::any_of(views_, [&](const view_row& y) {
-      return to_seconds(y.time) >= interval.begin
-             && to_seconds(y.happened) <= interval.end;
+    auto disturbed = std::ranges::any_of(views_, [&](const view_row& view) {
+      return to_seconds(view.time) >= interval.begin
+             && to_seconds(view.happened) <= interval.end;
     });
     if (!disturbed)
-      paces.push_back((interval.end - interval.begin) / interval.updates);
+      step_times.push_back((interval.end - interval.begin) / interval.updates);
   }
-  if (paces.empty())
+  if (step_times.empty())
     return std::nullopt;
-  auto middle = paces.begin() + static_cast<std::ptrdiff_t>(paces.size() / 2);
-  std::ranges::nth_element(paces, middle);
+  auto middle
+    = step_times.begin() + static_cast<std::ptrdiff_t>(step_times.size() / 2);
+  std::ranges::nth_element(step_times, middle);
   return *middle > 0 ? std::optional{*middle} : std::nullopt;
 }
 
@@ -68,67 +71,75 @@ availability::costs availability::conclude() const {
   result.views = std::ssize(views_);
   result.longest_stall = longest_stall_;
   result.longest_transfer = longest_transfer_;
-  auto pace = median_step_time();
-  line end;
-  for (const auto& [node, x] : last_)
-    end = {std::max(end.time, x.time), std::max(end.step, x.step)};
+  auto step_time = median_step_time();
+  time_and_step end;
+  for (const auto& [node, progress] : last_)
+    end
+      = {std::max(end.time, progress.time), std::max(end.step, progress.step)};
   // A view that takes effect immediately has no step, so estimate it from the
   // time.
-  auto step_at = [&](const view_row& x) {
-    return x.from_step >= 0 ? static_cast<double>(x.from_step)
-                            : to_seconds(x.time) / pace.value_or(INFINITY);
+  auto step_at = [&](const view_row& view) {
+    return view.from_step >= 0
+             ? static_cast<double>(view.from_step)
+             : to_seconds(view.time) / step_time.value_or(INFINITY);
   };
-  double made = 0, could = 0, missed = 0;
+  // Follow each node through the views. A peer's step count includes the steps
+  // that it skipped while offline, so subtract those. Steps before a late
+  // joiner's first view count as neither missed nor possible.
+  double completed = 0, possible = 0, missed = 0;
   for (node_id node = 0; node < nodes_; ++node) {
     double joined = 0, skipped = 0;
     double since = 0; // step at which the node went offline
     auto is_new = absent_.contains(node);
-    auto away = is_new;
-    for (const auto& x : views_) {
-      auto is_there = std::ranges::binary_search(x.live_nodes, node);
-      if (is_there == !away)
+    auto is_offline = is_new;
+    for (const auto& view : views_) {
+      auto is_member = std::ranges::binary_search(view.live_nodes, node);
+      if (is_member == !is_offline)
         continue;
-      away = !is_there;
-      if (away) {
-        since = step_at(x);
+      is_offline = !is_member;
+      if (is_offline) {
+        since = step_at(view);
         continue;
       }
-      skipped += step_at(x) - since;
+      skipped += step_at(view) - since;
       if (std::exchange(is_new, false))
-        joined = to_seconds(x.time);
+        joined = to_seconds(view.time);
       else
-        missed += step_at(x) - since;
+        missed += step_at(view) - since;
     }
     if (is_new)
       continue; // never joined
-    if (away)
+    if (is_offline)
       missed += std::max(0., static_cast<double>(end.step) - since);
     if (auto last = last_.find(node); last != last_.end())
-      made += static_cast<double>(last->second.step)
-              - (has_servers_ ? 0 : skipped);
-    if (pace)
-      could += (end.time - joined) / *pace;
+      completed += static_cast<double>(last->second.step)
+                   - (has_servers_ ? 0 : skipped);
+    if (step_time)
+      possible += (end.time - joined) / *step_time;
   }
+  // A parameter server reports the skipped steps itself, so its counts replace
+  // the estimates.
   if (has_servers_) {
     missed = 0;
     for (const auto& [worker, steps] : skipped_by_workers_) {
-      made -= steps;
+      completed -= steps;
       missed += absent_.contains(worker) ? 0 : steps;
     }
   }
   result.missed_updates = std::llround(missed);
-  if (could > 0)
-    result.goodput = std::clamp(made / could, 0., 1.);
+  if (possible > 0)
+    result.goodput = std::clamp(completed / possible, 0., 1.);
   return result;
 }
 
-std::string to_text(const availability::costs& x) {
-  auto result = fmt::format("{} view{}", x.views, x.views == 1 ? "" : "s");
-  if (x.missed_updates > 0)
-    result += fmt::format(", {} updates missed", x.missed_updates);
-  if (x.goodput)
-    result += fmt::format(", goodput {:.1f} %", 100 * *x.goodput);
-  return result + fmt::format(", longest stall {:.3g} s", x.longest_stall);
+std::string to_text(const availability::costs& totals) {
+  auto result
+    = fmt::format("{} view{}", totals.views, totals.views == 1 ? "" : "s");
+  if (totals.missed_updates > 0)
+    result += fmt::format(", {} updates missed", totals.missed_updates);
+  if (totals.goodput)
+    result += fmt::format(", goodput {:.1f} %", 100 * *totals.goodput);
+  return result + fmt::format(", longest stall {:.3g} s", totals.longest_stall);
 }
 
 } // namespace caps

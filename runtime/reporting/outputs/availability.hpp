@@ -11,10 +11,12 @@
 
 namespace caps {
 
-/// Measures the cost of node churn: goodput, missed updates and stalls.
+/// Measures how much training a run loses because nodes fail, leave or join
+/// late. The console, summary.json and reports show the result.
 class availability final : public run_observer {
 public:
   struct costs {
+    /// The number of membership views that the run reported.
     int64_t views = 0;
     /// Updates skipped while nodes were offline. With parameter servers, the
     /// steps that the server told returning workers to skip.
@@ -31,8 +33,10 @@ public:
   /// @param nodes number of training nodes, with ids starting at 0
   /// @param absent nodes that join later
   /// @param served whether the run uses parameter servers
-  /// @param local_steps of a round; the step rate is measured over whole rounds
-  /// @param has_interval whether rows are at equal times, not at ends of steps
+  /// @param local_steps steps per round; the step time is measured over whole
+  ///   rounds
+  /// @param has_interval whether the run evaluates at fixed times instead of
+  ///   after fixed numbers of steps
   availability(int64_t nodes, std::set<node_id> absent, bool served,
                int64_t local_steps, bool has_interval = false)
     : nodes_(nodes), absent_(std::move(absent)), has_servers_(served),
@@ -51,12 +55,12 @@ private:
     double updates = 0;
   };
 
-  struct line {
+  struct time_and_step {
     double time = 0;
     int64_t step = 0;
   };
 
-  void add_row(const metrics_row& x);
+  void add_row(const metrics_row& row);
   void add_metrics(const node_metrics& metrics);
 
   /// Median seconds per update over intervals without a view change, if any.
@@ -67,8 +71,8 @@ private:
   bool has_servers_;
   int64_t local_steps_;
   bool has_interval_;
-  std::map<node_id, line> last_;
-  std::map<node_id, line> interval_starts_;
+  std::map<node_id, time_and_step> last_;
+  std::map<node_id, time_and_step> interval_starts_;
   std::vector<row_span> intervals_;
   std::vector<view_row> views_;
   /// The server's `skipped_steps` metric, by worker.
@@ -79,6 +83,6 @@ private:
 
 /// Formats a summary such as "3 views, 60 updates missed, goodput 98.1 %,
 /// longest stall 0.02 s".
-std::string to_text(const availability::costs& x);
+std::string to_text(const availability::costs& totals);
 
 } // namespace caps

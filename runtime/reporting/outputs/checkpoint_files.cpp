@@ -24,7 +24,8 @@ constexpr auto best_name = "best";
 constexpr auto score_key = "score";
 /// Marks a node's final parameters, possibly from the middle of an epoch.
 constexpr auto last_key = "last";
-/// The node's count of steps, if an earlier "step" has produced the model.
+/// The node's step count. It is stored only if it differs from "step", the step
+/// that produced the saved model.
 constexpr auto node_step_key = "node_step";
 constexpr auto file_ending = ".safetensors";
 
@@ -39,9 +40,9 @@ std::optional<int64_t> position_in(const std::string& name) {
 std::vector<fs::path> files_in(const fs::directory_entry& folder) {
   std::vector<fs::path> result;
   if (folder.is_directory())
-    for (const auto& x : fs::directory_iterator{folder})
-      if (x.path().extension() == file_ending)
-        result.push_back(x.path());
+    for (const auto& entry : fs::directory_iterator{folder})
+      if (entry.path().extension() == file_ending)
+        result.push_back(entry.path());
   return result;
 }
 
@@ -50,10 +51,10 @@ std::map<std::string, std::string> metadata_of(const fs::path& file) {
 }
 
 /// Returns -1 if the key is missing.
-int64_t number_in(const std::map<std::string, std::string>& x,
+int64_t number_in(const std::map<std::string, std::string>& entries,
                   const char* key) {
-  auto i = x.find(key);
-  return i == x.end() ? -1 : std::strtoll(i->second.c_str(), nullptr, 10);
+  auto i = entries.find(key);
+  return i == entries.end() ? -1 : std::strtoll(i->second.c_str(), nullptr, 10);
 }
 
 } // namespace
@@ -87,21 +88,24 @@ void add_weights_files(observers& all, const std::filesystem::path& folder,
   auto write = [=](const node_snapshot& snapshot) {
     write_weights(folder, *model, snapshot, run_metadata, fsync_mode::later);
   };
+  // Save each node's last model as soon as it arrives. The final snapshot,
+  // which follows the evaluation, is written only if the node has no file yet
+  // or an early stop has selected another model.
   all.subscribe(
-    [=](const last_model& x) {
+    [=](const last_model& last) {
       if (saved->has_stopped_early)
         return;
-      write(x.snapshot);
-      saved->nodes.insert(x.snapshot.stamp.source);
+      write(last.snapshot);
+      saved->nodes.insert(last.snapshot.stamp.source);
     },
-    [=](const stopping_report& x) {
-      saved->has_stopped_early = !x.reason.empty();
+    [=](const stopping_report& report) {
+      saved->has_stopped_early = !report.reason.empty();
     },
-    [=](const node_snapshot& x) {
-      if (x.final
-          && (saved->nodes.erase(x.stamp.source) == 0
+    [=](const node_snapshot& snapshot) {
+      if (snapshot.final
+          && (saved->nodes.erase(snapshot.stamp.source) == 0
               || saved->has_stopped_early))
-        write(x);
+        write(snapshot);
     },
     [=](const run_end&) {
       if (saved->has_stopped_early) // these were not in the deciding cut
@@ -123,15 +127,17 @@ checkpoint_files::checkpoint_files(
 }
 
 void checkpoint_files::notify(const run_event& event) {
+  // A resumed run first replays its earlier reports. They tell how far each
+  // node had come, and thus which of the earlier checkpoints to keep.
   match(
     event, [&](const run_resumed&) { copy_earlier(); },
-    [&](const step_progress& x) {
+    [&](const step_progress& progress) {
       if (!earlier_.empty())
-        steps_[x.node] = x.step;
+        steps_[progress.node] = progress.step;
     },
-    [&](const node_snapshot& x) {
-      if (!earlier_.empty() && x.final)
-        ended_.insert(x.stamp.source);
+    [&](const node_snapshot& snapshot) {
+      if (!earlier_.empty() && snapshot.final)
+        ended_.insert(snapshot.stamp.source);
     },
     [&](const snapshot_evaluated& x) { save(x.snapshot, x.row); });
 }
@@ -145,30 +151,31 @@ void checkpoint_files::copy_earlier() {
         auto name = folder.path().filename();
         if (auto position = position_in(name))
           saved_positions_.insert(*position);
-        make(folder_ / name);
+        create_folder(folder_ / name);
         fs::copy_file(file, folder_ / name / file.filename());
       }
   scan_existing();
 }
 
-bool checkpoint_files::precedes_resume(const metadata& x) const {
-  auto node = static_cast<node_id>(number_in(x, "node"));
+bool checkpoint_files::precedes_resume(const metadata& saved) const {
+  auto node = static_cast<node_id>(number_in(saved, "node"));
   auto found = steps_.find(node);
   return found != steps_.end()
-         && number_in(x, x.contains(node_step_key) ? node_step_key : "step")
+         && number_in(saved,
+                      saved.contains(node_step_key) ? node_step_key : "step")
               <= found->second
-         && (!x.contains(last_key) || ended_.contains(node));
+         && (!saved.contains(last_key) || ended_.contains(node));
 }
 
 void checkpoint_files::scan_existing() {
   if (!fs::exists(folder_))
     return;
-  for (const auto& x : fs::directory_iterator{folder_}) {
-    auto name = x.path().filename();
+  for (const auto& entry : fs::directory_iterator{folder_}) {
+    auto name = entry.path().filename();
     if (auto position = position_in(name))
       saved_positions_.insert(*position);
     else if (name == best_name)
-      for (const auto& file : files_in(x)) {
+      for (const auto& file : files_in(entry)) {
         auto known = metadata_of(file);
         best_[static_cast<node_id>(number_in(known, "node"))]
           = std::strtod(known[score_key].c_str(), nullptr);
@@ -208,6 +215,7 @@ void checkpoint_files::save(const node_snapshot& snapshot,
     write(folder_ / name_of(snapshot.position), snapshot, {});
     drop_old();
   }
+  // Replace the node's best checkpoint if its score has improved.
   const auto& held_out = row.validation.empty() ? row.test : row.validation;
   auto objective = options_.selection.primary(held_out.names());
   auto value = held_out.get(objective.name);
@@ -222,7 +230,7 @@ void checkpoint_files::save(const node_snapshot& snapshot,
   }
 }
 
-void checkpoint_files::list() const {
+void checkpoint_files::write_manifest() const {
   std::vector<std::string> names;
   for (auto position : saved_positions_)
     names.push_back(name_of(position));
@@ -231,12 +239,12 @@ void checkpoint_files::list() const {
   write_results_manifest(folder_, names);
 }
 
-void checkpoint_files::make(const fs::path& folder) const {
+void checkpoint_files::create_folder(const fs::path& folder) const {
   if (fs::exists(folder))
     return;
   // Update the manifest first, so that a crash leaves no unlisted files.
   fs::create_directories(folder_);
-  list();
+  write_manifest();
   fs::create_directories(folder);
   write_results_manifest(folder, weight_file_names(options_.nodes));
 }
@@ -244,7 +252,7 @@ void checkpoint_files::make(const fs::path& folder) const {
 void checkpoint_files::write(const fs::path& folder,
                              const node_snapshot& snapshot,
                              metadata more) const {
-  make(folder);
+  create_folder(folder);
   if (snapshot.final)
     more[last_key] = "yes";
   more.insert(run_metadata_.begin(), run_metadata_.end());
@@ -258,7 +266,7 @@ void checkpoint_files::drop_old() {
     std::error_code ignored; // leftovers are harmless
     fs::remove_all(folder_ / name_of(*saved_positions_.begin()), ignored);
     saved_positions_.erase(saved_positions_.begin());
-    list();
+    write_manifest();
   }
 }
 

@@ -48,7 +48,8 @@ struct checkpoint_options {
   bool wanted() const noexcept { return every > 0 || best; }
 };
 
-/// Writes each node's parameters and buffers to
+/// Saves model checkpoints during a run. Writes each node's parameters and
+/// buffers to
 /// "checkpoints/epoch-00012/3.safetensors" (or "step-001200",
 /// "interval-000003"), and its best ones to "checkpoints/best/3.safetensors".
 /// The best checkpoint is chosen by the primary metric on the validation set,
@@ -78,17 +79,17 @@ private:
   std::string name_of(int64_t position) const;
   bool is_due(int64_t position) const;
   /// Whether a checkpoint of the earlier run predates the resume point.
-  bool precedes_resume(const metadata& x) const;
+  bool precedes_resume(const metadata& saved) const;
   /// Loads the positions and best scores of existing checkpoints.
   void scan_existing();
   /// Creates a checkpoint directory if necessary.
-  void make(const std::filesystem::path& folder) const;
+  void create_folder(const std::filesystem::path& folder) const;
   void write(const std::filesystem::path& folder, const node_snapshot& snapshot,
              metadata more) const;
   void drop_old();
   /// Writes the manifest, so that checkpoints are replaced with the other
   /// results.
-  void list() const;
+  void write_manifest() const;
 
   std::filesystem::path folder_;
   std::filesystem::path earlier_;

@@ -42,6 +42,7 @@ public:
         totals_.add(client);
         values_.push_back(*value);
       }
+    // NaN cannot be sorted, so a single NaN makes all percentiles NaN.
     if (std::ranges::any_of(values_, [](double x) { return std::isnan(x); }))
       values_ = {std::numeric_limits<double>::quiet_NaN()};
     std::ranges::sort(values_);
@@ -72,9 +73,9 @@ private:
 } // namespace
 
 void client_report::notify(const run_event& event) {
-  match(event, [&](const node_snapshot& x) {
-    if (x.final)
-      models_[x.stamp.source] = x;
+  match(event, [&](const node_snapshot& snapshot) {
+    if (snapshot.final)
+      models_[snapshot.stamp.source] = snapshot;
   });
 }
 
@@ -102,8 +103,8 @@ void client_report::evaluate(size_t threads) {
 
 metric_names client_report::names() const {
   metric_names result;
-  for (const auto& x : results_)
-    result.merge(x.names());
+  for (const auto& metrics : results_)
+    result.merge(metrics.names());
   return result;
 }
 
@@ -133,12 +134,13 @@ json_object client_report::json() const {
   json_object result{{"count", results_.size()},
                      {"evaluated", std::ssize(results_) - skipped}};
   for (const auto& name : names()) {
-    client_distribution x{results_, config_.selection.objective(name)};
+    client_distribution distribution{results_,
+                                     config_.selection.objective(name)};
     auto& own = result["test_" + name];
-    own["mean"] = x.mean();
-    own["worst"] = x.worst();
+    own["mean"] = distribution.mean();
+    own["worst"] = distribution.worst();
     for (auto percent : {10, 25, 50, 75, 90})
-      own[fmt::format("p{}", percent)] = x.percentile(percent);
+      own[fmt::format("p{}", percent)] = distribution.percentile(percent);
   }
   return result;
 }
@@ -148,14 +150,15 @@ std::string client_report::text() const {
   auto primary = config_.selection.primary(metrics);
   if (!metrics.contains(primary.name))
     return {};
-  client_distribution x{results_, primary};
+  client_distribution distribution{results_, primary};
   metric_format format{primary.name};
   return fmt::format("\nper-client {}: mean {}, worst {}, percentiles 10/50/90 "
                      "{}/{}/{}; see clients.csv\n",
-                     format.title("test"), format.text(x.mean()),
-                     format.text(x.worst()), format.text(x.percentile(10)),
-                     format.text(x.percentile(50)),
-                     format.text(x.percentile(90)));
+                     format.title("test"), format.text(distribution.mean()),
+                     format.text(distribution.worst()),
+                     format.text(distribution.percentile(10)),
+                     format.text(distribution.percentile(50)),
+                     format.text(distribution.percentile(90)));
 }
 
 } // namespace caps

@@ -34,8 +34,9 @@ struct client_report_config {
   metric_selection selection;
 };
 
-/// Per-client evaluation. Collects the final models of a run and evaluates
-/// them on each client's test samples.
+/// Shows how well the result of a run serves each client, which a mean would
+/// hide. Collects the final models, evaluates them on each client's own test
+/// samples, and formats clients.csv.
 class client_report final : public run_observer {
 public:
   explicit client_report(client_report_config config)

@@ -49,15 +49,16 @@ std::string train_loss_text(const metric_set& train, const std::string& name) {
 
 /// Formats the training loss and all metrics of one split: test if available,
 /// else validation, else training.
-std::string progress_metrics(const metric_aggregate& x) {
-  auto train = x.train.mean();
+std::string progress_metrics(const metric_aggregate& aggregate) {
+  auto train = aggregate.train.mean();
   auto loss_name = shown_loss(train.names());
   auto result = fmt::format("  train {} {}", loss_name,
                             train_loss_text(train, loss_name));
   train.set(backward_loss_metric, std::nullopt);
   train.set(loss_metric, std::nullopt);
   for (const auto& [split, metrics] :
-       {std::pair{"test", x.test.mean()}, std::pair{"val", x.validation.mean()},
+       {std::pair{"test", aggregate.test.mean()},
+        std::pair{"val", aggregate.validation.mean()},
         std::pair{"train", train}}) {
     for (const auto& [name, value] : metrics)
       result
@@ -138,7 +139,8 @@ void console::notify(const run_event& event) {
 }
 
 void console::count_steps(node_id node, int64_t step) {
-  // A server's versions are rounds, and the other nodes' updates are steps.
+  // If the run counts rounds, progress is the first server's step count.
+  // Otherwise it is the sum of the training nodes' steps.
   if (run_.facts.rounds ? node != run_.roles().training_nodes
                         : node >= run_.roles().training_nodes)
     return;
@@ -339,9 +341,10 @@ void console::print_table(const std::vector<node_id>& excluded) {
   if (shown < last_.size())
     print(fmt::format("... and {} more nodes: see metrics.csv\n",
                       last_.size() - shown));
-  auto scored = std::ranges::count_if(last_, [&](const auto& x) {
-    return run_.result.includes(x.first) && is_scored(x.second)
-           && !std::ranges::binary_search(excluded, x.first);
+  // If the result is not simply the mean of all nodes, say what it includes.
+  auto scored = std::ranges::count_if(last_, [&](const auto& entry) {
+    return run_.result.includes(entry.first) && is_scored(entry.second)
+           && !std::ranges::binary_search(excluded, entry.first);
   });
   if (run_.result.are_personal && scored > 0)
     print(fmt::format(

@@ -33,19 +33,21 @@ public:
   /// Prints what is about to run, and where its results go.
   void print_header(const std::filesystem::path& results);
 
-  /// Adds availability statistics to the final output. `x` must receive events
-  /// before this observer and outlive it.
-  void attach(const availability& x) { availability_ = &x; }
+  /// Adds availability statistics to the final output. `source` must receive
+  /// events before this observer and outlive it.
+  void attach(const availability& source) { availability_ = &source; }
 
-  /// Adds utilization and throughput, under the same conditions.
-  void attach(const throughput& x) { throughput_ = &x; }
+  /// Adds utilization and throughput. `source` must receive events before this
+  /// observer and outlive it.
+  void attach(const throughput& source) { throughput_ = &source; }
 
-  /// Adds the privacy guarantee, under the same conditions.
-  void attach(const privacy_report& x) { privacy_ = &x; }
+  /// Adds the privacy guarantee. `source` must receive events before this
+  /// observer and outlive it.
+  void attach(const privacy_report& source) { privacy_ = &source; }
 
-  /// Adds the peak memory to the final output on a terminal. `x` must outlive
-  /// this observer.
-  void attach(const memory_meter& x) { memory_ = &x; }
+  /// Adds the peak memory to the final output on a terminal. `source` must
+  /// outlive this observer.
+  void attach(const memory_meter& source) { memory_ = &source; }
 
   void notify(const run_event& event) override;
 
@@ -62,8 +64,11 @@ private:
   void print_table(const std::vector<node_id>& excluded);
   void print_status(const run_end& end);
   void print_stopping(const stopping_report& report);
+  /// For a run without servers: buffers the rows of one evaluation, and prints
+  /// their mean once all nodes have reported or the next evaluation begins.
   void collect(const metrics_row& row);
-  /// Adds a row to an evaluation that the first server's row completes.
+  /// For a run with servers: prints an evaluation when the first server's row
+  /// arrives, together with the scores of any personal models.
   void collect_with_servers(const metrics_row& row);
 
   std::FILE* out_;
@@ -74,7 +79,7 @@ private:
   run_description run_;
   bool terminal_;
   bool bar_shown_ = false;
-  /// In seconds.
+  /// The seconds for which training had to wait for evaluations.
   double evaluation_wait_ = 0;
   stopwatch stopwatch_;
   double bar_drawn_at_ = -1;

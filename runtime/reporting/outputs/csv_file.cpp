@@ -19,6 +19,8 @@ void csv_file::add_columns(const std::vector<std::string>& names) {
   std::string suffix, text;
   for (const auto& name : names)
     suffix += ',' + csv_text(name);
+  // Append the names to the header, and empty fields to every other line. A
+  // newline within quotes does not end a line.
   auto in_quotes = false;
   for (auto c : text_of_file(out_.path())) {
     if (c == '"')
@@ -30,8 +32,8 @@ void csv_file::add_columns(const std::vector<std::string>& names) {
   out_.replace(text);
 }
 
-std::string csv_field(const std::optional<double>& x) {
-  return x ? to_text(*x) : std::string{};
+std::string csv_field(const std::optional<double>& value) {
+  return value ? to_text(*value) : std::string{};
 }
 
 } // namespace caps

@@ -31,6 +31,6 @@ private:
 };
 
 /// Formats a number; `nullopt` gives an empty field.
-std::string csv_field(const std::optional<double>& x);
+std::string csv_field(const std::optional<double>& value);
 
 } // namespace caps

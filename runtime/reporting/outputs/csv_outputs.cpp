@@ -24,11 +24,11 @@ void add_edges_csv(observers& all, const std::filesystem::path& file,
   auto links = std::make_shared<link_table>();
   all.subscribe(
     [links](const link_report& x) { links->take(x); },
-    [out, links](const edge_row& x) {
-      auto [sent, received] = links->of(x.from, x.to);
+    [out, links](const edge_row& row) {
+      auto [sent, received] = links->of(row.from, row.to);
       out->append(fmt::format(
-        "{},{},{},{},{},{},{},{},{}\n", x.position, x.from, x.to,
-        csv_field(x.distance), x.bytes_sent, x.messages_sent, x.missed,
+        "{},{},{},{},{},{},{},{},{}\n", row.position, row.from, row.to,
+        csv_field(row.distance), row.bytes_sent, row.messages_sent, row.missed,
         sent ? fmt::format("{},{},{}", sent->waiting, sent->replaced,
                            sent->retransmissions)
              : ",,",
@@ -44,24 +44,25 @@ void add_rounds_csv(observers& all, const std::filesystem::path& file,
     file, "step,virtual_time,consensus_distance,contraction,"
           "predicted_contraction");
   double last = 0;
-  all.subscribe([out, predicted, last](const round_row& x) mutable {
+  all.subscribe([out, predicted, last](const round_row& row) mutable {
     auto contraction
-      = last > 0 ? std::optional{x.consensus_distance / last} : std::nullopt;
-    out->append(fmt::format("{},{},{},{},{}\n", x.step, to_text(x.time),
-                            to_text(x.consensus_distance),
+      = last > 0 ? std::optional{row.consensus_distance / last} : std::nullopt;
+    out->append(fmt::format("{},{},{},{},{}\n", row.step, to_text(row.time),
+                            to_text(row.consensus_distance),
                             csv_field(contraction), csv_field(predicted)));
-    last = x.consensus_distance;
+    last = row.consensus_distance;
   });
 }
 
 void add_views_csv(observers& all, const std::filesystem::path& file) {
   auto out = std::make_shared<csv_file>(
     file, "view,virtual_time,happened,noticed,from_step,members,living,cause");
-  all.subscribe([out](const view_row& x) {
+  all.subscribe([out](const view_row& view) {
     out->append(fmt::format(
-      "{},{},{},{},{},{},{},\"{}\"\n", x.number, to_text(to_seconds(x.time)),
-      to_text(to_seconds(x.happened)), to_text(to_seconds(x.caused)),
-      x.from_step, x.live_nodes.size(), fmt::join(x.live_nodes, " "), x.cause));
+      "{},{},{},{},{},{},{},\"{}\"\n", view.number,
+      to_text(to_seconds(view.time)), to_text(to_seconds(view.happened)),
+      to_text(to_seconds(view.caused)), view.from_step, view.live_nodes.size(),
+      fmt::join(view.live_nodes, " "), view.cause));
   });
 }
 
@@ -75,11 +76,11 @@ void add_protocol_csv(observers& all, const std::filesystem::path& file,
                           position_key(unit)));
     auto time = static_cast<double>(metrics.time) / 1e9;
     std::string lines;
-    for (const auto& y : metrics.values)
-      lines
-        += fmt::format("{},{},{},{},{},{},{},{}\n", metrics.stamp.source,
-                       metrics.position, metrics.stamp.step, to_text(time),
-                       y.name, csv_text(y.subject), y.bin, to_text(y.value));
+    for (const auto& metric : metrics.values)
+      lines += fmt::format("{},{},{},{},{},{},{},{}\n", metrics.stamp.source,
+                           metrics.position, metrics.stamp.step, to_text(time),
+                           metric.name, csv_text(metric.subject), metric.bin,
+                           to_text(metric.value));
     out->append(lines);
   });
 }

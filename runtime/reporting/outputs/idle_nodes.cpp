@@ -8,11 +8,13 @@ namespace caps {
 
 namespace {
 
-// A node counts as idle if the rest of the run exceeds all of these bounds.
+// A node counts as idle if the time from its last step to the end of the run
+// exceeds all three bounds below. The first is a fraction of the run's time.
 
 constexpr double idle_fraction_min = 0.4;
 
-/// In rounds of the slowest node. Synchronous nodes also end a round apart.
+/// In rounds of the slowest node, because even synchronous nodes can finish a
+/// round apart.
 constexpr double idle_rounds_min = 2;
 
 /// On the real clock only, where scheduling alone delays nodes.
@@ -43,6 +45,7 @@ std::optional<std::string> idle_nodes::warning() const {
     present, {}, [](const auto& entry) { return entry.second.seconds; });
   if (slowest == present.end() || slowest->second.seconds <= 0)
     return std::nullopt;
+  // Convert the bounds to fractions of the run's time, and use the largest.
   auto end = slowest->second;
   auto rounds
     = static_cast<double>(end.step) / static_cast<double>(options_.local_steps);

@@ -4,28 +4,28 @@
 
 namespace caps {
 
-json_object json_number(const std::optional<double>& x) {
-  return x ? json_object(*x) : json_object(nullptr);
+json_object json_number(const std::optional<double>& value) {
+  return value ? json_object(*value) : json_object(nullptr);
 }
 
-json_object json_sample(const sample& x) {
+json_object json_sample(const sample& values) {
   std::optional<double> mean, deviation;
-  if (!x.empty())
-    mean = x.mean();
-  if (x.size() > 1)
-    deviation = x.deviation();
-  return {{"runs", x.size()},
+  if (!values.empty())
+    mean = values.mean();
+  if (values.size() > 1)
+    deviation = values.deviation();
+  return {{"runs", values.size()},
           {"mean", json_number(mean)},
           {"deviation", json_number(deviation)}};
 }
 
-std::string json_line(const json_object& x) {
-  return x.dump(-1, ' ', false, json_object::error_handler_t::replace);
+std::string json_line(const json_object& object) {
+  return object.dump(-1, ' ', false, json_object::error_handler_t::replace);
 }
 
-void print_json(const json_object& x) {
+void print_json(const json_object& object) {
   // File names may contain invalid UTF-8.
-  print_text(x.dump(2, ' ', false, json_object::error_handler_t::replace)
+  print_text(object.dump(2, ' ', false, json_object::error_handler_t::replace)
              + "\n");
   flush_standard_output();
 }

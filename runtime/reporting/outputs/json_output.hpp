@@ -13,17 +13,17 @@ namespace caps {
 using json_object = nlohmann::ordered_json;
 
 /// Converts `nullopt` to null.
-json_object json_number(const std::optional<double>& x);
+json_object json_number(const std::optional<double>& value);
 
 /// Returns `runs`, `mean` and `deviation` (standard deviation). A statistic is
 /// null if there are too few runs to compute it.
-json_object json_sample(const sample& x);
+json_object json_sample(const sample& values);
 
-/// Serializes `x` on one line. Invalid UTF-8 becomes U+FFFD.
-std::string json_line(const json_object& x);
+/// Serializes `object` on one line. Invalid UTF-8 becomes U+FFFD.
+std::string json_line(const json_object& object);
 
 /// Prints a command's result to standard output.
 /// @throws error if the write fails
-void print_json(const json_object& x);
+void print_json(const json_object& object);
 
 } // namespace caps

@@ -17,7 +17,8 @@ inline metrics_row with_earlier_metrics(metrics_row row,
   return row;
 }
 
-/// Updates a node's `last` row, which the final metrics describe.
+/// Updates `last`, the row that holds a node's final metrics, with the node's
+/// newest `row`.
 /// @param has_model see `run_facts`
 inline void update_last_row(metrics_row& last, const metrics_row& row,
                             bool has_model) {

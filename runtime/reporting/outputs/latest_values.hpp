@@ -11,7 +11,8 @@
 
 namespace caps {
 
-/// Whether a column holds evaluation scores, whose curves wait for all nodes.
+/// Whether a column holds test or validation scores. The mean curve of such a
+/// column starts only once every node has a score.
 inline bool is_score_column(std::string_view name) {
   return name.starts_with("test_") || name.starts_with("val_");
 }
@@ -24,7 +25,9 @@ struct value_totals {
   double max = -std::numeric_limits<double>::infinity();
 };
 
-/// Follows each node's latest value, for the curves of reports and the viewer.
+/// Aggregates a metric that nodes report at different times, for the curves of
+/// reports and the viewer. Keeps the latest value of each node, and updates
+/// their sum and range in O(log nodes).
 class latest_values {
 public:
   /// The curve starts once each `awaited` node has a value or has left.
@@ -32,7 +35,8 @@ public:
   latest_values(size_t nodes, std::set<size_t> awaited)
     : tree_(2 * nodes), awaited_(std::move(awaited)) {}
 
-  /// Replaces a node's value; with an empty one, the node leaves.
+  /// Replaces a node's value. An empty `value` removes the node from the
+  /// totals.
   void set(size_t node, const value_totals& value) {
     awaited_.erase(node);
     auto i = tree_.size() / 2 + node;

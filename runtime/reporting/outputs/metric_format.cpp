@@ -22,12 +22,12 @@ metric_format::metric_format(std::string metric)
 std::string metric_format::text(const std::optional<double>& value) const {
   if (!value)
     return "-";
-  auto x = scale * *value;
-  if (std::isnan(x))
+  auto scaled = scale * *value;
+  if (std::isnan(scaled))
     return "nan";
-  if (auto size = std::abs(x); size >= 1e6 || (size > 0 && size < 1e-4))
-    return fmt::format("{:.2e}", x);
-  return fmt::format("{:.{}f}", x, digits);
+  if (auto size = std::abs(scaled); size >= 1e6 || (size > 0 && size < 1e-4))
+    return fmt::format("{:.2e}", scaled);
+  return fmt::format("{:.{}f}", scaled, digits);
 }
 
 std::string metric_format::title(const std::string& prefix) const {

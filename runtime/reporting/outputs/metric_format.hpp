@@ -7,7 +7,8 @@
 
 namespace caps {
 
-/// How a metric is displayed.
+/// The label, unit and precision with which outputs display a metric. For
+/// example, an "acc" of 0.812 becomes "accuracy 81.20 %".
 struct metric_format {
   explicit metric_format(std::string metric);
 

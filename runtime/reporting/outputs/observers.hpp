@@ -9,23 +9,27 @@
 
 namespace caps {
 
-/// Forwards events to several observers in order. If any throw, rethrows the
-/// first exception after notifying all of them.
+/// Delivers the events of a run to all of its outputs, in the order in which
+/// they were added. If an observer throws, the others still get the event, and
+/// the first exception is then rethrown.
 class observers : public run_observer {
 public:
   /// Adds an observer and returns it.
   template <class Observer, class... Args>
   Observer& add(Args&&... args) {
-    auto x = std::make_unique<Observer>(std::forward<Args>(args)...);
-    auto& result = *x;
-    all_.push_back(std::move(x));
+    auto observer = std::make_unique<Observer>(std::forward<Args>(args)...);
+    auto& result = *observer;
+    all_.push_back(std::move(observer));
     return result;
   }
 
   /// Adds a shared observer.
-  void add(std::shared_ptr<run_observer> x) { all_.push_back(std::move(x)); }
+  void add(std::shared_ptr<run_observer> observer) {
+    all_.push_back(std::move(observer));
+  }
 
-  /// Adds handlers as for `match`.
+  /// Adds an observer made of lambdas. Each lambda takes one type of event, and
+  /// events of other types are ignored.
   template <class... Handlers>
   void subscribe(Handlers... handlers) {
     add<lambda_observer<Handlers...>>(std::move(handlers)...);
@@ -33,9 +37,9 @@ public:
 
   void notify(const run_event& event) override {
     std::exception_ptr failure;
-    for (auto& x : all_) {
+    for (auto& observer : all_) {
       try {
-        x->notify(event);
+        observer->notify(event);
       } catch (...) {
         if (!failure)
           failure = std::current_exception();

@@ -48,14 +48,14 @@ void remove_partial_results(const fs::path& folder) {
   auto names = read_results_manifest(folder).value_or(std::vector<fs::path>{});
   names.emplace_back(manifest_name);
   for (const auto& name : names) {
-    auto x = folder / name;
-    fs::remove(fs::path{x} += atomic_file::temporary_suffix);
-    if (!fs::is_directory(fs::symlink_status(x)))
+    auto entry = folder / name;
+    fs::remove(fs::path{entry} += atomic_file::temporary_suffix);
+    if (!fs::is_directory(fs::symlink_status(entry)))
       continue;
-    throw_if_locked(x); // such as one run of a comparison
-    remove_partial_results(x);
-    if (fs::is_empty(x))
-      fs::remove(x);
+    throw_if_locked(entry); // such as one run of a comparison
+    remove_partial_results(entry);
+    if (fs::is_empty(entry))
+      fs::remove(entry);
   }
 }
 
@@ -85,15 +85,16 @@ std::vector<fs::path> results_in(const fs::path& folder) {
 /// Removes the empty directories between `top` and `top / file`.
 void prune(const fs::path& top, const fs::path& file) {
   std::error_code problem;
-  for (auto x = file.parent_path(); !x.empty(); x = x.parent_path())
-    if (!fs::remove(top / x, problem) || problem)
+  for (auto parent = file.parent_path(); !parent.empty();
+       parent = parent.parent_path())
+    if (!fs::remove(top / parent, problem) || problem)
       return;
 }
 
-void move_file(const fs::path& from, const fs::path& to, const fs::path& x) {
-  fs::create_directories(path_beneath(to, x.parent_path()));
-  fs::rename(from / x, to / x);
-  prune(from, x);
+void move_file(const fs::path& from, const fs::path& to, const fs::path& file) {
+  fs::create_directories(path_beneath(to, file.parent_path()));
+  fs::rename(from / file, to / file);
+  prune(from, file);
 }
 
 /// Moves the manifest last, so that it always lists the files of an interrupted
@@ -106,8 +107,8 @@ void move_results(const fs::path& from, const fs::path& to) {
       moved.push_back(result);
     }
   } catch (const std::exception&) {
-    for (const auto& x : moved)
-      move_file(to, from, x);
+    for (const auto& file : moved)
+      move_file(to, from, file);
     throw;
   }
 }
@@ -161,6 +162,7 @@ output_directory::output_directory(fs::path folder, bool force,
       remove_partial_results(backup);
     if (fs::exists(backup / manifest_name))
       restore_backup(folder_);
+    // Set the earlier results aside until the new ones are committed.
     if (!fs::exists(folder_ / manifest_name))
       return;
     move_results(folder_, backup);
@@ -243,8 +245,8 @@ void output_directory::drop_carried() noexcept {
 void output_directory::trim() noexcept {
   try {
     auto size = claimed_.size();
-    std::erase_if(claimed_, [&](const std::string& x) {
-      return !fs::exists(fs::symlink_status(folder_ / x));
+    std::erase_if(claimed_, [&](const std::string& name) {
+      return !fs::exists(fs::symlink_status(folder_ / name));
     });
     if (claimed_.size() != size)
       write_manifest();
@@ -279,10 +281,10 @@ void restore_earlier_results(const fs::path& folder) {
     if (!fs::exists(backup))
       return;
     // The command was killed while creating the backup.
-    for (const auto& x :
+    for (const auto& name :
          read_results_manifest(folder).value_or(std::vector<fs::path>{}))
-      if (fs::exists(backup / x) && !fs::exists(folder / x))
-        fs::rename(backup / x, folder / x);
+      if (fs::exists(backup / name) && !fs::exists(folder / name))
+        fs::rename(backup / name, folder / name);
     std::error_code not_empty;
     fs::remove(backup, not_empty);
   } catch (const fs::filesystem_error& e) {
@@ -361,7 +363,8 @@ fs::path default_location(const fs::path& folder, const fs::path& relative) {
 }
 
 fs::path default_output_directory(const std::string& scenario_name) {
-  // Users link "runs" to larger disks, but within a run the link is not theirs.
+  // "runs" may be the user's own link to a larger disk. A run directory may
+  // come from somebody else, however, so do not follow a link inside one.
   auto is_in_run = fs::exists(manifest_name) || fs::exists("run.caps");
   auto runs = is_in_run ? default_location({}, "runs") : "runs";
   auto seconds = std::time(nullptr);

@@ -49,8 +49,10 @@ public:
   /// Commits the new results and deletes the earlier ones.
   void commit() noexcept;
 
-  /// Like `commit`, for incomplete new results. Earlier files in `names` that
-  /// have no replacement yet remain until `drop_carried`. Syncs to disk first.
+  /// Like `commit`, but for new results that are still incomplete. An earlier
+  /// file in `names` that has no replacement yet is carried over: it stays in
+  /// the directory until `drop_carried`. Syncs the directory to disk before it
+  /// deletes the backup.
   /// On failure, prints an error, keeps the backup and returns false.
   bool commit_carrying(const std::vector<std::string>& names) noexcept;
 
@@ -112,7 +114,9 @@ void ensure_directory(const std::filesystem::path& folder);
 std::filesystem::path checked_subdirectory(const std::filesystem::path& folder,
                                            const std::string& name);
 
-/// Like `path_beneath`, for the default value of `--out`.
+/// Returns `folder / relative` as the default value of `--out`.
+/// @throws input_error if `path_beneath` refuses the path; the message suggests
+///   `--out`
 std::filesystem::path default_location(const std::filesystem::path& folder,
                                        const std::filesystem::path& relative);
 

@@ -43,8 +43,9 @@ privacy_report::privacy_report(const run_plan& plan, bool has_remote_hosts,
   }
 }
 
-/// A ledger never forgets, so a report with fewer steps than the last one comes
-/// from another ledger.
+/// Stores a node's latest report. The step counts in a ledger only grow, so a
+/// report with fewer steps than the previous one comes from another ledger.
+/// Such a report, or an invalid one, makes the node's epsilon unknown.
 void privacy_report::add(privacy_spent report) {
   std::lock_guard lock{mutex_};
   auto known = spent_.find(report.node);
@@ -62,7 +63,9 @@ void privacy_report::add(privacy_spent report) {
     last.events.push_back(unknown_privacy_steps);
 }
 
-/// A node without a final report may have taken any number of further steps.
+/// Handles the nodes that sent no final report, and so may have taken further
+/// steps. Reads their ledgers if those are on this machine, and otherwise warns
+/// that their epsilon is unknown.
 void privacy_report::add_unreported_nodes() {
   std::vector<node_id> unknown;
   for (std::lock_guard lock{mutex_}; const auto& [id, last] : spent_) {
@@ -90,7 +93,9 @@ void privacy_report::add_unreported_nodes() {
       event_severity::warning});
 }
 
-/// Of the nodes that differ only in their own steps, keeps that with the most.
+/// Returns the histories that can have the largest epsilon. Epsilon grows with
+/// the steps, so of histories that differ only in the step count of their first
+/// entry, the longest suffices.
 std::vector<privacy_report::history> privacy_report::worst_histories() const {
   std::map<history, int64_t> most;
   for (std::lock_guard lock{mutex_}; const auto& [id, last] : spent_) {
@@ -122,8 +127,9 @@ std::optional<double> privacy_report::largest_epsilon() const {
   return result;
 }
 
-/// A node that adds noise has its own epsilon. A server has that of the run if
-/// all steps behind its model are reported, which only simulated rounds ensure.
+/// Adds epsilon to a row. A node that adds noise gets its own epsilon. A server
+/// gets the largest epsilon of any node, but only in simulated rounds:
+/// otherwise its model may contain steps that are not reported yet.
 metrics_row privacy_report::with_epsilon(metrics_row row) const {
   std::lock_guard lock{mutex_};
   auto steps = row.privacy.get(privacy_steps_metric);

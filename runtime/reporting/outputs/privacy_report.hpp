@@ -13,8 +13,11 @@ namespace caps {
 
 struct run_plan;
 
-/// Stands before all outputs of a private run, and adds epsilon to them. An
-/// epsilon is an upper bound on what the nodes have spent, or it is left out.
+/// Computes the privacy budget (epsilon) that a differentially private run has
+/// spent. Events pass through this observer on their way to all other outputs,
+/// and it adds epsilon to the rows of metrics. If it cannot give an upper
+/// bound, for example because a node's steps are unknown, it reports no
+/// epsilon.
 class privacy_report final : public run_observer {
 public:
   /// Starts the accountant. The references must outlive this object.
@@ -29,17 +32,20 @@ public:
   /// The guarantee, for summary.json; call after the run.
   json_object json() const;
 
-  /// The same in two lines, for the console.
+  /// The guarantee for the console: a line with epsilon, and a line with the
+  /// source of the noise.
   std::string text() const;
 
-  /// The first of these lines before a run, if it takes its planned steps.
+  /// Before a run, returns the line with the epsilon that the planned steps
+  /// would spend.
   /// @throws data_error if the ledger is corrupt
   std::string forecast();
 
   void notify(const run_event& event) override;
 
 private:
-  /// As in `node_snapshot::privacy_events`.
+  /// The noisy steps of one node, grouped by noise and sampling rate. The first
+  /// entry has this run's settings. See `node_snapshot::privacy_events`.
   using history = std::vector<privacy_event>;
 
   void add(privacy_spent report);

@@ -39,7 +39,7 @@ struct run_description {
   size_t processes = 1;
   run_facts facts;
   bool is_elastic = false;
-  /// Of the positions of evaluations.
+  /// The unit in which evaluations are numbered, such as epochs.
   progress_unit unit = progress_unit::epoch;
   metric_selection selection;
   /// Metrics that are listed even if the run ends before measuring them.

@@ -34,35 +34,35 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
 
 void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log,
                  progress_unit unit) {
-  auto log_line = [log](const node_event& x) {
-    log->warn("{} (step {}, {:.3f} s)", x.text, x.stamp.step,
-              static_cast<double>(x.time) / 1e9);
+  auto log_line = [log](const node_event& event) {
+    log->warn("{} (step {}, {:.3f} s)", event.text, event.stamp.step,
+              static_cast<double>(event.time) / 1e9);
   };
   all.subscribe(
     log_line, [log](const run_started&) { log->info("all nodes start"); },
-    [log](const step_progress& x) {
-      log->debug("node {} completed {} steps", x.node, x.step);
+    [log](const step_progress& progress) {
+      log->debug("node {} completed {} steps", progress.node, progress.step);
     },
-    [log, unit](const metrics_row& x) {
-      if (x.crashed)
+    [log, unit](const metrics_row& row) {
+      if (row.crashed)
         return; // the crash was already logged
       std::string test;
-      for (const auto& [name, value] : x.test)
+      for (const auto& [name, value] : row.test)
         test += fmt::format("test {} {}, ", metric_format{name}.label, value);
       auto epoch = unit != progress_unit::step
-                     ? fmt::format("{} {} at ", unit_name(unit), x.position)
+                     ? fmt::format("{} {} at ", unit_name(unit), row.position)
                      : "";
       log->info("node {} finished {}step {}, {:.3f} s: train loss {}, "
                 "{}consensus distance {}",
-                x.node, epoch, x.step, x.time,
-                x.train.get(loss_metric).value_or(NAN), test,
-                x.consensus_distance.value_or(NAN));
+                row.node, epoch, row.step, row.time,
+                row.train.get(loss_metric).value_or(NAN), test,
+                row.consensus_distance.value_or(NAN));
     },
     [log_line](const node_loss& x) { log_line(x.report); },
-    [log](const view_row& x) {
-      log->warn("view {} from step {}: {} nodes; {} ({:.3f} s)", x.number,
-                x.from_step, x.live_nodes.size(), x.cause,
-                static_cast<double>(x.time.count()) / 1e9);
+    [log](const view_row& view) {
+      log->warn("view {} from step {}: {} nodes; {} ({:.3f} s)", view.number,
+                view.from_step, view.live_nodes.size(), view.cause,
+                static_cast<double>(view.time.count()) / 1e9);
     },
     [log](const run_end& end) {
       if (end.code == exit_code::success)

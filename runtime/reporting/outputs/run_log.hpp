@@ -15,7 +15,8 @@ namespace caps {
 std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
                                          const std::string& level);
 
-/// Logs the events of a run.
+/// Adds an observer to `all` that writes a run's progress, warnings and outcome
+/// to `log`.
 void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log,
                  progress_unit unit);
 

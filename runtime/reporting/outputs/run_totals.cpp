@@ -21,6 +21,7 @@ extrapolated_totals extrapolate(const extrapolation_plan& plan,
         &run_totals::tokens, &run_totals::bytes, &run_totals::messages,
         &run_totals::bytes_between_sites})
     result.*total = extend(total, 0, runs.size() - 1);
+  // Extrapolate from each pair of adjacent runs too, to show the uncertainty.
   std::vector<double> times;
   for (size_t i = 1; i < runs.size(); ++i)
     times.push_back(extend(&run_totals::seconds, i - 1, i));

@@ -19,6 +19,7 @@ struct run_totals {
   double bytes_between_sites = 0;
 };
 
+/// The totals of a long run, as estimated from short runs.
 struct extrapolated_totals {
   run_totals totals;
   /// The time if the rest of the run had the pace of the fastest, or of the
@@ -27,8 +28,9 @@ struct extrapolated_totals {
   double seconds_max = 0;
 };
 
-/// Extends the line through the shortest and the longest run, so that the costs
-/// of starting and ending count once.
+/// Estimates the totals of a full-length run from short runs. Extends the
+/// straight line through the shortest and the longest of them, so that the
+/// fixed costs of starting and ending count only once.
 /// @param runs one for each of `plan.lengths`
 extrapolated_totals extrapolate(const extrapolation_plan& plan,
                                 std::span<const run_totals> runs);

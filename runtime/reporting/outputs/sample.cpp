@@ -8,17 +8,18 @@ namespace caps {
 
 namespace {
 
-/// The perplexity of a poor trial can have hundreds of digits.
-std::string bounded_decimal(double x, int digits) {
-  return std::abs(x) < 1e15 ? fmt::format("{:.{}f}", x, digits)
-                            : fmt::format("{:.2e}", x);
+/// Formats a number, in scientific notation if it is huge. The perplexity of a
+/// poor trial would otherwise have hundreds of digits.
+std::string bounded_decimal(double value, int digits) {
+  return std::abs(value) < 1e15 ? fmt::format("{:.{}f}", value, digits)
+                                : fmt::format("{:.2e}", value);
 }
 
-double squares_around_mean(const sample& of) {
-  auto mean = of.mean();
+double squares_around_mean(const sample& runs) {
+  auto mean = runs.mean();
   double result = 0;
-  for (auto x : of.values())
-    result += (x - mean) * (x - mean);
+  for (auto value : runs.values())
+    result += (value - mean) * (value - mean);
   return result;
 }
 
@@ -26,8 +27,8 @@ double squares_around_mean(const sample& of) {
 
 double sample::mean() const {
   double sum = 0;
-  for (auto x : values_)
-    sum += x;
+  for (auto value : values_)
+    sum += value;
   return sum / static_cast<double>(values_.size());
 }
 

@@ -47,6 +47,8 @@ void status_tracker::warn_unless_reached(double seconds, std::string text) {
 void status_tracker::record(event_severity severity, std::string text) {
   if (severity == event_severity::info)
     return;
+  // The warning that degrades the run is listed even beyond the limit, because
+  // it explains the status.
   auto changes_status
     = severity == event_severity::degraded && !std::exchange(degraded_, true);
   if (std::ranges::find(warnings_, text) != warnings_.end())
@@ -87,8 +89,8 @@ std::optional<std::string> status_tracker::loss_warning() const {
 
 std::vector<node_id> status_tracker::excluded_nodes() const {
   auto result = lost_;
-  // A loss that ends the run is reported as a failure, but unlike other
-  // failures it leaves no final model.
+  // If losing a node ends the run, there is a failure but no `node_loss`. Such
+  // a node can be recognized by its missing final model.
   for (auto [node, is_evaluated] : is_evaluated_)
     if ((members_ && !members_->contains(node))
         || (is_evaluated && !finished_.contains(node)))
@@ -102,6 +104,8 @@ run_end status_tracker::assess(run_end end) const {
   end.degraded = degraded_;
   end.warnings = warnings_;
   end.excluded_nodes = excluded_nodes();
+  // These findings put the result in doubt, so they degrade the run and are
+  // listed first.
   for (const auto& text : {loss_warning(), consensus_warning(),
                            stragglers_ ? stragglers_->warning() : std::nullopt})
     if (text) {
@@ -116,6 +120,7 @@ run_end status_tracker::assess(run_end end) const {
     end.warnings.push_back(first->second);
   if (auto text = link_backlog_ ? link_backlog_(edges_, time_) : std::nullopt)
     end.warnings.push_back(*text);
+  // A successful run may still have trained little or not at all.
   if (end.code == exit_code::success && !stop_reason_.empty()
       && model_step_ == uint64_t{0})
     end.warnings.push_back(fmt::format(
@@ -147,17 +152,17 @@ run_end status_tracker::assess(run_end end) const {
 void status_tracker::notify(const run_event& event) {
   match(
     event,
-    [&](const metrics_row& x) {
-      time_ = std::max(time_, x.time);
-      is_evaluated_[x.node] = !x.test.empty() || !x.validation.empty();
-      check_row(x);
+    [&](const metrics_row& row) {
+      time_ = std::max(time_, row.time);
+      is_evaluated_[row.node] = !row.test.empty() || !row.validation.empty();
+      check_row(row);
       if (stragglers_)
-        stragglers_->add(x);
+        stragglers_->add(row);
       if (idle_nodes_)
-        idle_nodes_->add(x);
-      if (has_duration_ && x.node == result_server_.value_or(x.node)
-          && x.step > std::exchange(steps_[x.node], x.step))
-        stepped_at_ = std::max(x.time, stepped_at_.value_or(0));
+        idle_nodes_->add(row);
+      if (has_duration_ && row.node == result_server_.value_or(row.node)
+          && row.step > std::exchange(steps_[row.node], row.step))
+        stepped_at_ = std::max(row.time, stepped_at_.value_or(0));
     },
     [&](const view_row& view) {
       members_.emplace(view.live_nodes.begin(), view.live_nodes.end());
@@ -167,17 +172,17 @@ void status_tracker::notify(const run_event& event) {
         record(event_severity::degraded,
                fmt::format("view {}: {}", view.number, view.cause));
     },
-    [&](const stopping_report& x) {
-      stop_reason_ = x.reason;
-      if (x.reason.empty() && !x.best)
+    [&](const stopping_report& report) {
+      stop_reason_ = report.reason;
+      if (report.reason.empty() && !report.best)
         warn("stopping.metric had no effect: no evaluation reported it");
     },
     [&](const link_report& x) { check_links(x); },
     [&](const edge_row& x) { check_edge(x); },
     [&](const node_event& x) { record(x.severity, x.text); },
-    [&](const node_loss& x) {
-      lost_.insert(x.report.stamp.source);
-      record(event_severity::degraded, x.report.text);
+    [&](const node_loss& loss) {
+      lost_.insert(loss.report.stamp.source);
+      record(event_severity::degraded, loss.report.text);
     },
     [&](const node_snapshot& snapshot) {
       if (snapshot.final) {
@@ -219,6 +224,7 @@ void status_tracker::check_row(const metrics_row& row) {
 void status_tracker::check_edge(const edge_row& row) {
   if (link_backlog_)
     edges_[{row.from, row.to}] = row;
+  // Occasional timeouts are no reason to warn, but over three quarters are.
   if (late_edge_.empty() && row.missed >= 3
       && 4 * row.missed > 3 * row.messages_sent)
     late_edge_ = fmt::format(

@@ -15,9 +15,12 @@
 
 namespace caps {
 
-/// A group of observers that derives the status and warnings of a run from the
-/// reports it forwards, and adds them to the `run_end` its members receive.
-/// Resume and fork replay those reports, so it needs no checkpoint.
+/// Decides whether a run is "ok", "degraded" or "diverged", and collects its
+/// warnings. The tracker inspects each event while forwarding it to the run's
+/// outputs, and adds its verdict to the `run_end` event.
+///
+/// Resume and fork replay the earlier events, so snapshots need not store the
+/// tracker's state.
 class status_tracker final : public observers {
 public:
   /// @param initial_norm computes the L2 norm of the initial weights; called
@@ -27,11 +30,12 @@ public:
   /// Adds a one-line warning.
   void warn(std::string text);
 
-  /// Adds the warning only if the run succeeds before `seconds` on its clock.
-  /// Of several such warnings, only the earliest is reported.
+  /// Warns if the run ends successfully before its clock reaches `seconds`. If
+  /// several such warnings apply, only that with the earliest time is reported.
   void warn_unless_reached(double seconds, std::string text);
 
-  /// Makes a `straggler_bias` among this many workers degrade the run.
+  /// Marks the run as degraded if `straggler_bias` finds a loss of accuracy.
+  /// @param workers the number of workers
   void watch_stragglers(node_id workers) { stragglers_.emplace(workers); }
 
   /// Warns of `idle_nodes`, unless the run stops early or is degraded.
@@ -39,15 +43,16 @@ public:
     idle_nodes_.emplace(std::move(settings));
   }
 
-  /// Warns if `training.duration` ends before the first step, or long after the
-  /// last.
-  /// @param server if set, it holds the result, and only its steps count
+  /// For a run with `training.duration`: warns if no step was completed, or
+  /// none in the second half of the run.
+  /// @param server if set, the node that holds the result; only its steps count
   void expect_step(std::optional<node_id> server) {
     has_duration_ = true;
     result_server_ = server;
   }
 
-  /// Gets the traffic and the seconds of the run, and may return a warning.
+  /// Returns a warning if messages are still queued on the links, given the
+  /// traffic of each edge and the run's time in seconds.
   using backlog_check = std::function<std::optional<std::string>(
     const latest_edge_rows&, double)>;
 

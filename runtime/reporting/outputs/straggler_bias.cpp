@@ -29,9 +29,11 @@ std::optional<std::string> straggler_bias::warning() const {
   if (progress_.empty() || accuracies_.empty())
     return std::nullopt;
   // The earliest of the workers that made the most steps.
-  auto first = std::ranges::min_element(progress_, {}, [](const auto& x) {
-                 return std::tuple{-x.second.step, x.second.time};
+  auto first = std::ranges::min_element(progress_, {}, [](const auto& entry) {
+                 return std::tuple{-entry.second.step, entry.second.time};
                })->second;
+  // Compare the final accuracy with the last one before that worker finished.
+  // `tail_steps` is the remaining time, in steps of that worker.
   auto [end, final_accuracy] = *accuracies_.rbegin();
   auto later = accuracies_.upper_bound(first.time);
   auto tail_steps = (end / first.time - 1) * static_cast<double>(first.step);

@@ -22,68 +22,67 @@ namespace caps {
 
 namespace {
 
-/// Keeps keys in the order they are written here.
-
-json_object to_json(const std::optional<double>& x) {
-  return x ? json_object(*x) : json_object(nullptr);
+json_object to_json(const std::optional<double>& value) {
+  return value ? json_object(*value) : json_object(nullptr);
 }
 
-json_object to_json(const metrics_row& x, const metric_names& names,
+json_object to_json(const metrics_row& row, const metric_names& names,
                     progress_unit unit) {
-  json_object result{{"node", x.node},
-                     {position_key(unit), x.position},
-                     {"step", x.step},
-                     {"lr", to_json(x.learning_rate)},
-                     {"train_samples", x.train_samples},
-                     {"bytes_sent", x.bytes_sent},
-                     {"messages_sent", x.messages_sent}};
+  json_object result{{"node", row.node},
+                     {position_key(unit), row.position},
+                     {"step", row.step},
+                     {"lr", to_json(row.learning_rate)},
+                     {"train_samples", row.train_samples},
+                     {"bytes_sent", row.bytes_sent},
+                     {"messages_sent", row.messages_sent}};
   for (const auto& name : names) {
-    result["train_" + name] = to_json(x.train.get(name));
-    result["val_" + name] = to_json(x.validation.get(name));
-    result["test_" + name] = to_json(x.test.get(name));
+    result["train_" + name] = to_json(row.train.get(name));
+    result["val_" + name] = to_json(row.validation.get(name));
+    result["test_" + name] = to_json(row.test.get(name));
   }
   return result;
 }
 
-json_object to_json(const metric_objective& x) {
-  return {{"name", x.name},
-          {"mode", x.higher_is_better.value() ? "max" : "min"}};
+json_object to_json(const metric_objective& objective) {
+  return {{"name", objective.name},
+          {"mode", objective.higher_is_better.value() ? "max" : "min"}};
 }
 
-json_object to_json(const stopping_report& x, progress_unit unit) {
+json_object to_json(const stopping_report& report, progress_unit unit) {
   json_object result{{"reason", nullptr}};
-  if (!x.reason.empty())
-    result = {
-      {"reason", x.reason}, {position_key(unit), x.position}, {"step", x.step}};
-  if (x.best)
-    result["best"] = {{"metric", x.best->column},
-                      {"value", x.best->value},
-                      {position_key(unit), x.best->position},
-                      {"step", x.best->step}};
+  if (!report.reason.empty())
+    result = {{"reason", report.reason},
+              {position_key(unit), report.position},
+              {"step", report.step}};
+  if (report.best)
+    result["best"] = {{"metric", report.best->column},
+                      {"value", report.best->value},
+                      {position_key(unit), report.best->position},
+                      {"step", report.best->step}};
   return result;
 }
 
-json_object to_json(const node_event& x, int64_t step) {
-  return {{"node", x.stamp.source},
+json_object to_json(const node_event& loss, int64_t step) {
+  return {{"node", loss.stamp.source},
           {"step", step},
-          {"virtual_seconds", static_cast<double>(x.time) / 1e9},
-          {"why", x.text}};
+          {"virtual_seconds", static_cast<double>(loss.time) / 1e9},
+          {"why", loss.text}};
 }
 
-json_object to_json(const view_row& x) {
-  return {{"view", x.number},
-          {"virtual_seconds", to_seconds(x.time)},
-          {"detection_seconds", to_seconds(x.caused - x.happened)},
-          {"from_step", x.from_step},
-          {"living", x.live_nodes},
-          {"cause", x.cause}};
+json_object to_json(const view_row& view) {
+  return {{"view", view.number},
+          {"virtual_seconds", to_seconds(view.time)},
+          {"detection_seconds", to_seconds(view.caused - view.happened)},
+          {"from_step", view.from_step},
+          {"living", view.live_nodes},
+          {"cause", view.cause}};
 }
 
-json_object to_json(const availability::costs& x) {
-  return {{"goodput", to_json(x.goodput)},
-          {"missed_updates", x.missed_updates},
-          {"longest_stall_seconds", x.longest_stall},
-          {"longest_state_transfer_seconds", to_json(x.longest_transfer)}};
+json_object to_json(const availability::costs& costs) {
+  return {{"goodput", to_json(costs.goodput)},
+          {"missed_updates", costs.missed_updates},
+          {"longest_stall_seconds", costs.longest_stall},
+          {"longest_state_transfer_seconds", to_json(costs.longest_transfer)}};
 }
 
 json_object to_json(const recording_outcome& outcome) {
@@ -110,29 +109,30 @@ json_object count_json(double count) {
   return count < 0x1p63 ? json_object(std::llround(count)) : json_object(count);
 }
 
-void add_extrapolation(json_object& out, const extrapolated_totals& x) {
-  out["steps"] = count_json(x.totals.steps);
-  out["bytes_sent"] = count_json(x.totals.bytes);
-  out["messages_sent"] = count_json(x.totals.messages);
-  out["virtual_seconds"] = x.totals.seconds;
-  out["extrapolated_seconds_min"] = x.seconds_min;
-  out["extrapolated_seconds_max"] = x.seconds_max;
-  if (x.seconds_max - x.seconds_min > 0.1 * x.totals.seconds)
+void add_extrapolation(json_object& out, const extrapolated_totals& estimate) {
+  out["steps"] = count_json(estimate.totals.steps);
+  out["bytes_sent"] = count_json(estimate.totals.bytes);
+  out["messages_sent"] = count_json(estimate.totals.messages);
+  out["virtual_seconds"] = estimate.totals.seconds;
+  out["extrapolated_seconds_min"] = estimate.seconds_min;
+  out["extrapolated_seconds_max"] = estimate.seconds_max;
+  if (estimate.seconds_max - estimate.seconds_min
+      > 0.1 * estimate.totals.seconds)
     out["warnings"].push_back(
       "the short runs differ in pace by over 10 %, so the extrapolated time is "
       "uncertain; set target.extrapolate = \"never\"");
 }
 
-void add_throughput(json_object& out, const throughput::results& x) {
-  if (x.extrapolated)
-    add_extrapolation(out, *x.extrapolated);
-  if (!x.host_profile.empty())
-    out["host_profile"] = x.host_profile;
-  out["step_time_source"] = x.step_time_source;
-  out["compute_utilization"] = to_json(x.compute_utilization);
-  out["tokens_per_second"] = to_json(x.tokens_per_second);
-  out["bytes_between_sites"] = x.bytes_between_sites
-                                 ? count_json(*x.bytes_between_sites)
+void add_throughput(json_object& out, const throughput::results& measured) {
+  if (measured.extrapolated)
+    add_extrapolation(out, *measured.extrapolated);
+  if (!measured.host_profile.empty())
+    out["host_profile"] = measured.host_profile;
+  out["step_time_source"] = measured.step_time_source;
+  out["compute_utilization"] = to_json(measured.compute_utilization);
+  out["tokens_per_second"] = to_json(measured.tokens_per_second);
+  out["bytes_between_sites"] = measured.bytes_between_sites
+                                 ? count_json(*measured.bytes_between_sites)
                                  : json_object(nullptr);
 }
 
@@ -140,15 +140,16 @@ void add_throughput(json_object& out, const throughput::results& x) {
 /// bucket: "staleness": {"2": {"0": 17, "3": 118}}.
 json_object to_json(const std::map<node_id, node_metrics>& metrics) {
   auto result = json_object::object();
-  for (const auto& [node, x] : metrics) {
+  for (const auto& [node, latest] : metrics) {
     auto& own = result[std::to_string(node)];
-    for (const auto& y : x.values) {
+    for (const auto& metric : latest.values) {
       auto in_histogram
-        = std::ranges::any_of(x.values, [&](const metric_value& z) {
-            return z.name == y.name && z.bin != 0;
+        = std::ranges::any_of(latest.values, [&](const metric_value& other) {
+            return other.name == metric.name && other.bin != 0;
           });
-      auto& place = y.subject.empty() ? own[y.name] : own[y.name][y.subject];
-      (in_histogram ? place[std::to_string(y.bin)] : place) = y.value;
+      auto& place = metric.subject.empty() ? own[metric.name]
+                                           : own[metric.name][metric.subject];
+      (in_histogram ? place[std::to_string(metric.bin)] : place) = metric.value;
     }
   }
   return result;
@@ -170,9 +171,9 @@ void summary::notify(const run_event& event) {
     [&](const run_resumed&) { steps_before_ = steps(); },
     [&](const step_progress& x) { count_steps(x.node, x.step); },
     [&](const metrics_row& x) { add_row(x); },
-    [&](const node_snapshot& x) {
-      if (x.final && run_.result.includes(x.stamp.source))
-        result_nodes_.insert(x.stamp.source);
+    [&](const node_snapshot& snapshot) {
+      if (snapshot.final && run_.result.includes(snapshot.stamp.source))
+        result_nodes_.insert(snapshot.stamp.source);
     },
     [&](const node_loss& x) { lost_.push_back(x.report); },
     [&](const node_metrics& x) { metrics_[x.stamp.source] = x; },
@@ -210,7 +211,8 @@ void summary::finish(const run_end& end) {
   auto metrics
     = final_aggregate(last_, end.excluded_nodes, run_.roles().training_nodes);
   metrics.names.insert(run_.declared.begin(), run_.declared.end());
-  // Otherwise the server's last row has it, unless the server was lost.
+  // With servers, the metrics of the averaged model come from the server's last
+  // row, and are missing if the server was lost.
   if (run_.roles().servers == 0)
     metrics.mean_model = mean_model_;
   double virtual_seconds = 0;
@@ -222,6 +224,7 @@ void summary::finish(const run_end& end) {
     bytes += row.bytes_sent;
     messages += row.messages_sent;
   }
+  // The file lists the keys in this order, beginning with outcome and setup.
   json_object out;
   out["scenario"] = run_.scenario;
   out["seed"] = run_.seed;
@@ -249,6 +252,7 @@ void summary::finish(const run_end& end) {
   out["arithmetic"] = json_object::parse(current_cpu_kernels().json());
   out["threads"] = run_.threads;
   out["processes"] = run_.processes;
+  // Costs. For an extrapolated run, `add_throughput` overwrites the totals.
   out["steps"] = steps();
   out["virtual_seconds"] = virtual_seconds;
   out["wall_seconds"] = seconds;
@@ -264,6 +268,7 @@ void summary::finish(const run_end& end) {
   out["messages_sent"] = messages;
   if (throughput_ != nullptr)
     add_throughput(out, throughput_->conclude());
+  // The quality of the result, without the nodes that were lost or have left.
   out["consensus_distance"] = to_json(consensus_distance_);
   for (auto node : end.excluded_nodes)
     result_nodes_.erase(node);
@@ -283,17 +288,19 @@ void summary::finish(const run_end& end) {
   }
   if (stopping_)
     out["stopping"] = to_json(*stopping_, run_.unit);
+  // Details of the nodes, the membership and the recording.
   out["nodes"] = nodes;
   out["excluded_nodes"] = end.excluded_nodes;
   auto& lost = out["lost_nodes"] = json_object::array();
-  for (const auto& x : lost_)
-    lost.push_back(to_json(x, std::max(x.stamp.step, steps_[x.stamp.source])));
+  for (const auto& loss : lost_)
+    lost.push_back(
+      to_json(loss, std::max(loss.stamp.step, steps_[loss.stamp.source])));
   if (!views_.empty()) {
     if (availability_ != nullptr)
       out["attendance"] = to_json(availability_->conclude());
     auto& views = out["views"] = json_object::array();
-    for (const auto& x : views_)
-      views.push_back(to_json(x));
+    for (const auto& view : views_)
+      views.push_back(to_json(view));
   }
   if (recording_ != nullptr)
     add_recording(out, recording_->outcome());
@@ -303,15 +310,15 @@ void summary::finish(const run_end& end) {
   write(out.dump(2, ' ', false, json_object::error_handler_t::replace));
 }
 
-void summary::set_merged_recording(const recording_outcome& x) {
+void summary::set_merged_recording(const recording_outcome& outcome) {
   auto out = json_object::parse(json_);
-  add_recording(out, x);
+  add_recording(out, outcome);
   write(out.dump(2));
 }
 
-void summary::set_clients(const client_report& x) {
+void summary::set_clients(const client_report& clients) {
   auto out = json_object::parse(json_);
-  out["clients"] = x.json();
+  out["clients"] = clients.json();
   write(out.dump(2));
 }
 

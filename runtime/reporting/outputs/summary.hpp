@@ -30,25 +30,27 @@ public:
   summary(std::filesystem::path file, run_description run,
           memory_meter& memory);
 
-  /// Includes the recording's statistics. `x` must finish before this observer
-  /// and outlive it.
-  void attach(const recorder& x) { recording_ = &x; }
-
-  /// Includes availability statistics. `x` must receive events before this
+  /// Includes the recording's statistics. `source` must finish before this
   /// observer and outlive it.
-  void attach(const availability& x) { availability_ = &x; }
+  void attach(const recorder& source) { recording_ = &source; }
 
-  /// Includes utilization and throughput, under the same conditions.
-  void attach(const throughput& x) { throughput_ = &x; }
+  /// Includes availability statistics. `source` must receive events before this
+  /// observer and outlive it.
+  void attach(const availability& source) { availability_ = &source; }
 
-  /// Includes the privacy guarantee, under the same conditions.
-  void attach(const privacy_report& x) { privacy_ = &x; }
+  /// Includes utilization and throughput. `source` must receive events before
+  /// this observer and outlive it.
+  void attach(const throughput& source) { throughput_ = &source; }
+
+  /// Includes the privacy guarantee. `source` must receive events before this
+  /// observer and outlive it.
+  void attach(const privacy_report& source) { privacy_ = &source; }
 
   /// Updates the finished summary after the recording parts were merged.
-  void set_merged_recording(const recording_outcome& x);
+  void set_merged_recording(const recording_outcome& outcome);
 
   /// Adds the per-client results to the finished summary.
-  void set_clients(const client_report& x);
+  void set_clients(const client_report& clients);
 
   void notify(const run_event& event) override;
 

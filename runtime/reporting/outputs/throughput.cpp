@@ -83,33 +83,35 @@ throughput::results throughput::conclude() const {
 }
 
 std::vector<size_t> sites_of_nodes(const network_topology& network) {
-  const auto& x = network.description();
-  if (x.sites.empty() && x.places.size() <= 1)
+  const auto& layout = network.description();
+  if (layout.sites.empty() && layout.places.size() <= 1)
     return {};
   std::vector<size_t> result;
-  for (auto host : x.host_of_node)
-    result.push_back(x.hosts[host].site.value_or(x.sites.size() + host));
+  for (auto host : layout.host_of_node)
+    result.push_back(
+      layout.hosts[host].site.value_or(layout.sites.size() + host));
   return result;
 }
 
-std::string to_text(const throughput::results& x) {
-  auto result = "time to train "
-                + (x.seconds < 1 ? fmt::format("{:.3g} s", x.seconds)
-                                 : human_seconds(x.seconds));
-  if (const auto& full = x.extrapolated)
+std::string to_text(const throughput::results& measured) {
+  auto result
+    = "time to train "
+      + (measured.seconds < 1 ? fmt::format("{:.3g} s", measured.seconds)
+                              : human_seconds(measured.seconds));
+  if (const auto& full = measured.extrapolated)
     result += fmt::format(
       " (extrapolated; {} to {}), {} sent", human_seconds(full->seconds_min),
       human_seconds(full->seconds_max), human_bytes(full->totals.bytes));
-  if (x.compute_utilization)
+  if (measured.compute_utilization)
     result += fmt::format(", compute utilization {:.1f} %",
-                          100 * *x.compute_utilization);
-  if (x.tokens_per_second)
-    result += fmt::format(", {:.0f} tokens/s", *x.tokens_per_second);
-  if (auto bytes = x.bytes_between_sites)
+                          100 * *measured.compute_utilization);
+  if (measured.tokens_per_second)
+    result += fmt::format(", {:.0f} tokens/s", *measured.tokens_per_second);
+  if (auto bytes = measured.bytes_between_sites)
     result += fmt::format(", {} between sites", human_bytes(*bytes));
-  if (!x.host_profile.empty())
-    result += fmt::format(", with {} host costs", x.host_profile);
-  if (x.step_time_source == "default")
+  if (!measured.host_profile.empty())
+    result += fmt::format(", with {} host costs", measured.host_profile);
+  if (measured.step_time_source == "default")
     result += " (assuming the default compute.step_time)";
   return result;
 }

@@ -34,13 +34,14 @@ public:
     std::string step_time_source{};
     /// Empty on the real clock.
     std::string host_profile{};
-    /// If set, the other members follow from it.
+    /// Set for an extrapolated run. The other members then describe the
+    /// full-length run.
     std::optional<extrapolated_totals> extrapolated{};
   };
 
   /// @param plan must outlive this object
-  /// @param longer_runs the totals at all lengths of `run_facts::extrapolation`
-  ///   but the first
+  /// @param longer_runs for an extrapolated run, the totals of the other short
+  ///   runs in `run_facts::extrapolation`; the observed run is the first
   explicit throughput(const run_plan& plan,
                       std::vector<run_totals> longer_runs = {});
 
@@ -81,6 +82,6 @@ private:
 std::vector<size_t> sites_of_nodes(const network_topology& network);
 
 /// Formats the results for the console, without a final newline.
-std::string to_text(const throughput::results& x);
+std::string to_text(const throughput::results& measured);
 
 } // namespace caps

@@ -59,6 +59,8 @@ std::vector<classified_model> classify(const run_plan& plan,
   const auto& samples = plan.result.test.common;
   if (samples.indices.empty() || samples.data->shape().classes == 0)
     return {};
+  // The first entry stands for the whole run. Personal models are not averaged,
+  // so their matrices are summed instead, which needs every node's matrix.
   std::vector<classified_model> result;
   auto are_personal = plan.result.are_personal;
   auto mean = are_personal ? std::nullopt : mean_model(plan, run, models);
@@ -85,8 +87,8 @@ std::vector<classified_model> classify(const run_plan& plan,
     }
   }
   if (plan.data.transform != nullptr)
-    for (auto& x : result)
-      x.class_names = plan.data.transform->class_names;
+    for (auto& model : result)
+      model.class_names = plan.data.transform->class_names;
   return result;
 }
 

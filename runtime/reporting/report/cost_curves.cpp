@@ -47,13 +47,14 @@ updates_by_column(const finished_run& run) {
   return result;
 }
 
-/// Returns the curve of a column that describes a whole cut.
+/// Returns the curve of a column that has one value per evaluation instead of
+/// one per node, such as the consensus distance.
 std::vector<cost_point> curve_of_cuts(const curve_updates& updates) {
   cut_times<double> cuts;
   std::map<int64_t, double> values;
-  for (const auto& x : updates) {
-    cuts.add(x.row->position, x.time);
-    values[x.row->position] = x.value;
+  for (const auto& update : updates) {
+    cuts.add(update.row->position, update.time);
+    values[update.row->position] = update.value;
   }
   std::vector<cost_point> result;
   for (auto [position, value] : values) {
@@ -65,14 +66,15 @@ std::vector<cost_point> curve_of_cuts(const curve_updates& updates) {
   return result;
 }
 
+/// Merges the rows of a run's nodes into one curve per column.
 class cost_curve_builder {
 public:
   /// @param rows one update per row of `run`; not empty
   cost_curve_builder(const finished_run& run, curve_updates rows)
     : run_(run), rows_(std::move(rows)) {
     std::ranges::stable_sort(rows_, {}, &curve_update::time);
-    for (const auto& x : rows_)
-      indices_.try_emplace(x.node);
+    for (const auto& update : rows_)
+      indices_.try_emplace(update.node);
     size_t count = 0;
     for (auto& [node, index] : indices_)
       index = count++;
@@ -85,26 +87,28 @@ public:
     std::map<int64_t, uint64_t> by_position;
     std::map<double, uint64_t> result;
     uint64_t total = 0;
-    for (const auto& x : rows_) {
-      auto bytes = x.row->bytes_sent;
-      auto added = bytes - std::exchange(sent[x.node], bytes);
-      by_position[x.row->position] += added;
+    for (const auto& update : rows_) {
+      auto bytes = update.row->bytes_sent;
+      auto added = bytes - std::exchange(sent[update.node], bytes);
+      by_position[update.row->position] += added;
       total += added;
-      result[x.time] = total;
+      result[update.time] = total;
     }
     if (is_federated())
       return result;
-    // Workers report the uploads behind a server's model only after its reply.
+    // A worker reports its uploads only after the server's reply, so the
+    // server's model would seem cheaper than it was. At each row of the server,
+    // count at least the bytes that all nodes report for that evaluation.
     total = 0;
     for (auto& [position, bytes] : by_position) {
       total += bytes;
       bytes = total;
     }
     uint64_t least = 0;
-    for (const auto& x : rows_) {
-      if (x.node == run_.nodes)
-        least = std::max(least, by_position[x.row->position]);
-      result[x.time] = std::max(result[x.time], least);
+    for (const auto& update : rows_) {
+      if (update.node == run_.nodes)
+        least = std::max(least, by_position[update.row->position]);
+      result[update.time] = std::max(result[update.time], least);
     }
     return result;
   }
@@ -113,15 +117,17 @@ public:
                                 curve_updates updates) const {
     if (is_column_of_cut(name))
       return curve_of_cuts(updates);
+    // Choose the nodes whose values form the curve: the first server if it has
+    // the scores, and otherwise the training nodes.
     auto is_score = is_score_column(name);
     auto is_training = name.starts_with("train_");
     curve_updates of_workers;
     curve_updates of_server;
-    for (const auto& x : updates) {
-      if (x.node < run_.nodes)
-        of_workers.push_back(x);
-      else if (x.node == run_.nodes)
-        of_server.push_back(x);
+    for (const auto& update : updates) {
+      if (update.node < run_.nodes)
+        of_workers.push_back(update);
+      else if (update.node == run_.nodes)
+        of_server.push_back(update);
     }
     std::vector<cost_point> result;
     // A federated server has the training metrics of the round's clients.
@@ -135,11 +141,13 @@ public:
         result = curve_of_cuts(of_server);
       updates = std::move(of_workers);
     }
+    // Start the curve only once all initial nodes have a value. An earlier mean
+    // would describe only the fastest nodes.
     std::set<size_t> awaited;
     if (is_score || !run_.has_servers())
-      for (const auto& x : updates)
-        if (!run_.joining || !run_.joining->contains(x.node))
-          awaited.insert(indices_.at(x.node));
+      for (const auto& update : updates)
+        if (!run_.joining || !run_.joining->contains(update.node))
+          awaited.insert(indices_.at(update.node));
     append_means(name, std::move(updates), std::move(awaited), result);
     return result;
   }
@@ -151,22 +159,24 @@ private:
 
   void find_cut_times() {
     cut_times<double> cuts;
-    for (const auto& x : rows_)
-      cuts.add(x.row->position, x.time);
-    for (const auto& x : rows_) {
-      cut_times_.insert(cuts.at(x.row->position));
-      if (x.node == run_.nodes)
-        cut_times_.insert(x.time);
+    for (const auto& update : rows_)
+      cuts.add(update.row->position, update.time);
+    for (const auto& update : rows_) {
+      cut_times_.insert(cuts.at(update.row->position));
+      if (update.node == run_.nodes)
+        cut_times_.insert(update.time);
     }
   }
 
+  /// Finds the times at which nodes drop out of the means: when a membership
+  /// view removes them, or when they are lost for good.
   void find_departures() {
     std::map<node_id, const metrics_row*> last;
     std::set<node_id> members;
-    for (const auto& x : rows_) {
-      if (!run_.is_server(x.node)) {
-        last[x.node] = x.row;
-        members.insert(x.node);
+    for (const auto& update : rows_) {
+      if (!run_.is_server(update.node)) {
+        last[update.node] = update.row;
+        members.insert(update.node);
       }
     }
     std::map<node_id, double> removed_at;
@@ -195,25 +205,30 @@ private:
     }
   }
 
-  /// Averages like `metric_aggregate`.
+  /// Appends the points of a curve to `to`. As in `metric_aggregate`, training
+  /// metrics are weighted by `train_weight`, and perplexities are averaged as
+  /// losses.
   void append_means(const std::string& name, curve_updates updates,
                     std::set<size_t> awaited,
                     std::vector<cost_point>& to) const {
     auto column = parse_metric_column(name).value_or(metric_column{});
     auto is_perplexity = column.metric == perplexity_metric;
-    auto totals_of = [&](const curve_update& x) -> value_totals {
-      if (x.row == nullptr)
+    auto totals_of = [&](const curve_update& update) -> value_totals {
+      if (update.row == nullptr)
         return {};
       auto weight
-        = column.split == &metrics_row::train ? train_weight(*x.row) : 1.0;
-      auto term = x.value;
+        = column.split == &metrics_row::train ? train_weight(*update.row) : 1.0;
+      auto term = update.value;
       if (is_perplexity)
-        term = (x.row->*column.split).get(loss_metric).value_or(std::log(term));
-      return {weight * term, weight, x.value, x.value};
+        term = (update.row->*column.split)
+                 .get(loss_metric)
+                 .value_or(std::log(term));
+      return {weight * term, weight, update.value, update.value};
     };
     updates.insert(updates.end(), departures_.begin(), departures_.end());
     std::ranges::stable_sort(updates, {}, &curve_update::time);
-    // Federated traffic is known only once the server has reported its own.
+    // Add points between the cuts, except in a federated run, whose traffic is
+    // known only once the server has reported its own bytes.
     auto times = cut_times_;
     auto stride = updates.size() / points_between_cuts_max + 1;
     if (!is_federated())

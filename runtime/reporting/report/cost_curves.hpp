@@ -17,21 +17,24 @@ struct cost_point {
   double max = 0;
 };
 
-/// A run's metrics by time and by traffic.
+/// A run's metrics as functions of their cost in time and traffic. Reports,
+/// plots and studies use these curves to compare runs.
 struct cost_curves {
   /// By column of metrics.csv, in ascending time.
   std::map<std::string, std::vector<cost_point>> columns;
-  /// The bytes that all nodes have sent, from each time of a row on.
+  /// The total bytes that all nodes have sent, by time in seconds.
   std::map<double, uint64_t> traffic;
 
   uint64_t bytes_at(double time) const;
 };
 
-/// Computes the curves of reports, plots and studies, in which no value appears
-/// before it exists. scenarios/result_rules.md has the rules.
+/// Computes the curves. Nodes report at different times, so a point averages
+/// each node's latest value up to that time, and never uses a later value.
+/// scenarios/result_rules.md has the rules.
 ///
-/// A curve has at most one point per cut, and about 2,000 more. Each column
-/// takes O(n log n) time for n rows.
+/// A curve has at most one point per cut (a joint evaluation of the nodes), and
+/// about 2,000 points between cuts. Each column takes O(n log n) time for n
+/// rows.
 cost_curves cost_curves_of(const finished_run& run);
 
 } // namespace caps

@@ -35,14 +35,15 @@ std::map<int64_t, int64_t> staleness_of_events(recording_file& file) {
 std::map<int64_t, int64_t> staleness_of_metrics(const finished_run& run) {
   // The counts are cumulative, so use only the last position.
   std::map<std::pair<node_id, std::string>, int64_t> last;
-  for (const auto& x : run.numbers)
-    if (x.name == "staleness")
-      last[{x.node, x.subject}]
-        = std::max(last[{x.node, x.subject}], x.position);
+  for (const auto& metric : run.numbers)
+    if (metric.name == "staleness")
+      last[{metric.node, metric.subject}]
+        = std::max(last[{metric.node, metric.subject}], metric.position);
   std::map<int64_t, int64_t> result;
-  for (const auto& x : run.numbers)
-    if (x.name == "staleness" && x.position == last[{x.node, x.subject}])
-      result[x.bin] += static_cast<int64_t>(x.value);
+  for (const auto& metric : run.numbers)
+    if (metric.name == "staleness"
+        && metric.position == last[{metric.node, metric.subject}])
+      result[metric.bin] += static_cast<int64_t>(metric.value);
   return result;
 }
 
@@ -63,8 +64,8 @@ std::map<int64_t, int64_t> staleness_counts(const finished_run& run,
     result = staleness_of_events(*file);
   if (result.empty())
     result = staleness_of_metrics(run);
-  std::erase_if(result, [](const auto& x) {
-    return x.first < 0 || x.first > staleness_max;
+  std::erase_if(result, [](const auto& entry) {
+    return entry.first < 0 || entry.first > staleness_max;
   });
   return result;
 }
@@ -108,10 +109,11 @@ std::vector<step_loss> step_losses(recording_file& file) {
 
 std::vector<idle_time> idle_times(recording_file& file,
                                   const finished_run& run) {
+  // Assign each computation to the evaluation interval in which it ended.
   std::map<node_id, std::vector<interval_end>> ends;
-  for (const auto& x : run.rows)
-    if (!run.is_server(x.node))
-      ends[x.node].push_back({x.position, std::llround(x.time * 1e9), 0});
+  for (const auto& row : run.rows)
+    if (!run.is_server(row.node))
+      ends[row.node].push_back({row.position, std::llround(row.time * 1e9), 0});
   query computed{file, "SELECT destination, time, time - sent FROM event WHERE "
                        "kind = 'gradient_ready' AND sent IS NOT NULL"};
   auto any = false;
@@ -136,6 +138,7 @@ std::vector<idle_time> idle_times(recording_file& file,
       first[-1].computed += earlier;
     }
   }
+  // A node was idle for all the time in which it did not compute.
   std::vector<idle_time> result;
   if (!any)
     return result;

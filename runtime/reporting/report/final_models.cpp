@@ -31,17 +31,18 @@ final_model empty_model(const run_plan& plan, node_id node) {
 /// since.
 std::optional<at::Tensor> last_snapshot(recording_file& file, node_id node,
                                         const std::string& kind) {
-  query q{file, "SELECT id, step, (SELECT max(step) FROM metric WHERE node = "
-                "snapshot.node) FROM snapshot WHERE node = ? AND kind = ? "
-                "ORDER BY id DESC LIMIT 1"};
-  q.bind(int64_t{node}).bind(kind);
-  if (!q.next() || q.integer(1) < q.integer(2))
+  query latest{file,
+               "SELECT id, step, (SELECT max(step) FROM metric WHERE node = "
+               "snapshot.node) FROM snapshot WHERE node = ? AND kind = ? "
+               "ORDER BY id DESC LIMIT 1"};
+  latest.bind(int64_t{node}).bind(kind);
+  if (!latest.next() || latest.integer(1) < latest.integer(2))
     return std::nullopt;
-  return read_vector(file, q.integer(0).value_or(0));
+  return read_vector(file, latest.integer(0).value_or(0));
 }
 
-void put(const recording_file& file, const at::Tensor& from, node_id node,
-         const at::Tensor& to) {
+void copy_snapshot(const recording_file& file, const at::Tensor& from,
+                   node_id node, const at::Tensor& to) {
   if (from.numel() != to.numel())
     throw data_error(fmt::format("{0}: corrupt recording: the snapshot of node "
                                  "{2} has {1} elements, but the model has {3}",
@@ -85,18 +86,20 @@ std::vector<final_model> models_from_snapshots(const run_plan& plan,
     if (servers.empty() || node.id == servers.front().server) {
       result.push_back(empty_model(plan, node.id));
       if (auto buffers = last_snapshot(file, node.id, "buffers"))
-        put(file, *buffers, node.id, result.back().buffers);
+        copy_snapshot(file, *buffers, node.id, result.back().buffers);
     }
     if (servers.empty())
-      put(file, *weights, node.id, result.back().weights);
+      copy_snapshot(file, *weights, node.id, result.back().weights);
     else
       parts.push_back(*weights);
   }
   if (servers.empty() || result.empty())
     return result;
+  // Each server holds one slice of the parameters, so all servers are needed.
   if (parts.size() < servers.size())
     return {};
-  put(file, at::cat(parts), servers.front().server, result.back().weights);
+  copy_snapshot(file, at::cat(parts), servers.front().server,
+                result.back().weights);
   return result;
 }
 

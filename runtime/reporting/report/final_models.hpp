@@ -28,7 +28,8 @@ struct final_model {
 std::vector<final_model> read_final_models(const run_plan& plan,
                                            const run_reader& reader);
 
-/// Like `read_final_models`, but loads those of `plan.result`.
+/// Like `read_final_models`, but loads the workers' personal models if those
+/// are the run's result.
 std::vector<final_model> read_result_models(const run_plan& plan,
                                             const run_reader& reader);
 

@@ -75,8 +75,8 @@ struct finished_run {
   /// Wall-clock duration, if known.
   std::optional<double> wall_seconds;
   std::optional<int64_t> processes;
-  /// Those of compute_utilization, tokens_per_second and bytes_between_sites
-  /// that summary.json has.
+  /// The values of compute_utilization, tokens_per_second and
+  /// bytes_between_sites, as far as summary.json has them.
   std::map<std::string, double> throughput;
   /// The virtual_seconds and bytes_sent of summary.json, if they are
   /// extrapolated beyond the rows.
@@ -85,7 +85,7 @@ struct finished_run {
   std::optional<double> epsilon;
   /// Whether settings changed during the run, as in a fork.
   bool has_scenario_changes = false;
-  /// See `run_facts`.
+  /// False for a launched program, whose model the runtime does not see.
   bool has_model = true;
 
   /// See `run_end::excluded_nodes`. For a run that has not ended: the nodes
@@ -97,12 +97,13 @@ struct finished_run {
   std::vector<edge_row> edges;
   std::vector<round_row> rounds;
   std::vector<view_row> views;
+  /// The rows of protocol.csv.
   std::vector<protocol_metric_row> numbers;
 
   bool has_servers() const { return outline.roles.servers > 0; }
 
-  /// Whether `x` is a server or a site.
-  bool is_server(node_id x) const { return x >= nodes; }
+  /// Whether `node` is a server or a site.
+  bool is_server(node_id node) const { return node >= nodes; }
 };
 
 } // namespace caps

@@ -60,16 +60,17 @@ json_object settings_json(const finished_run& run) {
   return result;
 }
 
-json_object final_json(const finished_run& run, const final_metrics& x) {
-  json_object result{{"consensus_distance", json_real(x.consensus_distance)},
-                     {"bytes_sent", x.bytes_sent},
-                     {unit_plural(run.unit), x.length},
-                     {"virtual_seconds", json_real(x.seconds)}};
+json_object final_json(const finished_run& run, const final_metrics& results) {
+  json_object result{
+    {"consensus_distance", json_real(results.consensus_distance)},
+    {"bytes_sent", results.bytes_sent},
+    {unit_plural(run.unit), results.length},
+    {"virtual_seconds", json_real(results.seconds)}};
   for (const auto& [key, value] : run.extrapolated)
     result[key] = value;
   if (!run.extrapolated.empty() && run.length > 0)
     result[unit_plural(run.unit)] = run.length;
-  for (const auto& [key, value] : x.metrics.fields(run.selection))
+  for (const auto& [key, value] : results.metrics.fields(run.selection))
     result[key] = json_real(value);
   return result;
 }
@@ -81,16 +82,17 @@ void add_metric_columns(const metrics_row& row, json_object& to) {
 
 json_object rows_json(const finished_run& run, const cost_curves& costs) {
   auto result = json_object::array();
-  for (const auto& x : run.rows) {
-    json_object row{{"node", x.node},
-                    {"position", x.position},
-                    {"step", x.step},
-                    {"time", json_real(x.time)},
-                    {"bytes_sent", x.bytes_sent},
-                    {"total_bytes", costs.bytes_at(x.time)},
-                    {"lr", json_real(x.learning_rate)},
-                    {"consensus_distance", json_real(x.consensus_distance)}};
-    add_metric_columns(x, row);
+  for (const auto& metrics : run.rows) {
+    json_object row{
+      {"node", metrics.node},
+      {"position", metrics.position},
+      {"step", metrics.step},
+      {"time", json_real(metrics.time)},
+      {"bytes_sent", metrics.bytes_sent},
+      {"total_bytes", costs.bytes_at(metrics.time)},
+      {"lr", json_real(metrics.learning_rate)},
+      {"consensus_distance", json_real(metrics.consensus_distance)}};
+    add_metric_columns(metrics, row);
     result.push_back(std::move(row));
   }
   return result;
@@ -100,10 +102,10 @@ json_object cost_curves_json(const cost_curves& costs) {
   auto result = json_object::object();
   for (const auto& [column, points] : costs.columns) {
     auto curve = json_object::array();
-    for (const auto& x : points)
-      curve.push_back(
-        json_object::array({x.time, costs.bytes_at(x.time), json_real(x.mean),
-                            json_real(x.min), json_real(x.max)}));
+    for (const auto& point : points)
+      curve.push_back(json_object::array(
+        {point.time, costs.bytes_at(point.time), json_real(point.mean),
+         json_real(point.min), json_real(point.max)}));
     result[column] = std::move(curve);
   }
   return result;
@@ -116,11 +118,11 @@ json_object means_json(const finished_run& run) {
     positions[row.position][row.node] = row;
   auto result = json_object::array();
   for (const auto& [position, rows] : positions) {
-    auto x = final_aggregate(rows, {}, run.nodes);
+    auto aggregate = final_aggregate(rows, {}, run.nodes);
     metrics_row means;
-    means.train = x.train.mean();
-    means.validation = x.validation.mean();
-    means.test = x.test.mean();
+    means.train = aggregate.train.mean();
+    means.validation = aggregate.validation.mean();
+    means.test = aggregate.test.mean();
     auto row = json_object::object();
     row["position"] = position;
     add_metric_columns(means, row);
@@ -131,16 +133,17 @@ json_object means_json(const finished_run& run) {
 
 json_object metric_names_json(const finished_run& run) {
   metric_aggregate all;
-  for (const auto& x : run.rows)
-    all.add(x);
+  for (const auto& row : run.rows)
+    all.add(row);
   return std::vector(all.names.begin(), all.names.end());
 }
 
 json_object rounds_json(const finished_run& run) {
   auto result = json_object::array();
-  for (const auto& x : run.rounds)
-    result.push_back({{"step", x.step},
-                      {"consensus_distance", json_real(x.consensus_distance)}});
+  for (const auto& row : run.rounds)
+    result.push_back(
+      {{"step", row.step},
+       {"consensus_distance", json_real(row.consensus_distance)}});
   return result;
 }
 
@@ -159,12 +162,13 @@ json_object protocol_metrics_json(const finished_run& run) {
 
 json_object views_json(const finished_run& run) {
   auto result = json_object::array();
-  for (const auto& x : run.views)
-    result.push_back({{"view", x.number},
-                      {"time", std::chrono::duration<double>(x.time).count()},
-                      {"from_step", x.from_step},
-                      {"members", x.live_nodes},
-                      {"cause", x.cause}});
+  for (const auto& view : run.views)
+    result.push_back(
+      {{"view", view.number},
+       {"time", std::chrono::duration<double>(view.time).count()},
+       {"from_step", view.from_step},
+       {"members", view.live_nodes},
+       {"cause", view.cause}});
   return result;
 }
 
@@ -174,19 +178,20 @@ std::string availability_text(const finished_run& run) {
     return "";
   availability all{run.nodes, *run.joining, run.has_servers(),
                    run.outline.local_steps};
-  for (const auto& x : run.views)
-    all.notify(x);
-  for (const auto& x : run.rows)
-    all.notify(x);
-  for (const auto& x : run.numbers)
-    all.notify(node_metrics{{x.node, x.step, 0, 0},
-                            x.position,
-                            0,
-                            {{x.name, x.subject, x.bin, x.value}}});
+  for (const auto& view : run.views)
+    all.notify(view);
+  for (const auto& row : run.rows)
+    all.notify(row);
+  for (const auto& metric : run.numbers)
+    all.notify(
+      node_metrics{{metric.node, metric.step, 0, 0},
+                   metric.position,
+                   0,
+                   {{metric.name, metric.subject, metric.bin, metric.value}}});
   return to_text(all.conclude());
 }
 
-/// Returns each role with the first id after its nodes.
+/// Maps each role to the end (exclusive) of its range of node ids.
 json_object roles_json(const node_roles& roles) {
   auto result = json_object::object();
   int64_t first = 0;
@@ -200,10 +205,10 @@ json_object roles_json(const node_roles& roles) {
 
 } // namespace
 
-json_object json_real(const std::optional<double>& x) {
-  if (!x || std::isfinite(*x))
-    return json_number(x);
-  return {{"$real", fmt::format("{}", *x)}};
+json_object json_real(const std::optional<double>& value) {
+  if (!value || std::isfinite(*value))
+    return json_number(value);
+  return {{"$real", fmt::format("{}", *value)}};
 }
 
 json_object metrics_json(const finished_run& run) {

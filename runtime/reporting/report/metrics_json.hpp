@@ -12,6 +12,6 @@ json_object metrics_json(const finished_run& run);
 
 /// Like `json_number`, but keeps a non-finite value apart from a missing one:
 /// NaN becomes `{"$real": "nan"}`.
-json_object json_real(const std::optional<double>& x);
+json_object json_real(const std::optional<double>& value);
 
 } // namespace caps

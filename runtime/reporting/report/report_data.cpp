@@ -34,19 +34,22 @@ json_object event_statistics_json(const finished_run& run,
   auto losses = json_object::array();
   time_breakdown times;
   if (file != nullptr) {
-    for (const auto& x : step_losses(*file))
-      losses.push_back(
-        json_object::array({x.node, x.step, x.time, json_real(x.loss)}));
-    for (const auto& x : staleness_by_time(*file))
-      staleness.push_back(
-        {{"time", x.time}, {"mean", x.mean}, {"min", x.min}, {"max", x.max}});
-    for (const auto& x : idle_times(*file, run))
-      idle.push_back(
-        {{"node", x.node}, {"position", x.position}, {"value", x.seconds}});
+    for (const auto& point : step_losses(*file))
+      losses.push_back(json_object::array(
+        {point.node, point.step, point.time, json_real(point.loss)}));
+    for (const auto& interval : staleness_by_time(*file))
+      staleness.push_back({{"time", interval.time},
+                           {"mean", interval.mean},
+                           {"min", interval.min},
+                           {"max", interval.max}});
+    for (const auto& entry : idle_times(*file, run))
+      idle.push_back({{"node", entry.node},
+                      {"position", entry.position},
+                      {"value", entry.seconds}});
     times = read_time_breakdown(*file);
   }
-  for (const auto& x : times.links)
-    capacities.push_back(bandwidth_text(x.capacity));
+  for (const auto& link : times.links)
+    capacities.push_back(bandwidth_text(link.capacity));
   auto counts = json_object::array();
   for (auto [updates, messages] : staleness_counts(run, file))
     counts.push_back(json_object::array({updates, messages}));
@@ -58,13 +61,13 @@ json_object event_statistics_json(const finished_run& run,
           {"link_capacities", std::move(capacities)}};
 }
 
-/// Each edge comes with its last metrics.
-json_object run_graph_json(const run_graph& x, const finished_run& run) {
+/// Describes the graph, with the latest traffic and distance of each edge.
+json_object run_graph_json(const run_graph& graph, const finished_run& run) {
   std::map<std::pair<int64_t, int64_t>, edge_row> last;
   for (const auto& row : run.edges)
     last[{row.from, row.to}] = row;
   auto edges = json_object::array();
-  for (const auto& [ends, weight] : x.edges) {
+  for (const auto& [ends, weight] : graph.edges) {
     const auto& row = last[ends];
     edges.push_back({{"from", ends.first},
                      {"to", ends.second},
@@ -74,47 +77,49 @@ json_object run_graph_json(const run_graph& x, const finished_run& run) {
                      {"messages_sent", row.messages_sent},
                      {"missed", row.missed}});
   }
-  return {{"nodes", x.nodes},
-          {"columns", grid_columns(x, run)},
-          {"drawable", is_drawable(x.nodes, std::ssize(x.edges))},
-          {"facts", x.facts},
+  return {{"nodes", graph.nodes},
+          {"columns", grid_columns(graph, run)},
+          {"drawable", is_drawable(graph.nodes, std::ssize(graph.edges))},
+          {"facts", graph.facts},
           {"edges", std::move(edges)}};
 }
 
-json_object class_metrics_json(const class_metrics& x) {
-  return {{"precision", json_number(x.precision)},
-          {"recall", json_number(x.recall)},
-          {"f1", json_number(x.f1)},
-          {"samples", x.samples}};
+json_object class_metrics_json(const class_metrics& metrics) {
+  return {{"precision", json_number(metrics.precision)},
+          {"recall", json_number(metrics.recall)},
+          {"f1", json_number(metrics.f1)},
+          {"samples", metrics.samples}};
 }
 
-json_object classified_model_json(const classified_model& x) {
+json_object classified_model_json(const classified_model& model) {
   auto classes = json_object::array();
   auto confusion = json_object::array();
-  for (int64_t actual = 0; actual < x.counts.classes(); ++actual) {
-    classes.push_back(class_metrics_json(class_metrics_of(x.counts, actual)));
-    for (int64_t predicted = 0; predicted < x.counts.classes(); ++predicted)
-      if (auto count = x.counts.count(actual, predicted); count > 0)
+  for (int64_t actual = 0; actual < model.counts.classes(); ++actual) {
+    classes.push_back(
+      class_metrics_json(class_metrics_of(model.counts, actual)));
+    for (int64_t predicted = 0; predicted < model.counts.classes(); ++predicted)
+      if (auto count = model.counts.count(actual, predicted); count > 0)
         confusion.push_back(json_object::array({actual, predicted, count}));
   }
-  return {{"name", x.name},
-          {"node", x.node ? json_object(*x.node) : json_object(nullptr)},
-          {"samples", x.counts.total()},
-          {"correct", x.counts.correct()},
-          {"class_names", x.class_names},
-          {"classes", std::move(classes)},
-          {"macro", class_metrics_json(mean_class_metrics(x.counts, false))},
-          {"weighted", class_metrics_json(mean_class_metrics(x.counts, true))},
-          {"confusion", std::move(confusion)}};
+  return {
+    {"name", model.name},
+    {"node", model.node ? json_object(*model.node) : json_object(nullptr)},
+    {"samples", model.counts.total()},
+    {"correct", model.counts.correct()},
+    {"class_names", model.class_names},
+    {"classes", std::move(classes)},
+    {"macro", class_metrics_json(mean_class_metrics(model.counts, false))},
+    {"weighted", class_metrics_json(mean_class_metrics(model.counts, true))},
+    {"confusion", std::move(confusion)}};
 }
 
 json_object speedups_json(const speedup_table& table) {
   auto rows = json_object::array();
-  for (const auto& x : table.rows)
-    rows.push_back({{"change", x.name},
-                    {"settings", x.settings},
-                    {"saved_seconds", x.saved_seconds},
-                    {"saved_fraction", x.saved_fraction}});
+  for (const auto& row : table.rows)
+    rows.push_back({{"change", row.name},
+                    {"settings", row.settings},
+                    {"saved_seconds", row.saved_seconds},
+                    {"saved_fraction", row.saved_fraction}});
   return {{"rows", std::move(rows)}, {"notes", table.notes}};
 }
 
@@ -154,8 +159,8 @@ public:
     }
   }
 
-  /// Fails on this machine if the dataset is missing or a plugin is not
-  /// trusted.
+  /// Rebuilds the run's plan. Returns `nullopt` if that fails, for example
+  /// because the dataset is missing or a plugin is not trusted.
   std::optional<run_plan> rebuild_plan(const components& registry) {
     registry_ = &registry;
     try {
@@ -167,6 +172,7 @@ public:
     }
   }
 
+  /// Runs the remaining analyses, and returns the report's data.
   /// @param plan null if it cannot be rebuilt
   json_object finish(const run_plan* plan) {
     const auto& run = reader_->run();
@@ -176,8 +182,8 @@ public:
       run);
     auto models = json_object::array();
     if (plan != nullptr)
-      for (const auto& x : classify_test_set(*plan))
-        models.push_back(classified_model_json(x));
+      for (const auto& model : classify_test_set(*plan))
+        models.push_back(classified_model_json(model));
     analysis_["models"] = std::move(models);
     analysis_["findings"] = findings(plan);
     analysis_["speedups"] = speedups_json(speedups(plan));
@@ -192,6 +198,7 @@ private:
     analysis_ = event_statistics_json(reader.run(), reader.recording());
   }
 
+  /// Runs the debugger's `diagnose` on the recording, for at most 30 s.
   json_object findings(const run_plan* plan) {
     const auto* file = reader_->recording();
     if (file == nullptr || file->events() == 0)

@@ -55,32 +55,33 @@ run_graph graph_without_weights(const recording_file* file,
       = {"mixing weights are unknown: the scenario could not be loaded"};
   if (file != nullptr) {
     result.nodes = std::ssize(file->nodes());
-    for (const auto& x : file->nodes())
-      for (auto to : x.neighbors)
-        if (x.id >= 0 && x.id < result.nodes && to >= 0 && to < result.nodes)
-          result.edges.try_emplace({x.id, to});
+    for (const auto& node : file->nodes())
+      for (auto to : node.neighbors)
+        if (node.id >= 0 && node.id < result.nodes && to >= 0
+            && to < result.nodes)
+          result.edges.try_emplace({node.id, to});
     return result;
   }
   result.nodes = run.nodes;
-  for (const auto& x : run.edges)
-    if (x.from >= 0 && x.to >= 0) {
-      result.edges.try_emplace({x.from, x.to});
-      result.nodes
-        = std::max({result.nodes, int64_t{x.from} + 1, int64_t{x.to} + 1});
+  for (const auto& edge : run.edges)
+    if (edge.from >= 0 && edge.to >= 0) {
+      result.edges.try_emplace({edge.from, edge.to});
+      result.nodes = std::max(
+        {result.nodes, int64_t{edge.from} + 1, int64_t{edge.to} + 1});
     }
   return result;
 }
 
-int64_t grid_columns(const run_graph& x, const finished_run& run) {
+int64_t grid_columns(const run_graph& graph, const finished_run& run) {
   auto is_grid
     = run.outline.topology == "grid" || run.outline.topology == "torus";
   // The scenario has not been validated if its dataset is unavailable.
-  if (!is_grid || x.nodes != run.nodes || x.nodes <= 0
-      || x.nodes > std::ssize(x.edges))
+  if (!is_grid || graph.nodes != run.nodes || graph.nodes <= 0
+      || graph.nodes > std::ssize(graph.edges))
     return 0;
-  auto rows
-    = run.topology_rows == 0 ? near_square_rows(x.nodes) : run.topology_rows;
-  return rows > 0 && x.nodes % rows == 0 ? x.nodes / rows : 0;
+  auto rows = run.topology_rows == 0 ? near_square_rows(graph.nodes)
+                                     : run.topology_rows;
+  return rows > 0 && graph.nodes % rows == 0 ? graph.nodes / rows : 0;
 }
 
 } // namespace caps

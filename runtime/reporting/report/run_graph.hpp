@@ -39,6 +39,6 @@ constexpr bool is_drawable(int64_t nodes, int64_t edges) {
 }
 
 /// Returns the number of columns of a grid or torus; 0 for other graphs.
-int64_t grid_columns(const run_graph& x, const finished_run& run);
+int64_t grid_columns(const run_graph& graph, const finished_run& run);
 
 } // namespace caps

@@ -44,20 +44,20 @@ void read_rows(const fs::path& file, finished_run& to) {
   std::optional<double> wall;
   auto names = in.columns();
   while (in.next()) {
-    metrics_row x;
-    x.node = node_of(in, "node");
-    x.position = in.integer(position_key(to.unit));
-    x.step = in.integer("step");
-    x.time = in.real("virtual_time").value_or(0);
+    metrics_row row;
+    row.node = node_of(in, "node");
+    row.position = in.integer(position_key(to.unit));
+    row.step = in.integer("step");
+    row.time = in.real("virtual_time").value_or(0);
     for (const auto& name : names)
       if (auto column = parse_metric_column(name))
-        column->set(x, in.real(name));
-    x.train_samples = in.integer("train_samples");
-    x.consensus_distance = in.real("consensus_distance");
-    x.learning_rate = in.real("lr");
-    x.bytes_sent = count_of(in, "bytes_sent");
+        column->set(row, in.real(name));
+    row.train_samples = in.integer("train_samples");
+    row.consensus_distance = in.real("consensus_distance");
+    row.learning_rate = in.real("lr");
+    row.bytes_sent = count_of(in, "bytes_sent");
     wall = in.real("wall_time");
-    to.rows.push_back(x);
+    to.rows.push_back(row);
   }
   if (!to.wall_seconds)
     to.wall_seconds = wall;
@@ -83,17 +83,17 @@ void read_rounds(const fs::path& file, finished_run& to) {
 void read_views(const fs::path& file, finished_run& to) {
   csv_reader in{file, {"view", "virtual_time", "living", "cause"}};
   while (in.next()) {
-    view_row x;
-    x.number = in.integer("view");
-    x.time = nanoseconds_of(in.real("virtual_time"));
-    x.happened = nanoseconds_of(in.real("happened"));
-    x.caused = nanoseconds_of(in.real("noticed"));
-    x.from_step = in.integer("from_step");
+    view_row view;
+    view.number = in.integer("view");
+    view.time = nanoseconds_of(in.real("virtual_time"));
+    view.happened = nanoseconds_of(in.real("happened"));
+    view.caused = nanoseconds_of(in.real("noticed"));
+    view.from_step = in.integer("from_step");
     std::istringstream live_nodes{in.text("living")};
     for (node_id node = 0; live_nodes >> node;)
-      x.live_nodes.push_back(node);
-    x.cause = in.text("cause");
-    to.views.push_back(std::move(x));
+      view.live_nodes.push_back(node);
+    view.cause = in.text("cause");
+    to.views.push_back(std::move(view));
   }
 }
 
@@ -107,13 +107,13 @@ void read_protocol_metrics(const fs::path& file, finished_run& to) {
 }
 
 /// Adds the nodes that a fault targets.
-void read_nodes(const toml::table& x, std::set<node_id>& to) {
+void read_nodes(const toml::table& table, std::set<node_id>& to) {
   auto add = [&](const toml::node& id) {
     to.insert(static_cast<node_id>(id.value_or(int64_t{no_node})));
   };
-  if (auto one = x.get("node"))
+  if (auto one = table.get("node"))
     add(*one);
-  if (auto all = x["nodes"].as_array())
+  if (auto all = table["nodes"].as_array())
     for (const auto& id : *all)
       add(id);
 }
@@ -125,9 +125,9 @@ void read_late_joiners(const toml::table& table, finished_run& to) {
     table_reader reader{table, "availability", "", unused};
     availability_trace trace;
     trace.describe(reader);
-    for (const auto& x : trace.read(to.nodes))
-      if (x.starts_offline())
-        to.joining->insert(x.nodes.front());
+    for (const auto& absence : trace.read(to.nodes))
+      if (absence.starts_offline())
+        to.joining->insert(absence.nodes.front());
   } catch (const error&) {
     to.joining.reset();
   }
@@ -153,8 +153,8 @@ void read_scenario_metadata(const std::string& origin, finished_run& to) {
   to.length = table["training"][unit_plural(to.unit)].value_or(int64_t{0});
   to.selection.name = table["evaluation"]["metric"].value_or("auto");
   if (auto faults = table["fault"].as_array())
-    for (auto& x : *faults)
-      if (auto one = x.as_table(); one && one->at_path("kind") == "join")
+    for (auto& entry : *faults)
+      if (auto one = entry.as_table(); one && one->at_path("kind") == "join")
         read_nodes(*one, *to.joining);
   if (auto trace = table["availability"].as_table())
     read_late_joiners(*trace, to);
@@ -172,33 +172,33 @@ void set_outcome(const run_end& end, finished_run& to) {
 }
 
 void read_summary(const fs::path& folder, finished_run& to) {
-  auto x = read_run_summary(folder);
-  if (!x) {
+  auto saved = read_run_summary(folder);
+  if (!saved) {
     to.problem
       = "the run is in progress or was killed: summary.json is missing";
     return;
   }
-  set_outcome(x->end, to);
-  to.selection.directions = x->directions;
-  to.version = x->version;
-  to.arithmetic = x->arithmetic;
-  to.wall_seconds = x->wall_seconds;
-  to.has_model = x->number("parameters") != 0;
-  to.epsilon = x->number("epsilon");
-  to.processes = std::llround(x->number("processes").value_or(1));
+  set_outcome(saved->end, to);
+  to.selection.directions = saved->directions;
+  to.version = saved->version;
+  to.arithmetic = saved->arithmetic;
+  to.wall_seconds = saved->wall_seconds;
+  to.has_model = saved->number("parameters") != 0;
+  to.epsilon = saved->number("epsilon");
+  to.processes = std::llround(saved->number("processes").value_or(1));
   for (auto key :
        {"compute_utilization", "tokens_per_second", "bytes_between_sites"})
-    if (auto value = x->number(key))
+    if (auto value = saved->number(key))
       to.throughput[key] = *value;
-  if (x->number("extrapolated_seconds_min"))
+  if (saved->number("extrapolated_seconds_min"))
     for (auto key : {"virtual_seconds", "bytes_sent"})
-      to.extrapolated[key] = x->number(key).value_or(0);
+      to.extrapolated[key] = saved->number(key).value_or(0);
 }
 
 void exclude_all_but(const std::vector<node_id>& members, finished_run& to) {
   std::set<node_id> others;
-  for (const auto& x : to.rows)
-    others.insert(x.node);
+  for (const auto& row : to.rows)
+    others.insert(row.node);
   for (auto node : members)
     others.erase(node);
   to.excluded_nodes.assign(others.begin(), others.end());
@@ -217,6 +217,7 @@ finished_run read_run_folder(const fs::path& folder) {
   auto scenario = needed("scenario.toml");
   result.scenario = text_of_file(scenario);
   auto metrics = needed("metrics.csv");
+  // The header of metrics.csv reveals the unit of the evaluations.
   for (auto unit :
        {progress_unit::step, progress_unit::round, progress_unit::interval})
     if (std::ranges::count(csv_reader{metrics, {}}.columns(),
@@ -229,9 +230,9 @@ finished_run read_run_folder(const fs::path& folder) {
   read_summary(folder, result);
   read_rows(metrics, result);
   auto read
-    = [&](const char* name, void (*how)(const fs::path&, finished_run&)) {
+    = [&](const char* name, void (*parse)(const fs::path&, finished_run&)) {
         if (fs::exists(folder / name))
-          how(folder / name, result);
+          parse(folder / name, result);
       };
   read("edges.csv", read_edges);
   read("rounds.csv", read_rounds);
@@ -242,106 +243,109 @@ finished_run read_run_folder(const fs::path& folder) {
   return result;
 }
 
-node_id node_of(const recorded_metric& x) {
-  return static_cast<node_id>(x.node);
+node_id node_of(const recorded_metric& metric) {
+  return static_cast<node_id>(metric.node);
 }
 
-uint64_t rounded_count(const std::optional<double>& x) {
-  return static_cast<uint64_t>(std::llround(std::max(0., x.value_or(0))));
+uint64_t rounded_count(const std::optional<double>& value) {
+  return static_cast<uint64_t>(std::llround(std::max(0., value.value_or(0))));
 }
 
-/// Reassembles individual recorded metrics into rows.
+/// Rebuilds the rows of the CSV files from a recording, which stores each value
+/// separately under a name.
 class row_collector {
 public:
   explicit row_collector(finished_run& to) : to_(to) {}
 
-  void take(const recorded_metric& x) {
-    if (node_of(x) == no_node)
-      take_global_metric(x);
-    else if (x.name.starts_with("edge."))
-      take_edge(x);
-    else if (!take_row(x))
-      take_protocol_metric(x);
+  void take(const recorded_metric& metric) {
+    if (node_of(metric) == no_node)
+      take_global_metric(metric);
+    else if (metric.name.starts_with("edge."))
+      take_edge(metric);
+    else if (!take_row(metric))
+      take_protocol_metric(metric);
   }
 
 private:
-  void take_global_metric(const recorded_metric& x) {
-    if (x.name == "consensus_distance")
+  void take_global_metric(const recorded_metric& metric) {
+    if (metric.name == "consensus_distance")
       to_.rounds.push_back(
-        {x.step.value_or(0), x.seconds(), x.value.value_or(0)});
+        {metric.step.value_or(0), metric.seconds(), metric.value.value_or(0)});
   }
 
   /// Parses "edge.<metric>.<neighbor>".
-  void take_edge(const recorded_metric& x) {
-    auto end = x.name.rfind('.');
-    auto what = x.name.substr(5, end > 5 ? end - 5 : 0);
+  void take_edge(const recorded_metric& metric) {
+    auto end = metric.name.rfind('.');
+    auto field = metric.name.substr(5, end > 5 ? end - 5 : 0);
     node_id other = no_node;
-    std::from_chars(x.name.data() + end + 1, x.name.data() + x.name.size(),
-                    other);
-    auto position = x.position.value_or(0);
-    auto [place, is_new]
-      = edges_.try_emplace({position, node_of(x), other}, to_.edges.size());
+    std::from_chars(metric.name.data() + end + 1,
+                    metric.name.data() + metric.name.size(), other);
+    auto position = metric.position.value_or(0);
+    auto [place, is_new] = edges_.try_emplace(
+      {position, node_of(metric), other}, to_.edges.size());
     if (is_new)
-      to_.edges.push_back({position, node_of(x), other, std::nullopt, 0, 0, 0});
+      to_.edges.push_back(
+        {position, node_of(metric), other, std::nullopt, 0, 0, 0});
     auto& edge = to_.edges[place->second];
-    if (what == "distance")
-      edge.distance = x.value;
-    else if (what == "bytes_sent")
-      edge.bytes_sent = rounded_count(x.value);
-    else if (what == "messages_sent")
-      edge.messages_sent = rounded_count(x.value);
-    else if (what == "missed")
-      edge.missed = rounded_count(x.value);
+    if (field == "distance")
+      edge.distance = metric.value;
+    else if (field == "bytes_sent")
+      edge.bytes_sent = rounded_count(metric.value);
+    else if (field == "messages_sent")
+      edge.messages_sent = rounded_count(metric.value);
+    else if (field == "missed")
+      edge.missed = rounded_count(metric.value);
   }
 
   /// Stores a column of metrics.csv; returns false for other metrics.
-  bool take_row(const recorded_metric& x) {
-    auto column = parse_metric_column(x.name);
-    auto is_known = column || x.name == "lr" || x.name == "consensus_distance"
-                    || x.name == "bytes_sent" || x.name == "messages_sent"
-                    || x.name == "train_samples";
+  bool take_row(const recorded_metric& metric) {
+    auto column = parse_metric_column(metric.name);
+    auto is_known
+      = column || metric.name == "lr" || metric.name == "consensus_distance"
+        || metric.name == "bytes_sent" || metric.name == "messages_sent"
+        || metric.name == "train_samples";
     if (!is_known)
       return false;
     auto [place, is_new] = rows_.try_emplace(
-      {node_of(x), x.position.value_or(0)}, to_.rows.size());
+      {node_of(metric), metric.position.value_or(0)}, to_.rows.size());
     if (is_new) {
       metrics_row row;
-      row.node = node_of(x);
-      row.position = x.position.value_or(0);
-      row.step = x.step.value_or(0);
-      row.time = x.seconds();
+      row.node = node_of(metric);
+      row.position = metric.position.value_or(0);
+      row.step = metric.step.value_or(0);
+      row.time = metric.seconds();
       to_.rows.push_back(row);
     }
     auto& row = to_.rows[place->second];
-    if (x.name == "bytes_sent")
-      row.bytes_sent = rounded_count(x.value);
-    else if (x.name == "messages_sent")
-      row.messages_sent = rounded_count(x.value);
-    else if (x.name == "train_samples")
-      row.train_samples = static_cast<int64_t>(rounded_count(x.value));
-    else if (x.name == "lr")
-      row.learning_rate = x.value;
-    else if (x.name == "consensus_distance")
-      row.consensus_distance = x.value;
+    if (metric.name == "bytes_sent")
+      row.bytes_sent = rounded_count(metric.value);
+    else if (metric.name == "messages_sent")
+      row.messages_sent = rounded_count(metric.value);
+    else if (metric.name == "train_samples")
+      row.train_samples = static_cast<int64_t>(rounded_count(metric.value));
+    else if (metric.name == "lr")
+      row.learning_rate = metric.value;
+    else if (metric.name == "consensus_distance")
+      row.consensus_distance = metric.value;
     else // SQLite stores NaN as NULL
-      column->set(row, x.value.value_or(std::nan("")));
+      column->set(row, metric.value.value_or(std::nan("")));
     return true;
   }
 
   /// Parses "<metric>[.<subject>][.<histogram bin>]". Only staleness and
   /// steps_ahead have bins.
-  void take_protocol_metric(const recorded_metric& x) {
-    protocol_metric_row result{node_of(x),
-                               x.position.value_or(0),
-                               x.step.value_or(0),
-                               x.seconds(),
-                               x.name,
+  void take_protocol_metric(const recorded_metric& metric) {
+    protocol_metric_row result{node_of(metric),
+                               metric.position.value_or(0),
+                               metric.step.value_or(0),
+                               metric.seconds(),
+                               metric.name,
                                "",
                                0,
-                               x.value.value_or(0)};
-    if (auto end = x.name.find('.'); end != std::string::npos) {
-      result.name = x.name.substr(0, end);
-      result.subject = x.name.substr(end + 1);
+                               metric.value.value_or(0)};
+    if (auto end = metric.name.find('.'); end != std::string::npos) {
+      result.name = metric.name.substr(0, end);
+      result.subject = metric.name.substr(end + 1);
     }
     if (result.name == "staleness" || result.name == "steps_ahead") {
       auto end = result.subject.rfind('.');
@@ -379,8 +383,8 @@ finished_run read_recorded_run(recording_file& file) {
     result.problem
       = "the run is in progress or was killed: its recording is incomplete";
   row_collector rows{result};
-  for (metric_reader metrics{file}; auto x = metrics.next();)
-    rows.take(*x);
+  for (metric_reader metrics{file}; auto metric = metrics.next();)
+    rows.take(*metric);
   return result;
 }
 
@@ -390,8 +394,8 @@ void read_recorded_metadata(recording_file& file, finished_run& to) {
   to.version = file.meta("version").value_or(to.version);
   to.started = file.meta("started").value_or("");
   to.has_scenario_changes = file.meta("changes").has_value();
-  if (auto x = file.meta("arithmetic"))
-    to.arithmetic = parse_cpu_kernels(*x).text();
+  if (auto text = file.meta("arithmetic"))
+    to.arithmetic = parse_cpu_kernels(*text).text();
 }
 
 /// Guards against building a plan for nodes that the recording does not have.

@@ -14,15 +14,17 @@ namespace caps {
 
 namespace {
 
-run_end parse_run_end(const nlohmann::json& x, const char* code_key,
+run_end parse_run_end(const nlohmann::json& object, const char* code_key,
                       const char* text_key) {
   run_end result;
-  result.code = static_cast<exit_code>(x.at(code_key).get<int>());
-  if (auto text = x.find(text_key); text != x.end() && text->is_string())
+  result.code = static_cast<exit_code>(object.at(code_key).get<int>());
+  if (auto text = object.find(text_key);
+      text != object.end() && text->is_string())
     text->get_to(result.text);
-  result.degraded = x.value("status", "") == "degraded";
-  result.warnings = x.value("warnings", std::vector<std::string>{});
-  result.excluded_nodes = x.value("excluded_nodes", std::vector<node_id>{});
+  result.degraded = object.value("status", "") == "degraded";
+  result.warnings = object.value("warnings", std::vector<std::string>{});
+  result.excluded_nodes
+    = object.value("excluded_nodes", std::vector<node_id>{});
   std::ranges::sort(result.excluded_nodes);
   return result;
 }
@@ -46,15 +48,17 @@ read_run_summary(const std::filesystem::path& folder) {
   if (!std::filesystem::exists(file))
     return std::nullopt;
   try {
-    auto x = nlohmann::json::parse(text_of_file(file));
+    auto object = nlohmann::json::parse(text_of_file(file));
     run_summary result;
-    result.end = parse_run_end(x, "exit_code", "error");
-    result.wall_seconds = x.at("wall_seconds").get<double>();
-    result.version = x.value("version", "");
-    result.directions = x.value(metric_directions_key, metric_directions{});
-    if (x.contains("arithmetic"))
-      result.arithmetic = parse_cpu_kernels(x.at("arithmetic").dump()).text();
-    for (const auto& [key, value] : x.items())
+    result.end = parse_run_end(object, "exit_code", "error");
+    result.wall_seconds = object.at("wall_seconds").get<double>();
+    result.version = object.value("version", "");
+    result.directions
+      = object.value(metric_directions_key, metric_directions{});
+    if (object.contains("arithmetic"))
+      result.arithmetic
+        = parse_cpu_kernels(object.at("arithmetic").dump()).text();
+    for (const auto& [key, value] : object.items())
       if (value.is_number())
         result.numbers[key] = value.get<double>();
     return result;
@@ -64,12 +68,12 @@ read_run_summary(const std::filesystem::path& folder) {
 }
 
 std::optional<run_end> read_run_end(recording_file& file) {
-  auto x
+  auto object
     = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
-  if (!x.is_object())
+  if (!object.is_object())
     return std::nullopt;
   try {
-    return parse_run_end(x, "code", "text");
+    return parse_run_end(object, "code", "text");
   } catch (const nlohmann::json::exception& e) {
     throw_corrupt_json(file.path(), e);
   }

@@ -36,7 +36,8 @@ read_run_summary(const std::filesystem::path& folder);
 /// @throws data_error if a field has the wrong type
 std::optional<run_end> read_run_end(recording_file& file);
 
-/// Reads the directions that a recorded run's task and scenario declared.
+/// Reads for which metrics higher is better, as declared by the recorded run's
+/// task and scenario.
 /// @throws data_error if they are corrupt
 metric_directions read_metric_directions(recording_file& file);
 

@@ -11,19 +11,20 @@
 namespace caps {
 
 at::Tensor read_vector(recording_file& file, int64_t id) {
-  auto x = read_snapshot(file, id);
-  auto type = x.content == "float64" ? at::kDouble : at::kFloat;
-  auto width = x.content == "float64" ? sizeof(double) : sizeof(float);
-  if ((x.content != "float32" && x.content != "float64")
-      || x.bytes.size() % width != 0)
+  auto snapshot = read_snapshot(file, id);
+  auto type = snapshot.content == "float64" ? at::kDouble : at::kFloat;
+  auto width = snapshot.content == "float64" ? sizeof(double) : sizeof(float);
+  if ((snapshot.content != "float32" && snapshot.content != "float64")
+      || snapshot.bytes.size() % width != 0)
     throw data_error(fmt::format("{}: corrupt recording: the snapshot of node "
                                  "{} has {} bytes of type '{}'",
-                                 file.path().string(), x.node, x.bytes.size(),
-                                 x.content));
-  auto result = at::empty({static_cast<int64_t>(x.bytes.size() / width)},
+                                 file.path().string(), snapshot.node,
+                                 snapshot.bytes.size(), snapshot.content));
+  auto result = at::empty({static_cast<int64_t>(snapshot.bytes.size() / width)},
                           at::device(at::kCPU).dtype(type));
-  if (!x.bytes.empty())
-    std::memcpy(result.data_ptr(), x.bytes.data(), x.bytes.size());
+  if (!snapshot.bytes.empty())
+    std::memcpy(result.data_ptr(), snapshot.bytes.data(),
+                snapshot.bytes.size());
   return result;
 }
 

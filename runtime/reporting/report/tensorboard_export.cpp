@@ -39,7 +39,8 @@ exported_run read_exported_run(const fs::path& source) {
   } catch (const error&) {
     if (!fs::is_directory(source))
       throw;
-    // As in the report, which remarks on the unreadable recording.
+    // The CSV files suffice. The report tells the user of the unreadable
+    // recording.
     return with_staleness(run_reader::without_recording(source));
   }
 }
@@ -100,12 +101,12 @@ void export_run(const exported_run& exported, tensorboard_run_info run_info,
   auto last = run_info.started + final_metrics_of(run).seconds;
   auto ended = run.wall_seconds ? run_info.started + *run.wall_seconds : last;
   tensorboard_session to{folder, std::move(run_info)};
-  for (const auto& x : run.rows)
-    to.add(x);
-  for (const auto& x : run.rounds)
-    to.add(x);
-  for (const auto& x : numbers_of(run))
-    to.add(x);
+  for (const auto& row : run.rows)
+    to.add(row);
+  for (const auto& row : run.rounds)
+    to.add(row);
+  for (const auto& row : numbers_of(run))
+    to.add(row);
   to.write_means();
   to.add_staleness(exported.staleness);
   if (run.ended)
@@ -119,13 +120,16 @@ exit_code export_tensorboard(const tensorboard_export_options& options) {
   for (const auto& source : options.input_runs)
     all.push_back(read_exported_run(source));
   output_directory to{options.out, options.force, "--tensorboard"};
+  // All runs share one HParams table, so write the union of their columns at
+  // the top level.
   std::vector<tensorboard_run_info> runs;
   std::vector<hyperparameters> sessions;
   metric_names test_metrics;
-  for (const auto& x : all) {
-    runs.push_back(event_run_of(x.run));
+  for (const auto& exported : all) {
+    runs.push_back(event_run_of(exported.run));
     sessions.push_back(runs.back().settings);
-    test_metrics.merge(final_metrics_of(x.run).metrics.test.mean().names());
+    test_metrics.merge(
+      final_metrics_of(exported.run).metrics.test.mean().names());
   }
   auto started
     = std::ranges::min(runs, {}, &tensorboard_run_info::started).started;
@@ -133,6 +137,7 @@ exit_code export_tensorboard(const tensorboard_export_options& options) {
   to.claim({columns});
   event_file{to.path() / columns, started}.append_plugin(
     {started, 0}, experiment_value(sessions, test_metrics, started));
+  // Give each run a subdirectory, with a number if its name is taken.
   std::set<std::string> names;
   for (size_t i = 0; i < all.size(); ++i) {
     auto name = folder_name_of(all[i].run);

@@ -10,6 +10,7 @@
 
 namespace caps {
 
+/// The options of `report --tensorboard`.
 struct tensorboard_export_options : common_options {
   /// Run directories or recordings; at least one.
   std::vector<std::filesystem::path> input_runs;

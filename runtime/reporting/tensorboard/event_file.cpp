@@ -41,19 +41,20 @@ histogram_message(const std::map<int64_t, double>& counts) {
   tensorboard::Histogram result;
   std::optional<double> end;
   for (const auto& [place, count] : counts) {
-    auto x = static_cast<double>(place);
+    auto center = static_cast<double>(place);
     if (!end)
-      result.set_min(x - 0.5);
-    if (end && *end < x - 0.5) {
-      result.add_bucket_limits(x - 0.5);
+      result.set_min(center - 0.5);
+    if (end && *end < center - 0.5) {
+      result.add_bucket_limits(center - 0.5);
       result.add_bucket_counts(0);
     }
-    end = x + 0.5;
+    end = center + 0.5;
     result.add_bucket_limits(*end);
     result.add_bucket_counts(count);
     result.set_count(result.count() + count);
-    result.set_sum(result.sum() + count * x);
-    result.set_sum_of_squares(result.sum_of_squares() + count * x * x);
+    result.set_sum(result.sum() + count * center);
+    result.set_sum_of_squares(result.sum_of_squares()
+                              + count * center * center);
   }
   result.set_max(end.value_or(0));
   return result;
@@ -64,8 +65,8 @@ histogram_message(const std::map<int64_t, double>& counts) {
 uint32_t masked_crc(std::string_view bytes) {
   crc32c sum;
   sum.process_bytes(bytes.data(), bytes.size());
-  uint32_t x = sum.checksum();
-  return (x >> 15 | x << 17) + 0xA282EAD8u;
+  uint32_t crc = sum.checksum();
+  return (crc >> 15 | crc << 17) + 0xA282EAD8u;
 }
 
 void record_file::append(std::string_view record) {
@@ -94,22 +95,23 @@ void event_file::append(const event_time& time,
     value.set_tag(scalar.tag);
     value.set_scalar(static_cast<float>(scalar.value));
   }
-  for (const auto& x : histograms) {
+  for (const auto& histogram : histograms) {
     auto& value = *summary.add_values();
-    value.set_tag(x.tag);
-    *value.mutable_histogram() = histogram_message(x.counts);
+    value.set_tag(histogram.tag);
+    *value.mutable_histogram() = histogram_message(histogram.counts);
   }
   if (!summary.values().empty())
     out_.append(event.SerializeAsString());
 }
 
-void event_file::append_plugin(const event_time& time, const plugin_value& x) {
+void event_file::append_plugin(const event_time& time,
+                               const plugin_value& entry) {
   auto event = event_at(time);
   auto& value = *event.mutable_summary()->add_values();
-  value.set_tag(x.tag);
+  value.set_tag(entry.tag);
   auto& data = *value.mutable_metadata()->mutable_plugin_data();
-  data.set_plugin(x.plugin);
-  data.set_content(x.content);
+  data.set_plugin(entry.plugin);
+  data.set_content(entry.content);
   value.mutable_tensor()->set_type(float_type);
   value.mutable_tensor()->mutable_shape()->add_dimensions()->set_size(0);
   out_.append(event.SerializeAsString());

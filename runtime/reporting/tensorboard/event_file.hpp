@@ -72,7 +72,7 @@ public:
   void append(const event_time& time, const std::vector<tagged_scalar>& scalars,
               const std::vector<tagged_counts>& histograms = {});
 
-  void append_plugin(const event_time& time, const plugin_value& x);
+  void append_plugin(const event_time& time, const plugin_value& entry);
 
 private:
   record_file out_;

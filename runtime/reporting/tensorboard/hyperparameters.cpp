@@ -32,10 +32,10 @@ std::optional<double> seconds_in(const std::string& text) {
 }
 
 /// TensorBoard hides rows that contain an infinite number.
-hyperparameter number_or_text(double x) {
-  if (std::isfinite(x))
-    return x;
-  return to_text(x);
+hyperparameter number_or_text(double value) {
+  if (std::isfinite(value))
+    return value;
+  return to_text(value);
 }
 
 /// Flattens a value or table into `to`.
@@ -66,15 +66,15 @@ void collect(const std::string& key, const toml::node& value,
 }
 
 /// Returns TensorBoard's DataType: 1 for string, 2 for bool, 3 for float64.
-int32_t type_of(const hyperparameter& x) {
-  return std::holds_alternative<std::string>(x) ? 1
-         : std::holds_alternative<bool>(x)      ? 2
-                                                : 3;
+int32_t type_of(const hyperparameter& value) {
+  return std::holds_alternative<std::string>(value) ? 1
+         : std::holds_alternative<bool>(value)      ? 2
+                                                    : 3;
 }
 
 plugin_value hparams_value(std::string tag,
-                           const tensorboard::HyperparameterData& x) {
-  return {"_hparams_/" + std::move(tag), "hparams", x.SerializeAsString()};
+                           const tensorboard::HyperparameterData& data) {
+  return {"_hparams_/" + std::move(tag), "hparams", data.SerializeAsString()};
 }
 
 } // namespace
@@ -100,24 +100,25 @@ plugin_value experiment_value(std::span<const hyperparameters> sessions,
   auto& experiment = *data.mutable_experiment();
   experiment.set_created(created);
   for (const auto& [name, type] : types) {
-    auto& x = *experiment.add_hyperparameters();
-    x.set_name(name);
-    x.set_type(type);
+    auto& column = *experiment.add_hyperparameters();
+    column.set_name(name);
+    column.set_type(type);
   }
   for (const auto& outcome : outcome_tags(test_metrics)) {
-    auto& x = *experiment.add_metrics();
-    x.mutable_name()->set_folder(mean_folder);
-    x.mutable_name()->set_tag(outcome.tag);
-    x.set_shown_as(outcome.name);
+    auto& column = *experiment.add_metrics();
+    column.mutable_name()->set_folder(mean_folder);
+    column.mutable_name()->set_tag(outcome.tag);
+    column.set_shown_as(outcome.name);
   }
   return hparams_value("experiment", data);
 }
 
-plugin_value session_start_value(const hyperparameters& x, double started) {
+plugin_value session_start_value(const hyperparameters& settings,
+                                 double started) {
   tensorboard::HyperparameterData data;
   auto& start = *data.mutable_start();
   start.set_started(started);
-  for (const auto& [name, value] : x) {
+  for (const auto& [name, value] : settings) {
     auto& to = (*start.mutable_hyperparameters())[name];
     if (auto truth = std::get_if<bool>(&value))
       to.set_bool_value(*truth);

@@ -31,7 +31,8 @@ plugin_value experiment_value(std::span<const hyperparameters> sessions,
                               const metric_names& test_metrics, double created);
 
 /// Returns the HParams summary that starts or ends a session, one table row.
-plugin_value session_start_value(const hyperparameters& x, double started);
+plugin_value session_start_value(const hyperparameters& settings,
+                                 double started);
 plugin_value session_end_value(bool success, double ended);
 
 } // namespace caps

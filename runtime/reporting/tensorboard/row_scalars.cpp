@@ -32,29 +32,29 @@ std::vector<outcome_tag> outcome_tags(const metric_names& names) {
   return result;
 }
 
-std::vector<tagged_scalar> scalars_of(const metrics_row& x,
+std::vector<tagged_scalar> scalars_of(const metrics_row& row,
                                       progress_unit unit) {
   std::vector<tagged_scalar> result{
-    {position_key(unit), static_cast<double>(x.position)}};
-  add_scalars(progress_values(x), "", result);
-  add_scalars(x.train, "/train", result);
-  add_scalars(x.validation, "/validation", result);
-  add_scalars(x.test, "/test", result);
+    {position_key(unit), static_cast<double>(row.position)}};
+  add_scalars(progress_values(row), "", result);
+  add_scalars(row.train, "/train", result);
+  add_scalars(row.validation, "/validation", result);
+  add_scalars(row.test, "/test", result);
   return result;
 }
 
-void row_mean::add(const metrics_row& x, double seconds, bool trains) {
-  cuts_.add(x.position, seconds);
+void row_mean::add(const metrics_row& row, double seconds, bool trains) {
+  cuts_.add(row.position, seconds);
   if (trains == trains_)
-    step_ = std::max(step_, x.step);
+    step_ = std::max(step_, row.step);
   else if (trains)
-    step_ = x.step;
+    step_ = row.step;
   trains_ = trains_ || trains;
-  position_ = x.position;
-  progress_.add(progress_values(x));
-  metrics_.add(x, trains);
-  if (x.consensus_distance)
-    consensus_distance_ = x.consensus_distance;
+  position_ = row.position;
+  progress_.add(progress_values(row));
+  metrics_.add(row, trains);
+  if (row.consensus_distance)
+    consensus_distance_ = row.consensus_distance;
 }
 
 std::vector<tagged_scalar> row_mean::scalars(progress_unit unit) const {

@@ -25,16 +25,17 @@ std::vector<outcome_tag> outcome_tags(const metric_names& names);
 
 /// Returns the per-node values of a metrics row as scalars, omitting unset
 /// ones.
-std::vector<tagged_scalar> scalars_of(const metrics_row& x, progress_unit unit);
+std::vector<tagged_scalar> scalars_of(const metrics_row& row,
+                                      progress_unit unit);
 
 /// Averages the metrics rows of several nodes for one evaluation.
 class row_mean {
 public:
   /// @param trains whether the row is from a training node, whose step count
   ///   takes precedence over a server's
-  void add(const metrics_row& x, double seconds, bool trains);
+  void add(const metrics_row& row, double seconds, bool trains);
 
-  /// The cut's time and the largest step.
+  /// The time at which the evaluation was complete, and its largest step count.
   event_time when() const { return {cuts_.at(position_), step_}; }
 
   /// Returns each per-node metric averaged over the nodes that report it, and

@@ -31,16 +31,16 @@ tensorboard_session& tensorboard_observer::events() {
 void tensorboard_observer::notify(const run_event& event) {
   match(
     event, [&](const run_started&) { events(); },
-    [&](const metrics_row& x) {
-      if (!x.test.empty())
-        events().describe_columns(x.test.names());
-      events().add(x);
+    [&](const metrics_row& row) {
+      if (!row.test.empty())
+        events().describe_columns(row.test.names());
+      events().add(row);
     },
     [&](const round_row& x) { events().add(x); },
-    [&](const node_metrics& x) {
-      events().add(protocol_metrics_row{x.stamp.source, x.stamp.step,
-                                        static_cast<double>(x.time) / 1e9,
-                                        x.values});
+    [&](const node_metrics& metrics) {
+      events().add(protocol_metrics_row{
+        metrics.stamp.source, metrics.stamp.step,
+        static_cast<double>(metrics.time) / 1e9, metrics.values});
     },
     [&](const view_row& x) { events().wait_for(x.live_nodes); },
     [&](const node_loss& x) { events().lose(x.report.stamp.source); },

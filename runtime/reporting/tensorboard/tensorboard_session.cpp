@@ -33,7 +33,8 @@ fs::path new_file(output_directory& folder, double started) {
 
 } // namespace
 
-tensorboard_session::place::place(fs::path path, double started)
+tensorboard_session::event_directory::event_directory(fs::path path,
+                                                      double started)
   : folder(std::move(path), true, "--out", /*is_nested=*/true),
     file(new_file(folder, started), started) {}
 
@@ -59,63 +60,68 @@ void tensorboard_session::describe_columns(const metric_names& test_metrics) {
                                  run_info_.started));
 }
 
-tensorboard_session::place& tensorboard_session::part(const std::string& name) {
-  auto& result = parts_[name];
+tensorboard_session::event_directory&
+tensorboard_session::subdirectory(const std::string& name) {
+  auto& result = subdirectories_[name];
   if (!result) {
     session_.folder.claim({name});
-    result = std::make_unique<place>(session_.folder.path() / name,
-                                     run_info_.started);
+    result = std::make_unique<event_directory>(session_.folder.path() / name,
+                                               run_info_.started);
   }
   return *result;
 }
 
-tensorboard_session::place* tensorboard_session::node_directory(node_id node) {
+tensorboard_session::event_directory*
+tensorboard_session::node_directory(node_id node) {
   if (run_info_.roles.all_nodes() > tensorboard_nodes_max)
     return nullptr;
-  return &part(fmt::format("{}-{}", run_info_.roles.role_of(node), node));
+  return &subdirectory(
+    fmt::format("{}-{}", run_info_.roles.role_of(node), node));
 }
 
-void tensorboard_session::add(const metrics_row& x) {
-  if (auto own = node_directory(x.node))
-    own->file.append(when(x.time, x.step), scalars_of(x, run_info_.unit));
-  if (x.position > closed_)
-    open_[x.position].add(x, run_info_.started + x.time,
-                          x.node < run_info_.roles.training_nodes);
-  lose(x.node);
-  auto& last = ended_[x.node];
-  last = std::max(last, x.position);
-  if (waits_ && !x.crashed)
-    expect_node(x.node);
+void tensorboard_session::add(const metrics_row& row) {
+  if (auto own = node_directory(row.node))
+    own->file.append(when(row.time, row.step), scalars_of(row, run_info_.unit));
+  if (row.position > closed_)
+    open_[row.position].add(row, run_info_.started + row.time,
+                            row.node < run_info_.roles.training_nodes);
+  // Remove the node and expect it again, so that `expected_by_position_` counts
+  // it at its new position.
+  lose(row.node);
+  auto& last = ended_[row.node];
+  last = std::max(last, row.position);
+  if (waits_ && !row.crashed)
+    expect_node(row.node);
   write_complete_means();
 }
 
-void tensorboard_session::add(const round_row& x) {
-  part(mean_folder)
-    .file.append(when(x.time, x.step),
-                 {{"consensus_distance_by_round", x.consensus_distance}});
+void tensorboard_session::add(const round_row& row) {
+  subdirectory(mean_folder)
+    .file.append(when(row.time, row.step),
+                 {{"consensus_distance_by_round", row.consensus_distance}});
 }
 
-void tensorboard_session::add(const protocol_metrics_row& x) {
-  auto own = node_directory(x.node);
+void tensorboard_session::add(const protocol_metrics_row& row) {
+  auto own = node_directory(row.node);
   if (own == nullptr)
     return;
   std::map<std::string, std::map<int64_t, double>> counts;
   std::vector<tagged_scalar> scalars;
-  auto is_counted = [&](const metric_value& y) {
-    return y.name == "staleness" || y.name == "steps_ahead"
-           || std::ranges::any_of(x.values, [&](const metric_value& z) {
-                return z.name == y.name && z.bin != 0;
+  auto is_histogram = [&](const metric_value& metric) {
+    return metric.name == "staleness" || metric.name == "steps_ahead"
+           || std::ranges::any_of(row.values, [&](const metric_value& other) {
+                return other.name == metric.name && other.bin != 0;
               });
   };
-  for (const auto& y : x.values)
-    if (is_counted(y))
-      counts[tag_of(y)][y.bin] += y.value;
+  for (const auto& metric : row.values)
+    if (is_histogram(metric))
+      counts[tag_of(metric)][metric.bin] += metric.value;
     else
-      scalars.push_back({tag_of(y), y.value});
+      scalars.push_back({tag_of(metric), metric.value});
   std::vector<tagged_counts> histograms;
   for (auto& [tag, own_counts] : counts)
     histograms.push_back({tag, std::move(own_counts)});
-  own->file.append(when(x.time, x.step), scalars, histograms);
+  own->file.append(when(row.time, row.step), scalars, histograms);
 }
 
 void tensorboard_session::add_staleness(
@@ -125,7 +131,7 @@ void tensorboard_session::add_staleness(
   tagged_counts all{"staleness", {}};
   for (const auto& [staleness, count] : counts)
     all.counts[staleness] = static_cast<double>(count);
-  part(mean_folder).file.append(last_, {}, {std::move(all)});
+  subdirectory(mean_folder).file.append(last_, {}, {std::move(all)});
 }
 
 void tensorboard_session::expect_node(node_id node) {
@@ -162,12 +168,12 @@ void tensorboard_session::write_complete_means() {
   }
 }
 
-void tensorboard_session::write_mean(const row_mean& x) {
-  last_ = x.when();
+void tensorboard_session::write_mean(const row_mean& mean) {
+  last_ = mean.when();
   // Nodes that are evaluated by time have no common step.
   if (run_info_.unit == progress_unit::interval)
-    last_.step = x.position();
-  part(mean_folder).file.append(last_, x.scalars(run_info_.unit));
+    last_.step = mean.position();
+  subdirectory(mean_folder).file.append(last_, mean.scalars(run_info_.unit));
 }
 
 void tensorboard_session::write_means() {

@@ -58,22 +58,24 @@ public:
   /// has an effect.
   void describe_columns(const metric_names& test_metrics);
 
-  /// Enables writing each evaluation's mean as soon as all nodes have completed
-  /// it. If some nodes are absent, also waits until one node completes the next
-  /// position, because a crashed node may still report a final row. Later rows
-  /// are excluded from the mean. Without this call, means are buffered until
+  /// For a live run: writes the mean of each evaluation as soon as all nodes
+  /// have reported it. Without this call, means are buffered until
   /// `write_means`.
+  ///
+  /// While some nodes are absent, a mean also waits until the next evaluation
+  /// begins, because a crashed node may still report a final row. Rows that
+  /// arrive after their mean was written are not included in it.
   void write_means_when_complete();
 
   /// Adds a row of metrics.csv.
-  void add(const metrics_row& x);
+  void add(const metrics_row& row);
 
   /// Adds a round's consensus distance.
-  void add(const round_row& x);
+  void add(const round_row& row);
 
   /// Adds rows of protocol.csv. Bucketed metrics become histograms of all
   /// counts so far.
-  void add(const protocol_metrics_row& x);
+  void add(const protocol_metrics_row& row);
 
   /// Adds a histogram of message staleness, in updates.
   void add_staleness(const std::map<int64_t, int64_t>& counts);
@@ -92,30 +94,30 @@ public:
 
 private:
   /// A directory with one event file.
-  struct place {
-    place(std::filesystem::path path, double started);
+  struct event_directory {
+    event_directory(std::filesystem::path path, double started);
 
     output_directory folder;
     event_file file;
   };
 
-  place& part(const std::string& name);
+  event_directory& subdirectory(const std::string& name);
 
   /// Returns a node's directory, or null if the run has too many nodes.
-  place* node_directory(node_id node);
+  event_directory* node_directory(node_id node);
 
   void expect_node(node_id node);
   void write_complete_means();
-  void write_mean(const row_mean& x);
+  void write_mean(const row_mean& mean);
 
   event_time when(double time, int64_t step) const {
     return {run_info_.started + time, step};
   }
 
   tensorboard_run_info run_info_;
-  place session_;
+  event_directory session_;
   bool columns_described_ = false;
-  std::map<std::string, std::unique_ptr<place>> parts_;
+  std::map<std::string, std::unique_ptr<event_directory>> subdirectories_;
   /// Pending means by position, and the last written position.
   std::map<int64_t, row_mean> open_;
   int64_t closed_ = 0;

@@ -14,28 +14,28 @@ namespace caps {
 
 namespace {
 
-void for_each_compute(scenario& x, auto change) {
-  change(x.compute);
-  for (auto& own : x.node_overrides)
+void for_each_compute(scenario& setup, auto change) {
+  change(setup.compute);
+  for (auto& own : setup.node_overrides)
     change(own.compute);
 }
 
-void for_each_edge(scenario& x, auto change) {
-  change(x.link);
-  for (auto& own : x.link_overrides)
+void for_each_edge(scenario& setup, auto change) {
+  change(setup.link);
+  for (auto& own : setup.link_overrides)
     change(own.link);
 }
 
 /// Visits [network] and the link of each [[host]], which have the same keys.
-void for_each_host(scenario& x, auto change) {
-  change(x.network);
-  for (auto& own : x.network.hosts)
+void for_each_host(scenario& setup, auto change) {
+  change(setup.network);
+  for (auto& own : setup.network.hosts)
     change(own.link);
 }
 
-void for_each_access_link(scenario& x, auto change) {
-  for_each_host(x, change);
-  for (auto& own : x.network.sites)
+void for_each_access_link(scenario& setup, auto change) {
+  for_each_host(setup, change);
+  for (auto& own : setup.network.sites)
     change(own.link);
 }
 
@@ -43,38 +43,39 @@ void double_rate(std::string& text) {
   text = bandwidth_text(2 * parse_bandwidth(text));
 }
 
-void double_compute(scenario& x) {
-  for_each_compute(x, [](compute_model& node) {
+void double_compute(scenario& setup) {
+  for_each_compute(setup, [](compute_model& node) {
     node.slowdown /= 2;
     node.delay /= 2;
     node.delay_std /= 2;
   });
 }
 
-void remove_variation(scenario& x) {
-  for_each_compute(
-    x, [](compute_model& node) { node.step_time_std = node.delay_std = {}; });
+void remove_variation(scenario& setup) {
+  for_each_compute(setup, [](compute_model& node) {
+    node.step_time_std = node.delay_std = {};
+  });
 }
 
-void double_uplinks(scenario& x) {
-  for_each_host(x, [](auto& link) { double_rate(link.uplink); });
+void double_uplinks(scenario& setup) {
+  for_each_host(setup, [](auto& link) { double_rate(link.uplink); });
 }
 
-void double_downlinks(scenario& x) {
-  for_each_host(x, [](auto& link) { double_rate(link.downlink); });
+void double_downlinks(scenario& setup) {
+  for_each_host(setup, [](auto& link) { double_rate(link.downlink); });
 }
 
-void double_site_links(scenario& x) {
-  for (auto& site : x.network.sites) {
+void double_site_links(scenario& setup) {
+  for (auto& site : setup.network.sites) {
     double_rate(site.link.uplink);
     double_rate(site.link.downlink);
   }
 }
 
-void double_pair_links(scenario& x) {
-  for_each_edge(x, [](link_model& link) { link.bandwidth *= 2; });
-  if (!x.network.matrix.empty())
-    x.network.matrix_bandwidth_scale *= 2;
+void double_pair_links(scenario& setup) {
+  for_each_edge(setup, [](link_model& link) { link.bandwidth *= 2; });
+  if (!setup.network.matrix.empty())
+    setup.network.matrix_bandwidth_scale *= 2;
 }
 
 constexpr std::pair<const char*, void (*)(scenario&)> bandwidth_classes[]{
@@ -83,44 +84,45 @@ constexpr std::pair<const char*, void (*)(scenario&)> bandwidth_classes[]{
   {"twice the site links", double_site_links},
   {"twice the bandwidth between pairs", double_pair_links}};
 
-void double_all_links(scenario& x) {
+void double_all_links(scenario& setup) {
   for (auto [name, change] : bandwidth_classes)
-    change(x);
+    change(setup);
 }
 
-void halve_latency(scenario& x) {
-  for_each_access_link(x, [](auto& link) { link.latency /= 2; });
-  for_each_edge(x, [](link_model& link) {
+void halve_latency(scenario& setup) {
+  for_each_access_link(setup, [](auto& link) { link.latency /= 2; });
+  for_each_edge(setup, [](link_model& link) {
     link.latency /= 2;
     link.jitter /= 2;
     link.reorder_delay /= 2;
   });
-  if (!x.network.matrix.empty())
-    x.network.matrix_latency_scale /= 2;
+  if (!setup.network.matrix.empty())
+    setup.network.matrix_latency_scale /= 2;
 }
 
-void remove_loss(scenario& x) {
-  for_each_access_link(x, [](auto& link) { link.packet_loss = 0; });
-  for_each_edge(x, [](link_model& link) { link.drop = 0; });
+void remove_loss(scenario& setup) {
+  for_each_access_link(setup, [](auto& link) { link.packet_loss = 0; });
+  for_each_edge(setup, [](link_model& link) { link.drop = 0; });
 }
 
-void add_connections(scenario& x) {
-  x.network.connections = std::min<int64_t>(16 * x.network.connections, 1024);
+void add_connections(scenario& setup) {
+  setup.network.connections
+    = std::min<int64_t>(16 * setup.network.connections, 1024);
 }
 
-bool limits_a_connection(const link_properties& x) {
-  return x.latency.count() > 0 || x.packet_loss > 0
-         || x.connection_rate != unlimited;
+bool limits_a_connection(const link_properties& link) {
+  return link.latency.count() > 0 || link.packet_loss > 0
+         || link.connection_rate != unlimited;
 }
 
 double mean_step_seconds(const run_plan& plan, int64_t node) {
-  const auto& x = plan.nodes[static_cast<size_t>(node)].compute;
-  auto step = to_seconds(x.step_time)
+  const auto& compute = plan.nodes[static_cast<size_t>(node)].compute;
+  auto step = to_seconds(compute.step_time)
               * static_cast<double>(plan.scenario.accumulation_steps);
-  if (const auto& trace = x.trace_times)
+  if (const auto& trace = compute.trace_times)
     step = to_seconds(std::reduce(trace->begin(), trace->end()))
            / static_cast<double>(trace->size());
-  return step * x.slowdown + to_seconds(x.delay);
+  return step * compute.slowdown + to_seconds(compute.delay);
 }
 
 /// The median node by step time, and the slower ones, the slowest first.
@@ -149,8 +151,9 @@ struct stragglers {
                        others);
   }
 
-  void operator()(scenario& x) const {
-    auto& all = x.node_overrides;
+  /// Gives the slower nodes the compute settings of the median node.
+  void operator()(scenario& setup) const {
+    auto& all = setup.node_overrides;
     std::erase_if(all, [&](const node_override& own) {
       return std::ranges::count(nodes, own.id) > 0;
     });
@@ -177,6 +180,7 @@ std::vector<improvement> improvements_of(const run_plan& plan) {
       changed.network.matrix_bandwidth_scale
         = plan.scenario.network.matrix_bandwidth_scale;
     auto settings = settings_between(to_toml(plan.scenario), to_toml(changed));
+    // Skip a change that has no effect, or the same effect as an earlier one.
     if (!settings.empty()
         && std::ranges::count(result, settings, &improvement::settings) == 0)
       result.push_back({std::move(name), std::move(changed),

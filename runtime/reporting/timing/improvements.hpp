@@ -7,8 +7,10 @@
 
 namespace caps {
 
-/// A scenario in which one class of resources is better. Improving only one of
-/// several equal links or nodes would gain nothing.
+/// A variant of a scenario in which one class of resources is better, such as
+/// all uplinks. `find_speedups` simulates each variant to explain why a run is
+/// slow. A whole class changes, because improving only one of several equal
+/// links or nodes would gain nothing.
 struct improvement {
   /// Such as "twice the uplinks".
   std::string name;
@@ -20,7 +22,8 @@ struct improvement {
   std::vector<std::string> parts{};
 };
 
-/// Lists an improvement for each class of resources that the plan limits.
+/// Lists the improvements that apply to `plan`. For example, there is no "twice
+/// the uplinks" if the uplinks are unlimited.
 std::vector<improvement> improvements_of(const run_plan& plan);
 
 } // namespace caps

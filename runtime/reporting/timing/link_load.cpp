@@ -60,6 +60,7 @@ private:
       return 0;
     if (!route.uses_network)
       return static_cast<double>(event.bytes);
+    // A payload for several nodes of one host crosses the network only once.
     auto is_repeated
       = route.shared_host >= 0
         && !delivered_.emplace(route.shared_host, -1, event.digest).second;
@@ -80,12 +81,14 @@ private:
 
 std::vector<link_load> link_loads(const event_index& events,
                                   recorded_network& network) {
+  // Group the messages by the event that sent them, so that the meter can
+  // recognize copies of one payload.
   std::vector<std::pair<uint32_t, uint32_t>> by_cause;
   for (uint32_t i = 0; i < events.size(); ++i)
-    if (const auto& x = events[i]; x.has_route()) {
-      const auto& route = network.route(x.source, x.node);
+    if (const auto& event = events[i]; event.has_route()) {
+      const auto& route = network.route(event.source, event.node);
       if (!route.links.empty() || !route.reverse_links.empty())
-        by_cause.emplace_back(x.cause, i);
+        by_cause.emplace_back(event.cause, i);
     }
   std::ranges::sort(by_cause);
   link_meter meter{events, network};

@@ -19,8 +19,9 @@ struct link_load {
   double utilization = 0;
 };
 
-/// Measures the delivered messages from the time at which `network` applies to
-/// the last event. Returns the links that carried traffic, the busiest first.
+/// Computes how busy each link was, for the time breakdown. Counts the
+/// delivered messages from the time at which the settings of `network` took
+/// effect. Returns the links that carried traffic, the busiest first.
 std::vector<link_load> link_loads(const event_index& events,
                                   recorded_network& network);
 

@@ -35,18 +35,20 @@ public:
   /// Adds the time from `since` until `event` to `result`.
   void add(uint32_t event, int64_t since, node_time& result) const {
     auto step = step_before(event);
+    // Walk backward from cause to cause, and classify the time between the two.
     for (auto end = events_[event].time; end > since;) {
-      const auto& x = events_[event];
+      const auto& current = events_[event];
       if (catches_up(event, step)) {
         result.waiting += seconds_between(since, end);
         return;
       }
       // Faults and membership changes have no cause.
-      event = x.cause != no_event ? x.cause : previous_of_node(event);
+      event
+        = current.cause != no_event ? current.cause : previous_of_node(event);
       auto begin
         = event == no_event ? since : std::max(since, events_[event].time);
-      if (x.has_route())
-        add_message(x, begin, result);
+      if (current.has_route())
+        add_message(current, begin, result);
       else
         result.waiting += seconds_between(begin, end);
       end = begin;
@@ -54,9 +56,10 @@ public:
   }
 
 private:
-  /// Whether a peer reaches a step up to `step` in this event. It is then a
-  /// straggler for a node at `step`, even if its own delay is due to messages.
-  /// The step counts of servers and federated clients are not comparable.
+  /// Whether a peer that lags behind `step` completes a step in `event`. The
+  /// time before that event counts as waiting for a straggler, even if messages
+  /// delayed the straggler. Always false in runs with servers, whose step
+  /// counts are not comparable between nodes.
   bool catches_up(uint32_t event, int32_t step) const {
     auto reached = events_[event].step;
     return has_only_peers_ && reached <= step && step_before(event) < reached;
@@ -94,11 +97,11 @@ private:
   }
 
   /// Returns the part for a message's delay beyond the mean latency.
-  double& rest_of_delay(const edge_route& route, node_time& x) const {
+  double& rest_of_delay(const edge_route& route, node_time& times) const {
     if (!is_simulated_ || route.uses_network || !route.links.empty())
-      return x.transfer;
+      return times.transfer;
     // The transfer took no time, so without jitter the receiver was paused.
-    return route.has_jitter ? x.latency : x.waiting;
+    return route.has_jitter ? times.latency : times.waiting;
   }
 
   const event_index& events_;
@@ -116,8 +119,8 @@ public:
       covered_(events[first].time) {}
 
   void add(uint32_t event, bool starts_offline) {
-    const auto& x = events_[event];
-    const auto& kind = events_.kinds()[x.kind];
+    const auto& current = events_[event];
+    const auto& kind = events_.kinds()[current.kind];
     if (kind == event_kind::gradient_ready) {
       add_computation(event);
     } else if (starts_offline || kind == event_kind::down
@@ -126,12 +129,12 @@ public:
         idle_until(event);
       is_offline_ = true;
       last_crash_ = event;
-    } else if (x.travels()) {
+    } else if (current.travels()) {
       is_offline_ = false;
     }
     // An offline node handles only membership events, which have no source.
-    if (is_offline_ && x.source < 0)
-      cover(x.time, result_.offline);
+    if (is_offline_ && current.source < 0)
+      cover(current.time, result_.offline);
   }
 
   void finish(uint32_t last) {
@@ -163,6 +166,7 @@ private:
     covered_ = std::max(covered_, events_[event].time);
   }
 
+  /// Adds the time from `covered_` until `end` to `part`.
   void cover(int64_t end, double& part) {
     part += seconds_between(std::exchange(covered_, end), end);
   }

@@ -25,7 +25,8 @@ struct node_time {
   double waiting = 0;
   /// Crashed, or not yet joined.
   double offline = 0;
-  /// A federated client's time between rounds that are not consecutive.
+  /// The time that a federated client sits out because a round did not select
+  /// it.
   double unsampled = 0;
 
   double total() const {
@@ -47,9 +48,12 @@ inline constexpr std::array<time_part, 6> time_parts{{
   {"unsampled", &node_time::unsampled},
 }};
 
-/// Splits the time of each node. An interval in which a node does not compute
-/// is split along its critical path: the chain of causes of the event that ends
-/// it. Communication that overlaps with computation therefore costs no time.
+/// Explains where each node's time went, for the time breakdown.
+///
+/// For an interval in which a node does not compute, takes the event that ended
+/// the interval and follows its causes backward (the critical path). Messages
+/// on that path count as transfer and latency, and all else as waiting.
+/// Communication that overlaps with the node's computation costs no time.
 /// @param networks from `read_networks`; if empty, latency counts as transfer
 std::vector<node_time> node_times(recording_file& file,
                                   const event_index& events,

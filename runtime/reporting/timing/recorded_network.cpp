@@ -35,9 +35,9 @@ std::string network_scenario(recording_file& file) {
 }
 
 bool has_undirected_graph(const recording_file& file) {
-  return std::ranges::all_of(file.nodes(), [&](const recorded_node& x) {
-    return std::ranges::all_of(x.neighbors, [&](int64_t other) {
-      return std::ranges::binary_search(file.node(other).neighbors, x.id);
+  return std::ranges::all_of(file.nodes(), [&](const recorded_node& node) {
+    return std::ranges::all_of(node.neighbors, [&](int64_t other) {
+      return std::ranges::binary_search(file.node(other).neighbors, node.id);
     });
   });
 }
@@ -61,11 +61,11 @@ recorded_network::recorded_network(const loaded_scenario& settings,
     default_model_(with_mean_latency(settings.scenario.link)) {
   const auto& overrides = settings.scenario.link_overrides;
   auto is_undirected = !overrides.empty() && has_undirected_graph(file);
-  for (const auto& x : overrides) {
-    auto from = static_cast<node_id>(x.from);
-    auto to = static_cast<node_id>(x.to);
-    const auto& model = models_[{from, to}] = with_mean_latency(x.link);
-    if (x.bidirectional && is_undirected)
+  for (const auto& entry : overrides) {
+    auto from = static_cast<node_id>(entry.from);
+    auto to = static_cast<node_id>(entry.to);
+    const auto& model = models_[{from, to}] = with_mean_latency(entry.link);
+    if (entry.bidirectional && is_undirected)
       models_[{to, from}] = model;
   }
 }
@@ -92,15 +92,15 @@ double recorded_network::capacity(link_id link) const {
            : model_of(limited_edges_[link - links.size()]).bandwidth;
 }
 
-const link_model& recorded_network::model_of(const edge& x) const {
-  auto own = models_.find(x);
+const link_model& recorded_network::model_of(const edge& ends) const {
+  auto own = models_.find(ends);
   return own != models_.end() ? own->second : default_model_;
 }
 
-edge_route recorded_network::make_route(const edge& x) {
-  const auto& model = model_of(x);
-  auto from = topology_->host_of(x.first);
-  auto to = topology_->host_of(x.second);
+edge_route recorded_network::make_route(const edge& ends) {
+  const auto& model = model_of(ends);
+  auto from = topology_->host_of(ends.first);
+  auto to = topology_->host_of(ends.second);
   auto forward = topology_->route(from, to);
   edge_route result{.latency = (forward.total.latency + model.latency).count(),
                     .has_jitter = model.jitter.count() > 0 || model.reorder > 0
@@ -112,7 +112,7 @@ edge_route recorded_network::make_route(const edge& x) {
                     .reverse_links = topology_->route(to, from).links};
   if (model.bandwidth > 0) {
     result.links.push_back(topology_->links().size() + limited_edges_.size());
-    limited_edges_.push_back(x);
+    limited_edges_.push_back(ends);
   }
   if (result.uses_network && topology_->is_shared(to))
     result.shared_host = static_cast<int64_t>(to);
@@ -132,9 +132,9 @@ std::vector<recorded_network> read_networks(recording_file& file) {
   add(0);
   for (const auto& change : changes_of(file)) {
     auto before = settings.size();
-    for (const auto& x : change.settings)
-      if (std::ranges::all_of(tables_of_setting(x), is_network_table))
-        settings.push_back(x);
+    for (const auto& setting : change.settings)
+      if (std::ranges::all_of(tables_of_setting(setting), is_network_table))
+        settings.push_back(setting);
     if (settings.size() > before)
       add(change.after);
   }

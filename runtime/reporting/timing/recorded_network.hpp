@@ -16,7 +16,7 @@ namespace caps {
 
 struct loaded_scenario;
 
-/// The way of the messages from one node to another.
+/// The path that messages take from one node to another.
 struct edge_route {
   /// Mean one-way delay in nanoseconds.
   int64_t latency = 0;
@@ -35,8 +35,10 @@ struct edge_route {
   int64_t shared_host = -1;
 };
 
-/// The network and edge settings of a recorded run, from one event on. An edge
-/// with a `link.bandwidth` counts as a link.
+/// Rebuilds the network of a recorded run from its scenario, so that the time
+/// breakdown knows the latency and links of each message. A fork can change the
+/// network, so one object covers the settings from one event on. An edge with a
+/// `link.bandwidth` counts as a link.
 class recorded_network {
 public:
   /// @param after the last event before these settings apply
@@ -57,8 +59,8 @@ public:
 private:
   using edge = std::pair<node_id, node_id>;
 
-  const link_model& model_of(const edge& x) const;
-  edge_route make_route(const edge& x);
+  const link_model& model_of(const edge& ends) const;
+  edge_route make_route(const edge& ends);
 
   int64_t after_;
   std::shared_ptr<const network_topology> topology_;

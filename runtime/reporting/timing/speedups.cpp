@@ -23,7 +23,8 @@ constexpr double experiments_seconds_max = 60;
 /// The relative error with which a rerun must reproduce the time of the run.
 constexpr double control_error_max = 0.03;
 
-/// Estimates the wall-clock time of an event, which bounds the experiments.
+/// Estimates the wall-clock time to simulate one event, in order to choose the
+/// length of the experiments.
 double wall_seconds_per_event(const run_plan& plan, const measured_run& run,
                               double events) {
   auto own = 40e-6 + 1e-9 * static_cast<double>(plan.facts.parameters);
@@ -75,10 +76,11 @@ public:
                     plan_.facts.rounds ? "rounds" : "steps"));
     if (!plan_.scenario.faults.empty() || plan_.membership)
       result.emplace_back("The faults were left as they are.");
-    if (std::ranges::any_of(
-          plan_.training.network->links(), [](const link_properties& x) {
-            return x.connection_rate != unlimited && x.capacity == unlimited;
-          }))
+    if (std::ranges::any_of(plan_.training.network->links(),
+                            [](const link_properties& link) {
+                              return link.connection_rate != unlimited
+                                     && link.capacity == unlimited;
+                            }))
       result.emplace_back(
         "More connections are assumed to get the connection_rate each; measure "
         "the bandwidth that they share with iperf -P.");
@@ -109,6 +111,7 @@ bool is_redundant(const speedup& combined,
 
 speedup_table run_experiments(const retimer& timer, double measured) {
   stopwatch elapsed;
+  // The savings mean nothing unless the method reproduces the original time.
   auto control = timer.seconds_with(timer.plan().scenario);
   if (!(std::abs(control / measured - 1) <= control_error_max))
     return without_speedups(fmt::format(
@@ -138,6 +141,7 @@ speedup_table run_experiments(const retimer& timer, double measured) {
 
 speedup_table find_speedups(const run_plan& plan, const measured_run& run,
                             const run_settings& settings) {
+  // Faster compute is always listed. If it is alone, there is nothing to rank.
   if (improvements_of(plan).size() <= 1)
     return {};
   try {

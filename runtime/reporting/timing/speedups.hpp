@@ -11,6 +11,7 @@
 
 namespace caps {
 
+/// The time that one `improvement` would save.
 struct speedup {
   /// See `improvement`.
   std::string name;
@@ -21,14 +22,15 @@ struct speedup {
 };
 
 struct speedup_table {
-  /// The largest saving first. Empty if the run cannot be retimed, or if only
-  /// its computation takes time.
+  /// The largest saving first. Empty if the run's time cannot be reproduced, or
+  /// if only computation takes time.
   std::vector<speedup> rows;
   /// Sentences on what was estimated or not tried.
   std::vector<std::string> notes;
 };
 
-/// What a successful simulation with constant settings took.
+/// The length and time of the original run, which must be a successful
+/// simulation whose settings never changed.
 struct measured_run {
   /// See `set_length`.
   int64_t length = 0;
@@ -36,9 +38,12 @@ struct measured_run {
   double wall_seconds = 0;
 };
 
-/// Retimes a run; a long one is extrapolated from two short ones. There are no
-/// rows unless this also reproduces the time of the unchanged run. Starts no
-/// further experiment after a minute.
+/// Simulates a run once per improvement, and reports the time that each saves.
+/// A long run is extrapolated from two short ones.
+///
+/// As a control, the unchanged run is simulated first. If its time is off by
+/// more than 3 %, the table has no rows. No experiment starts after a minute of
+/// wall-clock time.
 /// @pre `plan.facts.has_model`
 /// @throws error if the user interrupts it
 speedup_table find_speedups(const run_plan& plan, const measured_run& run,

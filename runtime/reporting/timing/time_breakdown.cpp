@@ -17,8 +17,8 @@ namespace {
 /// The overview of a large run has this many nodes from each group.
 constexpr size_t overview_group_max = 8;
 
-double fraction_of(const node_time& x, double node_time::* part) {
-  return x.total() > 0 ? x.*part / x.total() : 0;
+double fraction_of(const node_time& node, double node_time::* part) {
+  return node.total() > 0 ? node.*part / node.total() : 0;
 }
 
 std::string percent_text(double fraction) {
@@ -30,10 +30,10 @@ node_time mean_time(const time_breakdown& breakdown) {
   const auto& nodes = breakdown.nodes;
   auto count = std::ranges::count(nodes, false, &node_time::is_server);
   node_time result{fmt::format("mean of {}s", breakdown.training_role)};
-  for (const auto& x : nodes)
+  for (const auto& node : nodes)
     for (auto part : time_parts)
-      if (!x.is_server)
-        result.*part.seconds += x.*part.seconds / static_cast<double>(count);
+      if (!node.is_server)
+        result.*part.seconds += node.*part.seconds / static_cast<double>(count);
   return result;
 }
 
@@ -50,10 +50,10 @@ std::string mean_time_text(const time_breakdown& breakdown) {
 
 nlohmann::ordered_json times_json(const std::vector<node_time>& nodes) {
   auto result = nlohmann::ordered_json::array();
-  for (const auto& x : nodes) {
-    nlohmann::ordered_json row{{"name", x.name}, {"total", x.total()}};
+  for (const auto& node : nodes) {
+    nlohmann::ordered_json row{{"name", node.name}, {"total", node.total()}};
     for (auto part : time_parts)
-      row[part.name] = x.*part.seconds;
+      row[part.name] = node.*part.seconds;
     result.push_back(std::move(row));
   }
   return result;

@@ -5,8 +5,9 @@
 
 namespace caps {
 
-/// Returns a plan with the same timing that computes as little as it can: it
-/// does not stop early, and computes gradients only if the timing needs them.
+/// Returns a plan that takes the same simulated time as `plan`, but is cheap to
+/// simulate. It evaluates as little as possible, never stops early, and
+/// computes gradients only if they affect the timing.
 /// @pre `plan.facts.has_model`
 run_plan for_timing(run_plan plan);
 

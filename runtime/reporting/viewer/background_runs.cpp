@@ -49,14 +49,14 @@ std::string last_error_in(const fs::path& log) {
 } // namespace
 
 background_runs::~background_runs() {
-  for (auto& x : runs_)
-    x.interrupt();
-  for (auto& x : runs_)
-    x.finish(grace);
+  for (auto& run : runs_)
+    run.interrupt();
+  for (auto& run : runs_)
+    run.finish(grace);
 }
 
 void background_runs::begin(std::vector<std::string> arguments,
-                            const fs::path& recording, bool whole) {
+                            const fs::path& recording, bool until_end) {
   auto log = folder() / fmt::format("run-{}.txt", runs_.size());
   auto output = ::open(log.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (output < 0)
@@ -66,7 +66,7 @@ void background_runs::begin(std::vector<std::string> arguments,
   auto& run = runs_.emplace_back(arguments, std::vector<int>{},
                                  failure_detector{heartbeat::limit}, output);
   ::close(output);
-  while (whole || !is_readable(recording)) {
+  while (until_end || !is_readable(recording)) {
     if (auto exit_status = run.ended()) {
       if (is_readable(recording))
         return;

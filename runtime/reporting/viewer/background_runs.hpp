@@ -17,12 +17,13 @@ public:
   /// Shuts down unfinished runs gracefully.
   ~background_runs();
 
-  /// Starts this program with `arguments`. Returns once `recording` is readable
-  /// or, if `whole` is set, once the run has ended. Not thread-safe.
+  /// Starts `caps_runtime` with `arguments`. Returns once `recording` is
+  /// readable or, if `until_end` is set, once the run has ended. Not
+  /// thread-safe.
   /// @throws input_error with the child's message if it fails before that
   /// @throws error if `stop` has been called
   void begin(std::vector<std::string> arguments,
-             const std::filesystem::path& recording, bool whole = false);
+             const std::filesystem::path& recording, bool until_end = false);
 
   /// Cancels any wait in `begin`. Thread-safe.
   void stop() noexcept { stopped_ = true; }

@@ -36,10 +36,11 @@ recording_metadata facts_of(const nlohmann::json& status) {
                  {"layout", "[]"}};
   std::map<int64_t, std::set<int64_t>> neighbors;
   if (auto links = status.find("links"); links != status.end())
-    for (const auto& x : *links)
-      neighbors[x.at("from").get<int64_t>()].insert(x.at("to").get<int64_t>());
-  for (const auto& x : status.at("nodes")) {
-    auto id = x.at("node").get<node_id>();
+    for (const auto& link : *links)
+      neighbors[link.at("from").get<int64_t>()].insert(
+        link.at("to").get<int64_t>());
+  for (const auto& entry : status.at("nodes")) {
+    auto id = entry.at("node").get<node_id>();
     result.nodes.push_back({id, "peer", fmt::format("node {}", id),
                             nlohmann::json(neighbors[id]).dump()});
   }
@@ -101,12 +102,12 @@ bool cluster_status_recorder::write(const nlohmann::json& status) {
       writer_.add(metric_row{0, time, node, std::nullopt, step, name,
                              value.get<double>()});
   };
-  for (const auto& x : status.at("nodes")) {
-    auto node = x.at("node").get<node_id>();
-    auto step = x.at("step").get<int64_t>();
+  for (const auto& entry : status.at("nodes")) {
+    auto node = entry.at("node").get<node_id>();
+    auto step = entry.at("step").get<int64_t>();
     for (auto [field, name] : status_curves)
-      add(node, name, x.at(field), step);
-    for (const auto& [name, value] : x.items())
+      add(node, name, entry.at(field), step);
+    for (const auto& [name, value] : entry.items())
       if (parse_metric_column(name))
         add(node, name, value, step);
   }

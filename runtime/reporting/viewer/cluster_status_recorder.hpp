@@ -17,8 +17,8 @@ namespace caps {
 /// recorded only on the hosts.
 class cluster_status_recorder {
 public:
-  /// Asks the head: `to_json(live_status)`; throws `error` if it does not
-  /// answer.
+  /// Fetches the head's `live_status` as JSON. Throws `error` if the head does
+  /// not answer.
   using status_query = std::function<nlohmann::json()>;
 
   /// Queries the head once before returning and propagates any error.

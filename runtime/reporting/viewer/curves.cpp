@@ -43,8 +43,8 @@ float value_of(const indexed_event& event, const std::string& name) {
   return event.travels() ? static_cast<float>(event.bytes) : std::nanf("");
 }
 
-/// Returns the events at which a node diverged. A recording stores neither the
-/// loss of such a step nor that of an abandoned one.
+/// Returns the events at which a node diverged. The event alone does not tell:
+/// a diverged step and an abandoned step are both recorded without a loss.
 std::set<int64_t> divergences(recording_file& file) {
   std::set<int64_t> result;
   for (query q{file, "SELECT sequence, text FROM note WHERE kind = 'failure'"};
@@ -61,37 +61,41 @@ std::vector<metric_point> read_events(recording_file& file,
   auto diverged = divergences(file);
   std::vector<metric_point> result;
   for (size_t i = 0; i < events.size(); ++i) {
-    const auto& x = events[i];
-    auto value = value_of(x, name);
+    const auto& event = events[i];
+    auto value = value_of(event, name);
+    // The event index uses NaN for a missing value. The value was really
+    // non-finite if the node diverged here, or if a step has a loss but no
+    // norm.
     if (std::isnan(value) && of_gradients
         && (diverged.contains(events.number_of(i))
-            || (!x.travels() && !std::isnan(x.loss))))
+            || (!event.travels() && !std::isnan(event.loss))))
       value = non_finite;
-    if (x.node >= 0 && !std::isnan(value))
-      result.push_back(
-        {x.time, events.number_of(i), static_cast<uint32_t>(x.node), value});
+    if (event.node >= 0 && !std::isnan(value))
+      result.push_back({event.time, events.number_of(i),
+                        static_cast<uint32_t>(event.node), value});
   }
   return result;
 }
 
 std::vector<metric_point> read_metric(recording_file& file,
                                       const std::string& name) {
-  std::unordered_map<int64_t, uint32_t> places;
+  std::unordered_map<int64_t, uint32_t> indices;
   for (const auto& node : file.nodes())
-    places.emplace(node.id, static_cast<uint32_t>(places.size()));
-  auto all = static_cast<uint32_t>(places.size());
+    indices.emplace(node.id, static_cast<uint32_t>(indices.size()));
+  auto all = static_cast<uint32_t>(indices.size());
   std::vector<metric_point> result;
-  for (metric_reader metrics{file, name}; auto x = metrics.next();) {
-    auto node = places.find(x->node);
-    result.push_back({x->time, x->sequence,
-                      node == places.end() ? all : node->second,
-                      x->value ? static_cast<float>(*x->value) : non_finite});
+  for (metric_reader metrics{file, name}; auto metric = metrics.next();) {
+    auto node = indices.find(metric->node);
+    result.push_back(
+      {metric->time, metric->sequence,
+       node == indices.end() ? all : node->second,
+       metric->value ? static_cast<float>(*metric->value) : non_finite});
   }
   std::ranges::stable_sort(result, {}, &metric_point::time);
   int64_t latest = 0; // rows with equal times may be out of sequence
-  for (auto& x : result) {
-    latest = std::max(latest, x.sequence);
-    x.sequence = latest;
+  for (auto& point : result) {
+    latest = std::max(latest, point.sequence);
+    point.sequence = latest;
   }
   return result;
 }
@@ -99,15 +103,16 @@ std::vector<metric_point> read_metric(recording_file& file,
 std::vector<metric_point> read_state_curve(const state_curve& curve,
                                            const event_index& events) {
   std::vector<metric_point> result;
-  for (const auto& x : curve.points) {
-    if (x.sequence >= events.number_of(events.size()))
+  for (const auto& point : curve.points) {
+    if (point.sequence >= events.number_of(events.size()))
       break; // not loaded yet
-    auto place = events.place_of(x.sequence);
+    auto place = events.place_of(point.sequence);
     if (place != indexed_event::no_event && events[place].node >= 0)
-      result.push_back(
-        {events[place].time, x.sequence,
-         static_cast<uint32_t>(events[place].node),
-         std::isfinite(x.value) ? static_cast<float>(x.value) : non_finite});
+      result.push_back({events[place].time, point.sequence,
+                        static_cast<uint32_t>(events[place].node),
+                        std::isfinite(point.value)
+                          ? static_cast<float>(point.value)
+                          : non_finite});
   }
   return result;
 }
@@ -116,12 +121,12 @@ std::vector<metric_point> read_state_curve(const state_curve& curve,
 
 void curves::use_history(std::shared_ptr<const state_history> history) {
   if (history != history_)
-    kept_.clear();
+    cache_.clear();
   history_ = std::move(history);
 }
 
 void curves::follow() {
-  kept_.clear();
+  cache_.clear();
   std::erase_if(absent_fields_, [&](const std::string& name) {
     for (auto i = seen_; i < events_.size(); ++i)
       if (!std::isnan(value_of(events_[i], name)))
@@ -152,25 +157,25 @@ std::vector<std::string> curves::names() const {
 }
 
 const std::vector<metric_point>& curves::values_of(const std::string& name) {
-  auto found = kept_.find(name);
-  if (found != kept_.end())
+  auto found = cache_.find(name);
+  if (found != cache_.end())
     return found->second;
-  if (kept_.size() == cached_series_max)
-    kept_.clear();
+  if (cache_.size() == cached_series_max)
+    cache_.clear();
   const auto& metrics = file_.metrics();
   if (std::ranges::find(metrics, name) != metrics.end())
-    return kept_[name] = read_metric(file_, name);
+    return cache_[name] = read_metric(file_, name);
   if (history_ && name.starts_with(state_series_prefix))
-    return kept_[name] = read_state_curve(
+    return cache_[name] = read_state_curve(
              history_->curve(name.substr(state_series_prefix.size())), events_);
   if (name == waited)
-    return kept_[name] = waiting_times(events_, spans_);
+    return cache_[name] = waiting_times(events_, spans_);
   if (name == mean_distance)
-    return kept_[name] = distances_to_mean(file_, events_);
+    return cache_[name] = distances_to_mean(file_, events_);
   auto names = series_names(file_);
   if (std::ranges::find(names, name) == names.end())
     throw input_error(fmt::format("unknown metric '{}'", name));
-  return kept_[name] = read_events(file_, events_, name);
+  return cache_[name] = read_events(file_, events_, name);
 }
 
 curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
@@ -188,6 +193,8 @@ curve_bundle curves::between(const std::string& name, int64_t from, int64_t to,
   curve_bundle result;
   result.nodes.resize(nodes);
   std::vector<sum> sums(nodes);
+  // Each iteration consumes the points of one time bin, so empty bins cost
+  // nothing. Non-finite values are listed apart, as they would spoil the mean.
   while (begin < end) {
     auto part = std::floor(static_cast<double>(begin->time - from) / width);
     auto limit = static_cast<double>(from) + (part + 1) * width;

@@ -69,7 +69,7 @@ private:
   size_t seen_ = 0;
   std::shared_ptr<const state_history> history_;
   /// Cache of recently requested series.
-  std::map<std::string, std::vector<metric_point>> kept_;
+  std::map<std::string, std::vector<metric_point>> cache_;
 };
 
 } // namespace caps

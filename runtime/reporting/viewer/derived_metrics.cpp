@@ -13,9 +13,10 @@ namespace caps {
 namespace {
 
 /// Maximum number of parameter values to read for one curve.
-constexpr size_t numbers_max = 20'000'000;
+constexpr size_t parameters_read_max = 20'000'000;
 
-/// The last events of positions that have snapshots.
+/// Returns, for each position (such as an epoch) with parameter snapshots, the
+/// event of its last snapshot.
 std::vector<int64_t> last_events_by_position(recording_file& file) {
   std::vector<int64_t> result;
   for (query q{file, "SELECT max(sequence) FROM snapshot WHERE kind = "
@@ -25,19 +26,19 @@ std::vector<int64_t> last_events_by_position(recording_file& file) {
   return result;
 }
 
-double distance(const node_state& state, const node_state& y) {
+double distance(const node_state& state, const node_state& other) {
   double squares = 0;
   for (size_t i = 0; i < state.parts.size(); ++i)
     for (size_t k = 0; k < state.parts[i].values.size(); ++k) {
-      auto apart = state.parts[i].values[k] - y.parts[i].values[k];
+      auto apart = state.parts[i].values[k] - other.parts[i].values[k];
       squares += apart * apart;
     }
   return std::sqrt(squares);
 }
 
-size_t size_of(const node_state& x) {
+size_t size_of(const node_state& state) {
   size_t result = 0;
-  for (const auto& part : x.parts)
+  for (const auto& part : state.parts)
     result += part.values.size();
   return result;
 }
@@ -48,11 +49,12 @@ std::vector<metric_point> waiting_times(const event_index& events,
                                         const std::vector<node_spans>& spans) {
   std::vector<metric_point> result;
   for (size_t i = 0; i < spans.size(); ++i) {
-    for (const auto& x : spans[i].all())
-      if (x.activity == node_activity::waiting)
+    for (const auto& wait : spans[i].all())
+      if (wait.activity == node_activity::waiting)
         result.push_back(
-          {x.end, events.number_of(x.last), static_cast<uint32_t>(i),
-           static_cast<float>(1e-9 * static_cast<double>(x.end - x.begin))});
+          {wait.end, events.number_of(wait.last), static_cast<uint32_t>(i),
+           static_cast<float>(1e-9
+                              * static_cast<double>(wait.end - wait.begin))});
   }
   std::ranges::sort(result, {}, &metric_point::sequence);
   return result;
@@ -77,8 +79,10 @@ std::vector<metric_point> distances_to_mean(recording_file& file,
       break;
     try {
       auto mean = mean_of(states, peers, ends[i]);
+      // The model's size is known now, so skip positions to stay within the
+      // budget.
       stride = std::max(stride, ends.size() * peers.size() * size_of(mean)
-                                  / numbers_max);
+                                  / parameters_read_max);
       for (size_t k = 0; k < peers.size(); ++k)
         result.push_back(
           {events[place].time, ends[i], positions[k],

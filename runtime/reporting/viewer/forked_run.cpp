@@ -16,8 +16,8 @@ std::filesystem::path begin_fork(background_runs& runs,
                                      "--at",  std::to_string(after),
                                      "--out", out.string()};
   arguments.insert(arguments.end(), plugins.begin(), plugins.end());
-  for (const auto& x : settings)
-    arguments.push_back("--set=" + x);
+  for (const auto& setting : settings)
+    arguments.push_back("--set=" + setting);
   runs.begin(std::move(arguments), out / "run.caps");
   return out / "run.caps";
 }

@@ -15,8 +15,8 @@ http_auth::http_auth(uint16_t port) : port_(port) {
   if (RAND_bytes(bits.data(), static_cast<int>(bits.size())) != 1)
     throw error(
       "cannot generate an access token: no secure random source is available");
-  for (auto x : bits)
-    token_ += fmt::format("{:02x}", x);
+  for (auto octet : bits)
+    token_ += fmt::format("{:02x}", octet);
 }
 
 std::string http_auth::address() const {

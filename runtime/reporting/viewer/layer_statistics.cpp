@@ -25,21 +25,21 @@ std::array<int64_t, bins> histogram_of(const std::vector<double>& values,
                                        double low, double high) {
   std::array<int64_t, bins> result{};
   auto scale = high > low ? bins / (high - low) : 0;
-  for (auto x : values)
-    if (std::isfinite(x))
-      ++result[std::min(bins - 1, static_cast<size_t>((x - low) * scale))];
+  for (auto value : values)
+    if (std::isfinite(value))
+      ++result[std::min(bins - 1, static_cast<size_t>((value - low) * scale))];
   return result;
 }
 
-double distance_of(const state_tensor& tensor, const state_tensor& y) {
-  if (tensor.name != y.name || tensor.values.size() != y.values.size())
+double distance_of(const state_tensor& tensor, const state_tensor& other) {
+  if (tensor.name != other.name || tensor.values.size() != other.values.size())
     throw input_error(fmt::format(
       "cannot compare layers '{}' and '{}': they belong to different models",
-      tensor.name, y.name));
+      tensor.name, other.name));
   double squares = 0;
   for (size_t i = 0; i < tensor.values.size(); ++i)
-    squares
-      += (tensor.values[i] - y.values[i]) * (tensor.values[i] - y.values[i]);
+    squares += (tensor.values[i] - other.values[i])
+               * (tensor.values[i] - other.values[i]);
   return std::sqrt(squares);
 }
 
@@ -104,26 +104,26 @@ node_state mean_of(node_states& states, const std::vector<int64_t>& nodes,
   result.exact = true;
   auto share = 1 / static_cast<double>(nodes.size());
   for (auto node : nodes) {
-    auto x = states.find(state_kind::weights, node, event);
-    if (!x)
+    auto state = states.find(state_kind::weights, node, event);
+    if (!state)
       throw input_error(fmt::format(
         "no parameters of node {} are available at this event", node));
     if (result.parts.empty()) {
-      result.parts = x->parts;
+      result.parts = state->parts;
       for (auto& part : result.parts)
         std::ranges::fill(part.values, 0);
     }
-    if (!std::ranges::equal(result.parts, x->parts, have_same_size))
+    if (!std::ranges::equal(result.parts, state->parts, have_same_size))
       throw input_error(fmt::format("cannot average: the parameter shapes of "
                                     "node {} differ from the other nodes'",
                                     node));
     for (size_t i = 0; i < result.parts.size(); ++i)
       std::ranges::transform(
-        result.parts[i].values, x->parts[i].values,
+        result.parts[i].values, state->parts[i].values,
         result.parts[i].values.begin(),
         [&](double sum, double value) { return sum + share * value; });
-    result.exact = result.exact && x->exact;
-    result.sequence = std::max(result.sequence, x->sequence);
+    result.exact = result.exact && state->exact;
+    result.sequence = std::max(result.sequence, state->sequence);
   }
   return result;
 }

@@ -33,7 +33,7 @@ std::optional<int> part_index_of(const std::string& name) {
   return number;
 }
 
-bool has_log(const fs::path& recording) {
+bool has_write_ahead_log(const fs::path& recording) {
   auto log = recording;
   log += "-wal";
   std::error_code missing;
@@ -50,11 +50,11 @@ fs::path resolve_live_recording(const fs::path& path) {
   // The head's part has the highest index.
   int last = 0;
   std::error_code missing;
-  for (const auto& x : fs::directory_iterator{path.parent_path(), missing})
-    if (auto number = part_index_of(x.path().filename());
+  for (const auto& entry : fs::directory_iterator{path.parent_path(), missing})
+    if (auto number = part_index_of(entry.path().filename());
         number && *number > last) {
       last = *number;
-      result = x.path();
+      result = entry.path();
     }
   return result;
 }
@@ -64,14 +64,14 @@ live_recording::live_recording(fs::path path, const std::atomic<bool>& canceled,
   : path_(std::move(path)), canceled_(canceled), written_here_(written_here) {
   open(resolve_live_recording(path_));
   // If the writer is about to finalize the file, `poll` has to release it.
-  if (has_log(opened_) && (written_here_ || user_->find()))
+  if (has_write_ahead_log(opened_) && (written_here_ || lock_probe_->find()))
     has_ended_ = false;
 }
 
 void live_recording::open(const fs::path& path) {
   file_.reset();
   if (path != opened_)
-    user_.emplace(path);
+    lock_probe_.emplace(path);
   opened_ = path;
   file_.emplace(path);
   file_->guard().watch(&canceled_);
@@ -84,10 +84,12 @@ recording_file& live_recording::file() {
   return *file_;
 }
 
+/// Closes the file until the writer has emptied SQLite's write-ahead log, which
+/// an open reader would delay.
 live_recording::poll_result live_recording::release_for_finalization() {
   file_.reset();
   auto end = std::chrono::steady_clock::now() + finalization_timeout;
-  while (has_log(opened_) && !canceled_
+  while (has_write_ahead_log(opened_) && !canceled_
          && std::chrono::steady_clock::now() < end)
     std::this_thread::sleep_for(std::chrono::milliseconds{5});
   // Parts are deleted after the merge.
@@ -122,7 +124,7 @@ bool live_recording::is_live() const {
   // A finalized part is about to be merged.
   if (has_ended_)
     return opened_ != path_;
-  return written_here_ || user_->find();
+  return written_here_ || lock_probe_->find();
 }
 
 } // namespace caps

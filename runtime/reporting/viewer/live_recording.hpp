@@ -50,7 +50,7 @@ private:
   bool written_here_;
   std::filesystem::path opened_;
   bool has_ended_ = false;
-  std::optional<lock_probe> user_;
+  std::optional<lock_probe> lock_probe_;
   std::optional<recording_file> file_;
 };
 

@@ -13,9 +13,9 @@ namespace {
 /// @pre some node has a value
 float median_of_nodes(const latest_values& latest) {
   std::vector<float> values;
-  for (const auto& x : latest.by_node())
-    if (x.weight > 0)
-      values.push_back(static_cast<float>(x.min));
+  for (const auto& node : latest.by_node())
+    if (node.weight > 0)
+      values.push_back(static_cast<float>(node.min));
   auto half = values.begin() + std::ssize(values) / 2;
   std::ranges::nth_element(values, half);
   auto below

@@ -17,11 +17,13 @@ struct node_spread {
   std::vector<float> high;
 };
 
-/// Summarizes the latest values of `nodes`, which report at different times.
-/// Omits nodes that are down. In a federated run, values other than evaluation
-/// scores expire after the next round.
+/// Computes the median and band that the viewer draws for many nodes. Nodes
+/// report at different times, so each point uses every node's latest value.
+/// Nodes that are down are omitted. In a federated run, values other than
+/// evaluation scores expire after the next round.
 /// @param nodes indices of non-empty series in `curves`
-/// @param awaited set only for scores: the nodes that the curve waits for
+/// @param awaited for test and validation scores, the nodes that must have a
+///   value before the curve starts; unset for other metrics
 node_spread spread_of(const curve_bundle& curves,
                       const std::vector<size_t>& nodes,
                       const std::vector<node_spans>& spans,

@@ -48,13 +48,13 @@ at::Tensor flat(const node_state& state, int64_t numel, at::ScalarType type) {
 }
 
 /// Min-max scales the values to integers from 0 to 255.
-json to_grayscale(const at::Tensor& x) {
-  auto values = x.contiguous().to(at::kDouble);
+json to_grayscale(const at::Tensor& image) {
+  auto values = image.contiguous().to(at::kDouble);
   auto low = values.min().item().toDouble();
   auto range = values.max().item().toDouble() - low;
   auto result = json::array();
   for (auto value :
-       std::span{values.data_ptr<double>(), static_cast<size_t>(x.numel())})
+       std::span{values.data_ptr<double>(), static_cast<size_t>(image.numel())})
     result.push_back(range > 0 ? static_cast<int>(255 * (value - low) / range)
                                : 0);
   return result;
@@ -70,20 +70,20 @@ json first_layer_feature_maps(const task& model, const at::Tensor& weights,
       || first.default_role != parameter_role::convolution
       || first.shape[1] != input_image.size(1) || first.shape[0] > maps_shown)
     return nullptr;
-  auto part = [&](const parameter_entry& x) {
-    return weights.narrow(0, x.offset, x.numel).view(x.shape);
+  auto part = [&](const parameter_entry& entry) {
+    return weights.narrow(0, entry.offset, entry.numel).view(entry.shape);
   };
   c10::optional<at::Tensor> bias;
   if (entries.size() > 1 && entries[1].shape == std::vector{first.shape[0]}
       && entries[1].role == parameter_role::bias)
     bias = part(entries[1]);
-  auto seen = at::conv2d(input_image, part(first), bias).relu();
+  auto activations = at::conv2d(input_image, part(first), bias).relu();
   auto maps = json::array();
-  for (int64_t i = 0; i < seen.size(1); ++i)
-    maps.push_back(to_grayscale(seen.select(0, 0).select(0, i)));
+  for (int64_t i = 0; i < activations.size(1); ++i)
+    maps.push_back(to_grayscale(activations.select(0, 0).select(0, i)));
   return {{"layer", first.name},
-          {"height", seen.size(2)},
-          {"width", seen.size(3)},
+          {"height", activations.size(2)},
+          {"width", activations.size(3)},
           {"maps", std::move(maps)}};
 }
 
@@ -138,8 +138,8 @@ json next_token_samples(const batch& samples, const at::Tensor& logits,
   auto result = json::array();
   int64_t i = 0;
   for (auto& candidates : top_classes(logits.select(1, -1))) {
-    for (auto& x : candidates)
-      x[0] = token_label(vocabulary, x[0].get<int64_t>());
+    for (auto& candidate : candidates)
+      candidate[0] = token_label(vocabulary, candidate[0].get<int64_t>());
     std::string context;
     for (const auto& id : samples.input[i].slice(0, -tokens_shown).unbind())
       context += token_label(vocabulary, id.item().toLong());
@@ -167,30 +167,31 @@ const predictions::subject& predictions::subject_of(recording_file& file) {
 json predictions::of(recording_file& file, const node_state& weights,
                      const node_state* buffers) {
   at::NoGradGuard no_grad;
-  const auto& x = subject_of(file);
-  const auto& test = x.test.of(static_cast<node_id>(weights.node));
+  const auto& loaded = subject_of(file);
+  const auto& test = loaded.test.of(static_cast<node_id>(weights.node));
   if (test.indices.empty())
     throw input_error(fmt::format("node {} has no test samples", weights.node));
   auto count = std::min(samples_shown, test.indices.size());
   auto samples
-    = test.data->gather(std::span{test.indices}.first(count), x.dtype);
+    = test.data->gather(std::span{test.indices}.first(count), loaded.dtype);
   auto shape = test.data->shape();
-  const auto& layout = x.model->layout();
-  auto type = x.dtype;
+  const auto& layout = loaded.model->layout();
+  auto type = loaded.dtype;
   auto own = flat(weights, layout.numel(), type);
   auto state = buffers != nullptr ? flat(*buffers, layout.buffer_numel(), type)
                                   : at::empty({0}, type);
-  auto output = x.model->predict(own, state, samples).output;
-  auto all = samples.is_text()
-               ? next_token_samples(samples, output,
-                                    x.transform ? x.transform->vocabulary
-                                                : token_vocabulary{})
-               : predicted_samples(samples, output, shape);
+  auto output = loaded.model->predict(own, state, samples).output;
+  auto all
+    = samples.is_text()
+        ? next_token_samples(samples, output,
+                             loaded.transform ? loaded.transform->vocabulary
+                                              : token_vocabulary{})
+        : predicted_samples(samples, output, shape);
   return {{"event", weights.sequence},
           {"exact", weights.exact},
           {"shape", shape.sample},
           {"samples", std::move(all)},
-          {"maps", first_layer_feature_maps(*x.model, own,
+          {"maps", first_layer_feature_maps(*loaded.model, own,
                                             samples.input.narrow(0, 0, 1))}};
 }
 

@@ -67,22 +67,22 @@ json edges_json(const recording_file& file, const event_index& events) {
     return static_cast<uint64_t>(from) << 32 | static_cast<uint64_t>(to);
   };
   std::unordered_map<uint64_t, edge_sum> sums;
-  std::unordered_map<int64_t, size_t> places;
+  std::unordered_map<int64_t, size_t> indices;
   for (size_t i = 0; i < file.nodes().size(); ++i)
-    places[file.nodes()[i].id] = i;
+    indices[file.nodes()[i].id] = i;
   for (size_t i = 0; i < file.nodes().size(); ++i)
     for (auto id : file.nodes()[i].neighbors)
-      if (auto other = places.find(id); other != places.end())
+      if (auto other = indices.find(id); other != indices.end())
         sums[key(i, other->second)];
   for (size_t i = 0; i < events.size(); ++i) {
-    const auto& x = events[i];
-    if (!x.travels())
+    const auto& event = events[i];
+    if (!event.travels())
       continue;
-    auto& sum
-      = sums[key(static_cast<size_t>(x.source), static_cast<size_t>(x.node))];
+    auto& sum = sums[key(static_cast<size_t>(event.source),
+                         static_cast<size_t>(event.node))];
     ++sum.messages;
-    sum.bytes += x.bytes;
-    sum.latency += x.time - events.begin_of(x);
+    sum.bytes += event.bytes;
+    sum.latency += event.time - events.begin_of(event);
   }
   auto all = json::array();
   if (sums.size() > edges_max)

@@ -30,8 +30,8 @@ json json_number(float x) {
 
 json list_of(const std::vector<float>& all) {
   auto result = json::array();
-  for (auto x : all)
-    result.push_back(json_number(x));
+  for (auto value : all)
+    result.push_back(json_number(value));
   return result;
 }
 
@@ -61,10 +61,11 @@ bool run_panels::read(std::chrono::nanoseconds time) {
 int64_t run_panels::pace() const {
   std::vector<int64_t> lengths;
   for (const auto& node : spans_)
-    for (const auto& x : std::span{node.all()}.first(
+    for (const auto& interval : std::span{node.all()}.first(
            std::min(node.all().size(), sampled_spans_max)))
-      if (x.activity == node_activity::computing && x.end > x.begin)
-        lengths.push_back(x.end - x.begin);
+      if (interval.activity == node_activity::computing
+          && interval.end > interval.begin)
+        lengths.push_back(interval.end - interval.begin);
   if (lengths.empty())
     return std::max<int64_t>(1, events_.end() / 100);
   auto half = lengths.begin() + static_cast<std::ptrdiff_t>(lengths.size() / 2);
@@ -110,11 +111,13 @@ json run_panels::lanes(time_window window, const std::vector<size_t>& nodes,
       continue;
     const auto& own = spans_[i].all();
     auto begin = first_after(own, window.from);
-    auto end
-      = std::partition_point(begin, own.end(), [&](const timeline_span& x) {
-          return x.begin <= window.to;
-        });
+    auto end = std::partition_point(begin, own.end(),
+                                    [&](const timeline_span& interval) {
+                                      return interval.begin <= window.to;
+                                    });
     json lane{{"node", i}};
+    // If the spans would be narrower than three columns on average, send one
+    // summary per column instead.
     if (end - begin > static_cast<std::ptrdiff_t>(columns / 3)) {
       lane["shades"] = summarize_spans(own, window.from, window.to, columns);
     } else {
@@ -131,11 +134,15 @@ json run_panels::lanes(time_window window, const std::vector<size_t>& nodes,
 }
 
 json run_panels::traffic(time_window window, size_t limit) const {
+  // A message's event is its arrival, so messages in flight can lie beyond the
+  // end of the window.
   auto begin = events_.count_until(window.from - 1);
   auto end = events_.count_until(window.to + events_.max_latency());
-  auto belongs = [&](const indexed_event& x) {
-    return x.travels() ? events_.begin_of(x) <= window.to : x.time <= window.to;
+  auto belongs = [&](const indexed_event& event) {
+    return event.travels() ? events_.begin_of(event) <= window.to
+                           : event.time <= window.to;
   };
+  // Count first, to choose a stride that samples the whole window evenly.
   size_t total = 0, messages = 0;
   for (auto i = begin; i < end; ++i)
     if (belongs(events_[i])) {
@@ -150,28 +157,31 @@ json run_panels::traffic(time_window window, size_t limit) const {
   auto& list = result["events"];
   size_t seen = 0;
   for (auto i = begin; i < end; ++i) {
-    const auto& x = events_[i];
-    if (!belongs(x) || (!whole && (!x.travels() || seen++ % stride != 0)))
+    const auto& event = events_[i];
+    if (!belongs(event)
+        || (!whole && (!event.travels() || seen++ % stride != 0)))
       continue;
-    list.push_back({events_.number_of(i), x.kind, x.travels() ? x.source : -1,
-                    x.node, events_.begin_of(x), x.time,
-                    x.cause == indexed_event::no_event
+    list.push_back({events_.number_of(i), event.kind,
+                    event.travels() ? event.source : -1, event.node,
+                    events_.begin_of(event), event.time,
+                    event.cause == indexed_event::no_event
                       ? json(nullptr)
-                      : json(events_.number_of(x.cause))});
+                      : json(events_.number_of(event.cause))});
   }
   return result;
 }
 
 json run_panels::moment(uint32_t event, const std::string& metric) {
   auto nodes = json::array();
+  // A message is in flight if it was sent up to `event` and arrives later.
   std::vector<size_t> inbox(nodes_);
   auto begun = event != indexed_event::no_event;
   auto next = begun ? event + 1 : 0;
   auto sent_before = std::min(events_.size(), next + events_.max_event_gap());
   for (size_t i = next; begun && i < sent_before; ++i) {
-    const auto& x = events_[i];
-    if (x.travels() && x.node >= 0 && x.cause <= event)
-      ++inbox[static_cast<size_t>(x.node)];
+    const auto& message = events_[i];
+    if (message.travels() && message.node >= 0 && message.cause <= event)
+      ++inbox[static_cast<size_t>(message.node)];
   }
   for (size_t i = 0; i < nodes_; ++i) {
     const auto& own = events_.of_node(i);
@@ -230,9 +240,10 @@ json run_panels::curve(const std::string& name, time_window window,
       chosen.push_back({{"node", i < nodes_ ? json(i) : json(nullptr)},
                         {"values", list_of(all.nodes[i])}});
   auto non_finite = json::array();
-  for (const auto& x : all.non_finite)
+  for (const auto& point : all.non_finite)
     non_finite.push_back(
-      {x.time, x.node < nodes_ ? json(x.node) : json(nullptr), x.sequence});
+      {point.time, point.node < nodes_ ? json(point.node) : json(nullptr),
+       point.sequence});
   return {{"times", all.times},
           {"curves", std::move(chosen)},
           {"non_finite", std::move(non_finite)},

@@ -47,14 +47,15 @@ public:
   /// node's, as pairs of an index and that ratio, the slowest first.
   nlohmann::ordered_json stragglers() const;
 
-  /// Returns the timelines of those `nodes` that exist, at a width of
-  /// `columns`.
-  nlohmann::ordered_json lanes(time_window x, const std::vector<size_t>& nodes,
+  /// Returns what each of `nodes` did during `window`, for a timeline that is
+  /// `columns` wide. Unknown nodes are ignored.
+  nlohmann::ordered_json lanes(time_window window,
+                               const std::vector<size_t>& nodes,
                                size_t columns) const;
 
   /// Returns the messages in flight during a window, evenly subsampled to
   /// `limit`. Includes all other events if the total is within the limit.
-  nlohmann::ordered_json traffic(time_window x, size_t limit) const;
+  nlohmann::ordered_json traffic(time_window window, size_t limit) const;
 
   /// Returns each node's status after `event` and, unless `metric` is empty,
   /// its latest value of that metric.
@@ -62,7 +63,7 @@ public:
 
   /// Returns the series of `nodes` (all if empty), and the `node_spread` of
   /// the training nodes or, if they lack the metric, of the others.
-  nlohmann::ordered_json curve(const std::string& name, time_window x,
+  nlohmann::ordered_json curve(const std::string& name, time_window window,
                                size_t points, const std::vector<size_t>& nodes);
 
 private:

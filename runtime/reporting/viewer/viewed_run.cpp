@@ -41,13 +41,13 @@ viewed_run::viewed_run(const std::filesystem::path& path,
                        const std::atomic<bool>& canceled,
                        std::chrono::nanoseconds time_limit, bool written_here)
   : path_(path), helpers_(helpers), time_limit_(time_limit),
-    seen_(path, canceled, written_here),
+    indexed_recording_(path, canceled, written_here),
     debugger_recording_(path, canceled, written_here) {
   reset_debugger();
 }
 
 run_panels& viewed_run::panels(int64_t until) {
-  auto& file = seen_.file(); // reopens the file if needed
+  auto& file = indexed_recording_.file(); // reopens the file if needed
   if (!panels_) {
     panels_.emplace(file);
     panels_->read(first_reading_time);
@@ -65,22 +65,23 @@ viewed_run::progress viewed_run::load_more() {
   using poll_result = live_recording::poll_result;
   if (panels().read(reading_time))
     return progress::reading;
-  auto polled = seen_.poll();
+  auto polled = indexed_recording_.poll();
   if (polled == poll_result::replaced) {
     panels_.reset();
     ++generation_;
   }
   if (polled != poll_result::unchanged)
     return progress::reading;
-  return state_ = seen_.is_live() ? progress::growing : progress::whole;
+  return state_
+         = indexed_recording_.is_live() ? progress::growing : progress::whole;
 }
 
 void viewed_run::reset_debugger() {
   debugger_.emplace(debugger_recording_.file());
-  auto& walk = debugger_->commands;
-  walk.limit(time_limit_);
+  auto& commands = debugger_->commands;
+  commands.limit(time_limit_);
   if (helpers_.exact_states)
-    walk.set_exact_provider(
+    commands.set_exact_provider(
       [this] { return helpers_.exact_states(debugger_recording_.file()); });
 }
 
@@ -106,8 +107,8 @@ nlohmann::ordered_json viewed_run::command(int64_t from,
                                            std::string_view line) {
   // The page may already show events that this reader has not seen.
   refresh_debugger();
-  auto& walk = debugger_->commands;
-  auto& place = walk.place();
+  auto& commands = debugger_->commands;
+  auto& place = commands.place();
   place.to_position(std::clamp(from, place.start(), place.end()));
   if (words in{line}; !in.done())
     if (auto name = in.word("command"); !is_command_allowed(name))
@@ -115,7 +116,7 @@ nlohmann::ordered_json viewed_run::command(int64_t from,
         fmt::format("'{}' is not available in the viewer; 'help' lists the "
                     "debugger commands, most of which work here",
                     name));
-  auto result = walk.execute(line);
+  auto result = commands.execute(line);
   return {{"position", place.position()},
           {"text", result.text},
           {"answer", result.json}};

@@ -37,7 +37,7 @@ public:
 
   // -- indexer thread ---------------------------------------------------------
 
-  recording_file& file() { return seen_.file(); }
+  recording_file& file() { return indexed_recording_.file(); }
 
   /// Returns the loaded data, after loading up to event `until` if it exists.
   run_panels& panels(int64_t until = 0);
@@ -47,14 +47,16 @@ public:
     reading,
     /// The run may write more events.
     growing,
+    /// All events are loaded, and no more will follow.
     whole,
   };
 
   /// Loads events for one time slice and returns the progress.
   progress load_more();
 
-  /// What the page shows: `reading` only until `load_more` first catches up,
-  /// so that a live run stays `growing` while its new events load.
+  /// The progress that the page shows. It is `reading` only until `load_more`
+  /// first catches up, so that a live run stays `growing` while new events
+  /// load.
   progress state() const noexcept { return state_; }
 
   /// Increases whenever the file is replaced.
@@ -99,7 +101,7 @@ private:
   std::filesystem::path path_;
   const viewer_hooks& helpers_;
   std::chrono::nanoseconds time_limit_;
-  live_recording seen_;
+  live_recording indexed_recording_;
   live_recording debugger_recording_;
   std::optional<debugger_state> debugger_;
   std::optional<run_panels> panels_;

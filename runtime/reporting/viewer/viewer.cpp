@@ -138,17 +138,18 @@ exit_code serve_viewer(const viewer_options& options,
   if (!options.input_runs.empty())
     select_kernels_for_run(options.input_runs.front());
   background_runs runs;
-  recording_locator places{options};
-  viewer_api::options x;
+  recording_locator locator{options};
+  viewer_api::options api_options;
   for (const auto& run : options.input_runs)
-    x.recordings.push_back(places.find(run));
-  x.written_here = places.own();
-  if (x.recordings.empty())
-    x.recordings.push_back(record_tour(runs));
+    api_options.recordings.push_back(locator.find(run));
+  api_options.written_here = locator.own();
+  if (api_options.recordings.empty())
+    api_options.recordings.push_back(record_tour(runs));
   if (!options.time_limit.empty())
-    x.time_limit = parse_duration(options.time_limit);
-  predictions nets{registry};
-  x.helpers.exact_states = [&](recording_file& file) {
+    api_options.time_limit = parse_duration(options.time_limit);
+  // Supply the features that need the training runtime; see `viewer_hooks`.
+  predictions predictor{registry};
+  api_options.helpers.exact_states = [&](recording_file& file) {
     auto plan = plan_of(file, registry);
     check_plan(plan);
     if (plan.scenario.intra_op_threads != intra_op_threads())
@@ -159,22 +160,24 @@ exit_code serve_viewer(const viewer_options& options,
     return std::make_unique<states_on_demand>(file, std::move(plan),
                                               options.thread_count());
   };
-  x.helpers.fork = [&](const fs::path& recording, int64_t after,
-                       const std::vector<std::string>& settings) {
+  api_options.helpers.fork = [&](const fs::path& recording, int64_t after,
+                                 const std::vector<std::string>& settings) {
     return begin_fork(runs, recording, after, settings,
                       plugin_arguments(options));
   };
-  x.helpers.tour = [&] { return record_tour(runs); };
-  x.helpers.predict = [&](recording_file& file, const node_state& weights,
-                          const node_state* buffers) {
-    return nets.of(file, weights, buffers);
-  };
+  api_options.helpers.tour = [&] { return record_tour(runs); };
+  api_options.helpers.predict
+    = [&](recording_file& file, const node_state& weights,
+          const node_state* buffers) {
+        return predictor.of(file, weights, buffers);
+      };
   std::string url_state;
   if (!options.at.empty()) {
-    recording_file first{resolve_live_recording(x.recordings.front())};
+    recording_file first{
+      resolve_live_recording(api_options.recordings.front())};
     url_state = fmt::format("#event={}", event_at_position(first, options.at));
   }
-  web_server server{std::move(x), options.port};
+  web_server server{std::move(api_options), options.port};
   auto address = server.address() + url_state;
   print("{}\n", address);
   flush_standard_output();
@@ -186,9 +189,9 @@ exit_code serve_viewer(const viewer_options& options,
   return exit_code::success;
 }
 
-viewer_process::viewer_process(const fs::path& out, bool aside)
+viewer_process::viewer_process(const fs::path& out, bool to_stderr)
   : page_({"caps_runtime", "viewer", "--live", out.string()}, {},
-          failure_detector{heartbeat::limit}, aside ? STDERR_FILENO : -1) {}
+          failure_detector{heartbeat::limit}, to_stderr ? STDERR_FILENO : -1) {}
 
 void viewer_process::wait_for_interrupt() {
   if (page_.ended())

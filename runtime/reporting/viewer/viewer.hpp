@@ -15,6 +15,7 @@ namespace caps {
 
 struct run_plan;
 
+/// The options of the `viewer` command.
 struct viewer_options : common_options {
   /// Run directories or recordings; empty for a small demo run.
   std::vector<std::filesystem::path> input_runs;
@@ -42,8 +43,9 @@ exit_code serve_viewer(const viewer_options& options,
 class viewer_process {
 public:
   /// Starts the viewer, which prints its URL once a recording appears in `out`.
-  /// @param aside print the URL to standard error instead of standard output
-  viewer_process(const std::filesystem::path& out, bool aside);
+  /// @param to_stderr print the URL to standard error instead of standard
+  /// output
+  viewer_process(const std::filesystem::path& out, bool to_stderr);
 
   /// Keeps the viewer running after the run, until Ctrl-C.
   void wait_for_interrupt();

@@ -61,8 +61,8 @@ public:
     if (i == all_.end() || !i->is_array() || i->size() > settings_max)
       throw input_error(fmt::format(
         "'{}': expected an array of at most {} strings", name, settings_max));
-    for (const auto& x : *i)
-      result.push_back(checked_text(name, x));
+    for (const auto& item : *i)
+      result.push_back(checked_text(name, item));
     return result;
   }
 
@@ -77,8 +77,8 @@ public:
     if (!i->is_array() || i->size() > static_cast<size_t>(lanes_max))
       throw input_error(
         fmt::format("'{}': expected an array of node indices", name));
-    for (const auto& x : *i)
-      result.push_back(static_cast<size_t>(checked(name, x, 0, number_max)));
+    for (const auto& item : *i)
+      result.push_back(static_cast<size_t>(checked(name, item, 0, number_max)));
     return result;
   }
 
@@ -88,22 +88,25 @@ public:
   }
 
 private:
-  static std::string checked_text(const char* name, const nlohmann::json& x) {
-    if (!x.is_string() || x.get_ref<const std::string&>().size() > text_max)
+  static std::string checked_text(const char* name,
+                                  const nlohmann::json& value) {
+    if (!value.is_string()
+        || value.get_ref<const std::string&>().size() > text_max)
       throw input_error(fmt::format(
         "'{}': expected a string of at most {} bytes", name, text_max));
-    return x.get<std::string>();
+    return value.get<std::string>();
   }
 
-  static int64_t checked(const char* name, const nlohmann::json& x,
+  static int64_t checked(const char* name, const nlohmann::json& value,
                          int64_t least, int64_t most) {
-    auto good = x.is_number_integer()
-                && (!x.is_number_unsigned() || x.get<uint64_t>() <= number_max)
-                && x.get<int64_t>() >= least && x.get<int64_t>() <= most;
+    auto good
+      = value.is_number_integer()
+        && (!value.is_number_unsigned() || value.get<uint64_t>() <= number_max)
+        && value.get<int64_t>() >= least && value.get<int64_t>() <= most;
     if (!good)
       throw input_error(fmt::format("'{}': expected an integer from {} to {}",
                                     name, least, most));
-    return x.get<int64_t>();
+    return value.get<int64_t>();
   }
 
   const nlohmann::json& all_;
@@ -257,9 +260,9 @@ node_state state_of(viewer_api& api, const fields& in, state_kind kind) {
 node_state mean_state(viewer_api& api, const fields& in) {
   auto& run = run_of(api, in);
   std::vector<int64_t> nodes;
-  for (const auto& x : run.debugger_file().nodes())
-    if (x.role == "peer")
-      nodes.push_back(x.id);
+  for (const auto& node : run.debugger_file().nodes())
+    if (node.role == "peer")
+      nodes.push_back(node.id);
   if (nodes.empty())
     throw input_error("cannot average parameters: the run has no peer nodes");
   return mean_of(run.states(), nodes, in.number("event", 0, number_max));
@@ -351,8 +354,8 @@ constexpr std::array api_endpoints{
 
 } // namespace
 
-viewer_api::viewer_api(options x, const std::atomic<bool>& canceled)
-  : options_(std::move(x)), canceled_(canceled) {
+viewer_api::viewer_api(options settings, const std::atomic<bool>& canceled)
+  : options_(std::move(settings)), canceled_(canceled) {
   for (const auto& path : options_.recordings)
     add(path);
   for (size_t i = 0, given = runs_.size(); i < given; ++i)

@@ -35,7 +35,7 @@ public:
   /// Opens the recordings, then the parents of those that are forks. Throws
   /// like `recording_file`.
   /// @param canceled aborts long operations when set
-  viewer_api(options x, const std::atomic<bool>& canceled);
+  viewer_api(options settings, const std::atomic<bool>& canceled);
 
   /// The thread that serves an endpoint. Requests for one thread are
   /// serialized; different threads run concurrently.

@@ -27,14 +27,15 @@ constexpr std::string_view bearer = "Bearer ";
 /// Interval between polls of a live recording.
 constexpr auto recording_poll_interval = std::chrono::milliseconds{400};
 
-http_response json_response(unsigned status, const nlohmann::ordered_json& x) {
-  return {
-    status, "application/json",
-    x.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)};
+http_response json_response(unsigned status,
+                            const nlohmann::ordered_json& body) {
+  return {status, "application/json",
+          body.dump(-1, ' ', false,
+                    nlohmann::ordered_json::error_handler_t::replace)};
 }
 
-http_response api_error_response(unsigned status, const std::string& callback) {
-  return json_response(status, {{"error", callback}});
+http_response api_error_response(unsigned status, const std::string& message) {
+  return json_response(status, {{"error", message}});
 }
 
 http_response api_response(viewer_api& api, const std::string& endpoint_name,
@@ -67,10 +68,13 @@ http_response asset_response(const http_request& request,
 
 } // namespace
 
+/// One I/O thread accepts and authenticates requests. Three further threads
+/// answer them (see `viewer_api::thread`), so that a slow debugger command or
+/// fork does not block the charts.
 class web_server::state {
 public:
-  state(viewer_api::options x, uint16_t port)
-    : api_(std::move(x), canceled_),
+  state(viewer_api::options options, uint16_t port)
+    : api_(std::move(options), canceled_),
       server_(io_, port, "--port", std::bind_front(&state::route, this)),
       auth_(server_.port()) {}
 
@@ -124,6 +128,7 @@ private:
                [this, endpoint_name, body = std::string{request.body},
                 respond = std::move(respond)] {
                  respond(api_response(api_, endpoint_name, body));
+                 // The request may have opened a recording, such as a fork.
                  asio::post(io_, [this] { follow_new(); });
                });
   }
@@ -173,7 +178,7 @@ private:
       try {
         is_live = run.refresh_debugger();
       } catch (const std::exception&) {
-        // As above.
+        // Reported to the next request that needs the debugger.
       }
       if (is_live)
         later([this, &run] { refresh_debugger(run); });
@@ -204,8 +209,8 @@ private:
   asio::thread_pool launcher_thread_{1};
 };
 
-web_server::web_server(viewer_api::options x, uint16_t port)
-  : state_(std::make_unique<state>(std::move(x), port)) {}
+web_server::web_server(viewer_api::options options, uint16_t port)
+  : state_(std::make_unique<state>(std::move(options), port)) {}
 
 web_server::~web_server() = default;
 

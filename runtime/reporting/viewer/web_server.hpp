@@ -15,7 +15,7 @@ public:
   /// `recording_file`.
   /// @param port 0 selects a free port
   /// @throws error if the port cannot be bound
-  explicit web_server(viewer_api::options x, uint16_t port = 0);
+  explicit web_server(viewer_api::options options, uint16_t port = 0);
   ~web_server();
 
   web_server(const web_server&) = delete;

@@ -129,6 +129,7 @@ export interface Traffic {
 /** Activity, awaited node, step, inbound messages in flight, last event. */
 export type NodeState = [Activity, number, number, number, number | null];
 
+/** The state of all nodes after one event, from the `moment` endpoint. */
 export interface RunState {
   event: number | null;
   time: number;
@@ -155,7 +156,8 @@ export interface StateFields {
   norms: string[];
 }
 
-/** Followed by a field's name, it is a metric for `curves`. */
+/** The `curves` endpoint accepts this prefix plus the name of a state field as
+ * a metric. */
 export const statePrefix = "state ";
 
 export interface Layer {
@@ -225,6 +227,8 @@ export interface CommandResult {
 
 export class ConnectionError extends Error {}
 
+/** Calls the endpoint named `view`. Throws the server's error message, or a
+ * `ConnectionError` if the server does not answer. */
 export async function request<T>(view: string, params: object): Promise<T> {
   const token = new URLSearchParams(location.search).get("token") ?? "";
   let response: Response;

@@ -1,3 +1,5 @@
+// The "Time breakdown" dialog, which shows where each node's time went.
+
 import { useEffect, useState } from "preact/hooks";
 import { request } from "./api";
 import { Dialog } from "./dialog";

@@ -1,3 +1,5 @@
+// The charts panel. chart_data.ts loads the curves, and plot.tsx draws them.
+
 import { useEffect, useRef, useState } from "preact/hooks";
 import { request, statePrefix, type Curves, type StateFields } from "./api";
 import {
@@ -20,7 +22,8 @@ import { PlotPointer } from "./plot_pointer";
 import type { Store } from "./store";
 import { needsLog } from "./value_scale";
 
-/** The prefix alone is a placeholder until the fields are known. */
+/** Returns a metric's name in the menus. The bare `statePrefix` is a
+ * placeholder until the server has listed the protocol's state fields. */
 const metricLabel = (metric: string) =>
   metric === statePrefix ? "protocol state…" : humanize(metric);
 
@@ -107,13 +110,15 @@ export function Charts({ store, cursor }: { store: Store; cursor: Cursor }) {
   );
 }
 
-/** Explains why a recording has no curves of state; empty if it has. */
+/** Explains why a chart of protocol state is empty; "" if there is state to
+ * plot. */
 function stateNote(fields: StateFields | Error | undefined): string {
   if (!fields) return "Re-executing the run…";
   if (fields instanceof Error) return fields.message;
   return fields.names.length > 0 ? "" : "The protocol declares no state.";
 }
 
+/** The chart of one metric, with its toolbar. */
 function Chart({
   store,
   cursor,

@@ -1,3 +1,6 @@
+// Loads the curves of the charts from the server, and chooses which lines to
+// draw for the current run and the runs that are overlaid on it.
+
 import { useEffect, useMemo, useState } from "preact/hooks";
 import {
   CoalescingClient,

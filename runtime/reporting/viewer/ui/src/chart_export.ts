@@ -1,3 +1,5 @@
+// Saves a chart as a CSV or SVG file.
+
 import type { Curves, Run } from "./api";
 import { nodeName } from "./format";
 

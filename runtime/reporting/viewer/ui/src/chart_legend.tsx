@@ -1,3 +1,6 @@
+// The legends of the charts, with links to the events at which a fork branches
+// off and first differs from its parent.
+
 import { useEffect, useState } from "preact/hooks";
 import { request, LoadState } from "./api";
 import {

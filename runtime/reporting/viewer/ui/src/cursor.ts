@@ -21,6 +21,8 @@ export class Cursor {
         const { playing, event, time } = this.store.state;
         const scrubbed = "time" in params;
         this.store.set({ moment });
+        // After a seek by time, the response tells the current event. After a
+        // request by event, ask again if the user has moved on in the meantime.
         if (scrubbed && (playing || time === (params as { time: number }).time))
           this.store.set({ event: moment.event ?? this.start });
         else if (!scrubbed && event !== (moment.event ?? this.start))

@@ -1,3 +1,6 @@
+// The sidebar's card for the current event: its details, its message's fields,
+// and the chain of events that caused it.
+
 import { useState } from "preact/hooks";
 import { LoadState, type RunEvent } from "./api";
 import { useCommand, useStore } from "./hooks";

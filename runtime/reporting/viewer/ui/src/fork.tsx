@@ -1,3 +1,6 @@
+// The dialog that starts a fork: a new run that continues the current one from
+// the selected event, with other settings.
+
 import { useState } from "preact/hooks";
 import { request } from "./api";
 import { Dialog } from "./dialog";

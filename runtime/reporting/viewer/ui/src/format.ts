@@ -1,3 +1,5 @@
+// Formats times, numbers, nodes and events as text for the whole page.
+
 import { Activity, type Run, type RunEvent } from "./api";
 
 const units: [string, number][] = [

@@ -1,3 +1,6 @@
+// The graph panel. groups.ts and layout.ts position the nodes, and
+// node_shapes.ts and label.ts draw them.
+
 import {
   CoalescingClient,
   Activity,
@@ -248,7 +251,8 @@ export class Graph {
 
   #placeCaptions(): void {
     const { groups, points } = this.#layout;
-    // A node handles at least one event per step.
+    // Reserve room for the largest step number. A node handles at least one
+    // event per step, so its event count is an upper bound.
     const [, events] = range(this.store.state.run.nodes.map((x) => x.events));
     this.#captions =
       this.#radius < minCaptionRadius || groups.length > 0
@@ -415,6 +419,8 @@ export class Graph {
       }
       return false;
     }
+    // While paused, animate only the current event's message. The other
+    // messages in flight stand still.
     const remaining =
       1 - (performance.now() - this.#lastDelivery.at) / arrivalMs;
     for (const [number, kind, source, node, begin, end, cause] of this

@@ -1,3 +1,6 @@
+// Keeps the graph of a large run legible by collapsing adjacent nodes into
+// groups, which the user can expand one at a time.
+
 import type { Edge, Run, RunNode } from "./api";
 import { layout, type Point } from "./layout";
 import { isAggregator, nodesBySite } from "./roles";
@@ -35,6 +38,7 @@ export function layoutGraph(
   parts.forEach((members, i) => {
     for (const node of members) groupOf[node] = i;
   });
+  // Lay out the groups as a smaller graph with one node per group.
   const groupEdges = new Map<string, Edge>();
   for (const [from, to, ...sums] of run.edges) {
     const [a, b] = [groupOf[from] as number, groupOf[to] as number];

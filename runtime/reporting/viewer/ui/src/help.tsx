@@ -1,3 +1,5 @@
+// The help dialog. Keep its list of keys in sync with shortcuts.ts.
+
 import { Dialog } from "./dialog";
 import { useStore } from "./hooks";
 import type { Store } from "./store";

@@ -1,3 +1,5 @@
+// Preact hooks that connect components to the store and to the server.
+
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useReducer, useState } from "preact/hooks";
 import { request, type CommandResult } from "./api";

@@ -1,3 +1,6 @@
+// Places and draws the text in the graph: a node's id inside its circle, and a
+// caption such as "step 12" beside it.
+
 import type { Point } from "./layout";
 import { currentTheme } from "./theme";
 import { characterWidth } from "./ticks";

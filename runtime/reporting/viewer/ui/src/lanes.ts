@@ -1,3 +1,6 @@
+// Canvas drawing for timeline.ts. A lane is the row that shows one node's
+// activity over time.
+
 import {
   Activity,
   type Lanes,
@@ -18,7 +21,7 @@ export const rulerHeight = 28;
 /** The ruler's labels end here, and its lines and markers begin. */
 export const labelBottom = 18;
 const maxArrows = 400;
-/** Lower lanes have no room for text above a wait. */
+/** Lanes below this height have no room for a label above a wait. */
 const minLabeledHeight = 26;
 
 /** Maps times and nodes to CSS pixels on the timeline. */

@@ -1,3 +1,5 @@
+// The details of the layer that is selected in a node's "Parameters" tab.
+
 import type { Layer } from "./api";
 import { formatNumber } from "./format";
 import { Pixels } from "./pixels";

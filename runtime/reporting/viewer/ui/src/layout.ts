@@ -1,3 +1,5 @@
+// Chooses the positions of the nodes in the graph panel.
+
 import {
   forceCenter,
   forceLink,
@@ -54,7 +56,8 @@ function radialTree(run: Run): Point[] {
   nodesWithRole(run, "server").forEach((node, i, { length }) => {
     points[node] = onCircle(i, length, length > 1 ? 0.4 : 0);
   });
-  // These places remain only if the graph has too many edges to list.
+  // Fallback positions. The loop below overwrites them, unless the graph is so
+  // large that the server sent no edges.
   nodesWithRole(run, "site").forEach((node, i, { length }) => {
     points[node] = onCircle(i + 0.5, length, siteRadius);
   });

@@ -1,3 +1,6 @@
+// The viewer's entry point: loads the run, creates the store that all panels
+// share, and builds the page.
+
 import { render } from "preact";
 import {
   request,
@@ -32,6 +35,8 @@ import "./page.css";
 /** Larger graphs are grouped by default. */
 const maxUngroupedNodes = 250;
 
+/** Returns the state for a newly opened recording. Valid settings in the URL
+ * override the defaults. */
 function initialState(
   run: Run,
   recording: number,
@@ -161,6 +166,8 @@ async function start(): Promise<void> {
     recordingBeforeTour = null;
   };
 
+  // Build the page. The graph and the timeline draw on canvases, and the other
+  // panels are Preact components.
   const body = document.body;
   document.title = `${run.name} – CaPS`;
   const head = appendElement("top", body);

@@ -1,3 +1,6 @@
+// The sidebar's card for the selected node, with tabs for its tensors,
+// predictions, pending messages, links and options.
+
 import { useState } from "preact/hooks";
 import { Activity, type RunEvent } from "./api";
 import { useCommand, useCommandAtCursor, useStore } from "./hooks";

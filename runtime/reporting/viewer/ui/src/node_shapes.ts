@@ -1,3 +1,5 @@
+// Draws the circles of nodes and of collapsed groups for graph.ts.
+
 import { Activity } from "./api";
 import type { Point } from "./layout";
 import { currentTheme, colormap, type Theme } from "./theme";

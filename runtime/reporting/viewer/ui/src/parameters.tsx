@@ -1,3 +1,6 @@
+// The "Parameters" tab of the node card: lists a node's tensors by layer, and
+// compares them with another node, event or run.
+
 import { useEffect, useState } from "preact/hooks";
 import {
   request,

@@ -15,6 +15,7 @@ const prefetchSeconds = 4;
 export const minFlightSeconds = 0.5;
 const maxChunkEvents = 1500;
 
+/** The prefetched messages and activity spans of one time range. */
 interface Chunk {
   from: number;
   to: number;
@@ -124,6 +125,7 @@ export class Player {
     else requestAnimationFrame(this.#frame);
   };
 
+  /** Requests the next chunk once half of the last one has been played. */
   #fetch(time: number): void {
     const { recording, speed } = this.store.state;
     const last = this.#chunks.at(-1);
@@ -150,6 +152,8 @@ export class Player {
     });
   }
 
+  /** Stores a chunk once both of its responses have arrived. Responses to
+   * outdated requests do not count. */
   #receive(response: { traffic?: Traffic; lanes?: Lanes }): void {
     this.#pending = { ...this.#pending, ...response };
     const { traffic, lanes } = this.#pending;

@@ -1,3 +1,5 @@
+// Draws the axes and lines of one chart. plot_pointer.tsx handles the mouse.
+
 import type { Ref } from "preact";
 import type { Line, Series } from "./chart_data";
 import { currentTheme } from "./theme";
@@ -74,7 +76,8 @@ export function Plot({
         ? []
         : `${x(times[i] ?? 0).toFixed(1)} ${y(value).toFixed(1)}`,
     );
-  // A value holds until the next one, so that none appears before it exists.
+  // Draw a staircase, because a sloped line would suggest a value before it was
+  // measured.
   const steps = (all: string[], first: "H" | "V" = "H") =>
     all
       .map((at, i) =>

@@ -1,5 +1,5 @@
-// Preferences use cookies because localStorage is per port, and the viewer's
-// port changes with every start.
+// Remembers the user's preferences, such as the theme. They are cookies because
+// localStorage is per port, and the viewer's port changes with every start.
 
 const year = 365 * 24 * 3600;
 

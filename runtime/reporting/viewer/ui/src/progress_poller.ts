@@ -80,8 +80,9 @@ export class ProgressPoller {
       Object.assign(run, progress);
       if (!same) this.store.set({ revision: state.revision + 1 });
     }
-    // The pace of a run is unknown until its first steps are recorded, so the
-    // defaults follow it. A speed or window that was chosen stays.
+    // The default speed and window depend on the step time, which is unknown
+    // until the first steps are recorded. Update them, unless the user has
+    // changed them.
     const { speed, window } = initialView(next ?? run);
     if (state.speed === before.speed) this.store.set({ speed });
     const shown = state.window.join();

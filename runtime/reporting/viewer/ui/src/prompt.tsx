@@ -1,3 +1,5 @@
+// The debugger prompt in the sidebar, with history, completion and bookmarks.
+
 import { useEffect, useRef, useState } from "preact/hooks";
 import { request, type CommandResult } from "./api";
 import { useStore } from "./hooks";
@@ -78,6 +80,7 @@ export function Prompt({ store, cursor }: { store: Store; cursor: Cursor }) {
       const result = await cursor.command(line);
       setOutput({ text: result?.text ?? "", isError: false });
       if (line.startsWith("mark")) setRevision(revision + 1);
+      // `until` searches only forward, so point out an earlier match.
       if (/^until\s/.test(line) && event > cursor.start) {
         const first = await firstMatch(recording, line);
         if (first !== null && first < result.position) setEarlierMatch(first);

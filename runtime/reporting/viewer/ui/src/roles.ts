@@ -1,3 +1,5 @@
+// Groups and orders nodes by their roles, for the graph and the timeline.
+
 import type { Run, RunNode } from "./api";
 
 /** The timeline shows this many lanes without scrolling. */

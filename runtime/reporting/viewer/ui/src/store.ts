@@ -32,7 +32,7 @@ export interface State {
   node: number | null;
   /** Event numbers of the displayed causal chain, ascending. */
   chain: number[];
-  /** One chart each. */
+  /** The metrics to plot, one per chart. */
   metrics: string[];
   /** Whether the charts replace the graph and the timeline. */
   expanded: boolean;
@@ -44,7 +44,9 @@ export interface State {
   grouped: boolean;
   /** The baseline for parameter comparisons. */
   pinned: { recording: number; event: number } | null;
+  /** The state of all nodes at the playhead; null until it has loaded. */
   moment: RunState | null;
+  /** Whether the timeline draws messages. */
   arrows: boolean;
   help: boolean;
   /** Whether the time breakdown is open. */
@@ -97,6 +99,8 @@ export function defaultMetrics({ metrics, ended, nodes }: Run): string[] {
   return known.length > 0 ? known : metrics.slice(0, 2);
 }
 
+/** Holds the page's state. Panels call `set` to change it, and subscribe to
+ * learn which keys have changed. */
 export class Store {
   #listeners = new Set<(changed: Set<Key>) => void>();
 

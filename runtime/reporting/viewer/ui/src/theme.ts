@@ -1,7 +1,8 @@
 import type { Run } from "./api";
 import { loadPreference, savePreference } from "./preferences";
 
-// Colors come from page.css, so that canvases follow the theme.
+// The light and dark themes. Canvases cannot use style sheets, so this module
+// reads their colors from page.css.
 
 export interface Theme {
   text: string;

@@ -1,3 +1,5 @@
+// Chooses round tick values for the axes of the charts and the timeline.
+
 import { timeUnit } from "./format";
 
 /** An axis tick. Its label states `value` exactly. */

@@ -1,3 +1,6 @@
+// The timeline panel: fetches the visible time range, and handles seeking,
+// zooming and tooltips. lanes.ts draws its contents.
+
 import {
   CoalescingClient,
   type Lanes,
@@ -299,6 +302,8 @@ export class Timeline {
     canvas.addEventListener("wheel", (e) => this.#wheel(e), { passive: false });
   }
 
+  /** Pans on horizontal scrolling, and otherwise zooms. If the lanes do not
+   * fit, the wheel scrolls them, and zooming needs a modifier key. */
   #wheel(e: WheelEvent): void {
     const scrolls =
       this.#laneHeight * this.#count + rulerHeight > this.#layer.height + 1;

@@ -1,3 +1,6 @@
+// The bars around the panels: the header, the playback controls, and the
+// graph's legend.
+
 import { LoadState, type Run } from "./api";
 import { toggleFollow } from "./progress_poller";
 import { useStore } from "./hooks";

@@ -1,3 +1,6 @@
+// Stores the current event, node and charts in the URL, so that a reload or a
+// copied link shows the same place.
+
 import type { State, Store } from "./store";
 
 /** The view state stored in the URL fragment. */

@@ -1,3 +1,6 @@
+// Chooses the y axis of a chart: linear, logarithmic, or symmetric logarithmic
+// if there are zeros or negative values.
+
 import { decimals, multiples, roundStep, type Tick } from "./ticks";
 
 /** A y axis. */
@@ -45,7 +48,8 @@ export function valueScale(
   if (!log || (low === 0 && high === 0)) return linearScale(values, count);
   if (low <= 0) return symmetricLogScale(values, count);
   if (high >= 10 * low) return logScale(low, high, count);
-  // Less than a decade holds too few round logarithms.
+  // Less than a decade has too few logarithmic ticks, so place linear ticks on
+  // the logarithmic axis.
   const ticks = linearScale(values, count).ticks.filter((x) => x.value > 0);
   return ticks.length < 2
     ? logScale(low, high, count)
