@@ -38,6 +38,7 @@ tensorboard_observer& add_tensorboard_observer(const run_plan& plan,
   tensorboard_run_info run_info;
   run_info.settings = hyperparameters_of(to_toml(plan.scenario), scenario.name);
   run_info.roles = plan.facts.outline.roles;
+  run_info.target_note = plan.facts.outline.target_note;
   run_info.unit = scenario.report_unit();
   return all.add<tensorboard_observer>(out / tensorboard_directory,
                                        std::move(run_info));

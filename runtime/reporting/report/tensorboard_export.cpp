@@ -75,6 +75,7 @@ tensorboard_run_info event_run_of(const finished_run& run) {
   tensorboard_run_info result;
   result.settings = hyperparameters_of(run.scenario, run.source.string());
   result.roles = run.outline.roles;
+  result.target_note = run.outline.target_note;
   result.unit = run.unit;
   result.started = start_of(run);
   return result;

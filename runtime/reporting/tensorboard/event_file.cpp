@@ -27,6 +27,9 @@ std::string little_endian_bytes(Integer x) {
 /// DT_FLOAT. Plugin summaries require a tensor, so they get an empty one.
 constexpr int32_t float_type = 1;
 
+/// DT_STRING, for text summaries.
+constexpr int32_t string_tensor_type = 7;
+
 tensorboard::Event event_at(const event_time& time) {
   tensorboard::Event result;
   result.set_wall_time(time.seconds);
@@ -114,6 +117,18 @@ void event_file::append_plugin(const event_time& time,
   data.set_content(entry.content);
   value.mutable_tensor()->set_type(float_type);
   value.mutable_tensor()->mutable_shape()->add_dimensions()->set_size(0);
+  out_.append(event.SerializeAsString());
+}
+
+void event_file::append_text(const event_time& time, const std::string& tag,
+                             const std::string& text) {
+  auto event = event_at(time);
+  auto& value = *event.mutable_summary()->add_values();
+  value.set_tag(tag);
+  value.mutable_metadata()->mutable_plugin_data()->set_plugin("text");
+  value.mutable_tensor()->set_type(string_tensor_type);
+  value.mutable_tensor()->mutable_shape()->add_dimensions()->set_size(1);
+  value.mutable_tensor()->add_strings(text);
   out_.append(event.SerializeAsString());
 }
 

@@ -74,6 +74,10 @@ public:
 
   void append_plugin(const event_time& time, const plugin_value& entry);
 
+  /// Appends a note for TensorBoard's TEXT tab.
+  void append_text(const event_time& time, const std::string& tag,
+                   const std::string& text);
+
 private:
   record_file out_;
 };

@@ -44,6 +44,8 @@ tensorboard_session::tensorboard_session(fs::path folder,
     session_(std::move(folder), run_info_.started), last_(when(0, 0)) {
   session_.file.append_plugin(
     when(0, 0), session_start_value(run_info_.settings, run_info_.started));
+  if (!run_info_.target_note.empty())
+    session_.file.append_text(when(0, 0), "target", run_info_.target_note);
 }
 
 void tensorboard_session::write_means_when_complete() {

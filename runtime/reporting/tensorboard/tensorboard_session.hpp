@@ -28,6 +28,8 @@ struct tensorboard_run_info {
   /// Start of the run in Unix time.
   double started = 0;
   progress_unit unit = progress_unit::epoch;
+  /// Tells which values are projected to a target model; empty without one.
+  std::string target_note{};
 };
 
 /// A node's protocol metrics at an evaluation.

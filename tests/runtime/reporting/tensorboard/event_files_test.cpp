@@ -256,4 +256,23 @@ TEST_CASE("metric names are sanitized", "[event_files]") {
   CHECK(read.begin()->first == "protocol/a__/of_b");
 }
 
+TEST_CASE("the note on a target model is a text summary", "[event_files]") {
+  temporary_folder folder;
+  tensorboard_run_info run_info{{}, {"node", 1}, 100};
+  run_info.target_note = "Times and traffic are projected.";
+  tensorboard_session events{folder / "events", run_info};
+  auto field_of = [](const std::string& raw, uint32_t wanted) {
+    for (const auto& entry : read_message(raw))
+      if (entry.number == wanted)
+        return std::get<std::string>(entry.content);
+    return std::string{};
+  };
+  // The field numbers are those of TensorBoard's Event and Summary messages.
+  auto records = read_records(event_file_in(folder / "events"));
+  auto note = field_of(field_of(records.back(), 5), 1);
+  CHECK(field_of(note, 1) == "target");
+  CHECK(field_of(field_of(field_of(note, 9), 1), 1) == "text");
+  CHECK(field_of(field_of(note, 8), 8) == run_info.target_note);
+}
+
 } // namespace event_files_test
