@@ -181,6 +181,13 @@ def test_unsampled_clients_do_not_wait(sandbox):
     assert_time(result["overview"][0], compute=2 * STEP_TIME, unsampled=6 * STEP_TIME)
 
 
+def test_uploads_do_not_count_as_unsampled(sandbox):
+    sampling = "protocol={name='fedavg', clients_per_round=1, local_steps=1}"
+    result = breakdown(sandbox, sampling, "training={rounds=8, batch_size=4}", "link.latency=10ms")
+    # A round is a download, a step and an upload, which three of four clients sit out.
+    assert result["overview"][0]["unsampled"] == approx(8 * (0.02 + STEP_TIME) * 3 / 4)
+
+
 @pytest.mark.parametrize("protocol", ["allreduce_sgd", "async_sgd", "fedavg", "ad_psgd"])
 @pytest.mark.matrix(4)
 def test_parts_sum_to_the_time_of_each_node(sandbox, protocol):
