@@ -37,36 +37,37 @@ bool trust_all(const resource&) {
   return true;
 }
 
-bool refuse_code(const resource& x) {
-  if (x.type == resource::kind::code)
+bool refuse_code(const resource& requested) {
+  if (requested.type == resource::kind::code)
     throw input_error(fmt::format("{}: {}: loading {} would execute its code; "
                                   "pass --trust if you trust its source",
-                                  x.location, x.key, x.name));
+                                  requested.location, requested.key,
+                                  requested.name));
   return true;
 }
 
 access_policy trust_code_in(std::string resolved) {
-  return [own = toml::parse(resolved)](const resource& x) {
+  return [own = toml::parse(resolved)](const resource& requested) {
     auto names_it = [&](const auto& value) {
-      return value.template value<std::string>() == x.name;
+      return value.template value<std::string>() == requested.name;
     };
-    auto entry = own.at_path(x.key);
+    auto entry = own.at_path(requested.key);
     auto list = entry.as_array();
     auto is_own = list != nullptr
                     ? std::any_of(list->begin(), list->end(), names_it)
                     : names_it(entry);
-    return is_own || refuse_code(x);
+    return is_own || refuse_code(requested);
   };
 }
 
 access_policy ask_before_code() {
   auto answers = std::make_shared<std::map<std::string, bool>>();
-  return [answers](const resource& x) {
-    if (x.type != resource::kind::code)
+  return [answers](const resource& requested) {
+    if (requested.type != resource::kind::code)
       return true;
-    if (!answers->contains(x.name))
-      answers->emplace(x.name, user_agrees_to_load(x));
-    return answers->at(x.name) || refuse_code(x);
+    if (!answers->contains(requested.name))
+      answers->emplace(requested.name, user_agrees_to_load(requested));
+    return answers->at(requested.name) || refuse_code(requested);
   };
 }
 

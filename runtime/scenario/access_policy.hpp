@@ -4,18 +4,21 @@
 
 #include <string>
 
-// The built-in values of `access_policy`.
+// Loading a scenario can execute the plugins and Python files that it names.
+// A command picks one of these policies to decide whether that is allowed.
 
 namespace caps {
 
-/// Allows everything.
-bool trust_all(const resource& x);
+/// Allows all files and code. It is the default for a user's own scenario.
+bool trust_all(const resource& requested);
 
-/// Allows everything but code.
+/// Allows files but no code. It is the default for a recorded scenario, which
+/// may come from someone else.
 /// @throws input_error for code
-bool refuse_code(const resource& x);
+bool refuse_code(const resource& requested);
 
-/// Like `refuse_code`, but allows the code in the user's own scenario.
+/// Like `refuse_code`, but allows code that the user's own scenario names under
+/// the same key.
 /// @param resolved the result of `to_toml`
 access_policy trust_code_in(std::string resolved);
 

@@ -21,6 +21,7 @@ namespace {
 /// Keeps sums of times in nanoseconds from overflowing.
 constexpr std::chrono::years trace_length_max{100};
 
+/// One row of the file, such as "60,add,node1".
 struct trace_row {
   /// In the unit of the file.
   double time = 0;
@@ -55,8 +56,11 @@ public:
   trace_reader(const availability_trace& trace, size_t nodes)
     : trace_(trace), starts_available_(nodes) {
     read_rows();
-    if (std::ranges::all_of(rows_, [](const trace_row& x) {
-          return parse_trace_number<int64_t>(x.name).has_value();
+    // The third column holds either node ids or the names of cloud instances. A
+    // trace can name more instances than the run has nodes, so these must take
+    // turns on the nodes.
+    if (std::ranges::all_of(rows_, [](const trace_row& row) {
+          return parse_trace_number<int64_t>(row.name).has_value();
         }))
       assign_ids();
     else
@@ -68,12 +72,14 @@ public:
     auto start = training_start();
     std::vector<fault> result;
     auto add = [&](size_t node, fault::duration at) -> fault& {
-      auto& x = result.emplace_back();
-      x.kind = fault_kind::unavailable;
-      x.nodes = {static_cast<node_id>(node)};
-      x.at = at;
-      return x;
+      auto& absence = result.emplace_back();
+      absence.kind = fault_kind::unavailable;
+      absence.nodes = {static_cast<node_id>(node)};
+      absence.at = at;
+      return absence;
     };
+    // Pair each removal with the next addition of the same node. Rows before
+    // the start of training all have the time 0, and so yield no absence.
     std::map<size_t, fault::duration> absent_since;
     for (size_t node = 0; node < starts_available_.size(); ++node)
       if (!starts_available_[node])
@@ -85,6 +91,7 @@ public:
       else if (auto at = absent_since.extract(row.node).mapped(); at < time)
         add(row.node, at).lasts = time - at;
     }
+    // The remaining nodes never return.
     for (auto [node, at] : absent_since)
       add(node, at);
     return result;
@@ -125,7 +132,8 @@ private:
     return {*time, fields[1] == "add", fields[2], line};
   }
 
-  /// A node is available from the start unless its first row adds it.
+  /// Reads the names as node ids. A node is available from the start unless its
+  /// first row adds it.
   void assign_ids() {
     auto nodes = std::ssize(starts_available_);
     for (auto& row : rows_) {
@@ -137,13 +145,14 @@ private:
                          id, nodes - 1, id));
       row.node = static_cast<size_t>(id);
     }
+    // Go backward, so that each node's first row is applied last.
     std::ranges::fill(starts_available_, 1);
     for (auto row = rows_.rbegin(); row != rows_.rend(); ++row)
       starts_available_[row->node] = row->adds ? 0 : 1;
   }
 
-  /// An instance takes its previous node if that is free, and otherwise the
-  /// node that has been free for the longest time.
+  /// Maps instance names to nodes. An added instance takes its previous node if
+  /// that is free, and otherwise the node that has been free the longest.
   void assign_instances() {
     std::list<size_t> free;
     for (size_t node = 0; node < starts_available_.size(); ++node)
@@ -181,6 +190,7 @@ private:
     return result;
   }
 
+  /// Refuses a node that is added twice, or removed twice, in a row.
   void check_alternation() const {
     std::vector<const trace_row*> latest(starts_available_.size());
     for (const auto& row : rows_)
@@ -235,12 +245,14 @@ void availability_trace::describe(option_visitor& visitor) {
                "CSV file with a time, add or remove, and a node id or instance "
                "name per row; enables elastic membership");
   digest.describe(visitor, "file_digest", "availability.file", file);
-  visitor.time("unit", unit,
-               "run time per unit of time in the file: \"1ms\" for "
-               "milliseconds, or \"1us\" to play them 1,000 times faster");
-  visitor.real("start", start, non_negative(),
-               "time in the file at which training starts; it is postponed "
-               "until a node is available");
+  visitor.time(
+    "unit", unit,
+    "how long one unit of the file's time column lasts in the run. For a file "
+    "in milliseconds, use \"1ms\", or \"1us\" to play it 1,000 times faster");
+  visitor.real(
+    "start", start, non_negative(),
+    "time in the file, in its own unit, at which training starts. If no node "
+    "is available then, training starts when the first node is added");
   if (file.empty())
     for (auto key : {"unit", "start"})
       visitor.mark_conflicting(key, "availability.file is not set");

@@ -9,8 +9,10 @@
 
 namespace caps {
 
-/// The [availability] table: a CSV file of the times at which nodes are added
-/// and removed. See actors/membership/README.md for the format.
+/// Replays the comings and goings of real machines, such as spot instances. The
+/// [availability] table names a CSV file of the times at which nodes are added
+/// and removed, and planning turns its rows into faults. See
+/// actors/membership/README.md for the format.
 struct availability_trace {
   std::string file;
   file_digest digest;

@@ -8,8 +8,10 @@
 
 namespace caps {
 
-/// A scenario table that selects a registered component: one key names the
-/// component, and the others are its options.
+/// A scenario table that selects a registered component, such as a model or an
+/// optimizer. One key, the selector, names the component (`name = "adam"`), and
+/// the other keys are its options. The options live in the component's factory,
+/// which copies of this object share.
 template <class Factory>
 class component {
 public:
@@ -29,7 +31,8 @@ public:
   /// The factory is shared with the nodes that use it.
   std::shared_ptr<const Factory> factory() const noexcept { return factory_; }
 
-  /// Replaces the factory with `wrap(factory)`, which must have its options.
+  /// Replaces the factory with `wrap(factory)`. The wrapper must declare the
+  /// same options as the factory that it wraps.
   template <class F>
   void decorate(F wrap) {
     factory_ = wrap(std::move(factory_));
@@ -42,6 +45,8 @@ public:
     auto before = name_;
     visitor.choice(key, name_, choices,
                    "the " + registry_->kind() + "; see `caps_runtime list`");
+    // A parser may have changed the name. Switch the factory first, because the
+    // selected component determines which other keys exist.
     if (name_ != before)
       factory_ = registry_->at(name_).factory();
     factory_->describe(visitor);

@@ -28,17 +28,18 @@ struct option_text {
   std::string doc;
 };
 
+/// Appends the allowed range to a type's name, as in "number in (0, 1]".
 template <class T>
 std::string with_range(std::string_view type, const interval<T>& range) {
   auto low = range.min > std::numeric_limits<T>::lowest();
   auto high = range.max < std::numeric_limits<T>::max();
   if (!low && !high)
     return std::string{type};
-  auto number = [](T x) {
+  auto number = [](T bound) {
     if constexpr (std::is_same_v<T, double>)
-      return to_text(x);
+      return to_text(bound);
     else
-      return std::to_string(x);
+      return std::to_string(bound);
   };
   if (!high)
     return fmt::format("{} {} {}", type,
@@ -111,8 +112,8 @@ public:
   void texts(std::string_view name, std::vector<std::string>& value,
              std::string_view doc) override {
     std::vector<std::string> words;
-    for (const auto& x : value)
-      words.push_back(toml_string(x));
+    for (const auto& word : value)
+      words.push_back(toml_string(word));
     add(name, "array of strings", fmt::format("[{}]", fmt::join(words, ", ")),
         doc);
   }
@@ -130,9 +131,9 @@ private:
 std::string markdown_table(const std::vector<option_text>& options) {
   std::string result
     = "| key | type | default | meaning |\n|---|---|---|---|\n";
-  for (const auto& x : options)
+  for (const auto& option : options)
     fmt::format_to(std::back_inserter(result), "| `{}` | {} | `{}` | {} |\n",
-                   x.name, x.type, x.initial, x.doc);
+                   option.name, option.type, option.initial, option.doc);
   return result;
 }
 
@@ -157,6 +158,7 @@ std::vector<option_text> options_of(const Entry& entry) {
   return collector.options;
 }
 
+/// Writes one Markdown section for each table of a scenario.
 class scenario_documenter final : public scenario_visitor {
 public:
   void table(std::string_view name, std::string_view doc,
@@ -169,6 +171,7 @@ public:
   tables(std::string_view name, std::string_view doc, size_t,
          const std::function<void(size_t)>& resize,
          const std::function<void(size_t, option_visitor&)>& entry) override {
+    // Arrays are empty by default, so add an entry whose keys can be listed.
     resize(1);
     section(fmt::format("[[{}]]", name), doc,
             [&](option_visitor& v) { entry(0, v); });

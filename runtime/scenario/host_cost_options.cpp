@@ -9,7 +9,8 @@ namespace caps {
 
 namespace {
 
-/// actors/network/host_costs.md has the source of each.
+/// The choices of `network.host_profile`. actors/network/host_costs.md tells
+/// how each was measured.
 const std::vector<host_cost_options>& host_profiles() {
   using namespace std::chrono_literals;
   static const std::vector<host_cost_options> all{
@@ -31,20 +32,23 @@ const host_cost_options& host_profile_named(const std::string& name) {
 
 void host_cost_options::describe(option_visitor& visitor) {
   std::vector<std::string_view> names;
-  for (const auto& x : host_profiles())
-    names.push_back(x.profile);
+  for (const auto& known : host_profiles())
+    names.push_back(known.profile);
   auto chosen = profile;
-  visitor.choice(
-    "host_profile", chosen, names,
-    "the software whose measured [host costs](../actors/network/host_costs.md) "
-    "are the defaults of the next four keys");
+  visitor.choice("host_profile", chosen, names,
+                 "the communication software to simulate. Its measured [host "
+                 "costs](../actors/network/host_costs.md) become the defaults "
+                 "of sync_overhead, message_overhead, host_rate and "
+                 "compression_rates; ideal: no costs");
+  // Load the profile before the other keys are read, so that they override it.
+  // Its compression rates are not copied: `compression_rate` looks them up.
   if (chosen != profile) {
     *this = host_profile_named(chosen);
     compression_rates = "{}";
   }
-  visitor.time(
-    "sync_overhead", sync_overhead,
-    "time before the first tensors that a training node sends in a round");
+  visitor.time("sync_overhead", sync_overhead,
+               "fixed delay per round, which passes before a training node "
+               "sends its first tensors of that round");
   visitor.time("message_overhead", message_overhead,
                "processing time per message at the sending host");
   visitor.text("host_rate", rate,
@@ -52,8 +56,8 @@ void host_cost_options::describe(option_visitor& visitor) {
                "that it sends, such as \"1GB/s\"");
   visitor.inline_table(
     "compression_rates", compression_rates,
-    "uncompressed bytes per second that a node compresses and restores, by "
-    "compressor, such as { top_k = \"2GB/s\" }");
+    "speed of each compressor, in uncompressed bytes per second, for "
+    "compressing and decompressing together, such as { top_k = \"2GB/s\" }");
 }
 
 std::string host_cost_options::name() const {

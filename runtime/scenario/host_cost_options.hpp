@@ -7,15 +7,17 @@
 
 namespace caps {
 
-/// The keys of [network] that describe the hosts' software. Rates are text for
-/// `parse_bandwidth`.
+/// The keys of [network] that set host costs: the simulated time that a host's
+/// software spends on sending and compressing, apart from the transfer itself.
+/// Rates are text for `parse_bandwidth`, such as "1GB/s".
 struct host_cost_options {
   /// Supplies the defaults of the other members.
   std::string profile = "ideal";
   std::chrono::nanoseconds sync_overhead{0};
   std::chrono::nanoseconds message_overhead{0};
   std::string rate = "unlimited";
-  /// Rates by compressor, as an inline TOML table. They add to the profile's.
+  /// Rates by compressor, as an inline TOML table. A compressor that is not
+  /// listed here has the profile's rate.
   std::string compression_rates = "{}";
 
   void describe(option_visitor& visitor);

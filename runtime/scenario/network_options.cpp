@@ -44,10 +44,10 @@ void network_options::describe(option_visitor& visitor) {
     for (auto key : {"matrix_bandwidth_scale", "matrix_latency_scale"})
       visitor.mark_ineffective(key, "there is no network.matrix");
   costs.describe(visitor);
-  visitor.text(
-    "connection_rate", connection_rate,
-    "measured rate of one TCP connection, as iperf prints it; replaces the "
-    "limits of max_window and packet loss, and is no capacity");
+  visitor.text("connection_rate", connection_rate,
+               "throughput of one TCP connection, as iperf measures it. It "
+               "replaces the limits that follow from max_window and packet "
+               "loss. Unlike uplink, it applies to each connection separately");
   visitor.choice("congestion_control", congestion_control, {"cubic", "bbr"},
                  "TCP algorithm; cubic, the default of Linux, shrinks its "
                  "window after a loss or an idle period, and bbr does not");
@@ -59,9 +59,9 @@ void network_options::describe(option_visitor& visitor) {
                   "bytes that a connection can send per round trip; the "
                   "default corresponds to the socket buffers of Linux");
   visitor.integer("connections", connections, {.min = 1, .max = 1024},
-                  "parallel TCP streams per pair of hosts, over which each "
-                  "message is striped; each has its own window, and all share "
-                  "the links");
+                  "parallel TCP connections per pair of hosts. Each message is "
+                  "split among them. Each connection has its own window, but "
+                  "all share the capacity of the links");
   if (connection_rate != "unlimited")
     for (auto key : {"max_window", "packet_loss"})
       visitor.mark_ineffective(key, "connection_rate replaces it");
@@ -72,28 +72,32 @@ void network_options::visit(scenario_visitor& visitor) {
                 "The [simulated network](../actors/network/README.md) between "
                 "hosts. Each node is its own host, named after its id, unless "
                 "a [[host]] lists it.",
-                [this](option_visitor& v) { describe(v); });
+                [this](option_visitor& keys) { describe(keys); });
   visitor.tables(
     "host", "A simulated host; its bandwidths default to those of [network].",
     hosts.size(),
     [this](size_t n) { hosts.assign(n, {{}, {}, {}, {uplink, downlink}}); },
-    [this](size_t i, option_visitor& v) {
-      auto& x = hosts[i];
-      v.text("name", x.name,
-             "name in network.matrix and in reports; empty: the id of its "
-             "first node");
-      v.integers("nodes", x.nodes, at_least(0),
-                 "the nodes on this host, which share its link and reach each "
-                 "other without it; parameter server ids follow the workers'");
-      v.text("site", x.site, "name of its [[site]]; empty for none");
-      x.link.describe(v);
+    [this](size_t i, option_visitor& keys) {
+      auto& host = hosts[i];
+      keys.text("name", host.name,
+                "name in network.matrix and in reports; empty: the id of its "
+                "first node");
+      keys.integers("nodes", host.nodes, at_least(0),
+                    "ids of the nodes on this host. They share its link to "
+                    "other hosts, and reach each other without the network. "
+                    "Parameter servers are numbered after the workers");
+      keys.text("site", host.site,
+                "name of the [[site]] that this host belongs to; empty: none");
+      host.link.describe(keys);
     });
   visitor.tables(
     "site", "A group of hosts that share a wide-area link to all other hosts.",
     sites.size(), [this](size_t n) { sites.assign(n, {}); },
-    [this](size_t i, option_visitor& v) {
-      v.text("name", sites[i].name, "name in host.site and network.matrix");
-      sites[i].link.describe(v);
+    [this](size_t i, option_visitor& keys) {
+      keys.text(
+        "name", sites[i].name,
+        "name by which host.site and network.matrix refer to this site");
+      sites[i].link.describe(keys);
     });
 }
 

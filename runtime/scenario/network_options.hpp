@@ -12,7 +12,8 @@ namespace caps {
 
 class scenario_visitor;
 
-/// The link of a host or a site. Bandwidths are text for `parse_bandwidth`.
+/// The access link that connects a host or a site to the rest of the network.
+/// Bandwidths are text for `parse_bandwidth`, such as "20Mbit/s".
 struct access_options {
   std::string uplink = "unlimited";
   std::string downlink = "unlimited";
@@ -22,7 +23,7 @@ struct access_options {
   void describe(option_visitor& visitor);
 };
 
-/// A [[host]] table.
+/// A simulated machine and the nodes that run on it, from a [[host]] table.
 struct host_options {
   std::string name;
   std::vector<int64_t> nodes;
@@ -30,13 +31,15 @@ struct host_options {
   access_options link;
 };
 
-/// A [[site]] table.
+/// A group of hosts behind one wide-area link, from a [[site]] table.
 struct site_options {
   std::string name;
   access_options link;
 };
 
-/// The tables [network], [[host]] and [[site]].
+/// The user's description of the simulated network: the tables [network],
+/// [[host]] and [[site]]. Planning builds the network model from it.
+/// network_options.cpp documents each key.
 struct network_options {
   std::string uplink = "unlimited";
   std::string downlink = "unlimited";

@@ -1,12 +1,17 @@
 #pragma once
 
+// `nodes.count` covers only the training nodes. These functions also count the
+// nodes that the protocol adds.
+
 #include "runtime/scenario/scenario.hpp"
 
 #include <cstdint>
 
 namespace caps {
 
-/// Returns the number of site aggregators. Their ids follow the server's.
+/// Returns the number of site aggregators, the nodes between the clients and
+/// the server of a hierarchical federated protocol. They are numbered after the
+/// server.
 inline int64_t count_sites(const scenario& scenario) {
   auto rounds = scenario.protocol.factory()->servers().rounds;
   return rounds ? rounds->sites : 0;

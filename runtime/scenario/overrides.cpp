@@ -66,8 +66,10 @@ std::string array_setting(const toml::table& scenario, std::string_view name) {
   return fmt::format("{}=[{}]", name, fmt::join(entries, ","));
 }
 
-/// Returns one setting per changed key if all tables get the same value, and
-/// otherwise the whole array.
+/// Returns the settings for the changes in the array of tables `name`. A
+/// setting such as "site.uplink=1Gbit/s" applies to every entry. If entries
+/// were removed or need different values, one setting replaces the whole array
+/// instead.
 std::set<std::string> array_settings(const toml::table& before,
                                      const toml::table& after,
                                      std::string_view name) {
@@ -120,6 +122,7 @@ toml::table parse_setting(const std::string& setting) {
   try {
     return parse_toml(key + " = " + value, origin);
   } catch (const input_error&) {
+    // The shell removes quotes, so try the value again as a string.
     if (value.find_first_of("\"'\n\\") == std::string::npos) {
       try {
         return parse_toml(key + " = \"" + value + "\"", origin);

@@ -1,5 +1,8 @@
 #pragma once
 
+// Parses, checks and generates settings. A setting is the argument of one
+// `--set`, such as "optimizer.lr=0.1", and overrides a key of the scenario.
+
 #include <toml++/toml.h>
 
 #include <map>
@@ -27,8 +30,9 @@ void reject_settings(const std::vector<std::string>& settings,
                      const std::vector<std::string>& keys,
                      std::string_view reason);
 
-/// Returns the settings that turn one resolved scenario into another, also if
-/// they are applied to the files from which the first was read.
+/// Returns the settings that turn the scenario `before` into `after`. They have
+/// the same effect on the user's original files, from which `before` was
+/// resolved.
 /// @param before, after results of `to_toml` that have the same keys; only the
 ///   entries of arrays of tables may be missing from `after`
 std::vector<std::string> settings_between(std::string_view before,

@@ -53,21 +53,24 @@ with_parameter_roles(parameter_layout layout, const std::string& overrides) {
   for (const auto& [pattern, name] :
        parse_patterns(overrides, roles_key, "role", "output"))
     roles[pattern] = parse_parameter_role(name);
+  // TOML tables have no order, so no pattern can take precedence. Remember the
+  // first match of each parameter, to refuse patterns that disagree.
   std::map<size_t, std::string> pattern_of;
   for (const auto& [pattern, role] : roles)
     for (auto i : layout.matching(pattern, roles_key)) {
-      const auto& x = layout.entries()[i];
+      const auto& parameter = layout.entries()[i];
       const auto& first = pattern_of.try_emplace(i, pattern).first->second;
       if (roles.at(first) != role)
         throw input_error(
           fmt::format("{}: '{}' and '{}' give '{}' different roles; narrow one "
                       "of the patterns",
-                      roles_key, first, pattern, x.name));
-      if (role <= parameter_role::convolution && x.shape.size() < 2)
+                      roles_key, first, pattern, parameter.name));
+      if (role <= parameter_role::convolution && parameter.shape.size() < 2)
         throw input_error(fmt::format(
           "{}: '{}' has the shape {}, but a {} needs at least two dimensions; "
           "narrow the pattern '{}'",
-          roles_key, x.name, shape_text(x.shape), to_text(role), pattern));
+          roles_key, parameter.name, shape_text(parameter.shape), to_text(role),
+          pattern));
       layout.override_role(i, role);
     }
   return std::make_shared<const parameter_layout>(std::move(layout));

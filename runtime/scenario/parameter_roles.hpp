@@ -1,5 +1,9 @@
 #pragma once
 
+// A parameter role says what a tensor is for, such as "embedding" or "bias", so
+// that optimizers and compressors can treat it accordingly. The key
+// `model.parameter_roles` overrides the roles that the model reports.
+
 #include "models/tensor/parameter_layout.hpp"
 
 #include <map>

@@ -3,9 +3,10 @@
 namespace caps {
 
 void privacy_options::describe(option_visitor& visitor) {
-  visitor.choice("level", level, {"none", "sample", "client"},
-                 "the protected unit; sample: DP-SGD at every node; client: "
-                 "DP-FedAvg");
+  visitor.choice(
+    "level", level, {"none", "sample", "client"},
+    "what is protected; sample: each training sample, by DP-SGD at every node; "
+    "client: all data of each client, by DP-FedAvg");
   visitor.real("noise_multiplier", noise_multiplier, between(0, 1e6),
                "standard deviation of the noise in multiples of clip_norm; 0: "
                "use target_epsilon");
@@ -16,30 +17,33 @@ void privacy_options::describe(option_visitor& visitor) {
                "with noise_multiplier, stop before a node exceeds this "
                "epsilon; 0: no limit");
   visitor.real("delta", delta, between_open(1e-12, 1),
-               "the delta for which epsilon is computed; should be below 1 / "
-               "number of protected units");
+               "the delta for which epsilon is computed. It should be below 1 "
+               "/ N, where N is the number of protected samples or clients");
   visitor.choice("accountant", accountant, {"rdp", "pld"},
-                 "of dp-accounting; rdp: Renyi DP; pld: privacy loss "
-                 "distributions, which are tighter and slower");
+                 "how the package dp-accounting computes epsilon; rdp: with "
+                 "Renyi DP; pld: with privacy loss distributions, which give a "
+                 "tighter bound but take longer");
   visitor.real("clip_norm", clip_norm, between(1e-30, 1e30),
                "limit on the L2 norm of a sample's gradient or a client's "
-               "update; the initial one with clip_quantile");
+               "update. With clip_quantile, this is the initial limit");
   visitor.choice("noise_at", noise_at, {"server", "clients"},
-                 "who clips updates and adds noise at the client level; "
-                 "clients need not trust the server, but add far more noise");
+                 "where updates are clipped and noised if level is client. "
+                 "Noise at the clients also protects against the server, but "
+                 "the total noise is far larger");
   visitor.real("clip_quantile", clip_quantile, between_open(0, 1),
                "adapt the clipping norm to this quantile of the updates' norms "
                "(Andrew et al. 2021); 0: keep it fixed");
   visitor.real("clip_lr", clip_lr, between(0, 10),
                "learning rate of the adaptive clipping norm");
   visitor.real("clip_count_noise", clip_count_noise, between(0, 1e9),
-               "standard deviation of the noise on the number of unclipped "
-               "updates; 0: clients_per_round / 20 at the server, but at least "
-               "the noise multiplier");
-  visitor.text("ledger", ledger,
-               "name under which the nodes count their privacy steps on the "
-               "real clock; empty: a new one. Runs with the same name are "
-               "composed: epsilon and its limit cover all of them");
+               "with clip_quantile, the standard deviation of the noise on the "
+               "count of unclipped updates; 0: clients_per_round / 20 at the "
+               "server, but at least the noise multiplier");
+  visitor.text(
+    "ledger", ledger,
+    "name of the ledger, the file in which nodes count their noised steps on "
+    "the real clock. Runs with the same name share a budget: epsilon and its "
+    "limit cover all of them; empty: start a new ledger");
   if (!is_enabled())
     for (auto key : {"noise_multiplier", "target_epsilon", "max_epsilon",
                      "delta", "accountant", "clip_norm", "ledger"})

@@ -6,7 +6,8 @@
 
 namespace caps {
 
-/// The table [privacy].
+/// The settings for differential privacy, from the table [privacy]. `describe`
+/// documents each key, and scenarios/privacy.md explains the guarantees.
 struct privacy_options {
   /// "none", "sample" or "client".
   std::string level = "none";

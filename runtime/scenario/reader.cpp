@@ -30,7 +30,8 @@ double parse_edge_bandwidth(std::string_view text) {
   return result == unlimited ? 0 : result;
 }
 
-/// Reads a whole scenario.
+/// Fills a `scenario` from the merged TOML document, with one `table_reader`
+/// for each table. Call `finish` afterward to refuse unknown top-level keys.
 class scenario_reader final : public scenario_visitor {
 public:
   scenario_reader(const toml::table& source, std::string origin,
@@ -47,17 +48,17 @@ public:
     top_.allow(name);
     auto path = std::string{name};
     static const toml::table nothing;
-    auto x = source_.get(name);
-    if (x == nullptr) {
+    auto given = source_.get(name);
+    if (given == nullptr) {
       table_reader reader{nothing, path, origin_, locations_};
       options(reader);
       return;
     }
-    auto place = location_of(x->source());
-    auto content = x->as_table();
+    auto place = location_of(given->source());
+    auto content = given->as_table();
     if (content == nullptr)
       throw input_error(fmt::format("{}: {}: expected a table [{}], found {}",
-                                    place, name, name, found(*x)));
+                                    place, name, name, found(*given)));
     locations_.add(path, place);
     read(*content, path, place, options);
   }
@@ -67,17 +68,17 @@ public:
          const std::function<void(size_t)>& resize,
          const std::function<void(size_t, option_visitor&)>& entry) override {
     top_.allow(name);
-    auto x = source_.get(name);
-    if (x == nullptr) {
+    auto given = source_.get(name);
+    if (given == nullptr) {
       resize(0);
       return;
     }
-    auto items = x->as_array();
+    auto items = given->as_array();
     if (items == nullptr
         || !(items->empty() || items->is_homogeneous<toml::table>()))
       throw input_error(fmt::format("{}: {}: expected tables [[{}]], found {}",
-                                    location_of(x->source()), name, name,
-                                    found(*x)));
+                                    location_of(given->source()), name, name,
+                                    found(*given)));
     resize(items->size());
     for (size_t i = 0; i < items->size(); ++i) {
       const auto& item = *(*items)[i].as_table();
@@ -176,7 +177,9 @@ constexpr alternative_keys epochs_or_steps[]{
   {"recording", "snapshot_every", "snapshot_every_steps"},
   {"recording", "snapshots_per_epoch", "snapshot_every_steps"}};
 
-/// Removes the keys of `base` that `layer` overrides in the other unit.
+/// Removes the keys of `base` that `layer` sets in another unit. For example,
+/// `--set training.steps=50` removes the file's `training.epochs`, with which
+/// it would otherwise conflict.
 void erase_alternatives(toml::table& base, const toml::table& layer) {
   for (const auto& keys : epochs_or_steps) {
     auto table = base[keys.table].as_table();
@@ -198,7 +201,9 @@ std::chrono::nanoseconds time_or_zero(toml::node_view<const toml::node> value) {
   }
 }
 
-/// Makes a time in `layer` replace the counts of `base`, and the reverse.
+/// Like `erase_alternatives`, for times: `training.duration` in `layer` removes
+/// the epochs, steps and rounds of `base`, and each of those removes a
+/// duration. The same holds for `evaluation.interval`.
 void erase_time_alternatives(toml::table& base, const toml::table& layer) {
   auto erase = [&](const char* name, const char* time_key,
                    std::initializer_list<const char*> count_keys) {
@@ -216,8 +221,9 @@ void erase_time_alternatives(toml::table& base, const toml::table& layer) {
   erase("evaluation", "interval", {"every", "every_steps"});
 }
 
-/// Returns a tenth of the duration, unless a key says when to evaluate. It is
-/// rounded up, so that there is no eleventh interval.
+/// Returns the default of `evaluation.interval`: a tenth of
+/// `training.duration`, or 0 if the scenario evaluates by epochs or steps. The
+/// tenth is rounded up, so that there is no eleventh interval.
 std::chrono::nanoseconds default_interval_of(const toml::table& source) {
   if (source["evaluation"]["every"]
       || source["evaluation"]["every_steps"].value_or(int64_t{0}) > 0)
@@ -226,7 +232,8 @@ std::chrono::nanoseconds default_interval_of(const toml::table& source) {
   return (total + std::chrono::nanoseconds{9}) / 10;
 }
 
-/// Removes the digest of a file that `layer` replaces.
+/// Removes from `base` the expected SHA-256 of each file that `layer` replaces,
+/// because the new file would not match it.
 void erase_stale_digests(toml::table& base, const toml::table& layer) {
   for (auto [name, key] : {std::pair{"network", "matrix"},
                            {"topology", "file"},
@@ -342,6 +349,9 @@ components load_plugins(toml::table& source, components registry,
   }
   if (!has_skipped)
     return registry;
+  // The policy has skipped a plugin, as `check` does without `--trust`. An
+  // unknown component may come from that plugin, so leave its table unread
+  // instead of reporting an error.
   drop_if_unknown(source, "topology", "kind", *registry.topologies, locations);
   drop_if_unknown(source, "communication", "kind", *registry.exchange_schedules,
                   locations);
@@ -356,9 +366,9 @@ components load_plugins(toml::table& source, components registry,
   return registry;
 }
 
-/// Makes the `protocol.python` of a layer select its protocol, as
-/// `protocol.name` does, and removes the keys of `base` that the selection of a
-/// protocol makes obsolete.
+/// Derives `protocol.name` from `protocol.python` if `layer` sets that key, so
+/// that the reader selects Python protocols like built-in ones. If `layer`
+/// selects another protocol, the obsolete Python keys of `base` are removed.
 void select_python_protocol(toml::table& base, toml::table& layer) {
   auto table = layer["protocol"].as_table();
   if (table == nullptr)
@@ -415,8 +425,8 @@ components load_python_protocol(toml::table& source, components registry,
   }
 }
 
-/// Reading the entry point `key` runs its code, so the table `name` stays
-/// unread if the policy skips that code.
+/// Removes the table `name` if the policy skips the code that its entry point
+/// `key` names. Reading the table would run that code.
 void drop_if_code_skipped(toml::table& source, const std::string& name,
                           std::string_view key, const access_policy& policy,
                           source_map& locations) {
@@ -433,7 +443,9 @@ void drop_if_code_skipped(toml::table& source, const std::string& name,
   locations.mark_unread(name);
 }
 
-/// Whether a file defines the schedule of a run that is measured in epochs.
+/// Whether [lr_schedule] was written for a run with `training.epochs`. Its
+/// numbers then keep meaning epochs, even if a later layer sets
+/// `training.steps`.
 bool has_epoch_schedule(std::span<const toml::table> files) {
   bool counts_epochs = false;
   bool result = false;
@@ -448,8 +460,10 @@ bool has_epoch_schedule(std::span<const toml::table> files) {
   return result;
 }
 
-/// Returns the schedule unit that suits the length of the run for which the
-/// files define their schedule; empty if they lack a schedule or a length.
+/// Returns the unit that the author of [lr_schedule] had in mind, judging by
+/// the run's length in that file: "percent" for a duration, "step" for steps,
+/// and "epoch" for epochs or rounds. The result is empty if the files have no
+/// schedule or no length.
 std::string written_schedule_unit(std::span<const toml::table> files) {
   std::string unit;
   std::string result;
@@ -471,23 +485,26 @@ std::string written_schedule_unit(std::span<const toml::table> files) {
 
 /// Changes the default of a key of [lr_schedule], unless the rate is constant.
 template <class T>
-void set_schedule_default(loaded_scenario& x, const std::string& key, T value) {
-  if (x.locations.is_set("lr_schedule." + key)
-      || x.locations.changed_in("lr_schedule").empty())
+void set_schedule_default(loaded_scenario& loaded, const std::string& key,
+                          T value) {
+  if (loaded.locations.is_set("lr_schedule." + key)
+      || loaded.locations.changed_in("lr_schedule").empty())
     return;
   toml::table defaults;
   defaults.insert(key, std::move(value));
   source_map unused;
   table_reader reader{defaults, "lr_schedule", "", unused};
-  x.scenario.lr_schedule.describe(reader, "kind");
+  loaded.scenario.lr_schedule.describe(reader, "kind");
 }
 
-/// Lets the schedule span `training.duration`. Numbers that were written in
-/// another `unit` keep it.
-void default_to_time_schedule(loaded_scenario& x, std::string unit) {
+/// Sets the default unit and length of the schedule so that it ends with
+/// `training.duration`. If the schedule's numbers were written for another
+/// `unit`, they keep it: a warm-up of 5 epochs must not become 5 percent.
+void default_to_time_schedule(loaded_scenario& loaded, std::string unit) {
   auto make = [&] {
-    return x.locations.locate(
-      "lr_schedule", [&] { return x.scenario.lr_schedule.factory()->make(); });
+    return loaded.locations.locate("lr_schedule", [&] {
+      return loaded.scenario.lr_schedule.factory()->make();
+    });
   };
   auto written = make();
   int64_t warmup = 0;
@@ -496,32 +513,34 @@ void default_to_time_schedule(loaded_scenario& x, std::string unit) {
       warmup = goal.position;
   if (unit.empty()
       || (written.needs_length() && warmup == 0
-          && !x.locations.is_set("lr_schedule.length")))
+          && !loaded.locations.is_set("lr_schedule.length")))
     unit = "percent";
-  set_schedule_default(x, "unit", unit);
+  set_schedule_default(loaded, "unit", unit);
   if (written.needs_length() && make().unit() == schedule_unit::percent)
-    set_schedule_default(x, "length",
+    set_schedule_default(loaded, "length",
                          std::max<int64_t>(1, percent_per_run - warmup));
 }
 
 /// Applies `optimizer.groups`. A group's options default to those of
 /// [optimizer].
-/// @pre `x.scenario` was read from `source`
+/// @pre `loaded.scenario` was read from `source`
 void read_parameter_groups(const toml::table& source,
-                           const components& registry, loaded_scenario& x) {
+                           const components& registry,
+                           loaded_scenario& loaded) {
   const auto* tables = source["optimizer"]["groups"].as_array();
   if (tables == nullptr || tables->empty())
     return;
   std::vector<parameter_group> groups;
   for (const auto& table : *tables) {
-    auto rule = registry.optimizers->at(x.scenario.optimizer.name()).factory();
+    auto rule
+      = registry.optimizers->at(loaded.scenario.optimizer.name()).factory();
     auto path = fmt::format("optimizer.groups[{}]", groups.size());
     auto place = location_of(table.source());
     source_map unused;
     table_reader common{*source["optimizer"].as_table(), "optimizer", place,
                         unused, registry.policy};
     rule->describe(common);
-    table_reader own{*table.as_table(), path, place, x.locations,
+    table_reader own{*table.as_table(), path, place, loaded.locations,
                      registry.policy};
     std::vector<std::string> patterns;
     own.texts("parameters", patterns, "");
@@ -533,11 +552,12 @@ void read_parameter_groups(const toml::table& source,
                                     place, path));
     groups.push_back({std::move(patterns), std::move(rule)});
   }
-  x.scenario.optimizer.decorate([&](auto rest) {
+  loaded.scenario.optimizer.decorate([&](auto rest) {
     return with_parameter_groups(std::move(rest), std::move(groups));
   });
 }
 
+/// Reads a scenario from `text`, the files that it includes, and `settings`.
 loaded_scenario read_layers(std::string_view text, const std::string& origin,
                             const std::vector<std::string>& settings,
                             components registry, source_map locations) {
@@ -545,13 +565,18 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
     registry.policy = locations.recorded() ? refuse_code : trust_all;
   source_files::parse_scope sources{
     registry.sources ? registry.sources : std::make_shared<source_files>()};
+  // Collect the layers, from the lowest precedence to the highest.
   auto layers = with_includes(parse_toml(text, origin), origin, locations,
                               registry.policy);
   auto file_count = layers.size();
   for (const auto& setting : settings)
     layers.push_back(parse_setting(setting));
+  // The default unit of the schedule depends on which file defines it, so find
+  // that out before the layers are merged.
   auto keeps_epochs = has_epoch_schedule({layers.data(), file_count});
   auto written_unit = written_schedule_unit({layers.data(), file_count});
+  // Merge the layers. Each first removes the earlier keys that it supersedes,
+  // which would otherwise be reported as conflicts.
   toml::table source;
   for (size_t i = 0; i < layers.size(); ++i) {
     auto& layer = layers[i];
@@ -566,12 +591,15 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
     select_python_protocol(source, layer);
     merge(source, std::move(layer));
   }
+  // Load the user's code before reading any table, because that code declares
+  // components and their keys.
   auto all = load_python_protocol(
     source, load_plugins(source, registry, locations), locations);
   if (source["protocol"]["compressor"] == "python")
     drop_if_code_skipped(source, "protocol", "compressor_class",
                          registry.policy, locations);
   drop_if_code_skipped(source, "target", "python", registry.policy, locations);
+  // Read and validate all keys.
   loaded_scenario result{scenario{all}, std::move(locations)};
   result.locations.add("", origin);
   scenario_reader reader{source, origin, result.locations, registry.policy};
@@ -583,15 +611,16 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   // Store absolute paths, because the scenario may be reloaded from another
   // directory.
   result.scenario.plugins = all.plugins;
+  // Finally, apply the defaults that depend on the values of other keys.
   if (result.scenario.duration.count() > 0 || written_unit == "percent")
     default_to_time_schedule(result, written_unit);
   else if (result.scenario.steps > 0 && !keeps_epochs)
     set_schedule_default(result, "unit", std::string{"step"});
   // Only the training batch of an unknown model is known to fit in memory.
-  if (auto& x = result.scenario;
-      !x.task.python.empty() && x.batch_size > 0
+  if (auto& parsed = result.scenario;
+      !parsed.task.python.empty() && parsed.batch_size > 0
       && !result.locations.is_set("evaluation.batch_size"))
-    x.evaluation_batch_size = x.batch_size;
+    parsed.evaluation_batch_size = parsed.batch_size;
   return result;
 }
 
@@ -599,10 +628,10 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
 
 bool source_map::takes_precedence(const std::string& a,
                                   const std::string& b) const {
-  auto rank = [this](const std::string& x) {
-    return x.starts_with("--set")
+  auto rank = [this](const std::string& source) {
+    return source.starts_with("--set")
              ? -1
-             : std::ranges::find(files_, x) - files_.begin();
+             : std::ranges::find(files_, source) - files_.begin();
   };
   return rank(a) < rank(b);
 }

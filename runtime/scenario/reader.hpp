@@ -1,5 +1,9 @@
 #pragma once
 
+// Reads a scenario from TOML. The input is a stack of layers: the included
+// files, the file itself, and then each `--set`. A later layer overrides the
+// earlier ones. Start at `load_scenario`.
+
 #include "runtime/scenario/scenario.hpp"
 
 #include <filesystem>
@@ -10,8 +14,10 @@
 
 namespace caps {
 
-/// Maps scenario tables and keys to their source locations for error messages:
-/// "file:line:column", or "--set key=value".
+/// Remembers where the user set each key, so that errors and warnings can point
+/// there even after parsing. A location is "file:line:column" or "--set
+/// key=value". The map also collects the warnings, and knows which keys differ
+/// from their defaults.
 class source_map {
 public:
   void add(std::string key, std::string location) {
@@ -99,6 +105,7 @@ private:
   bool recorded_ = false;
 };
 
+/// A parsed scenario, with the origin of each of its keys.
 struct loaded_scenario {
   caps::scenario scenario;
   source_map locations;

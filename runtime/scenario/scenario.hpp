@@ -21,7 +21,9 @@
 
 namespace caps {
 
-/// Visitor over a scenario's tables, arrays of tables and their options.
+/// Receives each table of a scenario from `scenario::visit`. The parser, the
+/// TOML writer and the generator of the reference implement this interface, so
+/// a key needs only one declaration.
 class scenario_visitor {
 public:
   using body = std::function<void(option_visitor&)>;
@@ -197,18 +199,20 @@ struct scenario {
   bool report_html = false;
   bool report_tensorboard = false;
 
-  /// The Python files that the keys lead to; not a key, and never null.
+  /// The user's Python files that this scenario loads, of which the run keeps
+  /// copies. No key sets this member, and it is never null.
   std::shared_ptr<source_files> sources;
 
   /// Whether membership is elastic, either explicitly or because a fault or an
   /// availability trace requires it.
   bool is_elastic() const;
 
-  /// Rounds for a federated protocol; steps if the length or an interval is
-  /// given in steps; otherwise epochs.
+  /// Returns the unit in which the run counts its progress: rounds for a
+  /// federated protocol, steps for a launched program or if any length or
+  /// period is given in steps, and otherwise epochs.
   progress_unit unit() const;
 
-  /// The unit of the positions of evaluations.
+  /// Returns the unit that labels the evaluations in the outputs.
   progress_unit report_unit() const {
     return evaluation_interval.count() > 0 ? progress_unit::interval : unit();
   }

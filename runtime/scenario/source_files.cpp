@@ -60,6 +60,7 @@ std::optional<std::string> read_source(const fs::path& file,
                                file.string(), file.parent_path().string()));
 }
 
+/// Returns the files that the index in `folder` lists, as they were in the run.
 /// @param warnings receives a line for each original that differs from its copy
 source_files::contents read_kept_sources(const fs::path& folder,
                                          std::vector<std::string>& warnings) {
@@ -74,6 +75,7 @@ source_files::contents read_kept_sources(const fs::path& folder,
     auto file = line.substr(std::min(line.size(), source_digest_length + 2));
     if (digest.size() != source_digest_length || !is_source_path(file))
       refuse_corrupt_source(folder / source_index);
+    // The copy is needed only if the original has changed or is gone.
     auto content = read_source(file, bytes_left);
     if (!content || sha256_text(*content) != digest) {
       auto copy = path_beneath(folder, name_of_copy(file, digest));
@@ -89,7 +91,8 @@ source_files::contents read_kept_sources(const fs::path& folder,
   return result;
 }
 
-/// A command may open a run many times.
+/// Prints each warning once per process, because a command may open the same
+/// run many times.
 void warn_of_copies(const std::vector<std::string>& warnings) {
   static std::mutex mutex;
   static std::set<std::string> printed;
@@ -172,6 +175,8 @@ components with_kept_sources(components registry, const fs::path& run,
   auto folder = path_beneath(parent, sources_folder);
   std::vector<std::string> warnings;
   auto kept = read_kept_sources(folder, warnings);
+  // A copy that differs from the file on disk is code from the run directory,
+  // which may be someone else's. It therefore needs its own permission.
   auto allows = registry.policy ? registry.policy : refuse_code;
   if (!warnings.empty()
       && !allows({resource::kind::code, "the run's copy of its Python files",

@@ -23,7 +23,9 @@ struct scenario;
 /// The subdirectory of a run that has the copies.
 inline constexpr auto sources_folder = "sources";
 
-/// The Python files of one scenario. Thread-safe.
+/// Collects the user's Python files that a scenario loads, so that the run can
+/// save copies of them. For the scenario of an earlier run, it also supplies
+/// that run's copies. Thread-safe.
 class source_files {
 public:
   /// File contents by absolute path.
@@ -42,8 +44,9 @@ public:
     std::shared_ptr<source_files> outer_;
   };
 
-  /// The files of the scenario that this thread is parsing, for factories,
-  /// which see only their own keys. Returns an empty set if there is none.
+  /// Returns the files of the scenario that this thread is parsing, or an empty
+  /// set outside of parsing. Factories need this function because they see only
+  /// their own keys, and not the scenario.
   static std::shared_ptr<source_files> being_parsed();
 
   explicit source_files(contents kept = {}, std::filesystem::path run = {});
@@ -54,18 +57,21 @@ public:
   /// The absolute directory of that run; empty if there is none.
   const std::filesystem::path& run() const noexcept { return run_; }
 
-  /// Verifies the kept copy of `file`, or else the file itself. Throws like
-  /// `read_pinned_file`.
+  /// Compares the kept copy of `file` with `digest`, or the file on disk if
+  /// there is no copy. Throws like `read_pinned_file`.
   void check(const std::string& file, const file_digest& digest,
              std::string_view expected) const;
 
-  /// Records a file that a worker has loaded, unless its path is known.
+  /// Records a file that a Python executor has loaded. If the path is already
+  /// recorded, the first content stays.
   void add(std::string file, std::string content);
 
-  /// Adds the present and future files of a worker that scenarios share.
+  /// Adds all files of `other`, including those that it gains later. This
+  /// serves a Python executor that several scenarios share.
   void include(std::shared_ptr<const source_files> other);
 
-  /// A number that starts at 0 without files, and grows with each one.
+  /// Returns a number that grows with each added file, so that a caller can
+  /// tell whether its copies are up to date. It is 0 without files.
   size_t revision() const;
 
   /// Returns the contents of `sources_folder` by file name. The index comes

@@ -27,11 +27,11 @@ namespace caps {
 
 template <class T>
 std::string range_text(const interval<T>& range) {
-  auto number = [](T x) {
+  auto number = [](T bound) {
     if constexpr (std::is_same_v<T, double>)
-      return to_text(x);
+      return to_text(bound);
     else
-      return std::to_string(x);
+      return std::to_string(bound);
   };
   auto bounded_below = range.min > std::numeric_limits<T>::lowest();
   auto bounded_above = range.max < std::numeric_limits<T>::max();
@@ -42,7 +42,9 @@ std::string range_text(const interval<T>& range) {
   return bounded_below ? low : high;
 }
 
-/// Parses the options of one TOML table and tracks which keys are valid.
+/// Reads one TOML table. Pass it to a `describe` function: each option that is
+/// declared there gets the table's value, or keeps its default if the key is
+/// absent. Then call `finish` to refuse the keys that nobody declared.
 class table_reader final : public option_visitor {
 public:
   /// @param policy checks each path and all code that the table sets
@@ -52,64 +54,65 @@ public:
       locations_(locations), policy_(std::move(policy)) {}
 
   void boolean(std::string_view name, bool& value, std::string_view) override {
-    if (auto x = find(name))
-      put(name, value, expect<bool>(*x, name, "true or false"));
+    if (auto given = find(name))
+      put(name, value, expect<bool>(*given, name, "true or false"));
   }
 
   void integer(std::string_view name, int64_t& value,
                const interval<int64_t>& range, std::string_view) override {
-    if (auto x = find(name))
+    if (auto given = find(name))
       put(name, value,
-          in_range(*x, name, expect<int64_t>(*x, name, "an integer"), range));
+          in_range(*given, name, expect<int64_t>(*given, name, "an integer"),
+                   range));
   }
 
   void real(std::string_view name, double& value, const interval<double>& range,
             std::string_view) override {
-    if (auto x = find(name))
-      put(name, value, in_range(*x, name, quantity(*x, name), range));
+    if (auto given = find(name))
+      put(name, value, in_range(*given, name, quantity(*given, name), range));
   }
 
   void text(std::string_view name, std::string& value,
             std::string_view) override {
-    if (auto x = find(name))
-      put(name, value, expect<std::string>(*x, name, "a string"));
+    if (auto given = find(name))
+      put(name, value, expect<std::string>(*given, name, "a string"));
   }
 
   void file(std::string_view name, std::string& value,
             std::string_view) override {
-    if (auto x = find(name))
-      put_resource(*x, name, value, resource::kind::file, true);
+    if (auto given = find(name))
+      put_resource(*given, name, value, resource::kind::file, true);
   }
 
   void code_file(std::string_view name, std::string& value,
                  std::string_view) override {
-    if (auto x = find(name))
-      put_resource(*x, name, value, resource::kind::code, true);
+    if (auto given = find(name))
+      put_resource(*given, name, value, resource::kind::code, true);
   }
 
   void entry_point(std::string_view name, std::string& value,
                    std::string_view) override {
-    if (auto x = find(name))
-      put_resource(*x, name, value, resource::kind::code,
-                   !entry_point_file(x->value_or(std::string{})).empty());
+    if (auto given = find(name))
+      put_resource(*given, name, value, resource::kind::code,
+                   !entry_point_file(given->value_or(std::string{})).empty());
   }
 
   void inline_table(std::string_view name, std::string& value,
                     std::string_view) override {
-    auto x = find(name);
-    if (x == nullptr)
+    auto given = find(name);
+    if (given == nullptr)
       return;
     auto is_list = value.starts_with('[');
-    const auto* items = x->as_array();
+    const auto* items = given->as_array();
     if (is_list
-          ? items == nullptr || !(items->empty() || x->is_array_of_tables())
-          : !x->is_table())
-      fail(*x,
-           fmt::format("{}: expected {}, found {}", full(name),
-                       is_list ? "an array of tables" : "a table", found(*x)));
-    check_arguments(*x, full(name));
+          ? items == nullptr || !(items->empty() || given->is_array_of_tables())
+          : !given->is_table())
+      fail(*given, fmt::format("{}: expected {}, found {}", full(name),
+                               is_list ? "an array of tables" : "a table",
+                               found(*given)));
+    check_arguments(*given, full(name));
     if (!is_list)
-      return put(name, value, inline_text(*x->as_table()));
+      return put(name, value, inline_text(*given->as_table()));
     std::vector<std::string> texts;
     for (const auto& item : *items)
       texts.push_back(inline_text(*item.as_table()));
@@ -119,21 +122,21 @@ public:
   void choice(std::string_view name, std::string& value,
               const std::vector<std::string_view>& choices,
               std::string_view) override {
-    auto x = find(name);
-    if (x == nullptr)
+    auto given = find(name);
+    if (given == nullptr)
       return;
-    auto word = expect<std::string>(*x, name, "a string");
+    auto word = expect<std::string>(*given, name, "a string");
     if (std::find(choices.begin(), choices.end(), word) == choices.end()) {
       std::vector<std::string> valid_names{choices.begin(), choices.end()};
       auto close = nearest(word, valid_names);
       // The replaced component may have had an option of the same name.
-      if (close.empty() && is_overruled(x->source())
+      if (close.empty() && is_overruled(given->source())
           && std::ranges::find(selectors, name) == selectors.end())
         return locations_.warn(
           full(name), fmt::format("has no effect: '{}' is unknown to the "
                                   "selected component, which uses '{}'",
                                   word, value));
-      fail(*x,
+      fail(*given,
            fmt::format(
              "{}: unknown value '{}'{}; known: {}{}", full(name), word,
              close.empty() ? "" : fmt::format(" (did you mean '{}'?)", close),
@@ -143,36 +146,37 @@ public:
   }
 
   void time(std::string_view name, duration& value, std::string_view) override {
-    auto x = find(name);
-    if (x == nullptr)
+    auto given = find(name);
+    if (given == nullptr)
       return;
     auto words
-      = expect<std::string>(*x, name, "a quoted duration such as \"30ms\"");
+      = expect<std::string>(*given, name, "a quoted duration such as \"30ms\"");
     try {
       put(name, value, parse_duration(words));
     } catch (const input_error& e) {
-      fail(*x, full(name) + ": " + e.what());
+      fail(*given, full(name) + ": " + e.what());
     }
   }
 
   void integers(std::string_view name, std::vector<int64_t>& value,
                 const interval<int64_t>& range, std::string_view) override {
-    list(name, value, [&](const toml::node& x) {
-      return in_range(x, name, expect<int64_t>(x, name, "an integer"), range);
+    list(name, value, [&](const toml::node& given) {
+      return in_range(given, name, expect<int64_t>(given, name, "an integer"),
+                      range);
     });
   }
 
   void reals(std::string_view name, std::vector<double>& value,
              const interval<double>& range, std::string_view) override {
-    list(name, value, [&](const toml::node& x) {
-      return in_range(x, name, number(x, name), range);
+    list(name, value, [&](const toml::node& given) {
+      return in_range(given, name, number(given, name), range);
     });
   }
 
   void texts(std::string_view name, std::vector<std::string>& value,
              std::string_view) override {
-    list(name, value, [&](const toml::node& x) {
-      return expect<std::string>(x, name, "strings");
+    list(name, value, [&](const toml::node& given) {
+      return expect<std::string>(given, name, "strings");
     });
   }
 
@@ -205,17 +209,18 @@ public:
     unit_parsers_[std::string{name}] = parse;
   }
 
-  /// Throws `input_error` for unknown keys. Options of a component are ignored
-  /// if a source with higher precedence selects another component.
+  /// Throws `input_error` for unknown keys. The options of a replaced component
+  /// are ignored instead: after `--set optimizer.name=adam`, the file's options
+  /// for SGD are no error.
   void finish() const {
     // With the wrong selector, all options of the component would be unknown.
     for (auto [wrong, right] : {std::pair{"name", "kind"}, {"kind", "name"}})
-      if (auto x = source_.get(wrong); x != nullptr && !path_.empty()
-                                       && !known_keys_.contains(wrong)
-                                       && known_keys_.contains(right))
-        fail(*x, fmt::format("unknown key '{}'; did you mean '{}'?",
-                             full(wrong), right));
-    for (const auto& [key, x] : source_) {
+      if (auto given = source_.get(wrong); given != nullptr && !path_.empty()
+                                           && !known_keys_.contains(wrong)
+                                           && known_keys_.contains(right))
+        fail(*given, fmt::format("unknown key '{}'; did you mean '{}'?",
+                                 full(wrong), right));
+    for (const auto& [key, given] : source_) {
       if (known_keys_.count(std::string{key.str()}) > 0
           || is_overruled(key.source()))
         continue;
@@ -235,7 +240,8 @@ private:
   static constexpr std::array<std::string_view, 4> selectors{
     "kind", "name", "compressor", "outer"};
 
-  /// Names the code to write if a key asks for something that needs some.
+  /// Returns advice for an error about the key `name`, if the user seems to
+  /// want a feature that needs their own code. It is empty otherwise.
   std::string_view extension_hint(std::string_view name) const {
     if (path_ == "protocol" && (name == "sites" || name == "site_rounds"))
       return "; for sites, use hierarchical_fedavg, or declare `hierarchical = "
@@ -259,32 +265,36 @@ private:
     return out.str();
   }
 
-  void put_resource(const toml::node& x, std::string_view name,
+  /// Stores a path or an entry point after the access policy has checked it.
+  /// Paths become absolute.
+  void put_resource(const toml::node& given, std::string_view name,
                     std::string& value, resource::kind type, bool is_path) {
-    auto text = expect<std::string>(x, name, "a string");
-    // The system would use only the part before it.
+    auto text = expect<std::string>(given, name, "a string");
+    // System calls would cut the path off at a null character.
     if (text.find('\0') != text.npos)
-      fail(x, full(name) + ": contains a null character");
+      fail(given, full(name) + ": contains a null character");
     if (!text.empty() && is_path)
-      text = std::filesystem::absolute(resolve_toml_path(x, text))
+      text = std::filesystem::absolute(resolve_toml_path(given, text))
                .lexically_normal()
                .string();
     if (!text.empty()
-        && !policy_({type, full(name), text, location_of(x.source())}))
+        && !policy_({type, full(name), text, location_of(given.source())}))
       has_skipped_code_ = true;
     put(name, value, std::move(text));
   }
 
-  /// Passes every string in a table without declarations to the policy.
-  void check_arguments(const toml::node& x, const std::string& key) const {
-    if (auto table = x.as_table())
+  /// Passes every string of a free-form table, such as `task.options`, to the
+  /// access policy, because the user's code may treat any of them as a path.
+  void check_arguments(const toml::node& given, const std::string& key) const {
+    if (auto table = given.as_table())
       for (const auto& [name, item] : *table)
         check_arguments(item, fmt::format("{}.{}", key, name.str()));
-    else if (auto items = x.as_array())
+    else if (auto items = given.as_array())
       for (const auto& item : *items)
         check_arguments(item, key);
-    else if (auto text = x.value_or(std::string{}); !text.empty())
-      policy_({resource::kind::argument, key, text, location_of(x.source())});
+    else if (auto text = given.value_or(std::string{}); !text.empty())
+      policy_(
+        {resource::kind::argument, key, text, location_of(given.source())});
   }
 
   /// Whether a source that takes precedence over `origin` selects a component.
@@ -299,16 +309,17 @@ private:
     return false;
   }
 
+  /// Declares the key `name` as valid, and returns its value; null if absent.
   const toml::node* find(std::string_view name) {
     if (!known_keys_.emplace(name).second)
       throw input_error(
         fmt::format("{}: {}: two options have this name; rename the one that "
                     "your code declares",
                     place_, full(name)));
-    auto x = source_.get(name);
-    if (x != nullptr)
-      locations_.add(full(name), location_of(x->source()));
-    return x;
+    auto given = source_.get(name);
+    if (given != nullptr)
+      locations_.add(full(name), location_of(given->source()));
+    return given;
   }
 
   std::string full(std::string_view name) const {
@@ -316,56 +327,58 @@ private:
                          : fmt::format("{}.{}", path_, name);
   }
 
-  [[noreturn]] void fail(const toml::node& x, const std::string& text) const {
-    auto place = location_of(x.source());
+  [[noreturn]] void fail(const toml::node& given,
+                         const std::string& text) const {
+    auto place = location_of(given.source());
     throw input_error((place.empty() ? place_ : place) + ": " + text);
   }
 
   template <class T>
-  T expect(const toml::node& x, std::string_view name,
+  T expect(const toml::node& given, std::string_view name,
            std::string_view expected) const {
-    if (auto value = x.value_exact<T>())
+    if (auto value = given.value_exact<T>())
       return *value;
-    fail(x, fmt::format("{}: expected {}, found {}", full(name), expected,
-                        found(x)));
+    fail(given, fmt::format("{}: expected {}, found {}", full(name), expected,
+                            found(given)));
   }
 
-  double number(const toml::node& x, std::string_view name) const {
-    if (auto value = x.value_exact<int64_t>())
+  double number(const toml::node& given, std::string_view name) const {
+    if (auto value = given.value_exact<int64_t>())
       return static_cast<double>(*value);
-    return expect<double>(x, name, "a number");
+    return expect<double>(given, name, "a number");
   }
 
-  double quantity(const toml::node& x, std::string_view name) const {
+  /// Reads a number, or text such as "20Mbit/s" if `accept_unit` allows it.
+  double quantity(const toml::node& given, std::string_view name) const {
     auto parser = unit_parsers_.find(std::string{name});
-    if (parser == unit_parsers_.end() || !x.is_string())
-      return number(x, name);
+    if (parser == unit_parsers_.end() || !given.is_string())
+      return number(given, name);
     try {
-      return parser->second(x.as_string()->get());
+      return parser->second(given.as_string()->get());
     } catch (const input_error& e) {
-      fail(x, full(name) + ": " + e.what());
+      fail(given, full(name) + ": " + e.what());
     }
   }
 
   template <class T>
-  T in_range(const toml::node& x, std::string_view name, T value,
+  T in_range(const toml::node& given, std::string_view name, T value,
              const interval<T>& range) const {
     // NaN is in no interval.
     if (!range.contains(value))
-      fail(x, fmt::format("{}: {} is out of range, expected {}", full(name),
-                          found(x), range_text(range)));
+      fail(given, fmt::format("{}: {} is out of range, expected {}", full(name),
+                              found(given), range_text(range)));
     return value;
   }
 
   template <class T, class F>
   void list(std::string_view name, std::vector<T>& value, F convert) {
-    auto x = find(name);
-    if (x == nullptr)
+    auto given = find(name);
+    if (given == nullptr)
       return;
-    auto items = x->as_array();
+    auto items = given->as_array();
     if (items == nullptr)
-      fail(*x, fmt::format("{}: expected an array, found {}", full(name),
-                           found(*x)));
+      fail(*given, fmt::format("{}: expected an array, found {}", full(name),
+                               found(*given)));
     std::vector<T> read;
     for (const auto& item : *items)
       read.push_back(convert(item));
@@ -382,8 +395,8 @@ private:
     value = std::move(read);
   }
 
-  static std::string file_of(const toml::node& x) {
-    auto path = x.source().path;
+  static std::string file_of(const toml::node& given) {
+    auto path = given.source().path;
     return path ? *path : std::string{};
   }
 

@@ -11,7 +11,9 @@ namespace caps {
 /// Keeps sums of message sizes from overflowing.
 inline constexpr double target_parameters_max = 1e13;
 
-/// The table [target]: the model for which messages and steps are charged.
+/// The table [target]: a large model whose message sizes and step times are
+/// simulated, while the run trains a small proxy model. See
+/// scenarios/large_models.md.
 struct target_options {
   /// At most one of these four describes the model. Reading a scenario replaces
   /// `config` and `python` by `shapes`.

@@ -62,6 +62,8 @@ parameter_layout layout_of_count(int64_t numel) {
   };
   auto side = static_cast<int64_t>(std::bit_floor(static_cast<uint64_t>(
     std::sqrt(static_cast<double>(numel / matrices_min)))));
+  // Fill the rest with ever smaller matrices and a final vector, so that the
+  // total is exactly `numel`.
   for (side = std::max(side, side_min); side >= side_min; side /= 2)
     while (numel - result.numel() >= side * side)
       add({side, side});
@@ -70,8 +72,8 @@ parameter_layout layout_of_count(int64_t numel) {
   return result;
 }
 
-/// Returns the answer of _target.py. A process asks Python once, although it
-/// may read a scenario many times.
+/// Asks _target.py for a model's name, shapes and FLOPs. Answers are cached,
+/// because a process may read the same scenario many times.
 nlohmann::json inspect_in_python(const std::vector<std::string>& arguments) {
   static std::mutex mutex;
   static std::map<std::vector<std::string>, std::string> answers;
@@ -88,12 +90,12 @@ nlohmann::json inspect_in_python(const std::vector<std::string>& arguments) {
 }
 
 /// Whether a node's step time follows from the target's FLOPs.
-bool charges_target_flops(const scenario& x) {
+bool charges_target_flops(const scenario& scenario) {
   auto charges = [](const compute_model& node) {
     return node.total_tflops() > 0 && node.flops == 0;
   };
-  return charges(x.compute)
-         || std::ranges::any_of(x.node_overrides, charges,
+  return charges(scenario.compute)
+         || std::ranges::any_of(scenario.node_overrides, charges,
                                 &node_override::compute);
 }
 
@@ -102,6 +104,8 @@ void inspect_target(const std::string& key, loaded_scenario& loaded) {
   constexpr int64_t short_sequence = 4;
   auto& target = loaded.scenario.target;
   auto has_length = target.sequence_length > 0;
+  // Count FLOPs only if they are needed, because that requires a forward and a
+  // backward pass, which not every model supports on the meta device.
   auto counts = target.flops_per_token == 0
                 && (has_length || charges_target_flops(loaded.scenario));
   std::vector arguments{
@@ -122,9 +126,9 @@ void inspect_target(const std::string& key, loaded_scenario& loaded) {
 }
 
 /// Returns a sentence on the source of the step time, if that is the target.
-std::string flops_note(const scenario& x) {
-  const auto& target = x.target;
-  if (!charges_target_flops(x))
+std::string flops_note(const scenario& scenario) {
+  const auto& target = scenario.target;
+  if (!charges_target_flops(scenario))
     return {};
   if (target.flops_per_token == 0)
     return "A token is assumed to take 6 FLOPs per parameter, which omits "
@@ -208,17 +212,17 @@ int64_t frozen_parameters(const target_options& options) {
   return frozen.numel();
 }
 
-std::string projection_note(const scenario& x) {
-  const auto& options = x.target;
+std::string projection_note(const scenario& scenario) {
+  const auto& options = scenario.target;
   if (!options.is_set())
     return {};
-  auto compression = x.protocol.factory()->compression_traits();
+  auto compression = scenario.protocol.factory()->compression_traits();
   return fmt::format(
     "Times and traffic are projected to {} with {} parameters in {}, with {} "
     "host costs. {}{}{}",
     options.name.empty() ? "a target model" : options.name,
     parameter_count_text(make_target(options).layout.numel()), options.dtype,
-    x.network.costs.name(), flops_note(x),
+    scenario.network.costs.name(), flops_note(scenario),
     compression && compression->compresses
       ? "The metric bytes_saved is the proxy's. "
       : "",

@@ -1,5 +1,8 @@
 #pragma once
 
+// Turns the table [target] into the tensor shapes and FLOPs from which the
+// simulator predicts a large model's costs. See scenarios/cost_rules.md.
+
 #include "models/tensor/target_model.hpp"
 #include "runtime/scenario/reader.hpp"
 
@@ -13,6 +16,8 @@ namespace caps {
 /// @throws input_error with the source location of an invalid key
 void resolve_target(loaded_scenario& loaded);
 
+/// Builds the description of the target's trainable tensors, which determines
+/// the simulated sizes of messages.
 /// @pre `options` is set and resolved
 /// @throws input_error if a shape is invalid
 target_model make_target(const target_options& options);
@@ -23,6 +28,6 @@ int64_t frozen_parameters(const target_options& options);
 
 /// Returns the sentences that tell which results of a run are projected; empty
 /// without a target.
-std::string projection_note(const scenario& x);
+std::string projection_note(const scenario& scenario);
 
 } // namespace caps

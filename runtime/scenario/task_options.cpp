@@ -12,14 +12,15 @@ void task_options::describe(option_visitor& visitor) {
   digest.describe(visitor, "digest", "the file in task.python",
                   entry_point_file(python));
   visitor.inline_table("options", arguments,
-                       "keyword arguments of the function");
+                       "keyword arguments for the function in task.python");
   if (python.empty())
     visitor.mark_conflicting("options", "task.python is not set");
   visitor.choice("autocast", autocast, {"none", "bfloat16", "float16"},
                  "mixed precision: run forward passes under torch.autocast; "
                  "float16 gets loss scaling");
   visitor.time("timeout", timeout,
-               "time limit for one batch in a Python worker; \"0s\": none");
+               "time limit for one batch in the Python process that runs the "
+               "task; \"0s\": none");
 }
 
 std::string entry_point_file(std::string_view entry_point) {
@@ -36,7 +37,7 @@ void python_protocol_source::describe(option_visitor& visitor) {
                       "the protocol's class: \"file.py:Class\", relative to "
                       "this file, or \"module:Class\"");
   visitor.text("python_digest", digest,
-               "expected SHA-256 of its code; empty: accept any");
+               "expected SHA-256 of the protocol's code; empty: accept any");
   visitor.time("python_timeout", timeout,
                "time limit for one call of a method; \"0s\": none");
 }

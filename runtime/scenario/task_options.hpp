@@ -12,7 +12,8 @@ namespace caps {
 /// The display name of a Python task's dataset.
 constexpr auto task_data_name = "task data";
 
-/// The table [task].
+/// The table [task], which names a Python function that supplies the model,
+/// data and loss in place of [model] and [data].
 struct task_options {
   /// "file.py:function" or "module:function"; empty without a Python task.
   std::string python;
@@ -20,7 +21,7 @@ struct task_options {
   /// Keyword arguments of the function, as an inline TOML table.
   std::string arguments = "{}";
   std::string autocast = "none";
-  /// Time limit of one request to a worker; zero for none.
+  /// Time limit of one request to a Python executor; zero for none.
   std::chrono::nanoseconds timeout = std::chrono::minutes{10};
 
   void describe(option_visitor& visitor);

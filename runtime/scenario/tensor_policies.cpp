@@ -21,7 +21,8 @@ namespace {
 
 constexpr auto tensors_key = "model.tensors";
 
-/// A parameter, buffer or constant as patterns see it.
+/// A parameter, buffer or constant, with the names and role that a pattern can
+/// match.
 struct policy_subject {
   /// The name and its aliases.
   std::vector<std::string> names;
@@ -33,6 +34,8 @@ struct policy_subject {
   /// none if that does not apply to such a tensor.
   std::optional<tensor_policy> policy_for(tensor_policy policy) const {
     using enum tensor_policy;
+    // The default tells the kind of tensor: constants are frozen, parameters
+    // are shared, and all others are buffers.
     if (default_policy == frozen)
       return policy == frozen ? std::optional{frozen} : std::nullopt;
     if (default_policy == shared)
@@ -44,6 +47,7 @@ struct policy_subject {
   }
 };
 
+/// One entry of `model.tensors`, such as "head.*" = "personal".
 struct policy_rule {
   std::string pattern;
   tensor_policy policy;
@@ -65,34 +69,36 @@ std::string module_prefix(const std::string& name) {
 std::vector<policy_subject> policy_subjects(const parameter_layout& layout) {
   std::vector<policy_subject> result;
   std::set<std::string> norm_layers;
-  for (const auto& x : layout.entries()) {
-    auto names = x.aliases;
-    names.insert(names.begin(), x.name);
-    result.push_back(
-      {std::move(names), std::string{to_text(x.role)}, tensor_policy::shared});
-    if (x.role == parameter_role::norm_weight)
-      norm_layers.insert(module_prefix(x.name));
+  for (const auto& parameter : layout.entries()) {
+    auto names = parameter.aliases;
+    names.insert(names.begin(), parameter.name);
+    result.push_back({std::move(names), std::string{to_text(parameter.role)},
+                      tensor_policy::shared});
+    if (parameter.role == parameter_role::norm_weight)
+      norm_layers.insert(module_prefix(parameter.name));
   }
-  for (const auto& x : layout.buffers()) // also layers without parameters
-    if (x.name == module_prefix(x.name) + "running_var")
-      norm_layers.insert(module_prefix(x.name));
-  for (const auto& x : layout.buffers()) {
-    auto is_norm = norm_layers.contains(module_prefix(x.name));
-    result.push_back({{x.name},
+  for (const auto& buffer : layout.buffers()) // also layers without parameters
+    if (buffer.name == module_prefix(buffer.name) + "running_var")
+      norm_layers.insert(module_prefix(buffer.name));
+  for (const auto& buffer : layout.buffers()) {
+    auto is_norm = norm_layers.contains(module_prefix(buffer.name));
+    result.push_back({{buffer.name},
                       is_norm ? "norm_buffer" : "buffer",
-                      x.policy,
-                      x.is_averageable});
+                      buffer.policy,
+                      buffer.is_averageable});
   }
-  for (const auto& x : layout.frozen())
-    result.push_back({{x.name}, "", tensor_policy::frozen});
+  for (const auto& constant : layout.frozen())
+    result.push_back({{constant.name}, "", tensor_policy::frozen});
   return result;
 }
 
-bool pattern_matches(const std::string& pattern, const policy_subject& x) {
+bool pattern_matches(const std::string& pattern,
+                     const policy_subject& subject) {
   constexpr std::string_view role_prefix = "role:";
   if (pattern.starts_with(role_prefix))
-    return ::fnmatch(&pattern[role_prefix.size()], x.role.c_str(), 0) == 0;
-  return std::ranges::any_of(x.names, [&](const std::string& name) {
+    return ::fnmatch(&pattern[role_prefix.size()], subject.role.c_str(), 0)
+           == 0;
+  return std::ranges::any_of(subject.names, [&](const std::string& name) {
     return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
   });
 }
@@ -106,6 +112,7 @@ tensor_policy parse_tensor_policy(const std::string& text) {
   return static_cast<tensor_policy>(i - names.begin());
 }
 
+/// Describes the tensors that can have `policy`, for an error message.
 std::string_view scope_of(tensor_policy policy) {
   switch (policy) {
     case tensor_policy::averaged:
@@ -124,12 +131,12 @@ policy_rule make_policy_rule(const std::string& pattern, tensor_policy policy,
   policy_rule result{pattern, policy};
   std::vector<std::string> names;
   auto applies = false;
-  for (const auto& x : subjects) {
-    if (pattern_matches(pattern, x)) {
+  for (const auto& subject : subjects) {
+    if (pattern_matches(pattern, subject)) {
       result.matches.push_back(names.size());
-      applies = applies || x.policy_for(policy);
+      applies = applies || subject.policy_for(policy);
     }
-    names.push_back(x.names.front());
+    names.push_back(subject.names.front());
   }
   if (result.matches.empty())
     throw input_error(
@@ -144,8 +151,8 @@ policy_rule make_policy_rule(const std::string& pattern, tensor_policy policy,
   return result;
 }
 
-/// Returns the policy that `rules` give to the subject at `index`; `shared`,
-/// which for a buffer means its default, if none does.
+/// Returns the policy that `rules` give to the subject at `index`. Without a
+/// matching rule it returns `shared`, which leaves a buffer at its default.
 tensor_policy chosen_policy(const std::vector<policy_rule>& rules,
                             const policy_subject& subject, size_t index) {
   std::vector<const policy_rule*> candidates;
@@ -153,6 +160,8 @@ tensor_policy chosen_policy(const std::vector<policy_rule>& rules,
     if (std::ranges::binary_search(rule.matches, index)
         && subject.policy_for(rule.policy))
       candidates.push_back(&rule);
+  // Skip each rule that a narrower one overrides. The remaining rules must
+  // agree, because a TOML table has no order that could break a tie.
   const policy_rule* chosen = nullptr;
   for (auto rule : candidates) {
     if (std::ranges::any_of(candidates, [rule](const policy_rule* other) {

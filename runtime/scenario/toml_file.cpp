@@ -17,9 +17,9 @@ namespace caps {
 
 namespace {
 
-std::string kind_of(const toml::node& x) {
+std::string kind_of(const toml::node& value) {
   std::ostringstream kind;
-  kind << x.type();
+  kind << value.type();
   return std::move(kind).str();
 }
 
@@ -35,9 +35,9 @@ std::string location_of(const toml::source_region& region) {
                      region.begin.column);
 }
 
-std::filesystem::path resolve_toml_path(const toml::node& x,
+std::filesystem::path resolve_toml_path(const toml::node& value,
                                         const std::string& name) {
-  auto document = x.source().path;
+  auto document = value.source().path;
   if (!document || document->starts_with("--set"))
     return name;
   return std::filesystem::path{*document}.parent_path() / name;
@@ -59,15 +59,15 @@ toml::table parse_toml(std::string_view text, const std::string& origin) {
   }
 }
 
-std::string found(const toml::node& x) {
-  if (x.is_table() || x.is_array())
-    return "a" + std::string{x.is_array() ? "n array" : " table"};
+std::string found(const toml::node& value) {
+  if (value.is_table() || value.is_array())
+    return "a" + std::string{value.is_array() ? "n array" : " table"};
   std::ostringstream text;
-  if (auto s = x.as_string())
+  if (auto s = value.as_string())
     text << '"' << s->get() << '"';
   else
-    x.visit([&](const auto& v) { text << v; });
-  return fmt::format("{} ({})", std::move(text).str(), kind_of(x));
+    value.visit([&](const auto& v) { text << v; });
+  return fmt::format("{} ({})", std::move(text).str(), kind_of(value));
 }
 
 std::string read_config_file(const std::filesystem::path& file,

@@ -1,5 +1,8 @@
 #pragma once
 
+// Reads configuration files, such as scenarios and hosts files, with errors
+// that name the file, line and column.
+
 #include <toml++/toml.h>
 
 #include <filesystem>
@@ -12,9 +15,9 @@ namespace caps {
 /// setting. Empty if unknown.
 std::string location_of(const toml::source_region& region);
 
-/// Resolves a path relative to the file that contains `x`, or to the working
-/// directory for a command-line setting.
-std::filesystem::path resolve_toml_path(const toml::node& x,
+/// Resolves a path relative to the file that contains `value`, or to the
+/// working directory for a command-line setting.
+std::filesystem::path resolve_toml_path(const toml::node& value,
                                         const std::string& name);
 
 /// Parses a TOML document.
@@ -24,7 +27,7 @@ std::filesystem::path resolve_toml_path(const toml::node& x,
 toml::table parse_toml(std::string_view text, const std::string& origin);
 
 /// Describes a value for "expected ..., found ..." errors.
-std::string found(const toml::node& x);
+std::string found(const toml::node& value);
 
 /// Reads a user-supplied configuration file.
 /// @param kind file type for errors: "scenario", "study", "hosts"

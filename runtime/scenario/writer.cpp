@@ -13,6 +13,7 @@ namespace caps {
 
 namespace {
 
+/// Appends a line "key = value" for each option of one table.
 class table_writer final : public option_visitor {
 public:
   /// @param paths receives the declared paths, with `prefix` before their keys
@@ -73,21 +74,22 @@ public:
   void reals(std::string_view name, std::vector<double>& value,
              const interval<double>&, std::string_view) override {
     std::vector<std::string> words;
-    for (auto x : value)
-      words.push_back(toml_real(x));
+    for (auto number : value)
+      words.push_back(toml_real(number));
     line(name, fmt::format("[{}]", fmt::join(words, ", ")));
   }
 
   void texts(std::string_view name, std::vector<std::string>& value,
              std::string_view) override {
     std::vector<std::string> words;
-    for (const auto& x : value)
-      words.push_back(toml_string(x));
+    for (const auto& word : value)
+      words.push_back(toml_string(word));
     line(name, fmt::format("[{}]", fmt::join(words, ", ")));
   }
 
-  /// The default of the other lengths is 0, but `epochs = 1` would read as the
-  /// length of the run.
+  /// Removes the default `epochs = 1` if steps, rounds or a duration set the
+  /// run's length, because a reader would take that line for the length. The
+  /// other three keys need no such care, since their default is 0.
   void mark_conflicting(std::string_view name, std::string_view) override {
     constexpr std::string_view unused = "\nepochs = 1\n";
     if (prefix_ != "training." || name != "epochs")
@@ -112,6 +114,7 @@ private:
   std::string prefix_;
 };
 
+/// Writes the tables of a scenario to `out`, and collects the paths in them.
 class scenario_writer final : public scenario_visitor {
 public:
   void table(std::string_view name, std::string_view,
@@ -157,10 +160,10 @@ public:
 
 } // namespace
 
-std::string toml_real(double x) {
-  if (std::isinf(x))
-    return x > 0 ? "inf" : "-inf";
-  auto text = to_text(x);
+std::string toml_real(double number) {
+  if (std::isinf(number))
+    return number > 0 ? "inf" : "-inf";
+  auto text = to_text(number);
   return text.find_first_of(".e") == std::string::npos ? text + ".0" : text;
 }
 
@@ -177,20 +180,20 @@ std::string toml_string(std::string_view text) {
   return result + "\"";
 }
 
-std::string to_toml(scenario x) {
+std::string to_toml(scenario scenario) {
   scenario_writer writer;
-  const auto& chosen = x.protocol.factory();
+  const auto& chosen = scenario.protocol.factory();
   writer.is_for_program = chosen && chosen->program();
-  x.visit(writer);
+  scenario.visit(writer);
   return std::move(writer.out);
 }
 
 template <class T>
-T resolved_value(scenario x, std::string_view table, std::string_view key,
-                 T absent) {
+T resolved_value(scenario scenario, std::string_view table,
+                 std::string_view key, T absent) {
   scenario_writer writer;
   writer.only_table = table;
-  x.visit(writer);
+  scenario.visit(writer);
   return parse_toml(writer.out, "scenario")[table][key].value_or(
     std::move(absent));
 }
@@ -202,11 +205,11 @@ template double resolved_value(scenario, std::string_view, std::string_view,
 template std::string resolved_value(scenario, std::string_view,
                                     std::string_view, std::string);
 
-std::map<std::string, std::string> declared_paths(scenario x) {
+std::map<std::string, std::string> declared_paths(scenario scenario) {
   scenario_writer writer;
-  x.visit(writer);
-  for (size_t i = 0; i < x.plugins.size(); ++i)
-    writer.paths[fmt::format("plugins.load[{}]", i)] = x.plugins[i];
+  scenario.visit(writer);
+  for (size_t i = 0; i < scenario.plugins.size(); ++i)
+    writer.paths[fmt::format("plugins.load[{}]", i)] = scenario.plugins[i];
   return std::move(writer.paths);
 }
 

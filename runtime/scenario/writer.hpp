@@ -1,5 +1,8 @@
 #pragma once
 
+// Writes a scenario back as TOML. The result is the resolved scenario, which a
+// run saves as scenario.toml and in its recording.
+
 #include "runtime/scenario/scenario.hpp"
 
 #include <array>
@@ -16,25 +19,25 @@ inline constexpr std::array tables_replaced_by_program{
   "optimizer", "lr_schedule", "topology",  "stopping", "privacy", "checkpoint"};
 
 /// Serializes a scenario with all keys explicit, so that it does not depend on
-/// defaults. It omits only `training.epochs` beside another length, and for a
-/// launched program the `tables_replaced_by_program`. Parsing the result
-/// gives the same scenario.
-std::string to_toml(scenario x);
+/// defaults. Parsing the result gives the same scenario. Two things are
+/// omitted: `training.epochs` if another key sets the run's length, and the
+/// `tables_replaced_by_program` of a launched program.
+std::string to_toml(scenario scenario);
 
 /// Returns the value of a key, which may be its default; `absent` if the table
 /// has no such key of type `T`. Planning reads the options of components with
 /// it.
 /// @tparam T `bool`, `std::string`, or `double`, which includes integers
 template <class T>
-T resolved_value(scenario x, std::string_view table, std::string_view key,
-                 T absent);
+T resolved_value(scenario scenario, std::string_view table,
+                 std::string_view key, T absent);
 
 /// Returns the files and directories in the keys that are declared as paths or
 /// code, by key, such as "edge[0].trace".
-std::map<std::string, std::string> declared_paths(scenario x);
+std::map<std::string, std::string> declared_paths(scenario scenario);
 
 /// A TOML float, always with a fraction or an exponent.
-std::string toml_real(double x);
+std::string toml_real(double number);
 
 /// A quoted TOML string.
 std::string toml_string(std::string_view text);

@@ -19,7 +19,8 @@ namespace caps {
 class source_files;
 struct python_protocol_source;
 
-/// A value in a scenario that refers to something on this machine.
+/// A file or piece of code that a scenario names. The parser passes each to the
+/// `access_policy` before it is used.
 struct resource {
   enum class kind {
     /// An absolute path of a file or directory to read.
@@ -38,10 +39,13 @@ struct resource {
   std::string location;
 };
 
-/// Checks every path and all code named in a scenario while it is parsed,
-/// before they are used. A key's declaration (`option_visitor`) determines its
-/// kind. Throws to refuse a resource. Returning false skips code without an
-/// error; such a scenario can be inspected, but must not be planned or run.
+/// Protects this machine from an untrusted scenario. The parser calls the
+/// policy for every path and piece of code, before using it. A key's
+/// declaration (`option_visitor`) determines the kind of resource.
+///
+/// The policy returns true to allow the resource, and throws to refuse it. It
+/// returns false to skip code without an error. Such a scenario can be
+/// inspected, but must not be planned or run.
 using access_policy = std::function<bool(const resource&)>;
 
 /// Registries of all components that a scenario can select, built-in or from
@@ -58,8 +62,9 @@ struct components {
   message_registry messages;
   /// Absolute paths of the loaded plugins, in load order.
   std::vector<std::string> plugins;
-  /// Decides which files and further code a scenario may name. If empty, a
-  /// recorded scenario may name no code, and any other anything.
+  /// Decides which files and further code a scenario may name. If it is empty,
+  /// the parser uses `refuse_code` for a recorded scenario, and otherwise
+  /// `trust_all`.
   access_policy policy{};
   /// Loads the class that `protocol.python` names and returns the given
   /// components extended with it.

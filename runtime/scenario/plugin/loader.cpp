@@ -119,6 +119,8 @@ std::string demangled(std::string text) {
   return text;
 }
 
+/// Opens the library and calls its entry point. The library is never unloaded,
+/// because the registered factories point into its code.
 const plugin_entry& load(const std::filesystem::path& file) {
   auto problem = [&] {
     std::string text = dlerror();
@@ -155,6 +157,8 @@ void add_components(const std::filesystem::path& file, components& to) {
   call_scope scope{"its registration"};
   const auto& entry = load(file);
   external_compressors compressors;
+  // The plugin adds its protocols to a copy, so that the new ones can be told
+  // apart and marked with the plugin's name.
   auto protocols = *to.protocols;
   plugin_registrar registrar{protocols,
                              *to.models,
@@ -180,23 +184,21 @@ void add_components(const std::filesystem::path& file, components& to) {
 }
 
 template <class Factory>
-auto copy(const std::shared_ptr<registry<Factory>>& x) {
-  return std::make_shared<registry<Factory>>(*x);
+void unshare_registry(std::shared_ptr<registry<Factory>>& factories) {
+  factories = std::make_shared<registry<Factory>>(*factories);
 }
 
-/// Deep-copies the registries.
-components copy(const components& x) {
-  return {copy(x.topologies),
-          copy(x.exchange_schedules),
-          copy(x.datasets),
-          copy(x.partitions),
-          copy(x.models),
-          copy(x.optimizers),
-          copy(x.schedules),
-          copy(x.protocols),
-          x.messages,
-          x.plugins,
-          x.policy};
+/// Deep-copies the registries, so that a plugin does not extend the caller's.
+components with_own_registries(components result) {
+  unshare_registry(result.topologies);
+  unshare_registry(result.exchange_schedules);
+  unshare_registry(result.datasets);
+  unshare_registry(result.partitions);
+  unshare_registry(result.models);
+  unshare_registry(result.optimizers);
+  unshare_registry(result.schedules);
+  unshare_registry(result.protocols);
+  return result;
 }
 
 } // namespace
@@ -204,6 +206,7 @@ components copy(const components& x) {
 components with_plugin(const components& registry,
                        const std::filesystem::path& file) {
   try {
+    // Inspect the file's bytes first, because `dlopen` already runs its code.
     auto library = read_library(file);
     check_elf_complete(library);
     auto path = std::filesystem::canonical(file);
@@ -211,7 +214,7 @@ components with_plugin(const components& registry,
         != registry.plugins.end())
       return registry;
     check_abi(library);
-    auto result = copy(registry);
+    auto result = with_own_registries(registry);
     add_components(path, result);
     result.plugins.push_back(path.string());
     return result;

@@ -1,3 +1,6 @@
+// The deterministic graphs that `topology.kind` can select, and at the end the
+// registry of all built-in topologies.
+
 #include "actors/links/base_graphs.hpp"
 #include "actors/links/node_grid.hpp"
 #include "runtime/scenario/topology/edge_list.hpp"

@@ -14,9 +14,9 @@ struct degree_range {
 };
 
 /// @pre the graph has nodes
-inline degree_range degrees_of(const graph& x) {
-  auto [low, high]
-    = std::ranges::minmax(x.out, {}, [](const auto& xs) { return xs.size(); });
+inline degree_range degrees_of(const graph& topology) {
+  auto [low, high] = std::ranges::minmax(
+    topology.out, {}, [](const auto& xs) { return xs.size(); });
   return {low.size(), high.size()};
 }
 

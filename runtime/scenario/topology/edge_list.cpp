@@ -34,31 +34,37 @@ struct listed_edge {
 graph graph_of_list(const std::vector<listed_edge>& edges, int64_t nodes,
                     bool directed, const std::string& file) {
   auto unit = file.empty() ? "number" : "line";
-  auto fail = [&](const listed_edge& x, std::string_view description) {
-    auto place = file.empty() ? "" : fmt::format("{}:{}: ", file, x.position);
+  auto fail = [&](const listed_edge& edge, std::string_view description) {
+    auto place
+      = file.empty() ? "" : fmt::format("{}:{}: ", file, edge.position);
     throw input_error(fmt::format("{}{}", place, description));
   };
   std::map<std::pair<int64_t, int64_t>, size_t> positions;
-  auto given_twice = [&](const listed_edge& x, size_t earlier) {
+  auto given_twice = [&](const listed_edge& edge, size_t earlier) {
     return fmt::format(
-      "edges: edge {0} - {1} is given twice, as {2} {3} and {2} {4}", x.from,
-      x.to, unit, earlier, x.position);
+      "edges: edge {0} - {1} is given twice, as {2} {3} and {2} {4}", edge.from,
+      edge.to, unit, earlier, edge.position);
   };
+  // Refuse self-loops and duplicates, and note the first edge whose reverse is
+  // listed too.
   const listed_edge* reversed = nullptr;
-  for (const auto& x : edges) {
-    if (x.from == x.to)
-      fail(x, fmt::format("edge {0} - {0} is a self-loop; remove it, because a "
-                          "node always keeps its own parameters",
-                          x.from));
+  for (const auto& edge : edges) {
+    if (edge.from == edge.to)
+      fail(edge,
+           fmt::format("edge {0} - {0} is a self-loop; remove it, because a "
+                       "node always keeps its own parameters",
+                       edge.from));
     auto [known, is_new]
-      = positions.emplace(std::pair{x.from, x.to}, x.position);
+      = positions.emplace(std::pair{edge.from, edge.to}, edge.position);
     if (!is_new)
-      fail(x, given_twice(x, known->second) + "; remove one");
-    if (reversed == nullptr && positions.contains({x.to, x.from}))
-      reversed = &x;
+      fail(edge, given_twice(edge, known->second) + "; remove one");
+    if (reversed == nullptr && positions.contains({edge.to, edge.from}))
+      reversed = &edge;
   }
-  auto one_way = std::ranges::find_if(edges, [&](const listed_edge& x) {
-    return !positions.contains({x.to, x.from});
+  // An undirected list has either every edge once or every edge in both
+  // directions. A mixture suggests that the user meant a directed graph.
+  auto one_way = std::ranges::find_if(edges, [&](const listed_edge& edge) {
+    return !positions.contains({edge.to, edge.from});
   });
   if (!directed && reversed != nullptr && one_way != edges.end())
     fail(*reversed,
@@ -68,8 +74,8 @@ graph graph_of_list(const std::vector<listed_edge>& edges, int64_t nodes,
            given_twice(*reversed, positions.at({reversed->to, reversed->from})),
            one_way->from, one_way->to));
   auto result = empty_graph(nodes, directed && one_way != edges.end());
-  for (const auto& x : edges)
-    add_edge(result, x.from, x.to);
+  for (const auto& edge : edges)
+    add_edge(result, edge.from, edge.to);
   return result;
 }
 
@@ -108,8 +114,10 @@ int64_t parse_endpoint(std::string_view label, bool is_first) {
 void check_node_ids(const std::vector<listed_edge>& edges, int64_t nodes,
                     bool is_declared, const std::string& file) {
   std::set<int64_t> ids;
-  for (const auto& x : edges)
-    ids.insert({x.from, x.to});
+  for (const auto& edge : edges)
+    ids.insert({edge.from, edge.to});
+  // If the ids have no gaps, only the node count can be wrong. Otherwise the
+  // graph needs new labels.
   auto is_consecutive = !ids.empty() && *ids.rbegin() == std::ssize(ids) - 1;
   auto advice
     = !is_consecutive ? std::string{relabel_advice}
@@ -117,16 +125,19 @@ void check_node_ids(const std::vector<listed_edge>& edges, int64_t nodes,
         ? fmt::format("set the count in the file and nodes.count to {}",
                       ids.size())
         : fmt::format("set nodes.count = {}", ids.size());
-  auto is_beyond
-    = [nodes](const listed_edge& x) { return std::max(x.from, x.to) >= nodes; };
-  if (auto x = std::ranges::find_if(edges, is_beyond); x != edges.end()) {
-    if (x == edges.begin() && x->from == nodes
+  auto is_beyond = [nodes](const listed_edge& edge) {
+    return std::max(edge.from, edge.to) >= nodes;
+  };
+  if (auto beyond = std::ranges::find_if(edges, is_beyond);
+      beyond != edges.end()) {
+    // Some formats start with a line "nodes edges", which parses as an edge.
+    if (beyond == edges.begin() && beyond->from == nodes
         && std::ranges::count_if(edges, is_beyond) == 1
-        && x->to == std::ssize(edges) - 1)
+        && beyond->to == std::ssize(edges) - 1)
       advice = "if this line has the node and edge counts, start it with #";
-    throw input_error(
-      fmt::format("{}:{}: there is no node {}, nodes are 0 to {}; {}", file,
-                  x->position, std::max(x->from, x->to), nodes - 1, advice));
+    throw input_error(fmt::format(
+      "{}:{}: there is no node {}, nodes are 0 to {}; {}", file,
+      beyond->position, std::max(beyond->from, beyond->to), nodes - 1, advice));
   }
   for (int64_t i = 0; i < nodes && nodes > 1; ++i)
     if (!ids.contains(i))
@@ -199,6 +210,8 @@ private:
     return graph_of_list(edges, nodes, directed_, file_);
   }
 
+  /// Appends the line's edge to `edges`. A single number before the first edge
+  /// is the node count, and goes to `count`.
   void read_line(std::string_view line, size_t number,
                  std::vector<listed_edge>& edges,
                  std::optional<int64_t>& count) const {
@@ -215,6 +228,7 @@ private:
     }
     edges.push_back({from, parse_endpoint(second, is_first), number});
     auto attributes = take_field(line);
+    // NetworkX writes {} for an edge without attributes.
     if (attributes == "{}")
       attributes = take_field(line);
     if (!attributes.empty() && !ignore_attributes_)

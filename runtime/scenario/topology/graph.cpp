@@ -11,11 +11,11 @@ namespace caps {
 
 namespace {
 
-/// Inserts `x` into a sorted list if it is absent.
-void insert(std::vector<int64_t>& xs, int64_t x) {
-  auto i = std::lower_bound(xs.begin(), xs.end(), x);
-  if (i == xs.end() || *i != x)
-    xs.insert(i, x);
+/// Inserts `node` into a sorted list if it is absent.
+void insert(std::vector<int64_t>& sorted, int64_t node) {
+  auto i = std::lower_bound(sorted.begin(), sorted.end(), node);
+  if (i == sorted.end() || *i != node)
+    sorted.insert(i, node);
 }
 
 std::vector<int64_t> reachable(const std::vector<std::vector<int64_t>>& out) {
@@ -52,7 +52,8 @@ graph empty_graph(int64_t nodes, bool directed) {
 }
 
 void require_memory_for_edges(int64_t nodes, int64_t degree) {
-  // In the graph, the mixing matrix and the configurations of both ends.
+  // An edge is stored in the graph, the mixing matrix and the configurations
+  // of both of its nodes.
   constexpr double bytes_per_neighbor = 44;
   require_memory(
     bytes_per_neighbor * static_cast<double>(nodes)
@@ -60,29 +61,30 @@ void require_memory_for_edges(int64_t nodes, int64_t degree) {
     fmt::format("nodes.count: {} nodes with {} neighbors each", nodes, degree));
 }
 
-void add_edge(graph& g, int64_t from, int64_t to) {
+void add_edge(graph& topology, int64_t from, int64_t to) {
   for (auto end : {from, to})
-    if (end < 0 || end >= g.nodes())
+    if (end < 0 || end >= topology.nodes())
       throw input_error(fmt::format("edge {} - {}: there is no node {}, nodes "
                                     "are 0 to {}",
-                                    from, to, end, g.nodes() - 1));
+                                    from, to, end, topology.nodes() - 1));
   if (from == to)
     throw input_error(fmt::format("edge {} - {} is a self-loop", from, to));
-  insert(g.out[static_cast<size_t>(from)], to);
-  if (!g.directed)
-    insert(g.out[static_cast<size_t>(to)], from);
+  insert(topology.out[static_cast<size_t>(from)], to);
+  if (!topology.directed)
+    insert(topology.out[static_cast<size_t>(to)], from);
 }
 
-bool is_connected(const graph& g) {
-  if (g.nodes() == 0)
+bool is_connected(const graph& topology) {
+  if (topology.nodes() == 0)
     return true;
-  auto all = static_cast<size_t>(g.nodes());
-  return reachable(g.out).size() == all
-         && (!g.directed || reachable(g.in()).size() == all);
+  // All nodes reach each other if node 0 reaches all, and all reach node 0.
+  auto all = static_cast<size_t>(topology.nodes());
+  return reachable(topology.out).size() == all
+         && (!topology.directed || reachable(topology.in()).size() == all);
 }
 
-std::vector<int64_t> reachable_from_first(const graph& g) {
-  return reachable(g.out);
+std::vector<int64_t> reachable_from_first(const graph& topology) {
+  return reachable(topology.out);
 }
 
 } // namespace caps

@@ -27,7 +27,8 @@ struct graph {
 /// A graph of `nodes` nodes without edges.
 graph empty_graph(int64_t nodes, bool directed = false);
 
-/// Call before building a graph whose degree may grow with its nodes.
+/// Refuses a graph that would not fit in memory. Call it before building a
+/// dense graph, such as a complete one, whose edges grow quadratically.
 /// @param degree the mean number of neighbors
 /// @throws input_error if a plan with that many edges exceeds the memory
 void require_memory_for_edges(int64_t nodes, int64_t degree);
@@ -35,13 +36,13 @@ void require_memory_for_edges(int64_t nodes, int64_t degree);
 /// Adds an edge if it is absent, in both directions unless the graph is
 /// directed.
 /// @throws input_error for an invalid node id or a self-loop
-void add_edge(graph& g, int64_t from, int64_t to);
+void add_edge(graph& topology, int64_t from, int64_t to);
 
 /// Whether every node can reach every other one.
-bool is_connected(const graph& g);
+bool is_connected(const graph& topology);
 
 /// The nodes reachable from node 0, by ascending id; for error messages.
-std::vector<int64_t> reachable_from_first(const graph& g);
+std::vector<int64_t> reachable_from_first(const graph& topology);
 
 /// Builds a topology for a node count; random topologies use the stream. Throws
 /// `input_error` if no such graph of that size exists.

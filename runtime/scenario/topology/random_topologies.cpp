@@ -79,25 +79,27 @@ public:
   }
 
 private:
-  bool pair_up(graph& g, random_stream& stream) const {
+  /// Adds the edges to `result`. Returns false if the repair does not succeed.
+  bool pair_up(graph& result, random_stream& stream) const {
+    // List each node once per half-edge. After the shuffle, the entries 2k and
+    // 2k + 1 form an edge.
     std::vector<int64_t> ends;
-    for (int64_t i = 0; i < g.nodes(); ++i)
+    for (int64_t i = 0; i < result.nodes(); ++i)
       ends.insert(ends.end(), static_cast<size_t>(degree_), i);
     stream.shuffle(std::span{ends});
-    // Multiplicity of each edge.
-    std::map<std::pair<int64_t, int64_t>, int> times;
+    std::map<std::pair<int64_t, int64_t>, int> multiplicity;
     auto count = [&](size_t k) -> int& {
-      return times[std::minmax(ends[k], ends[k + 1])];
+      return multiplicity[std::minmax(ends[k], ends[k + 1])];
     };
     for (size_t k = 0; k < ends.size(); k += 2)
       ++count(k);
     // Bound the repair sweeps, because fixing one pair may break another.
     for (size_t sweep = 0; sweep < 100; ++sweep) {
-      bool good = true;
+      bool is_simple = true;
       for (size_t k = 0; k < ends.size(); k += 2) {
         if (ends[k] != ends[k + 1] && count(k) == 1)
           continue;
-        good = false;
+        is_simple = false;
         auto other = stream.below(ends.size() / 2) * 2;
         --count(k);
         --count(other);
@@ -105,9 +107,9 @@ private:
         ++count(k);
         ++count(other);
       }
-      if (good) {
+      if (is_simple) {
         for (size_t k = 0; k < ends.size(); k += 2)
-          add_edge(g, ends[k], ends[k + 1]);
+          add_edge(result, ends[k], ends[k + 1]);
         return true;
       }
     }
@@ -142,16 +144,19 @@ public:
 private:
   graph draw_once(int64_t nodes, random_stream& stream) const {
     auto result = empty_graph(nodes);
-    auto knows = [&](int64_t i, int64_t j) {
+    auto is_adjacent = [&](int64_t i, int64_t j) {
       return std::ranges::binary_search(result.out[static_cast<size_t>(i)], j);
     };
+    // Add the edges of the ring lattice, each with a chance of a random far
+    // end. An edge keeps its end if the drawn one would be a self-loop or a
+    // duplicate.
     for (int64_t hop = 1; hop <= reach_ && 2 * hop <= nodes; ++hop)
       for (int64_t i = 0; i < nodes; ++i) {
         auto to = (i + hop) % nodes;
         if (stream.uniform() < rewire_probability_) {
           auto any
             = static_cast<int64_t>(stream.below(static_cast<uint64_t>(nodes)));
-          if (any != i && !knows(i, any))
+          if (any != i && !is_adjacent(i, any))
             to = any;
         }
         add_edge(result, i, to);

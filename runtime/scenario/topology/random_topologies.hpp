@@ -1,5 +1,8 @@
 #pragma once
 
+// The random graphs that `topology.kind` can select. They draw from a seeded
+// stream, so the same scenario always gets the same graph.
+
 #include "runtime/scenario/topology/graph.hpp"
 
 #include <memory>
