@@ -207,3 +207,11 @@ TEST_CASE("a recording never loads a plugin without consent", "[loading]") {
   // Commands that do not execute plugin code need no consent.
   CHECK(sandbox.caps({"replay", recording, "--command", "step 5"}).code == 0);
 }
+
+TEST_CASE("a plugin keeps the loader of Python protocols", "[loading]") {
+  cli_sandbox sandbox{std::string{"protocol.python = 'absent.py:Class'\n"}};
+  auto got = sandbox.caps({"check", "--trust", "scenario.toml", "--plugin",
+                           plugin("fails_to_register")});
+  CHECK_THAT(got.err, contains("protocol.python: "));
+  CHECK(got.code == 2);
+}
