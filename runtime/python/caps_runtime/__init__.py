@@ -1,6 +1,6 @@
 """Train PyTorch models on the CaPS runtime and analyze the results."""
 
-# Every worker process imports this package, so its modules import third-party
+# Every Python executor imports this package. To keep that fast, its modules import third-party
 # libraries only where they use them.
 from ._errors import RunError
 from .comparison import compare

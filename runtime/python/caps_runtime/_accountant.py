@@ -1,4 +1,4 @@
-"""Answers the program's questions about privacy loss with dp-accounting.
+"""Computes differential-privacy guarantees for the runtime, with the library dp-accounting.
 
 Requests and replies are lines of JSON on a socket; see runtime/engine/planning/accountant.hpp.
 """
@@ -34,12 +34,17 @@ _MAX_PLD_STEPS = 10**8
 
 @dataclass(frozen=True)
 class Accountant:
-    """Accounts for adding or removing one unit, by the `method` "rdp" or "pld"."""
+    """Computes epsilon at a given `delta`, for adding or removing one sample or client.
+
+    `method` is "rdp" (Renyi differential privacy) or "pld" (privacy loss distributions).
+    """
 
     method: str
     delta: float
 
     def epsilon(self, events: Sequence[Event]) -> float:
+        """Returns the epsilon of all `events` together; infinite if one has almost no noise."""
+        # The order of composition does not matter, so steps with equal settings are merged.
         steps: dict[tuple[float, float], int] = collections.Counter()
         for noise, rate, count in events:
             if count > 0:
@@ -48,6 +53,7 @@ class Accountant:
             return 0.0
         if not all(noise >= _MIN_NOISE for noise, _ in steps):
             return math.inf
+        # RDP adds up over steps. It is cheap, and its bound also tells whether PLD is affordable.
         rdp = np.asarray(sum(count * _rdp_of_step(*key).rdp for key, count in steps.items()))
         rdp[np.isnan(rdp)] = math.inf
         orders = _rdp_of_step(*next(iter(steps))).orders
@@ -55,11 +61,14 @@ class Accountant:
         is_tractable = bound <= _MAX_PLD_EPSILON and sum(steps.values()) <= _MAX_PLD_STEPS
         if self.method == "rdp" or not is_tractable:
             return bound
+        # Both methods give upper bounds, so the smaller result is valid.
         parts = [_pld_of_step(*key).self_compose(count) for key, count in steps.items()]
         total = functools.reduce(lambda a, b: a.compose(b), parts)
         return min(bound, float(total.get_epsilon_for_delta(self.delta)))
 
     def noise_multiplier(self, target: float, rate: float, steps: int) -> float | None:
+        """Returns the least noise that keeps epsilon within `target`; None if none is enough."""
+
         def suffices(units: int) -> bool:
             return units > 0 and self.epsilon([(units / _NOISE_RESOLUTION, rate, steps)]) <= target
 
@@ -67,6 +76,11 @@ class Accountant:
         return None if units is None else units / _NOISE_RESOLUTION
 
     def spare_steps(self, limit: float, events: Sequence[Event]) -> int | None:
+        """Returns how many more steps each event can take before epsilon exceeds `limit`.
+
+        The result is None if epsilon exceeds the limit already.
+        """
+
         def exceeds(extra: int) -> bool:
             grown = [(noise, rate, steps + extra) for noise, rate, steps in events]
             return not self.epsilon(grown) <= limit
@@ -88,7 +102,11 @@ def _pld_of_step(noise: float, rate: float) -> Any:
 
 
 def _smallest(holds: Callable[[int], bool], guess: int, limit: int) -> int | None:
-    """Returns the positive integer from which on a predicate holds, unless that exceeds `limit`."""
+    """Returns the smallest positive integer for which a monotonic predicate holds.
+
+    It doubles `guess` until the predicate holds, and then bisects. It gives up and returns None if
+    the predicate still fails above `limit`.
+    """
     low, high = 0, guess
     while not holds(high):
         if high > limit:

@@ -1,4 +1,4 @@
-"""Passes the rows of metrics.csv from a running program to the callbacks of `run`."""
+"""Passes the rows of metrics.csv from the runtime to the callbacks of `run`."""
 
 from __future__ import annotations
 
@@ -16,11 +16,13 @@ _BUFFER_SIZE = 1 << 16
 
 
 class CallbackServer:
-    """Answers each row with whether to end the run. The program waits for the answer.
+    """Receives rows of metrics over a socket, and calls the user's callbacks with each.
+
+    The runtime waits after each row for the answer, which says whether to end the run.
 
     Attributes:
         connection: Readable when `serve` has work.
-        program_end: The socket that the program must inherit.
+        program_end: The socket that the runtime must inherit.
     """
 
     def __init__(self, callbacks: Iterable[Callback]) -> None:
@@ -48,7 +50,7 @@ class CallbackServer:
         self.connection.sendall(b"true\n" if any(map(_is_true, answers)) else b"false\n")
 
     def disconnect(self) -> None:
-        """Lets the program continue without answers."""
+        """Lets the runtime continue without answers."""
         with suppress(OSError):
             self.connection.shutdown(socket.SHUT_RDWR)
 
@@ -58,5 +60,8 @@ class CallbackServer:
 
 
 def _is_true(answer: Any) -> bool:
-    """Also accepts the booleans of NumPy and PyTorch, but not what a logging call returns."""
+    """Returns whether a callback returned True, as a Python, NumPy or PyTorch boolean.
+
+    Other truthy values do not count, so the result of a logging call cannot end the run.
+    """
     return (answer.item() if getattr(answer, "ndim", None) == 0 else answer) is True

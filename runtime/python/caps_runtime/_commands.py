@@ -1,10 +1,10 @@
-"""Runs the commands that the `caps_runtime` program hands over to Python.
+"""Runs the commands of `caps_runtime` that are written in Python, such as `report` and `study`.
 
-The program calls `main`; see runtime/os/python_command.hpp. To debug a command, run
+The runtime calls `main`; see runtime/os/python_command.hpp. To debug a command, run
 `python -m caps_runtime._commands COMMAND [ARGUMENTS]`.
 
 A command is a module with `main(arguments) -> int | None`. It reports a failure by raising
-`RunError`, which becomes an `error:` line and an exit code, as in the program.
+`RunError`, which becomes an `error:` line and an exit code, as in the runtime.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _INTERRUPTED = 130
 
 
 class ArgumentParser(argparse.ArgumentParser):
-    """Parses a command's options, and reports mistakes as the program does."""
+    """Parses a command's options, and reports mistakes as the runtime does."""
 
     def __init__(self, command: str, description: str, **options: Any) -> None:
         super().__init__(
@@ -72,7 +72,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _run(command: str, arguments: list[str]) -> int | None:
-    if command == "check-libraries":  # the program chooses an interpreter with it
+    if command == "check-libraries":  # the runtime chooses an interpreter with it
         _check_libraries(*arguments)
         return None
     if isinstance(sys.stdout, io.TextIOWrapper):
@@ -98,7 +98,11 @@ def _check_libraries(command: str) -> None:
 
 
 def _import_matplotlib() -> None:
-    """Import matplotlib, which would evaluate a `matplotlibrc` in the untrusted directory."""
+    """Import matplotlib from within this package's directory.
+
+    On import, matplotlib evaluates a `matplotlibrc` in the working directory, which may be somebody
+    else's run.
+    """
     logging.getLogger("matplotlib").setLevel(logging.ERROR)  # it warns about its font cache
     current = linux.open_working_directory()
     try:

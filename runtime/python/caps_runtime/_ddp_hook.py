@@ -23,6 +23,8 @@ _TEARDOWN_SECONDS = 0.1
 
 
 class Options(NamedTuple):
+    """The settings that DDP passes to each call of the hook."""
+
     #: None for the default group, which DDP could not pickle as part of a hook's state.
     group: Optional[dist.ProcessGroup]
     lossless: bool
@@ -49,22 +51,28 @@ def register(model: DistributedDataParallel, lossless: bool) -> None:
 
 
 def average_bucket(options: Options, bucket: dist.GradBucket) -> torch.futures.Future[torch.Tensor]:
+    """Starts averaging one bucket over all ranks, and returns the future of the result."""
     buffer, group = bucket.buffer(), options.group
     ranks = dist.get_world_size(group)
     if buffer.is_sparse or buffer.numel() == 0:
         work = dist.all_reduce(buffer.div_(ranks), group=group, async_op=True)
         return work.get_future().then(lambda done: done.value()[0])
 
+    # View each gradient as a matrix, so that whole rows and columns can be skipped.
     shapes = [x.shape for x in bucket.parameters() if x.numel() > 0]
     gradients = buffer.split([x.numel() for x in shapes])
     matrices = [x.view(shape[0] if shape else 1, -1) for x, shape in zip(gradients, shapes)]
 
-    # This blocks, because collectives that callbacks start have another order on each rank.
+    # Phase 1: agree on which rows and columns are zero, and on the scale of the others. This
+    # all-reduce blocks. Otherwise a callback would have to start the second one, and callbacks run
+    # in a different order on each rank.
     own = [axis for matrix in matrices for axis in _exponents(matrix)]
     largest = torch.cat(own)
     dist.all_reduce(largest, dist.ReduceOp.MAX, group)
     axes = largest.split([len(x) for x in own])
 
+    # Phase 2: sum the remaining values. All ranks have selected the same submatrices, so no indices
+    # need to be sent.
     rounds = buffer.dtype == torch.float32 and not options.lossless
     parts = [_Submatrix(*x, rounds) for x in zip(matrices, axes[::2], axes[1::2])]
     terms = [x.encode(ranks) for x in parts]

@@ -51,7 +51,10 @@ class Debugger:
 
 
 class _Process:
-    """Ends with `stop`, with garbage collection, or with Python."""
+    """One `caps_runtime replay` process and the socket to it.
+
+    The process ends on `stop`, when this object is garbage collected, or when Python exits.
+    """
 
     def __init__(self, arguments: Sequence[str]) -> None:
         self._log = tempfile.TemporaryFile()  # noqa: SIM115
@@ -74,6 +77,7 @@ class _Process:
         return self._child.poll() is None
 
     def exchange(self, fields: dict[str, Any]) -> dict[str, Any]:
+        """Send one request, and return its reply. Raises RunError if the process has ended."""
         request = json.dumps(fields, ensure_ascii=False).encode() + b"\n"
         try:
             with suppress(ConnectionError):
@@ -89,7 +93,7 @@ class _Process:
             raise
 
     def _read_reply(self) -> dict[str, Any] | None:
-        """Return None if the process has ended."""
+        """Read a line of JSON and the tensor bytes after it; None if the process has ended."""
         line = self._replies.readline()
         if not line.endswith(b"\n"):
             return None
@@ -105,15 +109,18 @@ class _Process:
         return printable(text.decode(errors="replace"))
 
 
-def _decode_non_finite(x: dict[str, Any]) -> Any:
+def _decode_non_finite(fields: dict[str, Any]) -> Any:
+    """Convert ``{"float": "nan"}`` and the like to floats, which JSON cannot express."""
     return (
-        float(x["float"]) if len(x) == 1 and x.get("float") in ("inf", "-inf", "nan", "-nan") else x
+        float(fields["float"])
+        if len(fields) == 1 and fields.get("float") in ("inf", "-inf", "nan", "-nan")
+        else fields
     )
 
 
 def _stop(child: Any, files: list[Any]) -> None:
-    # It writes nothing, and its workers end with it. It might never see the end of the socket,
-    # of which a forked process may hold a copy.
+    # Closing the socket might not end the debugger, because a forked process may hold a copy of it.
+    # A signal is safe: the debugger writes no files, and its executors end with it.
     child.terminate()
     child.wait()
     for file in files:

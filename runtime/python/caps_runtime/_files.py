@@ -1,7 +1,7 @@
 """Reads and writes files in directories that may come from other people.
 
 A name in such a directory may be a link to any of the user's files, or a FIFO. The rules are those
-of the program (safe_paths.hpp): enter subdirectories with `beneath`, read with `open_regular`,
+of the runtime (safe_paths.hpp): enter subdirectories with `beneath`, read with `open_regular`,
 write with `write`, and call `require_unshared` before a library modifies a file in place. They do
 not cover a process that changes the directory concurrently.
 """

@@ -1,4 +1,8 @@
-"""Keeps PyTorch imported between the runs of this process; see _worker/process/fork_server.py."""
+"""Starts the fork server, which saves each run of a script the time to import PyTorch.
+
+The server imports PyTorch once, and Python executors are then forked from it. It is implemented in
+_worker/process/fork_server.py.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +33,10 @@ class Access(NamedTuple):
 
 
 class _Server:
-    """A process that ends with this one. It imports PyTorch only once a run needs a worker."""
+    """The server's process, which ends when this process does.
+
+    It imports PyTorch only when a run first needs a Python executor.
+    """
 
     def __init__(self) -> None:
         self.socket, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
@@ -84,7 +91,10 @@ def _stop() -> None:
 
 
 def _forget_in_child() -> None:
-    """A copy of the descriptors would keep the server alive after its owner's death."""
+    """Close the server's descriptors in a forked child of this process.
+
+    The child's copies would otherwise keep the server alive after this process has ended.
+    """
     global _lock, _server
     if _server is not None:
         _server.close()

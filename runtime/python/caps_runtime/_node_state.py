@@ -1,4 +1,4 @@
-"""Names the tensors in the flat vectors and snapshot fields that the debugger sends."""
+"""Converts the debugger's flat vectors into tensors by parameter name, for `Cursor`."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _TORCH_NAMES = {
 
 
 class NodeState:
-    """The reply to a request for tensors."""
+    """A node's tensors as the debugger sent them, with one method to decode each kind of state."""
 
     def __init__(self, reply: Mapping[str, Any]) -> None:
         tensors = read_safetensors(reply["content"])[1]
@@ -45,21 +45,25 @@ class NodeState:
         return result
 
     def protocol(self) -> dict[str, Any]:
-        """The metadata holds the neighbor of each field such as "dual[2]", and marks strings."""
+        """Return the protocol's state, with a field such as "dual[2]" as ``result["dual"][2]``.
+
+        The metadata of a field is the id of its neighbor, or "text" if the tensor holds a string.
+        """
         result: dict[str, Any] = {}
-        for label, x in self._by_parameter(dict(self.tensors)).items():
+        for label, value in self._by_parameter(dict(self.tensors)).items():
             if self._metadata.get(label) == "text":
-                result[label] = x.numpy().tobytes().decode(errors="replace")
+                result[label] = value.numpy().tobytes().decode(errors="replace")
             elif neighbor := self._metadata.get(label):
-                result.setdefault(label.removesuffix(f"[{neighbor}]"), {})[int(neighbor)] = x
+                result.setdefault(label.removesuffix(f"[{neighbor}]"), {})[int(neighbor)] = value
             else:
-                result[label] = x
+                result[label] = value
         return result
 
     def snapshot(self) -> dict[str, Any]:
         return self._by_parameter(_under("protocol.state.", self.tensors))
 
     def _by_parameter(self, fields: Tensors) -> dict[str, Any]:
+        """Split each field that is as long as the parameters into tensors by parameter name."""
         optimizers = _take_task_optimizers(fields)
         layout = self._layouts["shared"]
         return {
@@ -71,8 +75,8 @@ def _under(prefix: str, fields: Tensors) -> Tensors:
     return {name[len(prefix) :]: x for name, x in fields.items() if name.startswith(prefix)}
 
 
-def _has_layout(x: torch.Tensor, layout: Layout) -> bool:
-    return x.is_floating_point() and x.shape == (sum(map(math.prod, layout.values())),)
+def _has_layout(tensor: torch.Tensor, layout: Layout) -> bool:
+    return tensor.is_floating_point() and tensor.shape == (sum(map(math.prod, layout.values())),)
 
 
 def _split(flat: torch.Tensor, layout: Layout) -> Tensors:
@@ -95,16 +99,21 @@ def _take_task_optimizers(fields: Tensors) -> dict[str, Any]:
 
 
 def _optimizer_state(fields: Tensors, layout: Layout) -> dict[str, dict[str, Any]]:
+    """Return the state of a task's or a built-in optimizer, by parameter and torch.optim key."""
     if of_task := _take_task_optimizers(fields):
         return next(iter(of_task.values()))
     result: dict[str, dict[str, Any]] = {}
-    for path, x in fields.items():
+    for path, tensor in fields.items():
         owner, _, field = path.rpartition(".")
         if field == "learning_rate":
             continue
         # With parameter groups, each parameter has an optimizer of its own.
         part, key = ({owner: layout[owner]}, field) if owner in layout else (layout, path)
-        values = _split(x, part) if _has_layout(x, part) else {name: x.clone() for name in part}
+        values = (
+            _split(tensor, part)
+            if _has_layout(tensor, part)
+            else {name: tensor.clone() for name in part}
+        )
         for name, value in values.items():
             result.setdefault(name, {})[_TORCH_NAMES.get(key, key)] = value
     return result

@@ -1,4 +1,8 @@
-"""Stores an in-memory task or protocol in a run directory, for workers, forks and replays."""
+"""Stores a task, protocol or compressor that was passed as a Python object in a run directory.
+
+The runtime loads code only as "file.py:name". Each object therefore becomes a pickle, and a small
+generated Python file that loads it. Python executors, forks and replays all use these files.
+"""
 
 from __future__ import annotations
 
@@ -117,7 +121,7 @@ def _save_protocol(protocol: type, folder: Path) -> str:
 
 
 def _save_compressor(compressor: type, folder: Path) -> str:
-    """The same for `protocol.compressor_class`."""
+    """Pickle a class into `folder` and return the value of `protocol.compressor_class`."""
     if not (isinstance(compressor, type) and issubclass(compressor, Compressor)):
         raise TypeError(
             'compressor: expected a subclass of Compressor or "file.py:Class", '
@@ -153,8 +157,9 @@ def _save(what: str, value: Any, definition: str, advice: str, folder: Path) -> 
         digest=hashlib.sha256(data.getbuffer()).hexdigest(),
         path=[os.path.abspath(entry) for entry in sys.path],
     )
-    # Other content gets another name, so an earlier run in `folder` stays usable. The same content
-    # gives the same scenario, so a study can reuse its runs.
+    # The file is named by its content. A changed object thus does not overwrite the files of an
+    # earlier run in `folder`. An unchanged object gives the same scenario, so a study can reuse its
+    # runs.
     loader = folder / f"pickled_{what}_{hashlib.sha256(source.encode()).hexdigest()[:8]}.py"
     folder.mkdir(parents=True, exist_ok=True)
     _files.write(loader.with_suffix(".pt"), data.getbuffer())
@@ -168,7 +173,7 @@ def _pickle_module() -> ModuleType:
     import torch
     from torch.nn.utils import parametrize
 
-    # Local functions are pickled by value, so workers do not need this package.
+    # Local functions are pickled by value, so loading them does not need this package.
     def new_parameter(kind: type, data: torch.Tensor, requires_grad: bool) -> torch.Tensor:
         return torch.Tensor._make_subclass(kind, data, requires_grad)
 
@@ -181,6 +186,7 @@ def _pickle_module() -> ModuleType:
     class Pickler(cloudpickle.Pickler):
         def reducer_override(self, value: Any) -> Any:
             kind: Any = type(value)
+            # PyTorch's own pickling would drop the gradient hooks of a parameter.
             if kind.__reduce_ex__ is torch.nn.Parameter.__reduce_ex__:
                 hooks = [
                     (register, hook)
@@ -190,6 +196,7 @@ def _pickle_module() -> ModuleType:
                 ]
                 arguments, state = (kind, value.data, value.requires_grad), (vars(value), hooks)
                 return new_parameter, arguments, state, None, None, restore_parameter
+            # A module with parametrizations refuses to be pickled, so save its attributes.
             if issubclass(kind, torch.nn.Module) and parametrize.is_parametrized(value):
                 return copyreg.__newobj__, (kind,), vars(value)  # type: ignore[attr-defined]
             reduced = super().reducer_override(value)
@@ -207,10 +214,10 @@ def _with_stable_id(name: str, arguments: tuple) -> tuple:
     """Replace the random ID that cloudpickle gives a class, which would differ in each process."""
     known = _CLASS_IDS[name]
     return tuple(
-        f"{name}-{known.setdefault(x, len(known))}"
-        if isinstance(x, str) and re.fullmatch("[0-9a-f]{32}", x)
-        else x
-        for x in arguments
+        f"{name}-{known.setdefault(argument, len(known))}"
+        if isinstance(argument, str) and re.fullmatch("[0-9a-f]{32}", argument)
+        else argument
+        for argument in arguments
     )
 
 

@@ -32,13 +32,19 @@ _Readers = dict[int, Callable[[], None]]
 
 
 class Outcome(NamedTuple):
+    """How a call of the executable ended. `error` is meaningful only if `exit_code` is not 0."""
+
     exit_code: int
     error: str
     interrupted: bool
 
 
 def find() -> str:
-    """Search $CAPS_RUNTIME, the wheel's copy, $PATH, then the build directory of the clone."""
+    """Return the path of the executable, or raise FileNotFoundError.
+
+    The order of the search is $CAPS_RUNTIME, the wheel's copy, $PATH, and the build directory of
+    the clone.
+    """
     if chosen := os.environ.get("CAPS_RUNTIME"):
         if program := shutil.which(chosen):
             return program
@@ -165,6 +171,8 @@ def _supervise(
         _read_until_exit(process, {**relays, callbacks.connection.fileno(): callbacks.serve})
         return False
     except BaseException as error:
+        # A callback raised, or the user pressed Ctrl-C. Let the runtime save its results, and
+        # disconnect so that it does not wait for a callback's answer.
         process.send_signal(signal.SIGINT)
         callbacks.disconnect()
         if isinstance(error, KeyboardInterrupt):

@@ -1,4 +1,7 @@
-"""Describes a scenario's target model, which is built on the meta device.
+"""Finds the parameter shapes and FLOPs of a target model, whose costs a run simulates.
+
+The model may be too large for this machine, so it is built on PyTorch's meta device, where tensors
+have shapes but no memory.
 
 `describe-target config FILE [LENGTH]` and `describe-target python ENTRY_POINT [LENGTH]` print a
 JSON object with the keys of [target]: name, shapes, and for a sequence length, flops_per_token.
@@ -35,6 +38,7 @@ def main(arguments: list[str]) -> None:
 
 
 def _from_config(file: Path) -> torch.nn.Module:
+    """Builds the model of a Hugging Face config.json, without downloads or remote code."""
     try:
         fields = json.loads(file.read_text(), object_hook=_without_code)
     except (OSError, ValueError) as error:
@@ -88,6 +92,7 @@ def _build_architecture(transformers: Any, config: Any) -> Any:
 
 
 def _from_function(entry_point: str) -> torch.nn.Module:
+    """Builds the model by calling the user's "file.py:function" or "module:function"."""
     source, _, name = entry_point.rpartition(":")
     if not source or not name:
         raise InputError(f'expected "file.py:function" or "module:function", found "{entry_point}"')
@@ -127,7 +132,10 @@ def _meta_device() -> contextlib.AbstractContextManager:
 
 
 def _shapes_of(model: torch.nn.Module) -> list[str]:
-    """Describes each trainable tensor once, even if it is tied, and then all frozen ones as one."""
+    """Returns the entries of `target.shapes`, such as "768x3072", one per trainable tensor.
+
+    A tied tensor appears once. A last entry, "frozen N", counts all frozen elements.
+    """
     result, frozen = [], 0
     for name, tensor in model.named_parameters():
         if torch.nn.parameter.is_lazy(tensor):
@@ -143,7 +151,10 @@ def _shapes_of(model: torch.nn.Module) -> list[str]:
 
 
 def _role_prefix(owner: torch.nn.Module, tensor: torch.Tensor) -> str:
-    """Names the role where it decides how compressors view the tensor as matrices."""
+    """Returns the parameter role to write before a shape, or "" if the shape is enough.
+
+    The role is needed where it changes how a compressor splits the tensor into matrices.
+    """
     if tensor.dim() < 2:
         return ""
     if "Norm" in type(owner).__name__:

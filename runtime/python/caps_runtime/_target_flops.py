@@ -65,6 +65,7 @@ def flops_per_token(model: torch.nn.Module, length: int) -> float:
 
 
 def _prepare(model: Any) -> None:
+    """Configure the model so that its forward pass does not depend on the values of tensors."""
     # In evaluation mode, no layer is dropped at random or computed twice.
     model.to("meta").eval()
     if hasattr(getattr(model, "config", None), "use_cache"):

@@ -30,8 +30,8 @@ def compare(
     path of the run. Reading a run executes none of its code.
 
     Args:
-        runs: `Run` objects, run directories or recordings. Or scenario files (.toml), which
-            `caps_runtime compare` runs first. The other arguments apply only to these.
+        runs: `Run` objects, run directories or recordings. You can instead pass scenario files
+            (.toml), which are then run first. All other arguments apply only to scenario files.
         overrides: Settings for every scenario, such as `{"training.epochs": 1}`.
         seeds: Runs per scenario, with consecutive seeds starting at the scenario's; by default 1.
         out: The directory for the runs; by default runs/compare-<time>.
@@ -72,6 +72,7 @@ def _name_and_seed(run: Path) -> tuple[str, int]:
 
 
 def _tabulate(paths: Sequence[Path]) -> pd.DataFrame:
+    """Return a table of the runs' final metrics and of the settings in which they differ."""
     import pandas as pd
 
     from .report import data, tables

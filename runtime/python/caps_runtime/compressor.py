@@ -14,22 +14,30 @@ if TYPE_CHECKING:
 
 
 class Compressor:
-    """Base class of a compressor for any protocol that has the key ``protocol.compressor``.
+    """Base class for your own compression of messages, such as a quantizer or a sparsifier.
 
-    The runtime adds error feedback (``protocol.error_feedback``, ``ef21``), and keeps the replicas
-    that compressed parameters need. Declare further keys of ``[protocol]`` with `option`; they are
-    set before ``__init__``. One instance serves all nodes, so it must not change after that.
-    The attributes below may be options or properties.
+    Override `compress` and `decompress`, and pass the class as ``run(..., compressor=MyClass)``. It
+    works with every protocol that has the key ``protocol.compressor``.
+
+    The runtime adds error feedback (``protocol.error_feedback``, ``ef21``). If the protocol sends
+    parameters, the runtime also keeps the replicas, which are the receivers' copies of them.
+
+    Use `option` to declare your own keys of ``[protocol]``. Their values are set before
+    ``__init__`` runs. One instance serves all nodes, so it must not change after ``__init__``. Each
+    attribute below can be a constant, an `option` or a property.
 
     Attributes:
-        unbiased: Whether values are scaled up to be right on average, so that the error may exceed
-            the input. Error feedback would then diverge, and is refused.
+        unbiased: Set it if the compressor scales values up so that its output equals the input on
+            average. The error of such a compressor can be larger than its input, which would make
+            error feedback diverge. The runtime therefore refuses that combination.
         retained_fraction: For a sparsifier, the fraction of the elements that it keeps, in (0, 1].
             It determines the default ``protocol.consensus_step_size`` of compressed gossip.
-        fixed_size: Whether the shapes of the parts are independent of the values, as
-            ``target.timing_only`` requires.
-        field_sizes: For ``[target]``: how the tensors of `compress` grow, unless they have as many
-            elements as its input; see `Protocol`. A function gets ``[(len(value),)]``.
+        fixed_size: Set it if the shapes of the tensors that `compress` returns do not depend on the
+            values of the input. ``target.timing_only`` requires this.
+        field_sizes: Needed only with ``[target]``, which simulates the traffic of a larger model.
+            It declares how each tensor that `compress` returns grows with the input, as described
+            in `Protocol`. A tensor with as many elements as the input needs no entry. If an entry
+            is a function, its argument is ``[(len(value),)]``.
     """
 
     _kind = "compressor"
@@ -41,19 +49,24 @@ class Compressor:
     field_sizes: Mapping[str, FieldSize] = MappingProxyType({})
 
     def compress(self, value: torch.Tensor) -> Mapping[str, Value]:
-        """Return the tensors and numbers to send for a flat vector, without modifying it.
+        """Compress a flat vector, and return the tensors and numbers to send, by name.
 
-        `value` is float32 or float64, on the CPU, and of any length: it may be a slice, or a trial
-        vector before the run. Each element of a tensor costs the bytes of its dtype, a Python
-        number 8, and each part its name and a few more. The generators of torch, NumPy and `random`
-        are seeded for each call.
+        `value` is a float32 or float64 tensor on the CPU, and must not be modified. Do not assume
+        its length: it may be a part of the parameters, or a test vector in a dry run before
+        training.
+
+        The result determines the traffic. A tensor element costs the bytes of its dtype, and a
+        Python number costs 8 bytes. Each entry also costs its name and a few more bytes.
+
+        The generators of torch, NumPy and `random` are seeded for each call, so runs repeat.
         """
         raise NotImplementedError
 
     def decompress(self, parts: Mapping[str, Value], numel: int) -> torch.Tensor:
-        """Return an approximation of the value, [numel]; the runtime converts its dtype.
+        """Reconstruct a vector of shape [numel] from `parts`, the result of `compress`.
 
-        Python numbers and tensors without dimensions arrive as Python numbers. The sender and the
-        receivers all call it, and must get the same result.
+        In `parts`, a tensor without dimensions has become a Python number. The runtime converts the
+        result to the original dtype. The sender and every receiver call this method, and all of
+        them must get the same result.
         """
         raise NotImplementedError

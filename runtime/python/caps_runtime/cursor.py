@@ -30,16 +30,16 @@ class RecordedEvent:
         time: Simulated or elapsed nanoseconds since the run began.
         kind: "gradient_ready" for the node's own gradient, or the kind of a message or timer.
         node: The node that handled it.
-        node_step: The steps that this node had completed afterward.
+        node_step: The number of steps that `node` had completed after the event.
         source: The sender of a message.
         step: The sender's step.
         version: The version of the sender's parameters.
-        staleness: The receiver's updates since that version.
+        staleness: How old that version was, in updates of the receiver.
         bytes: The size of a message.
         loss: The batch loss of a gradient; None if it was not finite, or with ``[privacy]``.
         norm: The L2 norm of a gradient.
         cause: The event that sent the message or started the computation.
-        sent: The time of that event.
+        sent: The time of the event `cause`, in nanoseconds.
         state: A digest of the node's new parameters; None if they did not change.
     """
 
@@ -88,7 +88,7 @@ _Run = TypeVar("_Run", bound="_RecordedRun")
 
 
 class _RecordedRun(Protocol):
-    """What a cursor needs of the `Run` that creates it."""
+    """The methods of `Run` that a cursor calls. Importing `Run` here would be a cycle."""
 
     folder: Path
 
@@ -109,13 +109,17 @@ class _RecordedRun(Protocol):
 class Cursor(Generic[_Run]):
     """A position in a recorded run, as returned by `Run.replay`.
 
-    It controls the debugger of ``caps_runtime replay``. Moving only reads the recording. Reading
-    tensors re-executes the run from the nearest snapshot, and checks each event against the
-    recording. That needs `Run.trust` if the run has Python code or plugins. The tensors are exact
-    copies on the CPU. Methods with a `node` argument default to the node of the current event.
+    A cursor controls the debugger of ``caps_runtime replay``, which runs as a child process. Moving
+    the cursor only reads the recording. To read tensors, the debugger re-executes the run from the
+    nearest snapshot, and checks each event against the recording. If the run has Python code or
+    plugins, that requires `Run.trust`.
 
-    Invalid arguments and unavailable states raise `RunError`. After an error or Ctrl-C, the cursor
-    stays where it was. Its process ends with `close`, a ``with`` block, or the last reference.
+    The returned tensors are exact copies on the CPU. A `node` argument defaults to the node that
+    handled the current event.
+
+    An invalid argument or an unavailable state raises `RunError`. After an error or Ctrl-C, the
+    cursor stays where it was. The child process ends when you call `close`, leave the ``with``
+    block, or drop the last reference to the cursor.
 
     Attributes:
         run: The recorded run.
@@ -169,13 +173,15 @@ class Cursor(Generic[_Run]):
         round: int | None = None,
         epoch: int | None = None,
     ) -> RecordedEvent | None:
-        """Jump to the one target that is given, and return its event, or None at the start.
+        """Jump to a position, and return the event there, or None at the start.
+
+        Pass exactly one of `event`, `time`, `step`, `round` and `epoch`.
 
         Args:
             event: An event or its number, "start" (or 0), or "end".
             time: Seconds since the run began; selects the last event up to then.
             step: Selects the event at which `node` completed this step, counted from 1.
-            node: Only with `step`. By default, the last node to complete it, or the server.
+            node: Only with `step`. By default, the server, or the last node to complete the step.
             round: Selects the event at which the last node completed this round.
             epoch: Likewise for an epoch.
         """
@@ -203,7 +209,9 @@ class Cursor(Generic[_Run]):
         backward: bool = False,
         unit: Unit = "event",
     ) -> RecordedEvent | None:
-        """Move to the next event that meets a condition and return it, or stay and return None.
+        """Move to the next event that meets a condition, and return that event.
+
+        If no event meets the condition, the cursor stays where it was and the result is None.
 
         Args:
             condition: An SQL expression over the columns of events and metrics, such as
@@ -219,6 +227,8 @@ class Cursor(Generic[_Run]):
             return self.event if found else None
         if not callable(condition):
             raise TypeError(f"until: expected a string or a function, found {condition!r}")
+        # The condition may move the cursor or raise. The search therefore continues from a saved
+        # position, and always ends at `result`: the match, or else the starting point.
         move, result = self.back if backward else self.step, self._place
         try:
             while event := move(1, unit):
@@ -232,7 +242,10 @@ class Cursor(Generic[_Run]):
             self._place = result
 
     def bisect(self, condition: str) -> RecordedEvent | None:
-        """Move to the run's first event after which the weights meet a condition, like `until`.
+        """Find by binary search the first event after which the weights meet a condition.
+
+        The search covers the whole run. Like `until`, it moves to that event and returns it, or
+        returns None if there is no such event.
 
         Args:
             condition: Such as ``"nan(any) > 0"`` or ``"norm(2.fc1.weight) > 50"`` (see
@@ -243,9 +256,9 @@ class Cursor(Generic[_Run]):
     def weights(self, node: int | None = None) -> dict[str, Any]:
         """Return a node's parameters and buffers for `Module.load_state_dict`.
 
-        The keys are those of `Run.state_dict`. One of several parameter servers has only its
-        slice, in which a partial parameter is flat. Between its rounds, a federated client has
-        only its personal tensors.
+        The keys are those of `Run.state_dict`. If there are several parameter servers, each has
+        only its slice of the parameters, and a tensor that the slice covers only in part is
+        returned flat. Between its rounds, a federated client has only its personal tensors.
         """
         if result := self._read("weights", node).state_dict():
             return result
@@ -257,16 +270,18 @@ class Cursor(Generic[_Run]):
     def gradient(self, node: int | None = None) -> dict[str, torch.Tensor]:
         """Return the last gradient that a node computed, by parameter name.
 
-        It belongs to the node's last "gradient_ready" event, and was computed at its weights after
-        that event's `cause`. It includes accumulation, clipping and a Byzantine attack. With
-        ``Task.step``, it is the pseudo-gradient of that step.
+        This is the gradient of the node's last "gradient_ready" event. To see the weights at which
+        it was computed, go to that event's `cause`. Gradient accumulation, clipping and any
+        Byzantine attack have already been applied. With ``Task.step``, the result is the
+        pseudo-gradient, which stands for the change of the weights in that step.
         """
         return self._read_computation("gradient", node)
 
     def batch(self, node: int | None = None) -> list[int]:
-        """Return the samples of that `gradient`, as indices into the training set.
+        """Return the samples behind a node's last `gradient`, as indices into the training set.
 
-        With accumulation, the mini-batches follow each other. A stream has positions instead.
+        With gradient accumulation, the list holds all mini-batches in order. For an
+        ``IterableDataset``, the numbers are positions in the stream.
         """
         return self._read_computation("batch", node)["samples"].tolist()
 
@@ -300,8 +315,11 @@ class Cursor(Generic[_Run]):
     def command(self, line: str) -> CommandResult:
         """Execute a command of the debugger's prompt, such as "why" or "blame 2 fc.weight".
 
-        A cursor stays in its run, so it has no commands on branches; use `fork` instead.
-        Ctrl-C during a call resets what commands have set: bookmarks, breakpoints and "exact".
+        The debugger's commands for branches are not available, because a cursor always stays in its
+        own run. Use `fork` instead.
+
+        Ctrl-C during a call restarts the debugger's process. This clears the bookmarks, the
+        breakpoints and the setting "exact".
         """
         reply = self._debugger.request({"command": line, "position": self.position})
         self._place = reply["place"]

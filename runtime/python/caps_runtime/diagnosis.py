@@ -1,4 +1,4 @@
-"""The result of `Run.diagnose`. The program computes it (runtime/recording/debugger/diagnosis)."""
+"""The result of `Run.diagnose`. The runtime computes it (runtime/recording/debugger/diagnosis)."""
 
 from __future__ import annotations
 
@@ -8,22 +8,27 @@ from typing import Any
 
 @dataclass(frozen=True)
 class Finding:
-    """A cause of divergence or degradation, or an observation, with its first abnormal event.
+    """One problem that `Run.diagnose` found, with the first event at which it shows.
+
+    The diagnosis tests a suspected cause by forking the run with a changed setting. If the forks
+    single out no cause, the finding is only an observation of what went wrong.
 
     Attributes:
         cause: "data", "byzantine", "protocol", "compression", "staleness", "learning_rate",
-            "setting", "partition", "node_failure", or "unknown" for an observation: the forks
-            single out no cause. Only otherwise does the summary begin with "The cause is".
+            "setting", "partition" or "node_failure". The summary then begins with "The cause is".
+            For an observation, the cause is "unknown".
         summary: The cause or the observation, in one line.
         event: The first abnormal event, as an index of `Run.events`.
-        node: Its node, if known. A cause has one only if that node is at fault.
-        step: Its step, counted from 1.
+        node: The node of that event, if known. A finding with a cause names a node only if the node
+            is at fault.
+        step: The step of that event, counted from 1.
         layer: The parameter whose gradient is largest, wrong or not finite.
-        handler: The protocol's handler that changed the weights abnormally in the event. Only an
-            observation has one, because the handler may have received a wrong value.
-        batch: The samples of its batch, as indices into the training set; may be empty.
-        samples: Those of them whose loss or gradient is extreme.
-        message: The columns of the event whose message is at fault or first passed the damage on.
+        handler: The protocol's handler that changed the weights abnormally in that event. It is set
+            only for an observation, because the handler may merely have received a wrong value.
+        batch: The samples in that event's batch, as indices into the training set; may be empty.
+        samples: The samples of `batch` whose loss or gradient is extreme.
+        message: The message that is at fault, or that first carried the damage to another node, as
+            the columns of its event.
         evidence: Sentences that support the summary, with the result of each fork.
         spread: Sentences on how the damage spread.
         advice: What to do; may be empty.
@@ -53,7 +58,7 @@ class Diagnosis:
     Attributes:
         findings: In event order; empty for a healthy run.
         remark: Why the diagnosis is incomplete, if it is.
-        text: All of it, for reading.
+        text: The whole diagnosis as readable text.
     """
 
     findings: list[Finding]

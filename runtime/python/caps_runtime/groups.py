@@ -1,4 +1,12 @@
-"""The groups of a `RoleNode`. They follow the C++ classes in actors/protocols/groups."""
+"""Operations with a group of nodes, such as an all-reduce or a push to parameter servers.
+
+A handler of a `Protocol` gets a group from its node, for example as ``node.ring``. The attribute
+`Protocol.group` decides which groups exist. The classes mirror those in actors/protocols/groups.
+
+A method with the argument `then` returns at once. The runtime calls the handler `then` when the
+operation has completed, and passes it the values of `kept` as ``event.kept``. In shapes, P is the
+number of parameters of the model, and S the number that one parameter server holds.
+"""
 
 from __future__ import annotations
 
@@ -23,18 +31,21 @@ Values = Optional[Mapping[str, Value]]
 
 
 class _Group:
+    """Base class of the groups, which forward their calls to the node in the runtime."""
+
     def __init__(self, role: RoleLink) -> None:
         self._role, self._link = role, role.link
 
 
 class _Collective(_Group):
-    """All members start the same operations in the same steps, one at a time.
+    """Operations in which all members of a group take part; shared by `Neighbors` and `Ring`.
 
-    The model's buffers are averaged along with each, unless their policy is ``local``.
+    All members must start the same operations in the same steps, one at a time. Each operation also
+    averages the model's buffers, such as BatchNorm statistics, unless their policy is ``local``.
     """
 
     def average(self, own: torch.Tensor, *, then: Handler, kept: Values = None) -> None:
-        """Average a vector, [P], with those of the group, and continue with ``event["mean"]``.
+        """Average `own`, [P], over the group. `then` finds the result in ``event["mean"]``.
 
         ``protocol.compressor`` and ``protocol.aggregation`` apply.
         """
@@ -43,28 +54,35 @@ class _Collective(_Group):
         )
 
     def all_gather(self, own: Values, *, then: Handler, kept: Values = None) -> None:
-        """Continue with the members' values in ``event.received``, including this node's."""
+        """Send `own` to all members, and collect their values.
+
+        `then` finds one message per member in ``event.received``, including this node's.
+        """
         self._role.operate(wire.AllGather(self._role.values(own), self._role.then(then, kept)))
 
 
 class Neighbors(_Collective):
-    """A peer's neighbors. Operations follow ``[communication]``, at most once per step.
+    """Gossip with a peer's neighbors in ``[topology]``; available as ``node.neighbors``.
 
-    `average` uses the mixing weights. Messages are not retransmitted: after
-    ``communication.timeout``, an operation continues with those that have arrived. The compressor
-    expects values that change slowly, such as parameters.
+    A node may start at most one operation per step, and the settings of ``[communication]`` apply
+    to it. `average` weights each vector by its mixing weight.
+
+    A lost message is not sent again. After ``communication.timeout``, the operation completes with
+    the messages that have arrived. Compression in this group is meant for values that change
+    slowly, such as parameters.
     """
 
     def exchange(self, own: Values, *, then: Handler, kept: Values = None) -> None:
-        """Send `own`, and continue with the neighbors' messages in ``event.received``."""
+        """Send `own` to all neighbors. `then` finds their messages in ``event.received``."""
         self._role.operate(wire.Exchange(self._role.values(own), self._role.then(then, kept)))
 
     def exchange_each(
         self, own: Mapping[int, Values], *, then: Handler, kept: Values = None
     ) -> None:
-        """Like `exchange`, with the values for each neighbor by its id, and without compression.
+        """Like `exchange`, but send different values to each neighbor, without compression.
 
-        A neighbor that `own` omits learns only that it need not wait.
+        `own` maps a neighbor's id to its values. A neighbor without an entry is only told not to
+        wait for this node.
         """
         if strangers := own.keys() - self._link.call(wire.OutNeighbors()).ids:
             raise ProtocolError(f"exchange_each got values for {strangers}, which are no neighbors")
@@ -73,11 +91,15 @@ class Neighbors(_Collective):
 
 
 class Ring(_Collective):
-    """All peers in a ring. Every node gets the same bits, also if messages are lost.
+    """All-reduce and all-gather over all peers; available as ``node.ring``.
 
-    The compressor expects gradients or other updates. All nodes must start the same operations,
-    with the same ``then``. A joining node does not run ``start``. It copies another node's
-    parameters, optimizers, state and pending operations, and adds no values to these operations.
+    Every node gets a bit-identical result, even if messages are lost. All nodes must start the same
+    operations, with the same ``then``. Compression in this group is meant for gradients or other
+    updates.
+
+    A node that joins during the run does not call ``start``. It copies the parameters, optimizers,
+    state and pending operations of another node, and continues from there. It contributes no values
+    to the operations that were already pending.
     """
 
 
@@ -85,7 +107,7 @@ class ParameterSlice(NamedTuple):
     """What a worker knows about one server's part of the parameters.
 
     Attributes:
-        part: Selects it from a vector of shape [P].
+        part: The server's range of a vector of shape [P], as in ``node.weights[part]``.
         version: The server's step in its last reply.
         is_pending: Whether a push awaits its reply.
         is_finished: Whether the server has finished, and takes no more pushes.
@@ -98,7 +120,11 @@ class ParameterSlice(NamedTuple):
 
 
 class Servers(_Group):
-    """A worker's view of the servers, each of which holds a slice of the parameters."""
+    """A worker's interface to the parameter servers; available as ``node.servers``.
+
+    Each server holds one slice of the parameters. `pull` and `push` address all servers, and
+    `push_to` addresses a single one.
+    """
 
     def pull(self, *, then: Handler, kept: Values = None) -> None:
         """Replace the node's parameters with those of the servers."""
@@ -112,10 +138,14 @@ class Servers(_Group):
         kept: Values = None,
         merge: Handler | None = None,
     ) -> None:
-        """Send each server its part of `vector`, [P], adopt the replies, and count the step.
+        """Send a gradient or update to the servers, and load the parameters that they return.
 
-        Call it in the continuation of the computation, whose training metrics it sends along.
-        `merge` gets ``event["parameters"]``, [P], and sets the node's parameters instead.
+        Each server gets its slice of `vector`, [P]. The push counts as the worker's step. Call it
+        in the `then` handler of ``node.gradient`` or ``node.train``, because it also sends the
+        training metrics of that handler's event.
+
+        To combine the returned parameters with the worker's own, pass the handler `merge`. It finds
+        them in ``event["parameters"]``, [P], and must set ``node.weights`` itself.
         """
         name = self._role.handler(merge, "merge")
         self._role.operate(
@@ -127,14 +157,17 @@ class Servers(_Group):
         return self._link.fetch(wire.PseudoGradient())
 
     def round_length(self, steps: int) -> int:
-        """Limit a round of local steps to this worker's share of the rest of the run."""
+        """Return `steps`, limited to the steps that this worker has left in the run.
+
+        If the workers share one total of steps, the limit is this worker's part of the remainder.
+        """
         return self._role.operate(wire.RoundLength(operator.index(steps))).value
 
     # -- one server, while training continues ------------------------------------------------------
 
     @property
     def slices(self) -> list[ParameterSlice]:
-        """One per server, by ascending offset."""
+        """The slice of each server, in the order of the parameter vector."""
         return [
             ParameterSlice(
                 slice(entry.offset, entry.offset + entry.numel),
@@ -146,7 +179,7 @@ class Servers(_Group):
         ]
 
     def parameters(self, index: int) -> torch.Tensor:
-        """Return the parameters, [S], in the last reply of a slice's server."""
+        """Return the parameters, [S], that the server of ``slices[index]`` sent last."""
         return self._link.fetch(wire.ShardParameters(self._index(index)))
 
     def push_to(
@@ -175,7 +208,7 @@ class Worker(NamedTuple):
 
     Attributes:
         id: Its node id.
-        steps: Its steps, including those of its last push.
+        steps: The number of steps that it has taken, including those of its last push.
         is_active: False if it is lost or will push no more.
         is_waiting: Whether it awaits `Workers.reply`.
     """
@@ -187,8 +220,12 @@ class Worker(NamedTuple):
 
 
 class Workers(_Group):
-    """A server's view of the workers. ``node.weights`` is its slice, [S], and ``node.step`` the
-    version. Pulls are answered for it, and a push calls `Protocol.receive_push`."""
+    """A parameter server's interface to the workers; available as ``node.workers``.
+
+    At a server, ``node.weights`` is the server's slice of the parameters, [S], and ``node.step`` is
+    their version. The runtime answers the workers' pulls by itself. For each push, it calls
+    `Protocol.receive_push`, and the protocol answers with `reply`.
+    """
 
     @property
     def members(self) -> list[Worker]:
@@ -199,7 +236,10 @@ class Workers(_Group):
         ]
 
     def reply(self, worker: int, values: Values = None) -> None:
-        """Answer a push with the current parameters, and further fields for its continuation."""
+        """Answer a worker's push with the server's current parameters.
+
+        The worker's `then` handler finds `values` as further fields of its event.
+        """
         self._role.operate(wire.ReplyToWorker(self._role.node(worker), self._role.values(values)))
 
     def weighted(self, worker: int, gradient: torch.Tensor) -> torch.Tensor:
@@ -223,10 +263,15 @@ class Workers(_Group):
 
 
 class Clients(_Group):
-    """The clients of a server or site. With sites, these are the server's clients.
+    """A federated server's interface to its clients; available as ``node.clients``.
 
-    Under client-level privacy, `sample` returns all available clients, `gather` calls a secret
-    sample of them, and ``event.received`` is one message whose "delta" is the noised mean.
+    A typical round calls `sample`, then `gather`, and applies the `mean` of the uploads. In a
+    hierarchical protocol, the server's clients are the site aggregators, and each site has this
+    group for its own clients.
+
+    With client-level privacy, the protocol must not learn which clients took part. `sample` then
+    returns all available clients, and `gather` calls a secret sample of them. ``event.received``
+    holds a single message, whose field "delta" is the mean with noise added.
     """
 
     @property
@@ -236,7 +281,7 @@ class Clients(_Group):
 
     @property
     def available(self) -> list[int]:
-        """The members that are not lost and owe no reply."""
+        """The clients that can start a round: they are not lost, and have no open request."""
         return self._role.operate(wire.AvailableClients()).ids
 
     @property
@@ -260,7 +305,10 @@ class Clients(_Group):
         return self._role.operate(wire.SampleClients(max(0, count))).ids
 
     def weight(self, client: int) -> float:
-        """Return a client's share of all training samples, or by ``protocol.weighting``."""
+        """Return a client's weight in `mean`, according to ``protocol.weighting``.
+
+        With "samples", this is the client's fraction of all training samples.
+        """
         return self._role.operate(wire.ClientWeight(self._role.node(client))).value
 
     def gather(
@@ -275,15 +323,19 @@ class Clients(_Group):
         deadline: float | None = None,
         send_model: bool = True,
     ) -> None:
-        """Send the model to clients, which load it and run `handler`; continue as ``node.gather``.
+        """Start a round on `clients`, and call `then` with their uploads.
 
-        The clients get `values`, and the parameters as "weights" unless `values` has that field.
-        `deadline` defaults to ``protocol.deadline``. ``event.received`` may be empty. The buffers
-        of uploads are averaged before `then` runs.
+        Each client loads the model, and runs `handler`, which must be marked with `on_message`. The
+        handler's event holds `values`. It also holds this node's parameters as the field "weights",
+        unless `values` has such a field.
 
-        Without `send_model`, the request has only `values`. A client's shared parameters and
-        averaged buffers then start the round with the run's initial values, so set
-        ``node.weights`` before a gradient.
+        The wait ends as in ``node.gather``, and `deadline` defaults to ``protocol.deadline``.
+        `then` finds the uploads in ``event.received``, which may be empty. The runtime has already
+        averaged the model buffers that came with them.
+
+        With ``send_model=False``, only `values` is sent. A client's shared parameters and averaged
+        buffers then start the round with the run's initial values, so the client should set
+        ``node.weights`` before it computes a gradient.
         """
         operation = wire.GatherClients(
             self._role.nodes(clients),
@@ -296,9 +348,10 @@ class Clients(_Group):
         self._role.operate(operation)
 
     def mean(self, replies: Sequence[ReceivedMessage], field: str) -> Value:
-        """Return the mean of a float32 or float64 field by `weight`, or ``protocol.aggregation``.
+        """Return the mean of one field over `replies`, weighted by each sender's `weight`.
 
-        It needs at least one reply.
+        If ``protocol.aggregation`` names another rule, that rule replaces the mean. The field must
+        be float32 or float64, and there must be at least one reply.
         """
         senders = self._role.nodes(reply.sender for reply in replies)
         places = [self._link.put(field, reply[field]) for reply in replies]

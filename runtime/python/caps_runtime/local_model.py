@@ -1,4 +1,8 @@
-"""What a function of a `Protocol` gets when ``node.compute`` runs it in a worker of the task."""
+"""Gives a `Protocol` access to a node's PyTorch module, for its own forward passes and losses.
+
+Handlers see only flat vectors. ``node.compute`` therefore runs a function in the Python executor
+that holds the task's module, and passes it a `LocalModel`.
+"""
 
 from __future__ import annotations
 
@@ -32,18 +36,21 @@ class LocalOptimizer:
 
 @dataclass(frozen=True)
 class LocalModel:
-    """A node's module, optimizer, loss and data. It is valid until the function returns.
+    """A node's module, optimizer, loss and data, for a function that ``node.compute`` runs.
+
+    The object is valid only until that function returns.
 
     Attributes:
         id: The node's id.
         step: The steps that the node has counted.
-        model: The task's module with the node's values, in training mode and without gradients.
-            The node keeps the changes of its parameters and buffers.
+        model: The task's module, loaded with this node's parameters and buffers. It is in training
+            mode, and its gradients are cleared. The node keeps any change that the function makes
+            to the parameters and buffers.
         optimizer: See `LocalOptimizer`.
         loss: ``loss(batch)`` returns the task's loss of `model`, under ``task.autocast``.
         batches: The mini-batches that ``compute`` has asked for.
         device: Where the module, the batches and the function's values are.
-        task: The task, for what else it offers, such as public data.
+        task: The `Task` itself, for access to anything else in it, such as a public dataset.
     """
 
     id: int
@@ -57,7 +64,7 @@ class LocalModel:
 
     @property
     def batch(self) -> Any:
-        """The only one of `batches`."""
+        """The mini-batch, if ``compute`` asked for exactly one. Otherwise, use `batches`."""
         if len(self.batches) != 1:
             raise ProtocolError(f"there are {len(self.batches)} batches; use local.batches")
         return self.batches[0]

@@ -1,4 +1,4 @@
-"""The one call that a launched program may add."""
+"""`caps_runtime.log`, with which a script under ``caps_runtime launch`` reports its metrics."""
 
 from __future__ import annotations
 
@@ -18,7 +18,8 @@ def log(**metrics: SupportsFloat) -> None:
         metrics: Numbers, or tensors with one element. A name may start with ``train_``, which is
             the default, ``val_`` or ``test_``.
     """
-    # The program's embedded copy of this package runs the script.
+    # The script is run by the runtime's embedded copy of this package, `_caps_runtime`, so the
+    # current node is found there.
     launch = sys.modules.get("_caps_runtime._launch.node")
     if launch and launch.Node.current:
         launch.Node.current.log(metrics)

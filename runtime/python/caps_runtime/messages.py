@@ -28,10 +28,11 @@ class Field:
     """Declares one field of a message, which is then checked on arrival.
 
     Attributes:
-        shape: ``()`` for a number. "P" stands for the length of the receiver's parameters.
-            Without it, the size is fixed under ``[target]``, unless ``field_sizes`` lists it.
+        shape: The shape of the tensor, or ``()`` for a number. "P" stands for the number of the
+            receiver's parameters. When ``[target]`` scales messages to a larger model, a field
+            without "P" keeps its size, unless `Protocol.field_sizes` lists it.
         dtype: By default, any.
-        bounded: Whether each extent may be anything up to that in `shape`.
+        bounded: Whether `shape` is only an upper limit for each dimension.
         optional: Whether the field may be absent.
     """
 
@@ -42,7 +43,10 @@ class Field:
 
 
 class Request(NamedTuple):
-    """Identifies a request until it is answered. Both numbers fit in a float or int64 state."""
+    """Identifies a request, so that a later handler can answer it with ``node.reply(to=...)``.
+
+    To keep it until then, store both numbers in a float or int64 `State`.
+    """
 
     sender: int
     number: int
@@ -54,9 +58,9 @@ class ReceivedMessage(Message):
     Attributes:
         sender: The sender's id.
         step: The sender's step.
-        version: The version of the parameters behind a worker's push, or the round of a client's
-            upload; otherwise `step`.
-        round: The round of a post.
+        version: For a worker's push, the version of the parameters that it was computed from. For a
+            client's upload, its round. For any other message, the same as `step`.
+        round: For a message from ``node.post``, the round that the sender gave it.
     """
 
     def __init__(self, link: NodeLink, message: wire.ReceivedMessage) -> None:
@@ -68,19 +72,22 @@ class ReceivedMessage(Message):
 
 
 class Event(ReceivedMessage):
-    """The argument of a handler.
+    """Tells a handler of a `Protocol` what has happened: a message or a completed operation.
 
-    As a `ReceivedMessage`, it is the message that called the handler, the reply to ``request``, or
-    the result of a group's operation, such as ``event["mean"]``.
+    Index the event like a dict to read its fields. They come from the message that called the
+    handler, from the reply to a ``request``, or from the result of a group's operation, as in
+    ``event["mean"]``. The event also has the attributes of a `ReceivedMessage`.
 
     Attributes:
         received: After an operation with several nodes, their messages by ascending sender.
         missing: The nodes whose message did not arrive.
         kept: The values that the operation was given as `kept`.
-        request: The request that this chain of handlers is answering, or None.
-        steps: The batches of ``gradient``, ``train`` or ``evaluate``, or of the clients' uploads.
-        samples: The samples in these batches.
-        correct: The correctly classified ones; None under ``[privacy]``.
+        request: The request that ``node.reply`` would answer, or None. It passes from the handler
+            that received the request to each `then` handler that follows.
+        steps: The number of batches that ``gradient``, ``train`` or ``evaluate`` processed. After a
+            round of clients, the number behind their uploads.
+        samples: The number of samples in these batches.
+        correct: How many of these samples were classified correctly; None under ``[privacy]``.
     """
 
     def __init__(self, link: NodeLink, event: wire.Event) -> None:

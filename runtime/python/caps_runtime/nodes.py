@@ -61,7 +61,10 @@ class _UnsentMessage(Message):
 
 
 class StateTable(Message):
-    """The declared state. Assign to a field, or modify its tensor in place."""
+    """The values that a protocol has declared with `State`, by name, as in ``node.state``.
+
+    Assign to an entry, or modify its tensor in place.
+    """
 
     __slots__ = ()
 
@@ -70,7 +73,10 @@ class StateTable(Message):
 
 
 class _Proxy:
-    """Refuses new attributes, which would be lost when the method returns."""
+    """Base class of objects that stand for data in the runtime during one call of a protocol.
+
+    Setting a new attribute is an error, because the value would be lost when the call returns.
+    """
 
     _link: NodeLink
 
@@ -91,7 +97,7 @@ class _Proxy:
 
 
 class Node(_Proxy):
-    """What all kinds of nodes have in common.
+    """Base class of all nodes: gives a protocol the parameters, buffers, optimizer and state.
 
     Attributes:
         id: The node's id.
@@ -150,6 +156,8 @@ class Node(_Proxy):
 
 
 class _TrainingNode(Node):
+    """A node for which the runtime computes a gradient in each step."""
+
     @property
     def gradient(self) -> torch.Tensor:
         """The mini-batch gradient of this step, [P]. It can be changed like `weights`."""
@@ -192,10 +200,11 @@ class Neighbor(_Proxy):
 
     @property
     def message(self) -> Message:
-        """The latest message.
+        """The latest message from this neighbor.
 
-        Until the first arrives, it is what this node would have sent when the edge was created.
-        It is empty, and thus false, if this node would have skipped that send.
+        Before the first message arrives, a placeholder is used: the message that this node itself
+        would have sent when the edge was created. If this node would have sent nothing, the
+        placeholder is empty. Test for that with ``if neighbor.message``.
         """
         kind = Message if self._fields else _UnsentMessage
         return kind(self._link, f"neighbor({self.id}).message", self._fields)
@@ -207,7 +216,7 @@ class Neighbor(_Proxy):
 
 
 class PeerNode(_TrainingNode):
-    """A node of a `PeerProtocol`.
+    """The node that the methods of a `PeerProtocol` receive, with its neighbors' messages.
 
     Attributes:
         nodes: The number of nodes in the run.
@@ -250,14 +259,17 @@ class PeerNode(_TrainingNode):
         return [x for x in self.all_neighbors if x.active]
 
     def received(self, field: str) -> list[Value]:
-        """Return one field of the messages of `neighbors`; `KeyError` if one is empty."""
+        """Return `field` from the latest message of each of `neighbors`.
+
+        Raises `KeyError` if the message of a neighbor is empty.
+        """
         return [x.message[field] for x in self.neighbors]
 
     def average(self, own: Value, field: str) -> Value:
         """Return ``self_weight * own + sum(j.weight * j.message[field] for j in neighbors)``.
 
-        The weight of a neighbor whose message is empty goes to `own`.
-        A schedule that averages in groups supplies its own weights.
+        If a neighbor's message is empty, its mixing weight is added to that of `own`. If the
+        communication schedule averages in groups, the schedule's weights are used instead.
         """
         return self._link.fetch(wire.Average(str(field), self._link.put("own", own)))
 
@@ -270,8 +282,11 @@ class PeerNode(_TrainingNode):
         self._link.call(wire.AverageState(str(name)))
 
     def record_flow(self, neighbor: Neighbor, field: str, own: torch.Tensor, factor: float) -> None:
-        """Record that this update adds ``factor * (neighbor.message[field] - own)`` to the state
-        that the trait ``zero_sum`` names."""
+        """Report that this update adds ``factor * (neighbor.message[field] - own)`` to a state.
+
+        The state is the one that `PeerProtocol.zero_sum` names. The runtime uses these reports to
+        keep the sum of that state over all nodes at zero.
+        """
         place = self._link.put("own", own)
         self._link.call(wire.RecordFlow(neighbor.id, str(field), float(factor), place))
 

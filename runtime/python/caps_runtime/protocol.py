@@ -1,4 +1,10 @@
-"""The base classes of a protocol that a scenario's ``protocol.python`` names."""
+"""The base classes for writing a distributed training algorithm in Python.
+
+`Protocol` is the general one. `PeerProtocol` and `FederatedProtocol` are presets with a fixed loop,
+for gossip and federated algorithms. A scenario selects a subclass with ``protocol.python``. In
+shapes, P is the number of parameters of the model, and S the number that one parameter server
+holds. The guide is runtime/python/protocols.md.
+"""
 
 from __future__ import annotations
 
@@ -22,6 +28,8 @@ FieldSize = Union[Literal["fixed", "proportional"], Callable[[list[tuple[int, ..
 
 @dataclass(frozen=True)
 class _Option:
+    """The declaration that `option` returns, which stands in for the value until it is known."""
+
     default: bool | int | float | str
     doc: str
     min: float | None
@@ -39,7 +47,10 @@ def option(
     choices: Sequence[str] = (),
     path: bool = False,
 ) -> _T:
-    """Declare a key of ``[protocol]``, as a class attribute of the same name.
+    """Declare a setting of a protocol or compressor, which a scenario can then change.
+
+    For example, the class attribute ``mu = option(0.1)`` adds the scenario key ``protocol.mu``, and
+    methods read its value as ``self.mu``.
 
     Args:
         default: Also determines the type, so write ``1.0`` for a real number.
@@ -57,20 +68,24 @@ def option(
 class State:
     """Declares one piece of a protocol's state, which the runtime stores for each node.
 
-    Snapshots, replay, forks and membership changes follow from the declaration.
+    For example, ``state = {"momentum": State("zeros")}`` gives each node the vector
+    ``node.state["momentum"]``. Because the runtime owns the value, it can save and restore it for
+    snapshots, replay and forks, and handle it when nodes leave or join.
 
     Attributes:
-        initial: ``"zeros"`` or ``"weights"`` for a tensor like the parameters, ``"buffers"``
-            for a copy of the model's buffers, or a number for a scalar or a tensor of `shape`.
-            ``"empty"`` starts with shape [0] and, unlike the others, may later have any shape and
-            dtype.
+        initial: The initial value. ``"zeros"`` is a zero vector as long as the parameters,
+            ``"weights"`` a copy of the parameters, and ``"buffers"`` a copy of the model's buffers.
+            A number gives a scalar, or fills a tensor of `shape`. ``"empty"`` gives a tensor of
+            shape [0], and is the only kind that may later change its shape and dtype.
         per_neighbor: Whether each neighbor has its own value, in ``neighbor.state``. A new or
             reset edge starts with the initial one.
-        reset_on_view_change: Whether the value restarts in every membership view.
-        copied_on_join: Whether a joining node copies the value from the node that gives it its
-            parameters. Only for a peer's per-node state. By default, it does so only on a ring,
-            where False suits an error buffer or a personal model.
-        shape: Only with a number.
+        reset_on_view_change: Whether the value is reset whenever the set of live nodes (the
+            membership view) changes.
+        copied_on_join: Whether a joining node copies this value from the node that gives it its
+            parameters. It applies only to a peer's per-node state. The default is True on a ring,
+            and False elsewhere. Pass False for a value that belongs to one node, such as an error
+            buffer or a personal model.
+        shape: The shape of the tensor. It is allowed only if `initial` is a number.
         dtype: The dtype of a tensor; by default, that of the parameters.
     """
 
@@ -84,13 +99,16 @@ class State:
 
 @dataclass(frozen=True)
 class Optimizer:
-    """Declares an optimizer of a `Protocol`, as an entry of its state.
+    """Declares an additional optimizer of a `Protocol`, such as DiLoCo's outer optimizer.
 
-    It adds the keys ``protocol.outer``, ``outer_lr`` and so on, whose default is SGD with these
-    settings. ``node.state[name]`` is then an `OuterOptimizer`. A joining peer copies it.
+    Put it into the protocol's state, as in ``state = {"outer": Optimizer(lr=0.7)}``. A handler then
+    calls ``node.state["outer"].step(weights, direction)``. A peer that joins the run copies the
+    optimizer's state from another node.
 
-    If a protocol has several, each has the keys of its name instead, such as ``protocol.site`` and
-    ``site_lr``. ``Task.outer_optimizer`` replaces the one named "outer".
+    The default is SGD with the settings given here. A scenario can change it with the keys
+    ``protocol.outer``, ``protocol.outer_lr`` and so on. If a protocol declares several optimizers,
+    the keys are named after each entry, such as ``protocol.site`` and ``protocol.site_lr``.
+    ``Task.outer_optimizer`` replaces the entry named "outer".
     """
 
     lr: float = 1.0
@@ -100,7 +118,7 @@ class Optimizer:
 
 @dataclass(frozen=True)
 class NodeSetting:
-    """A node's place in a scenario, for ``validate`` and ``cost``.
+    """Describes one node before the run, for a protocol's methods ``validate`` and ``cost``.
 
     Attributes:
         id: The node's id.
@@ -111,7 +129,8 @@ class NodeSetting:
         directed: Whether the graph has one-way edges.
         shared_init: Whether all nodes start from the same parameters.
         learning_rate: The rate of the scenario's optimizer.
-        shapes: The shapes of the model's parameters, or of the target's in an estimate for it.
+        shapes: The shapes of the model's parameters. When costs are estimated for ``[target]``,
+            these are the shapes of the target model.
     """
 
     id: int
@@ -126,9 +145,12 @@ class NodeSetting:
 
 
 class _Protocol:
-    """One instance serves all nodes, so it must not change after ``__init__``."""
+    """The common base of `Protocol` and its two presets.
 
-    #: Incremented whenever older programs would misinterpret a protocol.
+    One instance serves all nodes, so it must not change after ``__init__``.
+    """
+
+    #: Incremented whenever an older runtime would misinterpret a protocol.
     protocol_version: ClassVar[int] = 2
 
     # See `Protocol`. None stands for the default of the group or preset.
@@ -152,10 +174,12 @@ class _Protocol:
 
 
 class Protocol(_Protocol):
-    """Base class of any algorithm: handlers over declared state.
+    """Base class for a distributed training algorithm with any pattern of communication.
 
-    A handler is a method that takes ``(self, node)`` or ``(self, node, event)``, with a `RoleNode`
-    and an `Event`. It starts operations, each of which names the handler that continues::
+    You write the algorithm as handlers. A handler is a method that takes ``(self, node)`` or
+    ``(self, node, event)``, with a `RoleNode` and an `Event`. A handler never waits. It starts an
+    operation, such as training or averaging, and names with ``then`` the handler to call when the
+    operation has completed::
 
         class LocalSGD(Protocol):
             group = "ring"
@@ -171,54 +195,69 @@ class Protocol(_Protocol):
                 node.weights = event["mean"]
                 self.start(node)
 
-    The runtime does the retries, timeouts, snapshots and membership changes, and ends training
-    after the last step. Declare the keys of ``[protocol]`` with `option`; they are set before
-    ``__init__``. Everything that changes during a run must be declared as state. Except for
-    `group`, the attributes below may be options or properties.
+    The runtime takes care of retries, timeouts, snapshots and membership changes. It also ends
+    training after the last step, so the loop above needs no exit condition.
 
-    A step is counted when the next computation starts, or by ``node.finish_step``, so an evaluation
-    sees the model after the exchange. An operation passes its argument ``kept`` on to the next
-    handler, as ``event.kept``.
+    One instance serves all nodes. Anything that changes during a run must therefore be declared in
+    `state`, and not stored in ``self``. To pass a value only to the next handler, give it to the
+    operation as ``kept``, and read it from ``event.kept``.
+
+    A step is counted when the node starts its next computation, or calls ``node.finish_step``. An
+    evaluation of that step therefore sees the model after the communication.
+
+    Use `option` to declare your own keys of ``[protocol]``. Their values are set before
+    ``__init__`` runs. Except for `group`, each attribute below can be a constant, an `option` or a
+    property. The last five attributes also exist in `PeerProtocol` and `FederatedProtocol`.
 
     Attributes:
-        group: The nodes and their edges: peers in ``[topology]``, peers in a ring, workers with
-            several parameter servers, or clients with a federated server.
-        state: The state of a peer, worker or client, by name. It gets its initial values before the
-            node's first handler; for a client, these are the parameters of its first round.
+        group: Which nodes exist, and how they are connected. "neighbors" means peers in
+            ``[topology]``, and "ring" peers in a ring. "servers" and "clients" mean workers with
+            parameter servers, or clients with a federated server.
+        state: The `State` of each peer, worker or client, by name. It is initialized before the
+            node's first handler runs. At a client, ``State("weights")`` starts with the parameters
+            of the client's first round.
         server_state: The same for a server.
         site_state: The same for a site aggregator.
         reported_weights: Names an entry of `state`, [P], that is evaluated and saved in place of
             the parameters.
         reported_buffers: Names the entry with the buffers of `reported_weights`, such as its
             BatchNorm statistics. Declare it as ``State("buffers")``.
-        messages: The fields by kind of message, or None for any fields. A kind is the name of an
-            `on_message` handler, or the argument ``kind`` of ``reply``, ``post`` and ``exchange``.
-        field_sizes: For ``[target]``: how the tensors in messages grow with the model, by name or
-            glob pattern. Each is "fixed", "proportional", or a function from the parameters' shapes
-            to a number of elements. A run fails at an undeclared tensor that is not evidently the
-            model or a part of it, and names the entry to add.
-        compressible: Offers ``protocol.compressor`` for the operations of the group.
-        compressed_messages: Also applies it to these kinds of messages: to their fields of shape
-            [P], as to gradients.
-        aggregates: Offers peers ``protocol.aggregation``. Synchronous servers always have it.
-        steps_per_round: The local steps between two operations of the group; clients have
-            ``node.local_steps``.
+        messages: Declares the fields of each kind of message, which are checked on arrival. None in
+            place of the fields allows any. A kind is the name of an `on_message` handler, or the
+            argument ``kind`` of ``reply``, ``post`` and ``exchange``.
+        field_sizes: Needed only with ``[target]``, which simulates the traffic of a larger model.
+            It declares how the tensors in messages grow with the model, by field name or glob
+            pattern. Each entry is "fixed", "proportional", or a function from the parameters'
+            shapes to a number of elements. A tensor that is evidently the model or a part of it
+            needs no entry. Any other undeclared tensor fails the run, with an error that names the
+            entry to add.
+        compressible: Whether a scenario may set ``protocol.compressor``, which then compresses the
+            operations of the group.
+        compressed_messages: The kinds of your own messages that the compressor also applies to.
+            Their fields of shape [P] are compressed like gradients.
+        aggregates: Whether a scenario may set ``protocol.aggregation`` for peers. That key is
+            always available for synchronous servers.
+        steps_per_round: The number of local steps between two operations of the group, and the
+            default of ``node.train``. Clients use ``node.local_steps`` instead.
         message_vectors: The size of the group's messages in multiples of the parameters, for cost
             estimates.
-        uses_mixing: "neighbors": whether the mixing weights have an effect.
-        asynchronous: "servers": whether each push is an update. "clients": see
-            `FederatedProtocol.asynchronous`. Peers: whether they have no common rounds, so that an
-            evaluation by time takes their current models instead of their last complete rounds.
-        workers_update: "servers": whether the workers apply ``[optimizer]``, rather than the
-            servers.
-        hierarchical: "clients": whether site aggregators stand between the clients and the server.
+        uses_mixing: For the group "neighbors": whether the algorithm uses the mixing weights.
+        asynchronous: The meaning depends on the group. With "servers", each push is an update of
+            its own. With "clients", see `FederatedProtocol.asynchronous`. For peers, it says that
+            they have no common rounds. An evaluation by time then takes their current models,
+            instead of the models of their last complete rounds.
+        workers_update: For the group "servers": whether the workers apply ``[optimizer]``. By
+            default, the servers do.
+        hierarchical: For the group "clients": whether site aggregators stand between the clients
+            and the server.
         sites: With `hierarchical`, the default of ``protocol.sites``.
-        modes: "neighbors": the communication modes in which the protocol is correct, its default
-            first. "async" needs `answer_neighbor`.
-        tolerates_drops: "neighbors": see `PeerProtocol.tolerates_drops`.
-        needs_whole_tensors: "servers": whether slices must end at tensor boundaries.
-        elastic_membership: Whether the protocol stays correct when nodes leave and join. A lost
-            process then rejoins by default. The presets have this and the next four too.
+        modes: For the group "neighbors": the communication modes in which the protocol is correct.
+            The first is the default. "async" requires the method `answer_neighbor`.
+        tolerates_drops: For the group "neighbors": see `PeerProtocol.tolerates_drops`.
+        needs_whole_tensors: For the group "servers": whether each parameter tensor must lie on a
+            single server.
+        elastic_membership: Whether the protocol stays correct when nodes leave and join. If so, a
+            lost process rejoins the run by default.
         client_privacy: Allows ``privacy.level = "client"``. Each round must be one
             ``clients.gather`` of ``clients.sample()``, whose uploads have the single field "delta".
             The runtime enforces this.
@@ -254,51 +293,62 @@ class Protocol(_Protocol):
     needs_whole_tensors: bool = True
 
     def start(self, node: RoleNode) -> None:
-        """A peer, worker or client starts or joins the run. Required, except for clients.
+        """Called when a peer, worker or client starts, or joins the run.
 
-        A node that joins a ring continues another node's round instead.
+        Peers and workers must override it. It is not called for a node that joins a ring, because
+        that node continues from the state of another one.
         """
 
     def start_server(self, node: RoleNode) -> None:
-        """A server starts. Required for "clients", whose server may idle only with `start_site`."""
+        """Called when a server starts.
+
+        With the group "clients", this method is required. It must start an operation, unless the
+        protocol also defines `start_site`.
+        """
 
     def start_site(self, node: RoleNode) -> None:
-        """A site aggregator starts."""
+        """Called when a site aggregator of a `hierarchical` protocol starts."""
 
     def answer_neighbor(self, node: RoleNode, event: Event) -> Mapping[str, Value]:
-        """Required for the mode "async": return the values for the neighbor ``event.sender``.
+        """Return this node's values for the neighbor ``event.sender``, in the mode "async".
 
-        It is called at any time, and must not change the node. The fields are those of the
-        protocol's exchange; for ``neighbors.average``, the vector is the field "weights".
+        That mode requires this method. It can be called at any time, and must not change the node.
+        Return the same fields that the protocol passes to its exchange. If the protocol uses
+        ``neighbors.average``, return the vector as the field "weights".
         """
         raise NotImplementedError
 
     def receive_push(self, node: RoleNode, event: Event) -> None:
-        """Required for "servers": a worker has pushed ``event["gradient"]``, [S].
+        """Called at a parameter server for each push. The group "servers" requires it.
 
-        The event also has the numbers "steps", "loss", "correct" and "samples".
+        ``event["gradient"]``, [S], is this server's slice of the pushed vector. The fields "steps",
+        "loss", "correct" and "samples" hold the worker's training metrics. Answer the push with
+        ``node.workers.reply``.
         """
 
     def workers_changed(self, node: RoleNode) -> None:
-        """At a parameter server, the active workers have changed without a push."""
+        """Called at a parameter server when the set of active workers changes without a push."""
 
     def enter_view(self, node: RoleNode) -> None:
-        """The node has entered a new membership view."""
+        """Called when the node enters a new membership view, the list of live nodes."""
 
     def lose(self, node: RoleNode, event: Event) -> None:
-        """The neighbor ``event.sender`` is silent or lost, and is no longer awaited."""
+        """Called when the node stops waiting for ``event.sender``, a silent or lost neighbor."""
 
     def regain(self, node: RoleNode, event: Event) -> None:
-        """The lost neighbor ``event.sender`` was heard again."""
+        """Called when a lost neighbor, ``event.sender``, is heard from again."""
 
     def neighbor_finished(self, node: RoleNode, event: Event) -> None:
-        """The neighbor ``event.sender`` has finished training."""
+        """Called when the neighbor ``event.sender`` has finished training."""
 
     def cost(self, setting: NodeSetting) -> Mapping[str, float]:
-        """Return the "messages" that a node sends per round, and their total size in "vectors".
+        """Return the traffic that one node sends per round, for cost estimates.
 
-        Add "bytes" for the fields that are not proportional to the model.
-        Define it unless a round is one operation of the group. ``test-protocol`` checks it.
+        The entry "messages" is the number of messages, and "vectors" is their total size in
+        multiples of the parameters. Add "bytes" for fields that do not grow with the model.
+
+        You need not define this method if a round is a single operation of the group. The command
+        ``test-protocol`` checks the result.
         """
         raise NotImplementedError
 
@@ -331,8 +381,8 @@ class PeerProtocol(_Protocol):
             is offered.
         fresh_messages_only: Whether a neighbor is among `PeerNode.neighbors` only in the update
             that follows its message. Otherwise its latest message is used again.
-        tolerates_drops: Whether the algorithm stays correct if a message is lost. If not, edges
-            that lost messages are reset in the next view.
+        tolerates_drops: Whether the algorithm stays correct if a message is lost. If not, an edge
+            that has lost a message is reset when the next membership view begins.
         needs_undirected_graph: Whether every edge must have its reverse.
         needs_tree: Whether the graph must be undirected and without cycles.
         needs_every_step: Whether every edge must exchange in every step.
@@ -340,9 +390,9 @@ class PeerProtocol(_Protocol):
             corrected so that mixing preserves the mean.
         uses_optimizer: Whether ``[optimizer]`` and ``[lr_schedule]`` have an effect.
         uses_duals: Whether ``communication.dual_relaxation`` has an effect.
-        zero_sum: Names a per-node state that accumulates differences to the neighbors, if these
-            must sum to zero over all nodes. The runtime then keeps that sum; see
-            `PeerNode.record_flow`.
+        zero_sum: The name of a per-node state that accumulates differences to the neighbors, and
+            that must sum to zero over all nodes. The runtime preserves that sum if `update` reports
+            each difference with `PeerNode.record_flow`.
         zero_sum_sign: -1 if that state holds the negative of the accumulated differences.
     """
 
@@ -367,13 +417,13 @@ class PeerProtocol(_Protocol):
     zero_sum_sign: float = 1.0
 
     def local_step(self, node: PeerNode) -> None:
-        """The part of a step before the exchange."""
+        """Called in each step once ``node.gradient`` is computed, before messages are sent."""
 
     def message(self, node: PeerNode, neighbor: Neighbor) -> Mapping[str, Value]:
         """Return the tensors and numbers to send to a neighbor, without changing the node.
 
         The names and shapes must be the same in every call, including one before the first step.
-        An empty mapping skips the send: the neighbor learns only that it need not wait.
+        Return an empty mapping to send no values. The neighbor is then only told not to wait.
         """
         raise NotImplementedError
 
@@ -382,7 +432,7 @@ class PeerProtocol(_Protocol):
         neighbor.message = message
 
     def update(self, node: PeerNode) -> None:
-        """The part of a step after the exchange."""
+        """Update the node from its neighbors' messages. Called once per step; required."""
         raise NotImplementedError
 
 
@@ -401,10 +451,12 @@ class FederatedProtocol(_Protocol):
 
     Attributes:
         server_state: The server's state by name, available in ``server.state``.
-        client_state: What each client keeps between its rounds, initialized when it is first
-            sampled. If the server does not use an upload, that round's changes are rolled back.
-        asynchronous: Without rounds in lock step: a client that has uploaded is replaced at once,
-            and the server aggregates every ``protocol.buffer_size`` uploads.
+        client_state: The state that each client keeps between its rounds, in ``client.state``. It
+            is initialized when the client is first sampled. If the server does not use an upload,
+            the changes of that round are rolled back.
+        asynchronous: Whether clients train without common rounds. As soon as a client has uploaded,
+            the server starts another one. It calls `aggregate` after every ``protocol.buffer_size``
+            uploads.
         broadcast_vectors: The size of a broadcast in multiples of the parameters, for cost
             estimates.
         upload_vectors: The same for an upload.

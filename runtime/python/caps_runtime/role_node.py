@@ -1,7 +1,6 @@
-"""The node as the handlers of a `Protocol` see it; the other end is runtime/bridge/python_role.
+"""`RoleNode`, through which the handlers of a `Protocol` compute and communicate.
 
-An operation returns at once. Its argument `then`, a method of the protocol, runs when the operation
-completes, and finds the tensors and numbers of `kept` in ``event.kept``.
+Its methods forward each call to the runtime, where runtime/bridge/python_role executes it.
 """
 
 from __future__ import annotations
@@ -36,6 +35,8 @@ class OuterOptimizer:
 
 
 class _RoleState(StateTable):
+    """``node.state`` of a `RoleNode`, whose entries may also be optimizers."""
+
     __slots__ = ("_optimizers",)
 
     def __init__(self, link: NodeLink, names: Sequence[str], optimizers: Sequence[str]) -> None:
@@ -60,16 +61,22 @@ def _progress(name: str, doc: str) -> Any:
 class RoleNode(Node):
     """A node of a `Protocol`: a peer, worker, client, server or site aggregator.
 
-    Several operations may be pending at once, but only one computation. A node reaches the nodes
-    that it has an edge with. A field of a message is a number, or a tensor of any shape whose dtype
-    is float16, bfloat16, float32, float64, uint8, or int8 to int64. Misuse raises an exception that
-    ends the run.
+    A method with the argument `then` starts an operation, and returns at once. When the operation
+    has completed, the runtime calls `then`, which must be a method of the protocol. That handler
+    finds the tensors and numbers of the argument `kept` in ``event.kept``. Several operations may
+    be pending at once, but only one computation, such as `gradient` or `train`.
+
+    A node can send messages only to nodes with which it shares an edge. A message is a dict of
+    numbers and tensors. A tensor may have any shape, and the dtype float16, bfloat16, float32,
+    float64, uint8, or int8 to int64. An invalid call raises an exception that ends the run.
+
+    In shapes, P is the number of parameters of the model.
 
     Attributes:
         nodes: The number of nodes in the run, including servers and sites.
-        steps_total: The steps after which training ends; at a federated server, the rounds.
-            With ``training.duration``, it is at least 10**12, which no node reaches, so do not
-            derive a schedule from it.
+        steps_total: The number of steps after which training ends, or of rounds at a federated
+            server. If ``training.duration`` limits the run, this is a placeholder of at least
+            10**12, so do not derive a schedule from it.
         is_late_joiner: Whether the node has joined a run in progress.
     """
 
@@ -134,7 +141,10 @@ class RoleNode(Node):
         return self._link.fetch(wire.OptimizerState(str(name)))
 
     def set_optimizer_state(self, name: str, value: torch.Tensor) -> None:
-        """Replace that vector, while no computation is pending. The step count stays."""
+        """Replace one vector of the optimizer's state, [P], named as in `optimizer_state`.
+
+        No computation may be pending. The optimizer's step count does not change.
+        """
         self._link.call(wire.SetOptimizerState(str(name), self._link.put("value", value)))
 
     @property
@@ -152,7 +162,7 @@ class RoleNode(Node):
         return self._role.operate(wire.IsAvailable(self._role.node(node))).value
 
     def state_of(self, neighbor: int) -> StateTable:
-        """Return the state that is declared with ``per_neighbor``."""
+        """Return this node's state for one neighbor, as declared with ``per_neighbor=True``."""
         neighbor = operator.index(neighbor)
         names = self._link.call(wire.StateOf(neighbor)).names
         return StateTable(self._link, f"node.state_of({neighbor})", names)
@@ -205,15 +215,19 @@ class RoleNode(Node):
         return self._group(Clients, "clients", "server_state", "site_state")
 
     # -- computation -------------------------------------------------------------------------------
-    # Each first counts the step of the previous gradient, unless `finish_step` has, and does
-    # nothing once training has ended. So a loop of handlers needs no condition of its own.
+    # Starting a computation first counts the step of the previous gradient, unless `finish_step`
+    # has done so. Once training has ended, these methods do nothing, so a loop of handlers needs no
+    # exit condition.
 
     def gradient(self, *, then: Handler, kept: Values = None, same_batch: bool = False) -> None:
-        """Compute `last_gradient` on the next mini-batch, and continue with ``event.loss``.
+        """Compute the gradient of the next mini-batch, without updating the parameters.
 
-        With `same_batch`, it repeats the latest samples and random numbers at the current
-        parameters, as part of the same step. Buffers, personal parameters and training metrics
-        then stay as the first gradient left them. DP-SGD refuses this.
+        `then` finds the gradient in `last_gradient`, and the loss in ``event.loss``.
+
+        With `same_batch`, the node computes another gradient within the same step, as SAM needs. It
+        uses the current parameters, with the previous samples and random numbers. This second
+        gradient does not change buffers, personal parameters or training metrics. It is refused
+        under DP-SGD.
         """
         self._role.operate(wire.Gradient(bool(same_batch), self._role.then(then, kept)))
 
@@ -228,22 +242,27 @@ class RoleNode(Node):
         same_batch: bool = False,
         kept: Values = None,
     ) -> None:
-        """Run a method with the node's module, in a worker of a Python task.
+        """Run a method of the protocol with the node's PyTorch module. It needs a Python task.
 
-        If it steps the optimizer, however often, that is one step of the node. The previous step
-        is counted first only if it draws new batches. It waits for pending computations, and later
-        ones wait for it. ``[privacy]`` refuses it.
+        Use it for your own forward pass or loss. The function runs in a Python executor, the
+        process that holds the task. It starts after any pending computation, and later computations
+        wait for it. It is refused under ``[privacy]``.
+
+        If the function steps the optimizer, once or several times, that counts as one step of the
+        node. Unlike `gradient`, this call counts the node's previous step only if it draws new
+        batches.
 
         Args:
             function: A method that takes ``(self, local)`` or ``(self, local, values)``, where
                 ``local`` is a `LocalModel`. It returns tensors and numbers by name, or None.
             values: Tensors and numbers, of which the function gets copies.
-            then: Finds the results in its event. One named "loss" is also ``event.loss``, and the
-                training loss of a step.
-            cost: Its simulated time, in gradients of one mini-batch. A forward pass is about 1/3.
-            batches: The mini-batches to draw from the node's data; 0 at a server.
+            then: The next handler, whose event holds the function's results. A result named "loss"
+                is also ``event.loss``, and is reported as the training loss of the step.
+            cost: The simulated time of the function, where 1 is the time of one mini-batch
+                gradient. A forward pass is about 1/3.
+            batches: How many mini-batches to draw from the node's data. It must be 0 at a server.
             same_batch: Repeat the batches and random numbers that the node drew last.
-            kept: See the module.
+            kept: Values to pass on to `then`, as ``event.kept``.
         """
         if not 0 <= cost <= 1e9:
             raise ProtocolError(f"the cost must be from 0 to 1e9 gradients, not {cost}")
@@ -265,14 +284,15 @@ class RoleNode(Node):
         update: Handler | None = None,
         kept: Values = None,
     ) -> None:
-        """Take optimizer steps, as many as the run has left at most.
+        """Train locally for `steps` optimizer steps, or fewer if the run ends before that.
 
         Args:
             steps: By default, a client's `local_steps`, or else `Protocol.steps_per_round`.
-            then: Runs before the last step is counted, so an evaluation sees its result.
-            update: Runs after each gradient in place of the optimizer step, and also gets `kept`.
-                Without it, the steps of a Python task stay in its worker, which is faster.
-            kept: See the module.
+            then: The next handler. It runs before the last step is counted, so an evaluation of
+                that step sees the handler's changes.
+            update: A handler that runs after each gradient, in place of the optimizer step. Without
+                it, a Python task takes all steps within its executor, which is faster.
+            kept: Values to pass on to `then` and `update`, as ``event.kept``.
         """
         if steps is None:
             is_client = self._role.handlers.group == "clients"
@@ -281,7 +301,10 @@ class RoleNode(Node):
         self._role.operate(wire.Train(operator.index(steps), name, self._role.then(then, kept)))
 
     def evaluate(self, batches: int | None = None, *, then: Handler, kept: Values = None) -> None:
-        """Measure ``event.loss`` on the next training batches, by default one pass, without a step.
+        """Measure the loss on the node's next training batches, without taking a step.
+
+        By default, this is one pass over the node's data. `then` finds the result in
+        ``event.loss``.
 
         The model is in evaluation mode, as after ``model.eval()``. Each batch takes the simulated
         time of a gradient, but leaves `last_gradient` unchanged.
@@ -290,7 +313,7 @@ class RoleNode(Node):
         self._role.operate(wire.Evaluate(count, self._role.then(then, kept)))
 
     def interrupt(self, *, then: Handler, kept: Values = None) -> None:
-        """Discard the pending computation, and continue when it has stopped."""
+        """Discard the pending computation, and call `then` once it has stopped."""
         self._role.operate(wire.Interrupt(self._role.then(then, kept)))
 
     def finish_step(self) -> bool:
@@ -302,7 +325,7 @@ class RoleNode(Node):
         self._role.operate(wire.Finish())
 
     # -- messages ----------------------------------------------------------------------------------
-    # Waits return a number for `cancel`.
+    # A method that waits for messages or a timer returns an id, which `cancel` accepts.
 
     def send(self, to: int, handler: Handler, values: Values = None) -> None:
         """Call an `on_message` handler of another node. The message may be lost."""
@@ -325,10 +348,14 @@ class RoleNode(Node):
         deadline: float | None = None,
         required: bool = True,
     ) -> int:
-        """Call an `on_message` handler exactly once, and continue with its reply as the event.
+        """Call an `on_message` handler of the node `to`, and pass its `reply` to `then`.
 
-        If the node is lost, has finished or misses the `deadline` in seconds, the run fails.
-        Without `required`, ``event.missing`` names the node instead.
+        Unlike with `send`, the handler runs exactly once, even if messages are lost. Returns an id
+        for `cancel`.
+
+        By default, the run fails if the other node is lost, has finished, or does not reply within
+        `deadline` seconds. With ``required=False``, `then` runs anyway, and finds that node in
+        ``event.missing``.
         """
         operation = wire.Request(
             self._role.node(to),
@@ -351,10 +378,11 @@ class RoleNode(Node):
         quorum: int | None = None,
         deadline: float | None = None,
     ) -> int:
-        """Send a request to several nodes, and continue with ``event.received`` and ``missing``.
+        """Send a `request` to each node of `group`, and call `then` once with all replies.
 
-        It ends after `quorum` replies or `deadline` seconds; by default, when each node has replied
-        or is lost.
+        By default, the wait ends when every node has replied or is lost. It ends earlier after
+        `quorum` replies or `deadline` seconds. `then` finds the replies in ``event.received``, and
+        the other nodes in ``event.missing``. Returns an id for `cancel`.
         """
         operation = wire.Gather(
             self._role.nodes(group),
@@ -368,11 +396,14 @@ class RoleNode(Node):
     def reply(
         self, values: Values = None, *, to: Sequence[float] | None = None, kind: str = "reply"
     ) -> None:
-        """Answer a request, in its handler or in a continuation. It ends a client's round.
+        """Answer a request. At a federated client, this also ends the round.
+
+        Call it in the handler that received the request, or in a `then` handler that follows from
+        it.
 
         Args:
             values: The fields of the reply.
-            to: An earlier ``event.request``, to answer it in another chain of handlers.
+            to: A saved ``event.request``, to answer that request from an unrelated handler.
             kind: Selects the declaration in `Protocol.messages`, and names it in recordings.
         """
         request = None if to is None else wire.RequestId(int(to[0]), int(to[1]))
@@ -389,13 +420,14 @@ class RoleNode(Node):
         round: int | None = None,
         best_effort: bool = False,
     ) -> None:
-        """Send a message that waits at each node of `group` until that node collects it.
+        """Send a message that calls no handler, but is stored until its receiver calls `collect`.
 
         Args:
             group: The receivers.
             values: The fields.
             kind: "post" or a key of `Protocol.messages`.
-            round: By default, `step`. It must increase for each kind and receiver.
+            round: The number by which `collect` selects the message; by default, `step`. It must
+                increase from post to post for each kind and receiver.
             best_effort: Never retransmit the message.
         """
         operation = wire.Post(
@@ -419,9 +451,11 @@ class RoleNode(Node):
         deadline: float | None = None,
         best_effort: bool = False,
     ) -> int:
-        """Wait for one round of the group's posts, and continue as `gather` does.
+        """Wait until each node of `group` has sent its `post` of this `kind` and `round`.
 
-        With `best_effort`, it ends after ``communication.timeout``, and also delivers late posts.
+        `quorum`, `deadline`, the event of `then` and the result are as in `gather`. With
+        `best_effort`, the wait ends after ``communication.timeout``, and late posts are delivered
+        too.
         """
         operation = wire.Collect(
             self._role.nodes(group),
@@ -461,19 +495,23 @@ class RoleNode(Node):
         )
 
     def after(self, seconds: float, *, then: Handler, kept: Values = None) -> int:
-        """Continue after a simulated or real delay."""
+        """Call `then` after a delay on the run's clock. Returns an id for `cancel`."""
         operation = wire.After(nanoseconds(float(seconds)), self._role.then(then, kept))
         return self._role.operate(operation).value
 
     def cancel(self, operation: float) -> None:
-        """End a wait without its continuation. Ignores one that has ended."""
+        """Cancel a wait or a timer, so that its `then` handler never runs.
+
+        `operation` is the id that `request`, `gather`, `collect`, `exchange` or `after` returned.
+        Nothing happens if the operation has already ended.
+        """
         self._role.operate(wire.Cancel(int(operation)))
 
     # -- clients and sites, from the handler that `Clients.gather` calls until they answer ---------
 
     @property
     def local_steps(self) -> int:
-        """The steps that ``protocol.local_steps`` or ``local_epochs`` ask of a client's round."""
+        """The steps of this client's round, from ``protocol.local_steps`` or ``local_epochs``."""
         return self._link.call(wire.LocalSteps()).value
 
     @property
@@ -482,7 +520,9 @@ class RoleNode(Node):
         return self._link.call(wire.WasAccepted()).value
 
     def upload(self, values: Values) -> None:
-        """Like `reply`, for a result of training; the node then releases its model.
+        """Send the result of a client's or site's round, as the answer to `Clients.gather`.
+
+        Use it in place of `reply` after training. The node releases its model afterward.
 
         The model's buffers and the training metrics of the round are sent along.
         ``protocol.compressor`` applies to the fields of shape [P].

@@ -30,7 +30,10 @@ if TYPE_CHECKING:
 
 
 class Run:
-    """The results in a run directory. Files are read on first use, which executes no code.
+    """The results of a run: its metrics, weights and recording. `run` and `load` return it.
+
+    The files in the run directory are read on first use. Reading them never executes the run's
+    code.
 
     Attributes:
         folder: The absolute path of the directory.
@@ -99,10 +102,14 @@ class Run:
     def state_dict(self, node: int | None = None) -> dict[str, Any]:
         """Return a node's final weights, on the CPU, for `Module.load_state_dict`.
 
-        The default is the first node in ``summary["result"]["nodes"]``: the server, or a peer that
-        stayed to the end. Its scores are in ``summary["nodes"]``. If the models are personal, no
-        single one is the result: pass a node, or get the first with a warning. With
-        ``checkpoint.tensors = "trained"``, the frozen tensors are absent; pass ``strict=False``.
+        `node` defaults to the first entry of ``summary["result"]["nodes"]``, which is the server,
+        or a peer that stayed to the end. ``summary["nodes"]`` has the scores of each node.
+
+        If each node trains a personal model, pass `node` to choose one. Otherwise you get the
+        first, with a warning, because no single model is the result of such a run.
+
+        With ``checkpoint.tensors = "trained"``, the frozen tensors are absent, so call
+        ``load_state_dict`` with ``strict=False``.
         """
         return self._read_weights(node)[1]
 
@@ -174,11 +181,11 @@ class Run:
         threads: int | None = None,
         quiet: bool = False,
     ) -> Run:
-        """Branch the run at a position, and apply `overrides` from there.
+        """Return a new run that equals this one up to `at`, and continues with `overrides`.
 
-        `at` is an event (an index of `events`), or a text such as "1.5s", "step 40", "round 2",
-        "epoch 1" or "start". At the start, the overrides may also be those that cannot change
-        during a run. The other arguments and the exceptions are those of `run`.
+        `at` is the number of an event (an index of `events`), or a text such as "1.5s", "step 40",
+        "round 2", "epoch 1" or "start". Some settings cannot change during a run, and can be
+        overridden only at "start". The other arguments and the exceptions are those of `run`.
         """
         command = ["fork", str(self._recording()), *_set_flags(overrides)]
         with _output_folder(out, f"{self.folder.name}-fork", force) as folder:
@@ -297,19 +304,22 @@ def run(
 
     Args:
         scenario: A TOML file, or a dict with the same tables.
-        task: Replaces the scenario's model and data: a `Task`, a function that returns one
-            (called in each worker with `task.options`), or "file.py:function". A `Task` or
-            function is pickled into the run directory; the caller's model is not modified.
+        task: Replaces the scenario's model and data. Pass a `Task`, a function that returns one, or
+            "file.py:function". Each Python executor calls the function with `task.options` as
+            keyword arguments. A `Task` or function is pickled into the run directory, so training
+            does not modify the caller's model.
         overrides: Settings that take precedence, such as `{"optimizer.lr": 0.1}`.
         protocol: Replaces the scenario's protocol: a subclass of `Protocol`, `PeerProtocol` or
             `FederatedProtocol`, which is pickled like a task, or "file.py:Class".
-        compressor: Replaces the protocol's compressor: a subclass of `Compressor`, likewise.
+        compressor: Replaces the protocol's compressor: a subclass of `Compressor`, or
+            "file.py:Class".
         callbacks: Functions that are called in this thread with each new row of metrics.csv, as
             a dictionary without the empty columns. Returning True ends the run successfully,
             as early stopping does. An exception interrupts the run and propagates.
         out: The run directory; by default runs/<name>-<time>.
         force: Replace earlier results in `out`.
-        threads: Compute threads, each with one Python worker; by default one per core.
+        threads: The number of compute threads; by default one per core. Each has a Python executor,
+            a process with its own copy of the task.
         processes: Distribute the nodes over this many processes, on the real clock.
         quiet: Print only errors and the task's own output. Warnings go to `warnings.warn`.
         args: Further command-line arguments, such as `["--hosts", "hosts.toml"]`.
@@ -324,6 +334,8 @@ def run(
     _refuse_in_worker("run")
     with ExitStack() as stack:
         server = stack.enter_context(closing(CallbackServer(callbacks))) if callbacks else None
+        # The runtime is a separate process, so a dict must become a file, and Python objects must
+        # become pickles that the scenario's keys refer to.
         if isinstance(scenario, Mapping):
             name = str(scenario.get("name", "run"))
             file = stack.enter_context(_scenario.temporary_file({**scenario, "name": name}))
@@ -347,6 +359,7 @@ def run(
 
 
 def _refuse_in_worker(function: str) -> None:
+    """Keep a script from starting another run when a Python executor imports it."""
     if "_caps_runtime" in sys.modules:  # the name of this package within a worker
         raise RuntimeError(
             f"caps_runtime.{function} was called in a worker process, which imports the file of "
@@ -355,7 +368,11 @@ def _refuse_in_worker(function: str) -> None:
 
 
 def _warn_of_private_pickle(folder: Path, run: Path, earlier: int | None = None) -> None:
-    """`folder` holds the pickle. `earlier` is the time of the summary from before the `run`."""
+    """Warn if a run with ``[privacy]`` left a pickled task, which may hold the training data.
+
+    `folder` holds the pickle, and `run` the results. `earlier` is the modification time that
+    summary.json had before the run, so that the summary of an older run is ignored.
+    """
     has_results = _summary_time(run) not in (None, earlier)
     if has_results and "privacy" in json.loads((run / "summary.json").read_text()):
         warnings.warn(
@@ -373,6 +390,7 @@ def _set_flags(settings: Mapping[str, Any] | None) -> list[str]:
 
 def _train(command: list[str], result: Run, callbacks: CallbackServer | None = None) -> Run:
     """Run a command that writes to `result.folder`; raise unless it succeeds."""
+    # The directory may hold the summary of an earlier run. Only a rewritten one is a result.
     earlier = _summary_time(result.folder)
     outcome = _program.call(command, callbacks)
     has_results = _summary_time(result.folder) not in (None, earlier)
@@ -382,7 +400,7 @@ def _train(command: list[str], result: Run, callbacks: CallbackServer | None = N
     if outcome.exit_code != 0:
         message = outcome.error if result.trust else with_trust_hint(outcome.error)
         raise RunError(message, outcome.exit_code, result if has_results else None)
-    if has_results and "--quiet" in command:  # the program has not printed them
+    if has_results and "--quiet" in command:  # the runtime has not printed them
         for text in json.loads((result.folder / "summary.json").read_text())["warnings"]:
             warnings.warn(text, RuntimeWarning, stacklevel=_caller_level())
     return result
@@ -434,7 +452,11 @@ def _new_folder(name: str) -> Path:
 
 
 def _read_only_uri(recording: Path) -> str:
-    """Return a URI with which SQLite writes through no link (as in recording_file.cpp)."""
+    """Return a URI that opens an untrusted recording read-only, as recording_file.cpp does.
+
+    Even a reader of an SQLite database may write to the side files of its write-ahead log. If one
+    of them were a link, that would change a file elsewhere.
+    """
     target = recording.resolve()
     uri, log = f"{target.as_uri()}?mode=ro", Path(f"{target}-wal")
     if not all(file.is_file() and file.stat().st_size for file in (target, log)):

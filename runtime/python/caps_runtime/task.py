@@ -13,60 +13,69 @@ if TYPE_CHECKING:
 
 @dataclass
 class Task:
-    """What a run trains. Each worker process builds its own instance.
+    """The model, data and loss that a run trains.
+
+    Only `model` and `train` are required. Each Python executor, a process that computes gradients
+    for the nodes, builds its own instance. The guide is runtime/python/README.md.
 
     Attributes:
-        model: Any module. Parameters with ``requires_grad`` are trained. Submodules in eval
-            mode stay in it, unless the model itself, or a Hugging Face model that is being
-            trained, is in eval mode.
-        train: A map-style dataset or a list, which ``[partition]`` divides among the nodes,
-            or a function from a node id to that node's dataset. The nodes take the samples of an
-            ``IterableDataset`` in turn; it needs ``__len__`` or ``training.steps``.
-        test: Like ``train``. A personal model is evaluated on its node's set, and any other on
-            the concatenation of all. A stream is read into memory.
+        model: Any module. Parameters with ``requires_grad`` are trained. A submodule that you put
+            in eval mode stays in it during training. The exception is eval mode on the whole model,
+            or on a Hugging Face model that is being trained, as after ``from_pretrained``.
+        train: The training data. A map-style dataset or a list is divided among the nodes by
+            ``[partition]``. To divide the data yourself, pass a function from a node id to that
+            node's dataset. From an ``IterableDataset``, the nodes take samples in turn. It needs
+            ``__len__``, or else the scenario must set ``training.steps``.
+        test: The test data, in the same forms as `train`. If each node has its own test set, a
+            personal model is evaluated on the set of its node, and any other model on all sets
+            together. An ``IterableDataset`` is read into memory.
         loss: ``loss(model, batch)`` returns the mean loss as a scalar tensor, or a pair of it
             and a dictionary of metrics. By default, a batch is ``(input, target)``, the loss
             is the cross entropy of ``model(input)``, and accuracy is reported.
-        metrics: Further metrics of an evaluation. Over the whole set: a torchmetrics object,
-            or a dictionary of such objects and of functions ``f(targets, predictions)``, which
-            receive NumPy arrays. Or ``metrics(model, batch)`` returns batch means by name.
-            ``"accuracy"`` is a fraction. The attribute ``higher_is_better`` of an object or
-            function over the whole set declares its direction.
+        metrics: Further metrics to evaluate, in one of two forms. For metrics over the whole set,
+            such as F1, pass a torchmetrics object, or a dictionary of such objects and of functions
+            ``f(targets, predictions)`` on NumPy arrays. Their attribute ``higher_is_better`` says
+            which direction is better. For metrics that are means over batches, pass a function
+            ``metrics(model, batch)`` that returns them by name. Give ``"accuracy"`` as a fraction,
+            not in percent.
         predict: ``predict(model, batch)`` returns the pair of predictions and targets for
             metrics over the whole set. By default, the predictions are the model's outputs
             for a batch ``(input, target)``, or the logits of a Hugging Face classifier.
         collate: Turns a list of samples into a batch; ``default_collate`` by default.
         labels: The class of each training sample, for label-based partitions.
-        count: ``count(batch)`` returns the denominator of the means, such as the number of
-            unmasked tokens or a sum of class weights, which weights the batch in metrics and
-            gradient accumulation. By default, it is the number of samples, or of labels other
-            than -100 with the default loss.
+        count: ``count(batch)`` returns the number that the batch's mean loss was divided by, such
+            as the number of unmasked tokens or a sum of class weights. It is the weight of the
+            batch in metrics and in gradient accumulation. The default is the number of samples.
+            With the default loss, it is the number of labels other than -100.
         perplexity: Whether to report ``exp(loss)``.
-        device: Where the model and batches are moved; by default, where the model is.
-            With ``"cuda"``, each worker takes the next visible GPU.
+        device: The device to which the model and batches are moved; by default, that of the model.
+            With ``"cuda"``, each executor takes the next visible GPU.
         state: Names of buffers, frozen parameters or numeric attributes that each node needs
             its own copy of. Those that change in the first steps are found automatically.
         optimizer: ``optimizer(model)`` creates a ``torch.optim.Optimizer``, or a tuple or
             dictionary of them, which replaces ``[optimizer]``. Each node has its own state.
-        scheduler: ``scheduler(optimizer, steps)`` creates a scheduler, or several, for the result
-            of `optimizer` and a run of `steps` scheduler steps. It replaces ``[lr_schedule]``.
+        scheduler: ``scheduler(optimizer, steps)`` creates one or more learning-rate schedulers,
+            which replace ``[lr_schedule]``. It receives the result of `optimizer`, and the number
+            of times that the scheduler will step in the run.
         scheduler_interval: Whether `scheduler` steps after each "step" or "epoch". In a federated
-            run, it steps after each round. ``training.duration`` needs "percent": both schedulers
-            then step after each percent of that time, and `steps` is 100.
+            run, it steps after each round. A run with ``training.duration`` requires "percent":
+            `scheduler` and `outer_scheduler` then step after each percent of the duration, and
+            `steps` is 100.
         outer_optimizer: Like `optimizer`, in place of the protocol's outer or server optimizer.
         outer_scheduler: Like `scheduler`; it steps after each outer step.
-        step: ``step(model, batch, optimizer)`` is a whole training step, with backward passes and
-            optimizer steps. It returns what `loss` does, which then serves only for evaluation.
-            Gradients stay between calls. A parameter named ``step`` gets the node's step, from 0.
+        step: ``step(model, batch, optimizer)`` replaces the whole training step, so it calls
+            ``backward`` and steps the optimizers itself. It returns the same as `loss`, and `loss`
+            is then used only for evaluation. Gradients are not cleared between calls. If the
+            function has a parameter named ``step``, it receives the node's step, from 0.
         sampler: ``sampler(dataset)`` returns a node's sampler, which replaces shuffling.
             ``dataset`` is a ``Subset`` with the node's samples. The sampler is iterated once per
             epoch, after ``set_epoch`` if it has that method.
         batch_sampler: Like ``sampler``, but the result yields a list of indices for each batch.
-        prefetch: The number of processes per worker that read training batches ahead, like a
+        prefetch: The number of processes per executor that read training batches ahead, like a
             DataLoader's ``num_workers``. It does not change the results.
     """
 
-    #: Incremented whenever older programs would misinterpret a task.
+    #: Incremented whenever an older runtime would misinterpret a task.
     protocol_version: ClassVar[int] = 2
 
     model: torch.nn.Module

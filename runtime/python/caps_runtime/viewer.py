@@ -33,6 +33,7 @@ class Viewer:
         reader = threading.Thread(target=self._read_log, daemon=True)
         reader.start()
         assert self._process.stdout is not None
+        # The server prints its URL as its first line. No line means that it failed to start.
         with self._process.stdout as output:
             self.url: str = output.readline().decode().strip()
         if not self.url:

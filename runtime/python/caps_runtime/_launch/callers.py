@@ -1,4 +1,8 @@
-"""Tells the program's code from that of libraries, which keep real threads, locks and clocks."""
+"""Inspects the call stack to tell whether the launched program or a library made a call.
+
+The patches need this distinction: the program gets simulated threads, locks and clocks, while
+libraries keep the real ones.
+"""
 
 from __future__ import annotations
 
@@ -41,16 +45,17 @@ def caller(skipped: Collection[str] = ()) -> FrameType | None:
 
 
 def is_user_code(frame: FrameType | None) -> bool:
-    """Whether the frame is in a file that is not installed."""
+    """Whether the frame is in one of the user's own files, and not in an installed package."""
     if frame is None or package_of(frame) == OWN_PACKAGE:
         return False
     return not _is_library_file(frame.f_globals.get("__file__") or frame.f_code.co_filename)
 
 
 def is_program_code(frame: FrameType | None) -> bool:
-    """Whether it is the user's, or in an installed module that imports PyTorch, and so may train.
+    """Whether the frame belongs to the launched program, and so runs in simulated time.
 
-    A thread without such a frame, as in an executor, counts as the program's.
+    That covers the user's files, and installed modules that import PyTorch, because those may
+    train. None also counts: `caller` returns it in a thread pool, where it may skip all frames.
     """
     if frame is None or is_user_code(frame):
         return True

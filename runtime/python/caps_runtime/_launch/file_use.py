@@ -1,4 +1,8 @@
-"""The files through which a node may communicate; see runtime/bridge/file_exchanges.hpp."""
+"""Records which files a node reads and writes, to detect communication through files.
+
+Such an exchange takes no simulated time. The runtime compares the nodes' reports, and warns if one
+node read what another wrote; see runtime/bridge/file_exchanges.hpp.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +27,7 @@ _if_valid = contextlib.suppress(OSError, TypeError, ValueError)
 
 
 class FileUse:
-    """Collects the new files that a node reads, and those that it changes once it trains.
+    """Tracks a node's reads of files that changed in this run, and its writes during training.
 
     Args:
         start_time: The real Unix time at which the run began.
@@ -35,12 +39,13 @@ class FileUse:
 
     def reset(self) -> None:
         self._is_training = False
-        #: With the version at the start of training, unless the file was opened after that.
+        #: Maps each written path to its modification time and size when training began, or to None
+        #: if the file counts as changed in any case.
         self._written: dict[str, tuple[int, int] | None] = {}
         self._read: dict[str, str] = {}
 
     def begin_training(self) -> None:
-        """What the node has written until the first call, such as a dataset, does not count."""
+        """Marks the start of training. Earlier writes, such as a dataset, are not reported."""
         if not self._is_training and self._written:
             # Writing through a mapping need not change a file's version.
             for path in self._written.keys() - linux.writable_mappings():
@@ -66,7 +71,7 @@ class FileUse:
                 self._read.setdefault(_resolve(path), line)
 
     def note_rename(self, source: Any, destination: Any) -> None:
-        """Call it before a file or a directory gets the new name."""
+        """Records a rename as a write to the destination. Call it before the rename happens."""
         if not self.has_written(source):
             self.note_read(source)
         self.note_write(destination)
@@ -76,7 +81,7 @@ class FileUse:
                     self.note_write(Path(_resolve(destination) + folder[len(source) :], name))
 
     def report(self) -> wire.FileReport:
-        """The paths are escaped, because they need not be valid UTF-8."""
+        """Returns the reads and writes. Paths are escaped, as they need not be valid UTF-8."""
         written = self._written.copy() if self._is_training else {}
         return wire.FileReport(
             written=[ascii(x) for x, old in written.items() if not old or old != _version(x)],

@@ -31,7 +31,10 @@ def _added_product(_: Tensor, *factors: Any, **__: Any) -> int:
 
 
 def _filter(input: Tensor, weight: Tensor, output: Tensor, is_transposed: bool) -> int:
-    """The second dimension of the weight has only the channels of one group."""
+    """Returns the FLOPs of a convolution's forward pass.
+
+    Groups need no special case, because dimension 1 of the weight has only one group's channels.
+    """
     return 2 * (input if is_transposed else output).numel() * weight.shape[1:].numel()
 
 
@@ -53,19 +56,23 @@ def _recurrent(
 
 
 def _attention_layer(query: Tensor, key: Tensor, value: Tensor, *_: Any, **__: Any) -> int:
-    """Attention with its four projections."""
+    """Returns the FLOPs of attention and of its query, key, value and output projections."""
     return 8 * query.numel() * query.shape[-1] + _attention(query, key, value)
 
 
 def _attention(query: Tensor, key: Tensor, value: Tensor, *_: Any, **__: Any) -> int:
-    """The scores, and their product with the values. All three are [..., tokens, width]."""
+    """Returns the FLOPs of Q K^T and of its product with V. Inputs are [..., tokens, width]."""
     return 2 * query.shape[:-1].numel() * key.shape[-2] * (key.shape[-1] + value.shape[-1])
 
 
 def _attention_backward(
     gradient: Tensor, query: Tensor, key: Tensor, value: Tensor, *_: Any, **__: Any
 ) -> int:
-    """Two gradients for each product, and the scores again, which a fused kernel does not keep."""
+    """Returns the FLOPs of the backward pass of fused attention.
+
+    Each of the two products has two gradients. The kernel also computes Q K^T again, because the
+    forward pass does not keep it.
+    """
     return 2 * _attention(query, key, value) + 2 * query.numel() * key.shape[-2]
 
 

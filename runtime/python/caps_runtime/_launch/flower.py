@@ -1,4 +1,7 @@
-"""Runs the server of a Flower app or script. The modules `flower_*` need Flower."""
+"""Runs the server of a Flower app or script.
+
+The `flower_*` modules import Flower, so they are imported only after its version is checked.
+"""
 
 from __future__ import annotations
 
@@ -17,6 +20,7 @@ OLDEST, NEWEST = (1, 23), (1, 42)
 
 
 def run_server_app(node: Node) -> None:
+    """Runs the ServerApp or script to its end, and then ends the node."""
     _check_version()
     settings = node.settings
     check_failures = patches.install_for_node(node, gpus=1)
@@ -25,6 +29,7 @@ def run_server_app(node: Node) -> None:
     from .flower_rounds import Rounds
     from .patches import flower_messages, flower_results, flower_server
 
+    # Patch Flower before the app is imported, since the app may import the replaced functions.
     rounds = Rounds(node)
     grid = SimulatedGrid(node, rounds)
     flower_messages.install(RUN_ID)

@@ -1,4 +1,4 @@
-"""What the processes of a ServerApp and a ClientApp share: loading, ids and serialization."""
+"""Loads a Flower app, and serializes its messages and state, for the server and the clients."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ FIRST_NODE_ID = SUPERLINK_NODE_ID + 1
 
 
 class FlowerApp:
-    """An app's pyproject.toml."""
+    """A Flower app directory, whose pyproject.toml names the components and the run config."""
 
     def __init__(self, settings: Settings) -> None:
         self._directory = os.path.abspath(settings.app)
@@ -50,10 +50,13 @@ class FlowerApp:
 
 @dataclass
 class ScriptClientApp:
-    """The ClientApp of a script. As on Ray, each call gets a new copy from a pickle."""
+    """Carries the ClientApp that a script has created from the server's process to the clients.
+
+    As in Flower's own simulation on Ray, each call unpickles a new copy of the app.
+    """
 
     app: Any
-    #: Of the numbers in `node_config`, which `start_simulation` passes as strings.
+    #: The type of the numbers in `node_config`: str for `start_simulation`, and otherwise int.
     partition_type: type
 
     def encode(self) -> torch.Tensor:

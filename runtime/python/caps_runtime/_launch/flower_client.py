@@ -37,7 +37,10 @@ from .work_meter import WorkMeter
 
 @dataclasses.dataclass
 class _CallTime:
-    """The work of a call so far. Its `start` is in nanoseconds, and all other times in seconds."""
+    """The simulated clock during one call of a ClientApp, which advances with the call's work.
+
+    `start` is in nanoseconds, and all other times are in seconds.
+    """
 
     start: int = 0
     step_time: float = 0
@@ -56,7 +59,11 @@ class _CallTime:
 
 
 class ClientAppRunner:
-    """A reply depends only on its request, and not on the earlier calls in this process."""
+    """Runs a Flower `ClientApp` for the simulated clients, one message at a time.
+
+    One process serves many clients. A reply must therefore depend only on its request, and not on
+    the calls that this process has handled before.
+    """
 
     def __init__(self, settings: wire.Settings) -> None:
         self._owner = os.getpid(), threading.get_ident()
@@ -81,9 +88,13 @@ class ClientAppRunner:
         self._common_warnings = self._warnings
 
     def handle(self, request: wire.RunClientApp) -> wire.ClientResult:
-        """Answers a message. The client's node keeps the state."""
+        """Runs the app on one message, and returns its reply, its new state and its work.
+
+        The client's node in the runtime stores the state, and sends it with the next request.
+        """
         settings = request.settings
         app, context = self._prepare(request)
+        # Forget the previous call, which may have been for another client.
         self._time = _CallTime(request.now, request.step_time, settings.seconds_per_flop)
         self._warnings = list(self._common_warnings)
         self._meter.reset(settings, request.step_flops)
@@ -120,7 +131,7 @@ class ClientAppRunner:
     def _call(
         self, settings: wire.Settings, app: Any, message: Message, context: Context
     ) -> tuple[torch.Tensor, torch.Tensor | None]:
-        """Returns the reply and the new state: an error and None after an exception."""
+        """Returns the encoded reply and new state, or an error reply and None if the app raises."""
         message_id = message.metadata.message_id
         seed_generators(settings.seed, settings.node, *message_id.encode())
         try:

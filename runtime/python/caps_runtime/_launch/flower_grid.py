@@ -32,19 +32,26 @@ _UNAVAILABLE = ErrorCode.NODE_UNAVAILABLE, "the client is unavailable"
 _TTL_MAX = 365 * 86_400
 #: The longest wait of `pull_messages` in seconds, so that a loop without `sleep` ends.
 _PULL_SECONDS = 0.1
-#: In how many seconds a ServerApp may poll for clients, if all are connected and if not.
+#: A ServerApp that polls for clients in more simulated seconds than this is taken to be stuck. The
+#: second limit applies while some clients are absent, since they may return.
 _POLLS_MAX, _POLLS_MAX_WITH_ABSENT = 100, 86_400
 
 
 @dataclass
 class _Request:
+    """A message to a client whose reply the ServerApp has not pulled yet."""
+
     operation: int
-    #: Without its content.
+    #: The message without its content, from which an error reply can be built.
     message: Message
 
 
 class SimulatedGrid(Grid):
-    """Each message is an operation of the node. Replies have the order of their messages."""
+    """The `Grid` through which a ServerApp reaches its clients on the simulated network.
+
+    Each message becomes one operation of the server's node. Replies are returned in the order in
+    which their messages were sent.
+    """
 
     def __init__(self, node: Node, rounds: Rounds) -> None:
         self._node, self._rounds = node, rounds
@@ -123,6 +130,7 @@ class SimulatedGrid(Grid):
     ) -> list[Message]:
         message_ids = self.push_messages(messages)
         replies = self._receive(message_ids, timeout)
+        # Nobody will pull a reply that missed the timeout, so free it once it has arrived.
         for message_id in message_ids:
             if request := self._requests.pop(message_id, None):
                 self._abandoned.add(request.operation)
@@ -132,6 +140,7 @@ class SimulatedGrid(Grid):
         return replies
 
     def _push(self, message: Message) -> str:
+        """Starts sending a message to its client, and returns the message's id."""
         metadata = message.metadata
         client = metadata.dst_node_id - FIRST_NODE_ID
         if not 0 <= client < self._node.settings.nodes:
@@ -140,6 +149,7 @@ class SimulatedGrid(Grid):
         if kind == "train":
             self._rounds.send_training(metadata.group_id)
         self._polls.clear()
+        # The id seeds the client's call, so it must be the same in every run.
         self._sent_to[client] += 1
         message_id = f"{client}.{self._sent_to[client]}"
         set_message_id(message, message_id)
@@ -165,6 +175,7 @@ class SimulatedGrid(Grid):
         return [self._take(x) for x in message_ids if self._operation(x) in self._node.results]
 
     def _take(self, message_id: str) -> Message:
+        """Removes a completed request, and returns its reply, or an error reply if it has none."""
         request = self._requests.pop(message_id)
         result = self._node.results.pop(request.operation)
         if "message" not in result.tensors:
@@ -178,5 +189,5 @@ class SimulatedGrid(Grid):
         return reply
 
     def _is_new_record(self, record: logging.LogRecord) -> bool:
-        """Flower would log this line in each simulated second."""
+        """Filters out repeats of "Waiting for nodes", which Flower logs each simulated second."""
         return len(self._polls) <= 1 or not str(record.msg).startswith("Waiting for nodes")

@@ -11,7 +11,10 @@ from .node import Node
 
 
 class Rounds:
-    """Observes messages and results instead of a strategy, because apps replace its loop.
+    """Infers where a Flower server's rounds begin and end, and counts each as one step.
+
+    It watches messages and recorded metrics. Hooking into the strategy would not be enough, because
+    apps replace the strategy's loop with their own.
 
     A round ends when the next one sends a "train" message or records a metric.
 
@@ -28,7 +31,10 @@ class Rounds:
         self._group = ""
 
     def send_training(self, group: str) -> None:
-        """Exchanges with the same `group_id`, as in secure aggregation, are one round."""
+        """Notes a "train" message, which starts a new round if replies were awaited before it.
+
+        Exchanges with the same `group_id`, as in secure aggregation, stay in one round.
+        """
         if self._has_received and not (group and group == self._group):
             self.close()
         self.is_open, self._has_received, self._group = True, False, group
@@ -42,6 +48,7 @@ class Rounds:
         self.is_open, self._number = False, None
 
     def log(self, split: str, number: int, metrics: Mapping[str, Any]) -> None:
+        """Logs the numeric metrics of round `number`, for the split "train", "val" or "test"."""
         if number == 0:  # the initial model has no row
             return
         if self._number not in (None, number):

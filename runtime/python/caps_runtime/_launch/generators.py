@@ -1,4 +1,4 @@
-"""The global random number generators of a program."""
+"""Seeds, saves and restores the global random number generators of a launched program."""
 
 from __future__ import annotations
 
@@ -12,13 +12,15 @@ import torch
 
 #: Seeds the generators that the program creates without a seed.
 SEEDS = random.Random(0)
-#: That of an emulated GPU.
+#: The generator of the emulated GPU.
 GPU = torch.Generator()
-#: With the same seed, a GPU draws other numbers than the CPU.
+#: XORed into the GPU's seed, because a real GPU and the CPU draw different numbers from one seed.
 GPU_SEED_MASK = 0x9E3779B9
 
 
 class Generator(NamedTuple):
+    """A common interface to the generators of `random`, NumPy and PyTorch."""
+
     seed: Callable[[int], Any]
     get_state: Callable[[], Any]
     set_state: Callable[[Any], Any]
@@ -42,7 +44,7 @@ GENERATORS = {
 
 
 def seed_generators(*context: int, names: Iterable[str] = GENERATORS) -> None:
-    """Derives their seed from the non-negative numbers in `context`."""
+    """Seeds the generators in `names` with a hash of the non-negative numbers in `context`."""
     seed = int(np.random.SeedSequence(context).generate_state(1)[0])
     for name in names:
         GENERATORS[name].seed(seed)

@@ -1,4 +1,4 @@
-"""The commands from a program's process to its node."""
+"""The connection from a launched program's process to its node in the runtime."""
 
 from __future__ import annotations
 
@@ -18,8 +18,9 @@ class Link:
 
     Attributes:
         results: The completed operations by id, until the caller removes them.
-        status: The latest answer.
-        activity: Counts the starts and ends of transfers, so it is odd during one.
+        status: The node's latest answer, with the simulated time.
+        activity: Incremented before and after each send or receive, so it is odd during one. The
+            watchdog reads it to tell whether the program makes progress.
     """
 
     def __init__(self, channel: Channel) -> None:
@@ -52,7 +53,10 @@ class Link:
         return operation not in self._running
 
     def compute(self, work: wire.Workload) -> None:
-        """Delays the later commands, but returns at once."""
+        """Tells the node to spend the simulated time of `work` before it runs later commands.
+
+        The call does not wait for the node, so the time in `status` is out of date afterward.
+        """
         self._is_status_current = False
         self.send(wire.Compute(work, id=None))
 

@@ -1,4 +1,9 @@
-"""Tracks whether tensors are on the emulated GPU or on the host."""
+"""Tracks whether tensors are on the emulated GPU or on the host.
+
+With `--emulate-cuda`, all tensors are really on the CPU. But programs rely on `.cuda()` and
+`.cpu()` returning a copy exactly if the device changes, so the emulation must know each tensor's
+device.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +24,9 @@ _is_cpu = inspect.getattr_static(Tensor, "is_cpu").__get__
 class Locations:
     """Remembers which storages were created on, or moved to, the GPU or the host.
 
-    Only common operators pass a location on. A transfer copies the results of all others.
+    A location is True for the GPU, False for the host, or None if it is unknown. Only common
+    operators are patched to pass a location on to their result. A transfer copies a tensor whose
+    location is unknown.
     """
 
     def __init__(self, warn: Callable[[str], None]) -> None:
@@ -34,7 +41,10 @@ class Locations:
         return None if storage is None else self._known.get(storage._cdata, (None, None))[1]
 
     def of_result(self, arguments: Sequence[Any]) -> bool | None:
-        """Returns whether an operator computes on the GPU, where scalars may be on the host."""
+        """Returns the location of an operator's result, given the operator's arguments.
+
+        One operand on the GPU is enough, because CUDA operators accept scalars from the host.
+        """
         operands = arguments[0] if arguments and type(arguments[0]) in (list, tuple) else arguments
         if not any(isinstance(x, Tensor) for x in operands[:2]):
             return self.is_gpu_default
@@ -44,15 +54,17 @@ class Locations:
         return None if None in known else False
 
     def mark(self, tensor: Any, is_on_gpu: bool | None) -> Any:
+        """Records the location of a tensor's storage, unless it is None. Returns the tensor."""
         if is_on_gpu is not None and (storage := _storage(tensor)) is not None:
             self._known[storage._cdata] = StorageWeakRef(storage), is_on_gpu
+            # Drop freed storages only when the table has doubled, so that marking stays cheap.
             if len(self._known) > self._size_max:
                 self._known = {k: x for k, x in list(self._known.items()) if not x[0].expired()}
                 self._size_max = 1024 + 2 * len(self._known)
         return tensor
 
     def transfer(self, tensor: Tensor, to_gpu: bool) -> Tensor:
-        """Copies the tensor, unless it is already there."""
+        """Returns the tensor on the GPU or the host: a copy, unless it is already there."""
         location = self.is_on_gpu(tensor)
         # A copy of a parameter could not be optimized.
         stays = location is None and to_gpu and tensor.is_leaf and tensor.requires_grad
@@ -68,7 +80,11 @@ class Locations:
         return self.transfer(result, to_gpu) if result is source else self.mark(result, to_gpu)
 
     def _watch_copy(self, source: Tensor, result: Tensor) -> None:
-        """A needless copy matters if the program changes it, and still has the source."""
+        """Warns later if copying a tensor of unknown location may have changed the results.
+
+        If the source was already on the GPU, real CUDA would have returned the same tensor. The
+        difference matters only if the program modifies the copy while it still has the source.
+        """
         storage, values, line = StorageWeakRef(_storage(source)), result.detach(), source_line()
         before = _checksum(values)
 
@@ -92,5 +108,5 @@ def _storage(tensor: Any) -> Any:
 
 
 def _checksum(tensor: Tensor) -> str:
-    """As text, which also makes NaN equal to itself."""
+    """Returns the sum of the elements as text, so that NaN compares equal to itself."""
     return repr(tensor.sum().item())

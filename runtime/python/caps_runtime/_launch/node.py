@@ -1,4 +1,4 @@
-"""The connection of blocking code to its node."""
+"""`Node`, through which a launched program communicates and waits in simulated time."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from .work_meter import WorkMeter
 
 #: The simulated time of an unsuccessful poll, so that polling loops end.
 POLL_SECONDS = 1e-3
-#: A thread that looks at locks or clocks so often without blocking is polling.
+#: A thread that checks locks or clocks this many times without blocking is taken to be polling.
 _CHECKS_PER_POLL = 200
 #: By the prefix of a metric's name; see actors/observation/metric_set.hpp.
 _SPLITS = {"train": "", "val": "val:", "test": "test:"}
@@ -40,24 +40,31 @@ class _CpuTimer(threading.local):
 
 
 class Background:
-    """The operations that take effect without a wait for them. By default, there are none."""
+    """The interface through which `Node` advances asynchronous operations while it waits.
+
+    This base class has no operations. A rank replaces it with `work.PendingWork`.
+    """
 
     def has_unwritten(self) -> bool:
         return False
 
     def write_outputs(self) -> None:
-        """Applies those that have completed."""
+        """Copies the results of the completed operations into the program's tensors."""
 
     def with_callbacks(self) -> list[int]:
-        """Returns those whose callbacks the calling thread should run while it is idle."""
+        """Returns the operations whose callbacks the calling thread should run while it is idle."""
         return []
 
     def run_callbacks(self, operations: Sequence[int]) -> None:
-        """Skips those that have not completed."""
+        """Runs the callbacks of those `operations` that have completed."""
 
 
 class Node:
-    """Puts a program's calls in simulated time: each one follows the work that preceded it.
+    """The simulated node of one rank or Flower server, as the patches see it.
+
+    The program computes at real speed, while `meter` counts its work. Before the program
+    communicates, waits or reads a clock, `charge` turns that work into simulated time. Each call
+    thus happens at the simulated time at which the preceding computation would have ended.
 
     Attributes:
         results: The completed operations by id, until the caller removes them.
@@ -105,10 +112,15 @@ class Node:
         seconds: float | None = None,
         operations: Sequence[int] = (),
     ) -> bool:
-        """Blocks until other threads or the `operations` make the condition true, but at most for
-        `seconds`. Returns the condition. `call` describes the wait in the report of a deadlock."""
+        """Blocks until `condition` holds or `seconds` have passed, and returns whether it holds.
+
+        Other threads or the completion of `operations` can make the condition true. `call`
+        describes the wait in the report of a deadlock.
+        """
         self.charge()
         deadline = None if seconds is None else self._link.now() + round(seconds * 1e9)
+        # A thread that sleeps or waits for a lock runs the callbacks of futures meanwhile, because
+        # a callback may be what ends its wait.
         while not operations and (others := self.background.with_callbacks()):
             self._block_with_callbacks(Wait(condition, call, others, deadline, is_for_any=True))
             if condition() or (deadline is not None and self._link.now() >= deadline):
@@ -157,7 +169,10 @@ class Node:
                 self.sleep(POLL_SECONDS)
 
     def charge(self) -> None:
-        """Lets the time of this thread's work pass. Other threads and ranks continue meanwhile."""
+        """Advances simulated time by the work that this thread has done since the last call.
+
+        Other threads and ranks continue during that time.
+        """
         if not self.scheduler.has_turn():
             if os.getpid() != self._process:
                 self.refuse("communication in a child process")
@@ -165,8 +180,10 @@ class Node:
             self.refuse(f"communication in the thread '{name}', which a library started")
         if not (work := self._take_work()):
             return
+        # A single thread need not wait, because the node executes its commands in order.
         if not self.scheduler.is_concurrent:
             return self._link.compute(work)
+        # With several threads, this one blocks, so that the others run during its computation.
         operation = self._link.start(lambda number: wire.Compute(work, number))
         self._computations.append(operation)
         self._block(Wait(lambda: operation in self.results, operations=[operation]))
@@ -174,7 +191,10 @@ class Node:
         del self.results[operation]
 
     def _catch_up(self) -> None:
-        """Also shows the program what has arrived while it computed."""
+        """Charges the work so far, and writes the results that have arrived in that time.
+
+        The meter calls this before and after each backward pass.
+        """
         self.files.begin_training()
         self.charge()
         if self.background.has_unwritten():
@@ -183,6 +203,7 @@ class Node:
             self._cpu.restart()
 
     def _take_work(self) -> wire.Workload | None:
+        """Returns the work that has not been charged yet, or None if there is none."""
         if self.settings.measure:
             # Other threads have a core of their own, and must not queue for the device.
             is_main = self.scheduler.running is threading.main_thread()
@@ -210,7 +231,10 @@ class Node:
         self._link.send(wire.CountStep())
 
     def _log_backward_loss(self) -> None:
-        """It is not named "loss", because it may have penalties or factors that we do not know."""
+        """Logs the value on which the last step called `backward`, as "backward_loss".
+
+        It is not named "loss", because it may include penalties or factors that we do not know.
+        """
         if (loss := self.meter.take_loss()) is not None:
             self._link.send(wire.LogMetrics([wire.Metric("backward_loss", loss)]))
 

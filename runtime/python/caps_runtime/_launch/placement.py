@@ -1,4 +1,4 @@
-"""The position of a rank among the scenario's hosts, in the terms of each launcher."""
+"""Derives a rank's environment variables, such as LOCAL_RANK, from the scenario's hosts."""
 
 from __future__ import annotations
 
@@ -42,6 +42,8 @@ _CONSTANTS = {
 
 @dataclass(frozen=True)
 class Placement:
+    """The position of one rank among the hosts, as torchrun, Slurm and Open MPI describe it."""
+
     rank: int
     world_size: int
     local_rank: int
@@ -53,7 +55,7 @@ class Placement:
 
     @classmethod
     def of(cls, settings: Settings) -> Placement:
-        """A node that no [[host]] lists has a host of its own."""
+        """Places this rank. A node that no [[host]] lists gets a host of its own."""
         alone = set(range(settings.nodes)).difference(*settings.hosts)
         hosts = sorted([*(sorted(x) for x in settings.hosts if x), *([x] for x in alone)])
         rank = settings.node
@@ -107,10 +109,13 @@ class Placement:
         return argument
 
     def index_among(self, processes: int) -> int | None:
-        """Returns this rank's index if so many processes are all ranks, or those of its host."""
+        """Returns which of the script's `processes` is this rank; None if they cannot be ranks.
+
+        Their number must be the world size, or the number of ranks on this host.
+        """
         return {self.local_size: self.local_rank, self.world_size: self.rank}.get(processes)
 
 
 def _host_name(node_rank: int) -> str:
-    """A loopback address, so that it resolves. That of the first host is MASTER_ADDR."""
+    """Returns a loopback address as the name, so that it resolves. Host 0 gets MASTER_ADDR."""
     return str(ipaddress.IPv4Address("127.0.0.1") + node_rank)

@@ -39,7 +39,12 @@ _REDUCTIONS: dict[str, Callable[[Tensor, Tensor], Tensor]] = {
 
 
 class ProcessGroup(_Backend):
-    """Turns each call into one operation of the node.
+    """A torch.distributed process group that communicates over the simulated network.
+
+    Each call becomes one operation of the node, which has three parts. The `slots` are the tensors
+    to send, by name. The algorithm is the runtime's ring all-reduce, or a list of sends and
+    receives from `schedules`. The function `finish` copies the received slots into the output
+    tensors.
 
     PyTorch fixes the names of the methods and their arguments. Most lists have one entry per device
     of the rank, and only one device is supported.
@@ -53,8 +58,11 @@ class ProcessGroup(_Backend):
         number: int,
         backend: str = "gloo",
     ) -> None:
-        """`nodes` has the global ranks; `number` counts the earlier groups with the same ones.
-        `backend` is the one to imitate: "gloo", "nccl" or "mpi"."""
+        """Creates this rank's member of the group whose global ranks are `nodes`.
+
+        `number` tells apart groups with the same ranks. `backend` is the backend to imitate:
+        "gloo", "nccl" or "mpi".
+        """
         super().__init__(rank, len(nodes))
         self._pending, self._nodes, self._rank, self._size = pending, list(nodes), rank, len(nodes)
         self._key = _key(self._nodes, number)
@@ -82,9 +90,11 @@ class ProcessGroup(_Backend):
         first: int = 0,
         **details: Any,
     ) -> Work:
-        """The outputs get the reductions of the inputs from index `first` on."""
+        """Reduces `inputs` over all ranks. Output i gets the result of input `first` + i."""
         term = _flat(inputs[0]) if len(inputs) == 1 else torch.cat([_flat(x) for x in inputs])
         dtype, rank, size = term.dtype, self._rank, self._size
+        # The runtime's ring handles the common reductions. For the others, each rank gathers all
+        # terms and reduces them itself.
         algorithm: wire.Ring | wire.Schedule
         if op in ("SUM", "AVG", "MIN", "MAX") and dtype in DTYPE_NAMES and dtype != torch.bool:
             before, after = self._nodes[rank - 1], self._nodes[(rank + 1) % size]
@@ -151,6 +161,7 @@ class ProcessGroup(_Backend):
     def _gather(
         self, kind: str, parts: list[Tensor], own: Tensor, outputs: list[Tensor], root: int | None
     ) -> Work:
+        """Collects each rank's `own` into `parts`, at `root`, or at all ranks if that is None."""
         rank, size = self._rank, self._size
         if root in (None, rank):
             self._require_one_per_rank(kind, parts)
@@ -277,6 +288,7 @@ class ProcessGroup(_Backend):
         tag: int,
         schedule: list[schedules.Action],
     ) -> wire.RankCall:
+        """Describes a send or a receive. Both ends derive the same key, which pairs them."""
         if peer is not None and (peer == self._rank or not 0 <= peer < self._size):
             raise ValueError(f"{name}: expected another of the {self._size} ranks, found {peer}")
         return wire.RankCall(
@@ -330,7 +342,11 @@ class ProcessGroup(_Backend):
         slots: dict[str, Tensor],
         finish: Callable[[dict[str, Tensor]], list[Tensor]],
     ) -> Work:
-        """All ranks must agree on `kind`, `details`, and the dtypes and sizes of `compared`."""
+        """Starts a collective, which is matched across ranks by the order of the group's calls.
+
+        The run fails unless all ranks agree on `kind`, `details`, and the dtypes and sizes of the
+        tensors in `compared`.
+        """
         self._collectives += 1
         signature = repr([kind, details, [(x.dtype, x.numel()) for x in compared]])
         call = wire.RankCall(
@@ -395,7 +411,7 @@ def _bytes(tensor: Tensor) -> Tensor:
 
 
 def _assign(output: Tensor, data: Tensor) -> Tensor:
-    """Copies the bytes of `data`. Like a real backend, it does not tell autograd."""
+    """Copies the bytes of `data` into `output`, unseen by autograd, as a real backend does."""
     data, size = _bytes(data), output.numel() * output.element_size()
     if data.numel() != size:
         raise ValueError(f"received {data.numel()} bytes for {_shape(output)}, which has {size}")
@@ -410,7 +426,10 @@ def _shape(tensor: Tensor) -> str:
 
 @functools.cache
 def _call_site(name: str, line: str) -> str:
-    """Names the file as an import would find it, so that reports have no paths of this machine."""
+    """Returns a label such as "all_reduce at train.py:12".
+
+    The path is relative to `sys.path`, so that reports contain no paths of this machine.
+    """
     paths = [line.removeprefix(os.path.abspath(root) + os.sep) for root in sys.path]
     return f"{name} at {min([line, *paths], key=len)}".encode(errors="replace").decode()
 

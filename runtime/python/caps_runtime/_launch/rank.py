@@ -23,7 +23,7 @@ _SMALL_BYTES = 64
 
 
 def run_rank(node: Node) -> None:
-    """Returns when the script has ended. Raises its exception, or `TaskError` for an exit code."""
+    """Runs the script as one rank. Raises its exception, or `TaskError` for an exit code."""
     settings, pending = node.settings, PendingWork(node)
     node.background = pending
     placement = Placement.of(settings)
@@ -33,6 +33,7 @@ def run_rank(node: Node) -> None:
             "the ranks of a [[host]] are not consecutive, as they are under torchrun; if the "
             "script derives RANK from GROUP_RANK and LOCAL_RANK, number the nodes host by host"
         )
+    # Install all patches before the script can import the original functions.
     everyone = ProcessGroup(pending, range(settings.nodes), settings.node, number=0)
     check_failures = patches.install_for_node(node, gpus=placement.local_size)
     patches.install_meter(node.meter, settings, node.scheduler.has_turn)
@@ -43,6 +44,8 @@ def run_rank(node: Node) -> None:
     distributed.install(pending, on_init=started.note_process_group)
     futures.install(pending)
     run_script(settings, map(placement.substitute, settings.arguments))
+    # The script may have left processes, threads and collectives unfinished. Complete them before
+    # the node ends, because other ranks may depend on them.
     started.run()
     finish_like_the_interpreter()
     node.watchdog.check_children()
@@ -55,6 +58,7 @@ def run_rank(node: Node) -> None:
 
 
 def _warn_of_idle_rank(node: Node, pending: PendingWork) -> None:
+    """Warns if the rank did not train or hardly communicated, so its times would mislead."""
     if not node.meter.has_begun_training:
         node.warn("a rank took no training step" + gpu_advice(node.settings, main_source()))
     elif node.settings.nodes > 1 and pending.largest_training_tensor <= _SMALL_BYTES:

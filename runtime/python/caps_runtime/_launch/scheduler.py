@@ -11,10 +11,10 @@ from dataclasses import dataclass, field
 
 from .link import Link
 
-#: So many waits at one simulated time are a loop that will not let the other threads continue.
+#: After this many waits at one simulated time, a thread is taken to be starving the others.
 _INSTANT_WAITS_MAX = 10_000
-#: A thread that keeps waking up hides a deadlock from the node. We assume one after so many timers
-#: without any other event, if they also span PyTorch's default timeout.
+#: A thread that keeps waking up hides a deadlock from the node. We report a deadlock after this
+#: many timers without any other event, if they also span PyTorch's default timeout.
 _IDLE_TIMERS_MAX, _IDLE_MINUTES_MAX = 10_000, 30
 
 
@@ -25,7 +25,7 @@ class Wait:
     is_over: Callable[[], bool]
     #: The call and its source line, for error messages; empty if only time has to pass.
     call: str = ""
-    #: Those that can end the wait.
+    #: The ids of the operations whose completion can end the wait.
     operations: Sequence[int] = ()
     #: In simulated nanoseconds.
     deadline: int | None = None
@@ -36,14 +36,16 @@ class Wait:
 
 
 class Scheduler:
-    """Switches threads only where one blocks. Of those that can continue, the one that blocked
-    first does. Simulated time passes only while all are blocked.
+    """Runs the threads of a launched program one at a time, so that runs are deterministic.
+
+    A thread runs until it blocks. The next to run is the thread that blocked first, among those
+    that can continue. Simulated time passes only while all threads are blocked.
 
     The threads are real ones, so PyTorch's thread-local state works.
 
     Attributes:
         threads: The scheduled threads that have not ended, in the order of their start.
-        running: The one whose turn it is; None during a switch.
+        running: The thread whose turn it is; None during a switch.
     """
 
     def __init__(self, link: Link) -> None:
@@ -101,6 +103,7 @@ class Scheduler:
         self.running, self._ended = wait.thread, None
 
     def _switch(self) -> None:
+        """Gives the turn to the next thread, advancing simulated time until one can continue."""
         self.running = None
         while not (chosen := next(filter(self._can_continue, self._waits), None)):
             self._await_event()
@@ -111,17 +114,20 @@ class Scheduler:
         return wait.is_over() or (wait.deadline is not None and wait.deadline <= self._link.now())
 
     def _await_event(self) -> None:
+        """Waits for anything that may unblock a thread, or fails the run on a deadlock."""
         link, waits = self._link, self._waits
         operations = [x for wait in waits for x in wait.operations if not link.is_complete(x)]
         deadlines = [x.deadline for x in waits if x.deadline is not None]
         calls = " and ".join(x.call for x in waits if x.call)
         if operations or deadlines:
+            # Let the simulation advance until operations complete or the earliest deadline passes.
             before = link.status.now
             seconds = (min(deadlines) - link.now()) / 1e9 if deadlines else None
             link.wait(operations, calls, seconds, self.is_concurrent or waits[0].is_for_any)
             self._check_idleness(any(map(link.is_complete, operations)))
             self._check_progress(link.now() > before, calls)
         elif any(map(self._may_release_a_lock, threading.enumerate())):
+            # Only a library's thread can end a wait now, and such threads run in real time.
             select.select((), (), (), 0.001)
         elif not any(x.is_over() for x in waits):
             lines = "".join(f"\n  {x.thread.name}: {x.call}" for x in waits)
@@ -132,6 +138,7 @@ class Scheduler:
         return thread not in self.threads and thread is not self._ended and not is_idle
 
     def _check_idleness(self, has_completed: bool) -> None:
+        """Fails the run if one thread has long been blocked while the others only slept."""
         now, waits = self._link.now(), self._waits
         stuck = [x.call for x in waits if x.deadline is None and x.call and not x.thread.daemon]
         is_computing = any(x.deadline is None and not x.call for x in waits)
@@ -148,6 +155,7 @@ class Scheduler:
             )
 
     def _check_progress(self, has_time_passed: bool, calls: str) -> None:
+        """Fails the run if a thread loops over calls that take no simulated time."""
         if has_time_passed or all(x.call and x.deadline is None for x in self._waits):
             self._instant_waits = 0
         elif self.is_concurrent:

@@ -14,7 +14,8 @@ Action = tuple[str, Optional[int], str]
 
 
 def broadcast(rank: int, size: int, root: int) -> Iterator[Action]:
-    """A binomial tree for slot "0": log n rounds of B."""
+    """Spreads slot "0" from `root` along a binomial tree, in log n rounds of B bytes."""
+    # The `reach` ranks from the root on have the data, and each round doubles their number.
     distance, reach = (rank - root) % size, 1
     while reach < size:
         if distance < reach and distance + reach < size:
@@ -25,7 +26,7 @@ def broadcast(rank: int, size: int, root: int) -> Iterator[Action]:
 
 
 def all_gather(rank: int, size: int) -> Iterator[Action]:
-    """A ring, with a slot for each rank: n - 1 rounds of B."""
+    """Passes each rank's slot around a ring, in n - 1 rounds of B bytes."""
     for hop in range(size - 1):
         yield "send", (rank + 1) % size, str((rank - hop) % size)
         yield "receive", (rank - 1) % size, str((rank - hop - 1) % size)
@@ -62,10 +63,10 @@ def barrier(rank: int, size: int) -> Iterator[Action]:
 
 
 def send(peer: int) -> list[Action]:
-    """As with Gloo, a send completes only once the peer has called its receive."""
+    """Sends slot "0". As in Gloo, it completes only once the peer has called its receive."""
     return [("send", peer, "0"), ("receive", peer, "")]
 
 
 def receive(peer: int | None) -> list[Action]:
-    """None receives from any rank, and answers that one."""
+    """Receives slot "0" from `peer`, or from any rank if None, and acknowledges it."""
     return [("receive", peer, "0"), ("send", None, "")]

@@ -26,8 +26,8 @@ REFUSED_PACKAGES = {"mpi4py": "mpi4py", "horovod": "Horovod"}
 
 
 def run_script(settings: Settings, arguments: Iterable[str]) -> None:
-    """Raises the script's exception, or `TaskError` for an exit code."""
-    # Unlike with `runpy`, the module outlives the script, as exit handlers and open files need.
+    """Runs the script as `__main__`. Raises its exception, or `TaskError` for an exit code."""
+    # `runpy` would discard the module at the end, but exit handlers and open files still need it.
     main = sys.modules["__main__"] = ModuleType("__main__")
     main.__file__ = settings.script
     sys.argv = ["-m", *arguments]
@@ -77,10 +77,10 @@ def finish_like_the_interpreter() -> None:
     """Lets threads and exit handlers save their results before the run ends."""
     threading._shutdown()  # type: ignore[attr-defined]
     atexit._run_exitfuncs()
-    for x in gc.get_objects():
-        if issubclass(type(x), io.IOBase):
+    for candidate in gc.get_objects():
+        if issubclass(type(candidate), io.IOBase):
             with contextlib.suppress(ValueError, OSError):  # it is closed, or only for reading
-                x.flush()
+                candidate.flush()
     with contextlib.suppress(ValueError):
         if sys.__stdout__:
             sys.__stdout__.flush()
@@ -98,7 +98,10 @@ def explain(error: BaseException, settings: Settings, role: str = "program") -> 
 
 
 def gpu_advice(settings: Settings, evidence: str, separator: str = "; ") -> str:
-    """Names the option if this machine has no GPU, and a traceback or source mentions one."""
+    """Returns advice to add --emulate-cuda, or "" if that would not help.
+
+    It applies if this machine has no GPU, and `evidence`, a traceback or source text, mentions one.
+    """
     mentions_gpu = re.search(r"cuda|gpu|nvidia|accelerator|device_ids", evidence, re.IGNORECASE)
     if settings.emulate_cuda or not mentions_gpu or torch.cuda.is_available():
         return ""

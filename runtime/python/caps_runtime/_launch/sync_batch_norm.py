@@ -9,6 +9,8 @@ import torch.distributed as dist
 
 
 class _SumOverRanks(torch.autograd.Function):
+    """A differentiable all-reduce: the gradient of a sum over ranks is also summed over them."""
+
     @staticmethod
     def forward(context: Any, term: torch.Tensor, group: Any) -> torch.Tensor:
         context.group, total = group, term.clone()
@@ -24,6 +26,7 @@ def sync_batch_norm(layer: torch.nn.SyncBatchNorm, input: torch.Tensor) -> torch
     """Normalizes `input`, [N, C, ...], with the statistics of the batches of all ranks."""
     if not (layer.training and dist.is_initialized()):
         return super(torch.nn.SyncBatchNorm, layer).forward(input)
+    # One all-reduce carries each channel's sum and sum of squares, and the number of values.
     rows = input.transpose(0, 1).flatten(1).double()
     own = torch.cat([rows.sum(1), rows.square().sum(1), rows.new_tensor([rows.shape[1]])])
     sums, squares, count = _SumOverRanks.apply(own, layer.process_group).split(len(rows))

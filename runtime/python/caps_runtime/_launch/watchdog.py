@@ -16,15 +16,19 @@ from .link import Link
 from .scheduler import Scheduler
 
 _INTERVAL_SECONDS = 0.25
-#: A loop whose variables stay the same for so many intervals waits for another thread.
+#: A loop whose variables stay the same for this many intervals is waiting for another thread.
 _SPINS_MAX = 12
 _PROGRESS = ("FOR_ITER", "STORE_ATTR", "STORE_GLOBAL", "STORE_SUBSCR")
-#: The node's own timeout would not name a line.
+#: Fail at this fraction of the timeout, because the node's own error would not name a source line.
 _TIMEOUT_SHARE = 0.8
 
 
 class Watchdog:
-    """A thread on the real clock. It does not affect a run that succeeds.
+    """A background thread that turns a hang or a child's failure into an error.
+
+    Only one thread of a program runs at a time, so a loop such as `while not done: pass` would wait
+    forever. The watchdog samples the running thread in real time to find such loops. It does not
+    affect a run that succeeds.
 
     Attributes:
         reports_fd: A pipe for the errors of child processes, each ended by a null byte.
@@ -46,6 +50,7 @@ class Watchdog:
                 self._link.fail(report.decode(errors="replace"))
 
     def _watch(self) -> None:
+        # These count consecutive intervals without contact to the node, and in an unchanged loop.
         silent = spins = 0
         while self._scheduler.threads:
             activity = self._link.activity

@@ -18,8 +18,9 @@ from .node import POLL_SECONDS, Background, Node
 class Work(WorkBase):
     """An operation that proceeds in simulated time while the program computes.
 
-    Its outputs are written once it has completed, but the callbacks of its future run only when the
-    program waits, polls or is idle. DDP's hooks thus start collectives in one order on all ranks.
+    The output tensors are written once the operation has completed. The callbacks of its future run
+    later, when the program waits, polls or is idle. This way, DDP's hooks start their collectives
+    in the same order on all ranks.
     """
 
     def __init__(
@@ -29,7 +30,7 @@ class Work(WorkBase):
         write: Callable[[wire.OperationResult], list[torch.Tensor]],
         backend: str,
     ) -> None:
-        """`write` writes the outputs, and returns them."""
+        """Starts `call`. `write` will copy its result into the output tensors, and return them."""
         super().__init__()
         self.id = pending.node.start(call)
         self.backend = backend
@@ -95,7 +96,8 @@ class PendingWork(Background):
 
     Attributes:
         is_waiting_in_cpp: Whether DDP will wait for each future as soon as it has got it.
-        largest_training_tensor: In bytes, of those sent or received since the first backward pass.
+        largest_training_tensor: The bytes of the largest tensor sent or received since the first
+            backward pass.
     """
 
     def __init__(self, node: Node) -> None:
@@ -142,8 +144,7 @@ class PendingWork(Background):
             self.largest_training_tensor = max([self.largest_training_tensor, *sizes])
 
     def wait(self, work: Work, seconds: float | None = None) -> bool:
-        """Finishes an operation, after the earlier collectives of its group, unless it takes too
-        long. Returns whether it is finished."""
+        """Waits at most `seconds` for an operation, and returns whether it has finished."""
         if work not in self:
             return True
 
@@ -153,16 +154,19 @@ class PendingWork(Background):
         if not (is_complete() or self.node.wait_until(is_complete, work.call, seconds, [work.id])):
             return False
         self.write_outputs()
-        for x in list(self._pending.values()):
-            is_due = x is work or (x.id < work.id and work.group and x.group == work.group)
-            if is_due and self._pending.pop(x.id, None):  # a callback may have finished it
-                self._finished.append(x)
-                del self.node.results[x.id]
-                x.run_callbacks()
+        # The collectives of a group complete in order, so run the earlier ones' callbacks first.
+        for other in list(self._pending.values()):
+            is_due = other is work or (
+                other.id < work.id and work.group and other.group == work.group
+            )
+            if is_due and self._pending.pop(other.id, None):  # a callback may have finished it
+                self._finished.append(other)
+                del self.node.results[other.id]
+                other.run_callbacks()
         return True
 
     def finish_collectives(self) -> None:
-        """Other ranks may still need this one's part in a collective that it never waited for."""
+        """Completes collectives that the script never waited for; other ranks may need them."""
         while work := next(
             (x for x in self._pending.values() if x.group and not x.thread.daemon), None
         ):
@@ -190,8 +194,10 @@ class PendingWork(Background):
             torch.autograd.Variable._execution_engine.queue_callback(finish)
 
     def finish_next_future(self, seconds: float | None = None) -> bool:
-        """Waits for the oldest operation with a future, preferably one of the calling thread.
-        Returns whether one has finished."""
+        """Waits for the oldest operation with a future, and returns whether one has finished.
+
+        The operations of the calling thread come first.
+        """
         works = self._with_futures(threading.current_thread()) or self._with_futures(None)
         return bool(works) and self.wait(works[0], seconds)
 

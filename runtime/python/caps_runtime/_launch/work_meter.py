@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from .._worker.transport.program_wire import Settings
 
-#: The share of a step; a backward pass has twice the FLOPs of a forward pass.
+#: The forward pass's share of a step; a backward pass has twice its FLOPs.
 _FORWARD = 1 / 3
 #: Warn if the first step and the mean of at least so many steps differ by this factor.
 _COMPARED_STEPS_MIN, _DEVIATION_MAX = 5, 1.5
@@ -22,15 +22,19 @@ class _ThreadState(threading.local):
 
 
 class WorkMeter:
-    """The FLOPs of the first step are the unit, so earlier work is charged when that step ends.
+    """Counts a launched program's FLOPs and training steps, from which its compute time follows.
+
+    With `compute.step_time`, the FLOPs of the first step define the unit: if that step has 3
+    GFLOPs, a later evaluation of 1 GFLOP takes a third of `step_time`. The unit is unknown until
+    the first step ends, so earlier work is charged at that point.
 
     A step ends when an optimizer applies, or the program discards, the gradients of one or more
     backward passes. In a program without an optimizer, it ends with each backward pass.
 
     Attributes:
         steps: The completed steps.
-        step_flops: The unit; 0 until a step with FLOPs has ended.
-        has_optimizer: Whether the program has created one.
+        step_flops: The FLOPs that count as one step; 0 until a step with FLOPs has ended.
+        has_optimizer: Whether the program has created a torch.optim optimizer.
     """
 
     def __init__(
@@ -53,11 +57,12 @@ class WorkMeter:
         self._is_step_unreported = self._is_update_in_backward = self._has_gradients = False
         #: The backward passes of the current step.
         self._passes = 0
-        #: Totals of all FLOPs, of those of training, and of the latter at the last backward pass.
+        #: Running totals: all FLOPs, the FLOPs of training, and the FLOPs of training up to the end
+        #: of the last backward pass.
         self._flops = self._training_flops = self._gradient_flops = 0.0
-        #: The totals that `take` has returned, and its largest FLOPs.
+        #: The totals that `take` has returned, and the most FLOPs that one call of it returned.
         self._taken_steps = self._taken_flops = self._largest_take = 0.0
-        #: Each of these steps costs a whole one, although it had no FLOPs.
+        #: The steps that ended before any had FLOPs. Each still costs a whole `step_time`.
         self._empty_steps = 0
         self._operators = 0
         #: The scalars of the backward passes of the current step, and their sum in the last one.
@@ -94,6 +99,7 @@ class WorkMeter:
     # -- the program's events
 
     def count(self, flops: float, records_gradients: bool) -> None:
+        """Adds one operator. `records_gradients` says that it is in a training forward pass."""
         if records_gradients:
             self._report_step()
         self._flops += flops
@@ -103,7 +109,10 @@ class WorkMeter:
 
     @contextlib.contextmanager
     def backward_pass(self, accumulates: bool, losses: Sequence[float]) -> Iterator[None]:
-        """`accumulates` is false for `autograd.grad`, whose result `zero_grad` does not discard."""
+        """Wraps one backward pass. `losses` are the scalars on which it was called.
+
+        `accumulates` is false for `autograd.grad`, whose result `zero_grad` does not discard.
+        """
         self._report_step()
         self.thread.is_in_backward = self.thread.has_trained = True
         self._on_phase()
@@ -124,17 +133,19 @@ class WorkMeter:
         self._on_phase()
 
     def apply_gradients(self) -> None:
+        """Notes `optimizer.step()`, which ends the step as soon as no backward pass is running."""
         if self.thread.is_in_backward:
             self._is_update_in_backward = True
         elif self._passes:
             self._end_step(self._training_flops)
 
     def discard_gradients(self) -> None:
+        """Notes `zero_grad()`, which ends the step if no optimizer has applied its gradients."""
         if self._has_gradients and not self.thread.is_in_backward:
             self._end_step(self._gradient_flops)
 
     def finish(self) -> None:
-        """Makes `take` return all remaining work, and warns of doubtful units."""
+        """Makes `take` return all remaining work, and warns if the times may be misleading."""
         if self._passes and not self.steps:
             self._assume("no optimizer took a step, so all work was charged at the end")
             self.steps, self.step_flops = self._passes, self._gradient_flops / self._passes
@@ -152,6 +163,7 @@ class WorkMeter:
             self._check_rate()
 
     def _check_rate(self) -> None:
+        """Warns if FLOPs at the device's rate are a poor model of this program's time."""
         if not self._flops:
             self.warn(
                 "no operator had a FLOP formula, so steps took no time; set compute.step_time"
@@ -173,15 +185,21 @@ class WorkMeter:
         self._empty_steps += not self.step_flops
 
     def _report_step(self) -> None:
-        """A step is reported late, so that its row has the metrics that the program logs next."""
+        """Calls `on_step` for the last completed step, unless that has been done.
+
+        This is delayed until the next step begins. The step's row of metrics.csv thus includes what
+        the program logs after `optimizer.step()`.
+        """
         if self._is_step_unreported:
             self._is_step_unreported = False
             self._on_step()
 
     def _assumed_step_flops(self) -> float:
+        """Estimates the unit without a step, taking the longest computation as a forward pass."""
         longest = max(self._largest_take, self._flops - self._taken_flops)
         return self._known_step_flops or longest / _FORWARD
 
     def _assume(self, text: str) -> None:
+        """Warns of an assumption about steps, if the run's times depend on `compute.step_time`."""
         if not self._settings.measure and not self._settings.seconds_per_flop:
             self.warn(f"compute.step_time: {text}; compute.peak_tflops does not depend on steps")

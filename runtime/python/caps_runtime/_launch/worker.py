@@ -1,4 +1,4 @@
-"""The requests that a program's process serves."""
+"""The entry point of a Python executor that runs a launched program."""
 
 from __future__ import annotations
 
@@ -17,6 +17,8 @@ from .script import explain
 
 
 class ProgramWorker(RequestHandler):
+    """Serves the runtime's requests to run a rank, a Flower server, or a call of a ClientApp."""
+
     records: ClassVar[ModuleType] = wire
 
     def __init__(self, channel: Channel, output_fd: int) -> None:

@@ -41,7 +41,7 @@ class Node:
 
 
 def weights_of(edges: Sequence[Mapping[str, Any]]) -> Weights:
-    """Index the program's edge records, which have the fields from, to and weight."""
+    """Index the runtime's edge records, which have the fields from, to and weight."""
     return {(edge["from"], edge["to"]): edge["weight"] for edge in edges}
 
 
@@ -67,6 +67,8 @@ def diagram(
     axes.set_axis_off()
     places = _grid_layout(len(nodes), columns) if columns else _circular_layout(nodes, weights)
     radius = next((r for most, r in [(16, 17), (30, 12), (64, 8)] if len(nodes) <= most), 4)
+    # Draw each pair of opposite edges once, as a quadratic Bezier curve. In a grid, an edge is bent
+    # if a straight line would pass through other nodes.
     edges = [(a, b) for a, b in weights if a < b or (b, a) not in weights]
     are_unequal = common_weight(weights) is None
     heaviest = max((weight or 0 for weight in weights.values()), default=0)

@@ -54,7 +54,7 @@ class Landscape:
 
     @classmethod
     def read(cls, folder: Path) -> Landscape:
-        """Read the files that the program has just written."""
+        """Read the files that the runtime has just written."""
         description = _files.read_json(folder / "landscape.json")
         points = description["grid"]
         grid = _read_csv(folder / "grid.csv")[["alpha", "beta", "loss"]].to_numpy(float)

@@ -87,7 +87,8 @@ class LineChart:
 
     Attributes:
         name: The file name, without a suffix.
-        steps: Whether each value holds until the next. A slope would show the next one early.
+        steps: Whether to draw stairs, where each value holds until the next point. A sloped line
+            would suggest that the next value was reached earlier than it was.
     """
 
     name: str
@@ -107,6 +108,8 @@ class LineChart:
         """Draw the lines and format both axes. Return the legend entries."""
         entries = {line.name: _draw_line(axes, line, self.steps) for line in self.lines}
         entries.pop("", None)
+        # Choose the y scale from the data. A linear axis is extended to zero if it shows bytes, or
+        # if the values come close to zero anyway.
         low, high = map(float, axes.dataLim.intervaly)
         if self.y.scale == "log":
             axes.set_yscale(self.y.scale_for(low, high))
@@ -177,6 +180,7 @@ def _drawable(values: Coordinates) -> np.ndarray:
 
 
 def _downsampled(values: Coordinates, steps: bool) -> np.ndarray:
+    """Reduce a line to `_POINTS_MAX` points: by selection for stairs, and else by averaging."""
     array = _drawable(values)
     if len(array) <= _POINTS_MAX:
         return array

@@ -1,1 +1,1 @@
-"""Reports on finished runs. The program reads and analyzes a run; this package presents it."""
+"""Reports on finished runs. The runtime reads and analyzes a run; this package presents it."""

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def main(arguments: Sequence[str]) -> None:
-    """Write the report and its exports. Nothing is written if one of the files exists."""
+    """Write the report and its exports. Without --force, write nothing if any file exists."""
     options = _parse(arguments)
     page = options.out or _default_page(options.runs)
     _check_can_write(page, "--out", options.force)
@@ -160,7 +160,7 @@ def _exports(report: Report, options: argparse.Namespace) -> dict[Path, str | by
 
 
 def _add_to_manifest(file: Path) -> None:
-    """List `file` among the results of a run in its directory, which --force replaces together."""
+    """Add `file` to the run's files.txt, so that a new run with --force also replaces it."""
     manifest = _files.beneath(file.parent, "files.txt")
     if manifest.is_file():
         names = {*_files.read_text(manifest).split("\n"), file.name}

@@ -20,7 +20,7 @@ from .table import Table
 
 #: The page lists only the busiest links.
 _SHOWN_LINKS_MAX = 10
-#: Fewer nodes have no meaningful median.
+#: With fewer nodes, the median is too uncertain to name outliers.
 _COMPARED_NODES_MIN = 5
 #: The findings list only the farthest outliers.
 _LISTED_MAX = 8

@@ -14,9 +14,9 @@ from ..figures.style import PALETTE
 from .data import BACKWARD_LOSS, RunData, display_names, in_display_order, x_choices
 from .formats import Metric
 
-#: More nodes share one color.
+#: Up to this many nodes each get their own color and legend entry.
 _NAMED_NODES_MAX = len(PALETTE)
-#: More nodes show as a band around their mean.
+#: With more nodes than this, a band around their mean replaces their lines.
 _DRAWN_NODES_MAX = 40
 #: Among many nodes, a chart names at most this many outliers.
 _OUTLIERS_MAX = 3
@@ -126,7 +126,7 @@ def step_loss_chart(run: RunData) -> LineChart:
 
 
 def _rounds_of_steps(run: RunData, steps: pd.DataFrame) -> pd.Series:
-    """Return the round of each step (node, time), which is that of its client's next row."""
+    """Return the round of each step (node, time), taken from its client's next row of metrics."""
     types = {"node": int, "time": float}
     rows = pd.DataFrame(run.rows, columns=["node", "time", "position"]).astype(types)
     rows["time"] += 1e-9  # against rounding
@@ -215,6 +215,8 @@ def outliers(values: pd.DataFrame) -> list[int]:
 
     A node must stand out at half of its positions, or at the last three. The farthest comes first.
     """
+    # Score each value by its distance from the median, in robust standard deviations. The factor
+    # 1.4826 converts the median absolute deviation of normal data to a standard deviation.
     positions = values["position"]
     median = values["value"].groupby(positions).transform("median")
     distance = (values["value"] - median).abs()
@@ -245,7 +247,7 @@ def mean_line(run: RunData, column: str, x: str) -> Line:
     if trains.any() and column.startswith(("train_", "bytes_sent")):
         values = values[trains]
     line = mean_of_nodes(values)
-    # The program weights training metrics by samples, and derives perplexity from the mean loss.
+    # The runtime weights training metrics by samples, and derives perplexity from the mean loss.
     if means := {row["position"]: row[column] for row in run.means if column in row}:
         line.y = [means.get(position) for position in pd.Series(line.x).index]
     return line

@@ -1,6 +1,6 @@
-"""What the program knows about a run: the output of its internal command `report-data`.
+"""The data of a run that reports and plots use, from the internal command `report-data`.
 
-The program reads the files and aggregates the metrics (runtime/reporting/report), so that a report
+The runtime reads the files and aggregates the metrics (runtime/reporting/report), so that a report
 agrees with summary.json. Times are in seconds. A missing value is None; a measured one may be NaN.
 A position counts the run's `unit`.
 """
@@ -75,7 +75,7 @@ class Analysis:
 class RunData:
     """The settings, outcome and metrics of a finished or partial run."""
 
-    #: Of the program that read the run.
+    #: The version of the runtime that read the run.
     program_version: str
     #: The directory or recording that was read, and the recording, which may be empty.
     source: str
@@ -105,7 +105,7 @@ class RunData:
     #: Why the run is incomplete; empty if it succeeded.
     problem: str
     warnings: list[str]
-    #: Of the program that made the run. These three may be empty.
+    #: The version and kernels of the runtime that made the run, and its start. Each may be empty.
     version: str
     kernels: str
     started: str
@@ -221,7 +221,7 @@ class RunData:
 
 
 def parse(output: bytes) -> RunData:
-    """Parse the program's output, ignoring what plugins print around it."""
+    """Parse the runtime's output, ignoring what plugins print around it."""
     text = output.decode(errors="replace")
     decoder = json.JSONDecoder(object_hook=lambda x: float(x["$real"]) if "$real" in x else x)
     fields, _ = decoder.raw_decode(text, text.rindex('{"program_version":'))

@@ -1,4 +1,4 @@
-"""Formats numbers as the program's console does."""
+"""Formats numbers as the runtime's console does."""
 
 from __future__ import annotations
 

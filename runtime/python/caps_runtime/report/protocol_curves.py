@@ -11,7 +11,7 @@ from ..figures.lines import Axis, Line, LineChart
 from .curves import TIME_AXIS, mean_of_nodes, node_lines
 from .data import CALL_METRICS, Analysis, Record, RunData
 
-#: More lines would be indistinguishable.
+#: The most lines in one chart; more would be indistinguishable.
 _LINES_MAX = 12
 
 

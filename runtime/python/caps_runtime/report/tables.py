@@ -97,7 +97,7 @@ def _length_in(unit: str, run: RunData) -> int | None:
 
 
 def concise_final_table(runs: Sequence[RunData]) -> Table:
-    """Return `final_table` without empty columns, and those that repeat a single model's score."""
+    """Return `final_table` without columns that are empty or repeat a single model's score."""
     table = final_table(runs)
     columns = [x for x in table.columns if any(row.get(x.key) is not None for row in table.rows)]
     if all(len(run.tested_nodes) <= 1 and not run.final["consensus_distance"] for run in runs):

@@ -1,8 +1,11 @@
 """Parameter sweeps and hyperparameter searches: `caps_runtime.study` and the command `study`.
 
-`runner` is the outline. It parses a `definition` with `study_file`, expands it into trials
-(`planning`), lets the program train them (`execution`, `slurm`) while Optuna prunes (`stopping`),
-and presents the `results` (`summary`, `page`). See runtime/experiments/study/README.md.
+A study consists of tables. Each cell of a table is a scenario, and a trial is one run of a cell
+with one seed and fold. The guide is runtime/experiments/study/README.md.
+
+Start reading at `runner`, which calls the other modules in order. `study_file` parses the file into
+a `definition`, and `planning` expands that into trials. `execution` and `slurm` run the trials,
+while `stopping` ends poor ones early. `results` aggregates them for `summary` and `page`.
 """
 
 from __future__ import annotations
@@ -34,8 +37,9 @@ class StudyResults:
 
     Attributes:
         folder: The absolute path of the output directory, which holds study.html.
-        tables: By title, the means of the study's metric, with the table's rows and columns. A
-            search is sorted best first. NaN marks a cell that diverged, stopped or has not run.
+        tables: One DataFrame per table title, with the mean of the study's metric in each cell. The
+            rows of a search are sorted best first. NaN marks a cell that diverged, was stopped
+            early or has not run.
         statistics: One row per cell and metric: `table`, and the columns of results.csv.
         runs: One row per run: `table`, `row`, `column`, `seed`, `fold`, `status` ("completed",
             "diverged", "failed", "stopped" or "pending"), the metrics, and `folder` for `load`.
@@ -120,15 +124,15 @@ def study(
     """Run or resume a parameter sweep, as `caps_runtime study` does.
 
     Args:
-        definition: A study file, or a dict with the same keys. In a dict, `base` may be a
-            scenario as a dict, and `name` replaces the name of the file [study-<first title>].
-            A table, row or column may have a dict as its `set`, and its own `task`, `protocol`
-            and `compressor`.
+        definition: A study file, or a dict with the same keys. A dict allows more than a file. Its
+            `base` may be a scenario as a dict, and its `name` names the study (by default,
+            `study-<first title>`). A table, row or column may have a dict as its `set`, and its own
+            `task`, `protocol` and `compressor`.
         overrides: Settings for every scenario, such as `{"training.epochs": 2}`.
-        task: Replaces that of the base scenario, as in `run`. Objects are pickled into `out`, and
-            runs are reused while the pickle stays the same.
-        protocol: Likewise.
-        compressor: Likewise.
+        task: Replaces the task of the base scenario, as in `run`. An object is pickled into `out`.
+            Completed runs are reused as long as that pickle stays the same.
+        protocol: Replaces the protocol of the base scenario, in the same way.
+        compressor: Replaces the compressor of the base scenario, in the same way.
         out: The output directory, whose completed runs are reused; by default runs/<name>.
         only: Run only cells whose name (table/row/column) contains one of these texts.
         seeds: Use only this many of the study's seeds.
@@ -137,8 +141,8 @@ def study(
         slurm: Start each run as a step of the current Slurm job, whose `--ntasks` and
             `--cpus-per-task` are then the defaults of `jobs` and `threads`.
         plugins: Shared libraries that provide components.
-        quiet: Do not print the progress and the tables. A best value at the edge of a search
-            goes to `warnings.warn`.
+        quiet: Do not print the progress and the tables. If the best value of a search is the
+            smallest or largest one tried, that warning goes to `warnings.warn` instead.
 
     Raises:
         RunError: The study is invalid, a run failed, or all runs diverged.

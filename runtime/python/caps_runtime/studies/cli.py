@@ -1,4 +1,4 @@
-"""`caps_runtime study`."""
+"""The command line of `caps_runtime study`: parses the options, and prints the results."""
 
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ def main(arguments: list[str]) -> int:
     from .planning import Options
     from .runner import read_file, run_study
 
+    # Treat these like Ctrl-C, unless they are ignored, as SIGHUP is under nohup.
     for number in (signal.SIGTERM, signal.SIGHUP):
         if signal.getsignal(number) == signal.SIG_DFL:
             signal.signal(number, signal.default_int_handler)

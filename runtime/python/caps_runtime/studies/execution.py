@@ -1,4 +1,4 @@
-"""Executes trials in processes of the program, several at a time."""
+"""Executes trials in processes of the runtime, several at a time."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ _LOSSES_MAX = 8
 _STALL_SECONDS = 300
 
 
-class Executor:
-    """Trains the trials that schedules ask for.
+class TrialPool:
+    """Runs the trials that the schedules ask for, each in its own process, `jobs` at a time.
 
     Attributes:
         jobs: The number of concurrent trials.
@@ -70,13 +70,15 @@ class Executor:
                         on_end(trial)
 
     def _execute(self, due: dict[Trial, Schedule]) -> Iterator[Trial]:
-        """Yield each trial when it has ended. They start in order, since later ones may wait.
+        """Run the trials in `due`, and yield each one when it has ended.
 
-        A lost or paused trial keeps its place in `due`, and so starts again.
+        Trials start in order, because early stopping may make a trial wait for the values of
+        earlier ones. A lost or paused trial keeps its place in `due`, and so starts again.
         """
         running: dict[Trial, _Execution] = {}
         try:
             while running or (due and not self.interrupts):
+                # Start trials until all job slots are taken.
                 for trial in list(due):
                     if trial in running:
                         continue
@@ -89,6 +91,7 @@ class Executor:
                         running[trial] = _Execution(trial, due[trial], self._files, self._start)
                 time.sleep(_POLL_SECONDS)
                 self._resolve_deadlock(list(running.values()))
+                # Serve the running trials. One that ends may settle the early stopping of others.
                 for trial, execution in list(running.items()):
                     if not execution.advance(self.interrupts):
                         continue
@@ -156,6 +159,8 @@ class Executor:
 
     @contextmanager
     def _counting_interrupts(self) -> Iterator[None]:
+        """Count signals in `interrupts` instead of raising, so that trials can save results."""
+
         def count(number: int, _frame: Any) -> None:
             # The other signals can arrive several times for one cause.
             if number == signal.SIGINT or not self.interrupts:
@@ -174,7 +179,10 @@ class Executor:
 
 
 class _Execution:
-    """A running trial.
+    """The process of one running trial.
+
+    In a search, the process reports its metric after each evaluation, and waits for a reply that
+    says whether to continue.
 
     Attributes:
         is_paused: Set to stop the trial at its current evaluation, and resume it later.
@@ -213,6 +221,7 @@ class _Execution:
             self._interrupts += 1
             # Unlike SIGINT, SIGTERM is not ignored while a background process starts.
             self.child.send_signal(signal.SIGINT if self._interrupts > 1 else signal.SIGTERM)
+        # Poll before reading, so that the last messages of an ended process are not missed.
         exit_code = self.child.poll()
         while line := self.child.receive():
             self._handle(json.loads(line))
@@ -220,6 +229,7 @@ class _Execution:
             self.child.close()
             self._end(exit_code)
             return True
+        # Hold the reply back until early stopping has decided, unless the trial must stop anyway.
         must_stop = bool(self._interrupts) or self.is_paused
         if self._awaits_reply and (must_stop or not self.trial.awaits_verdict):
             self._awaits_reply = False
@@ -249,7 +259,7 @@ class _Execution:
         self._awaits_reply = True
 
     def _outcome(self, exit_code: int) -> Outcome | None:
-        """Return None for a run that is incomplete because the study stopped it."""
+        """Return how the run ended, or None if it is incomplete because the study stopped it."""
         if (self._was_stopped or self._interrupts) and (exit_code == INTERRUPTED or exit_code < 0):
             return None
         # A short run can finish before it notices, and then has not reported all its values.

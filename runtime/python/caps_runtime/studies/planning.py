@@ -21,7 +21,7 @@ from .trial import Trial, TrialFiles
 class Options:
     """The options of `caps_runtime study`; None stands for the default in its `--help`."""
 
-    #: These precede the settings of each cell, and `settings` follow them.
+    #: `base_settings` are applied before the settings of each cell, and `settings` after them.
     base_settings: tuple[str, ...] = ()
     settings: tuple[str, ...] = ()
     out: Path | None = None
@@ -54,6 +54,7 @@ def check_options(study: Study, options: Options) -> None:
 
 
 def _check_overrides(table: Table, cells: list[Cell], overrides: dict[str, str]) -> None:
+    """Refuse settings that replace the study's folds or seeds, or make two cells the same."""
     for key in ("data.fold", "data.folds"):
         if cells and table.folds and key in overrides:
             raise InputError(f"--set {key}: the study sets the folds; edit its 'folds' key")
@@ -127,6 +128,7 @@ def _require_same_unit(trial: Trial, first: Trial) -> None:
 def _set_compared_range(
     trial: Trial, scenario: dict[str, Any], base: Path, queries: Queries
 ) -> None:
+    """Set the trial's `first_compared` and `length`, between which it can be stopped early."""
     rule = trial.table.stopping
     assert rule is not None
     planned = functools.cache(lambda: queries.length(base, trial.settings))  # only where needed

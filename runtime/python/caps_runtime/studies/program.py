@@ -1,4 +1,4 @@
-"""Talks to the program, which resolves the scenarios of a study and executes its runs.
+"""Talks to the runtime, which resolves the scenarios of a study and executes its runs.
 
 study_queries.hpp and run_trial.hpp in runtime/experiments/study define the messages.
 """
@@ -25,7 +25,7 @@ _GRACE_SECONDS = 30
 
 
 class Child:
-    """A process of the program, with a socket that carries one JSON value per line."""
+    """A process of the runtime, with a socket that carries one JSON value per line."""
 
     def __init__(self, arguments: Sequence[str]) -> None:
         self._socket, theirs = socket.socketpair()
@@ -37,7 +37,7 @@ class Child:
         return _program.start([*arguments, f"--channel={channel}"], pass_fds=[channel])
 
     def poll(self) -> int | None:
-        """Return the exit code, which is negative for a signal; None while the program runs."""
+        """Return the exit code, which is negative for a signal; None while the runtime runs."""
         return self.process.poll()
 
     def send_signal(self, number: int) -> None:
@@ -77,9 +77,9 @@ class Child:
 
 
 class Queries:
-    """Answers questions about scenarios and finished runs, from one process of the program.
+    """Answers questions about scenarios and finished runs, from one process of the runtime.
 
-    All methods raise RunError if the program rejects the query.
+    All methods raise RunError if the runtime rejects the query.
     """
 
     def __init__(self, plugins: Sequence[str]) -> None:
@@ -150,4 +150,4 @@ class Queries:
 
 
 class _Rejected(RunError):
-    """The program answered a query with an error, and awaits the next one."""
+    """The runtime answered a query with an error, and awaits the next one."""

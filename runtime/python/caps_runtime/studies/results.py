@@ -17,7 +17,7 @@ from .trial import Outcome, Trial
 
 
 class CellResult:
-    """The trials of a cell that are over.
+    """The results of one cell, aggregated over those of its trials that have ended.
 
     Attributes:
         trials: All trials of the cell, also unfinished ones.
@@ -66,7 +66,11 @@ class CellResult:
 
     @property
     def rank(self) -> tuple[float, float]:
-        """Larger is better: complete cells by value, then stopped ones by position and value."""
+        """A sort key for the cells of a search, where larger is better.
+
+        Complete cells come first, ordered by their value. Stopped cells follow, ordered by how far
+        they got and then by their value.
+        """
         if (mean := self.mean) is not None:
             return math.inf, -mean if self._study.smallest else mean
         if not self.stopped:
@@ -179,7 +183,7 @@ class TableResult:
         return pd.DataFrame(records, columns=columns.split())
 
     def warnings(self) -> list[str]:
-        """Return any projections, a line per cell whose trials warn, and the `edge_warnings`."""
+        """Return the notes on a target model, each cell's warnings, and the `edge_warnings`."""
         lines = sorted({note for row in self.ranked for cell in row for note in cell.target_notes})
         for result in (cell for row in self.ranked for cell in row if cell.warnings):
             first, *others = result.warnings
@@ -188,7 +192,10 @@ class TableResult:
         return lines + self.edge_warnings()
 
     def edge_warnings(self) -> list[str]:
-        """Return a line for each searched key whose best value in a finished column is extreme."""
+        """Warn of each searched key whose best value is the smallest or largest one tried.
+
+        Only columns whose trials have all ended are considered.
+        """
         columns = [x for x in zip(*self.ranked) if all(cell.is_over for cell in x)]
         lines = (_edge_warning(x, key) for x in columns for key in self.table.searched_keys)
         return list(filter(None, lines))
@@ -229,7 +236,10 @@ def _chosen(argument: str, given: str | Sequence[str] | None, labels: list[str])
 
 
 def _edge_warning(column: Sequence[CellResult], key: str) -> str | None:
-    """Return None if the best value of `key` is bracketed, tied with another, 0 or no number."""
+    """Return a warning if the best value of `key` is at an end of the searched range.
+
+    There is no warning if that value is 0, is not a number, or is tied with another value.
+    """
     values = {}
     for result in column:
         with suppress(KeyError, ValueError):
@@ -264,8 +274,10 @@ def runs_frame(study: Study, trials: list[Trial]) -> pd.DataFrame:
                 "fold": trial.fold,
                 "status": _status(trial),
                 **{
-                    x.name: math.nan if (value := values.get(x.name)) is None else x.scale * value
-                    for x in (study.metric, *study.secondary)
+                    metric.name: math.nan
+                    if (value := values.get(metric.name)) is None
+                    else metric.scale * value
+                    for metric in (study.metric, *study.secondary)
                 },
                 "folder": trial.folder,
             }

@@ -13,7 +13,7 @@ from .._errors import InputError, printable
 from . import page, study_file, summary
 from .definition import Study
 from .directory_lock import directory_lock
-from .execution import Executor
+from .execution import TrialPool
 from .metric_check import check_metric
 from .planning import Options, check_options, plan_trials
 from .program import Queries
@@ -31,8 +31,8 @@ class Finished:
     Attributes:
         markdown: The content of study.md.
         best: The best scenario file of each search, by table title.
-        runs_before, runs_made: The selected trials that were over at the start, and the
-            executions since.
+        runs_before, runs_made: The number of selected trials that had already ended at the start,
+            and the number of executions since then.
     """
 
     study: Study
@@ -91,7 +91,9 @@ def run_study(
 def _run_in(
     folder: Path, study: Study, options: Options, queries: Queries, log: Callable[[str], None]
 ) -> Finished:
-    executor = Executor(study, options, TrialFiles(study, queries), log)
+    pool = TrialPool(study, options, TrialFiles(study, queries), log)
+    # Plan all trials first, so that an invalid scenario fails before any training. This also finds
+    # the results that `folder` already holds.
     planned = {table: plan_trials(study, table, options, folder, queries) for table in study.tables}
     trials = [trial for own in planned.values() for trial in own]
     schedules = [
@@ -103,15 +105,14 @@ def _run_in(
     done = sum(trial.is_selected and trial.is_over for trial in trials)
     log(
         f"{study.name}: {done} of {selected} runs done, {selected - done} remaining, "
-        f"{executor.jobs} at a time; output in {folder}"
+        f"{pool.jobs} at a time; output in {folder}"
     )
-    executor.run(
+    pool.run(
         schedules,
-        lambda trial: log(
-            printable(f"[{executor.made}/{executor.due}] {summary.progress(study, trial)}")
-        ),
+        lambda trial: log(printable(f"[{pool.made}/{pool.due}] {summary.progress(study, trial)}")),
     )
 
+    # Write the outputs even after an interrupt, with the results so far.
     tables = [TableResult(study, table, own) for table, own in planned.items()]
     markdown = summary.markdown(study, tables, trials)
     best = {}
@@ -128,10 +129,8 @@ def _run_in(
     markdown = printable(markdown)
     _files.write(folder / "study.md", markdown)
     page.write(folder, study, tables, queries)
-    is_interrupted = executor.interrupts > 0
-    return Finished(
-        study, folder, trials, tables, markdown, best, done, executor.made, is_interrupted
-    )
+    is_interrupted = pool.interrupts > 0
+    return Finished(study, folder, trials, tables, markdown, best, done, pool.made, is_interrupted)
 
 
 def default_folder(name: str) -> Path:

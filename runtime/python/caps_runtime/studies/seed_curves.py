@@ -62,6 +62,7 @@ def mean_of_runs(lines: Sequence[Line], by_cost: bool) -> Line:
     if not runs:
         return Line("", [], [])
     runs = [points[:, points[0].argsort(kind="stable")] for points in runs]
+    # The runs are evaluated at different x, so resample each one on the union of all points.
     grid = np.unique(np.concatenate([x for x, _ in runs]))
     grid = grid[grid >= max(x[0] for x, _ in runs)]
     if not by_cost:
@@ -95,8 +96,12 @@ def _label(name: str, cell: CellResult, drawn: int) -> str:
 def _measured_quantities(runs: Sequence[RunData]) -> dict[str, curves.Quantity]:
     of_nodes = curves.quantities(runs)
     of_mean_model = [
-        replace(x, column=f"mean_model_{x.column}", title=f"{x.title} of the global model")
-        for x in of_nodes
+        replace(
+            quantity,
+            column=f"mean_model_{quantity.column}",
+            title=f"{quantity.title} of the global model",
+        )
+        for quantity in of_nodes
     ]
     measured = {key for run in runs for row in run.rows for key in row if row[key] is not None}
     return {x.column: x for x in of_nodes + of_mean_model if x.column in measured}

@@ -152,6 +152,10 @@ class JobStep(Child):
     def poll(self) -> int | None:
         """Renew the trial's lease, and return its exit code once it can no longer be running.
 
+        A trial is killed on its machine after `LEASE_SECONDS` without a heartbeat. If the machine
+        stops answering, the trial counts as lost only after that time, so that its repetition never
+        shares the directory with it.
+
         Raises:
             RunError: `srun` failed before any step of the study had started.
         """

@@ -40,7 +40,7 @@ class Kind(str, enum.Enum):
 
 
 def main(folder: str, *arguments: str) -> None:
-    """Run the program with `arguments`. The study has created the trial's `folder`."""
+    """Run the runtime with `arguments`. The study has created the trial's `folder`."""
     study = _Study()
     node = os.environ["SLURMD_NODENAME"]
     study.send(Kind.STARTED, node)
@@ -57,6 +57,7 @@ def main(folder: str, *arguments: str) -> None:
 
 
 def _relay(study: _Study, trial: Child) -> None:
+    """Forward messages and signals between the study and the trial, until the trial exits."""
     is_preempted = False
 
     def preempt(_number: int, _frame: object) -> None:
@@ -79,7 +80,7 @@ def _relay(study: _Study, trial: Child) -> None:
         exit_code = trial.poll()
         while line := trial.receive():
             study.send(Kind.MESSAGE, json.loads(line))
-    # Slurm also signals the trial's workers, so a preempted trial can end with any code.
+    # Slurm also signals the trial's Python executors, so a preempted trial can end with any code.
     study.send(Kind.PREEMPTED if is_preempted else Kind.EXITED, exit_code)
 
 

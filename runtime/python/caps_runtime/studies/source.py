@@ -175,7 +175,7 @@ def assigned_values(settings: tuple[str, ...]) -> dict[str, str]:
 
     for setting in settings:
         key, _, value = setting.partition("=")
-        # Strings need no quotes. The program reports settings that are malformed either way.
+        # Strings need no quotes. The runtime reports settings that are malformed either way.
         add(_parse([setting]) or _parse([f'{key}="{value}"']) or {}, "")
     return result
 

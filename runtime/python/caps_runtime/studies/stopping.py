@@ -1,7 +1,8 @@
-"""Decides which trials of a search train on.
+"""Early stopping for searches: decides which trials continue training.
 
-Optuna's pruners judge a trial by those that happen to have finished. A study shows them a fixed
-set of rivals instead, so that its tables depend neither on `--jobs` nor on interruptions.
+Optuna's pruners compare a trial with whichever trials happen to have finished. A study gives them a
+fixed set of other trials (the rivals) instead, so that its results depend neither on `--jobs` nor
+on interruptions.
 """
 
 from __future__ import annotations
@@ -46,6 +47,7 @@ class MedianStopping(Schedule):
         self.update()
 
     def update(self) -> None:
+        # A trial is compared only with earlier rows, so one pass in row order is enough.
         for index, trial in enumerate(self.trials):
             trial.awaits_verdict = False
             while trial.stopped_at is None and (position := self._next_position(trial)) is not None:
@@ -59,10 +61,14 @@ class MedianStopping(Schedule):
                     self._passed[trial].add(position)
 
     def _next_position(self, trial: Trial) -> int | None:
+        """Return the trial's first evaluation that has not passed the rule yet, if any."""
         return min(trial.values.keys() - self._passed[trial], default=None)
 
     def _is_behind(self, trial: Trial, position: int, earlier: list[Trial]) -> bool | None:
-        """Return None while an earlier trial may still reach `position`."""
+        """Return whether the trial is worse at `position` than the median of the `earlier` ones.
+
+        Return None if that cannot be decided yet, because an earlier trial may still get there.
+        """
         if not trial.first_compared <= position < trial.length:
             return False
         rivals = []
@@ -85,7 +91,10 @@ class MedianStopping(Schedule):
 
 
 class SuccessiveHalving(Schedule):
-    """Trains all configurations to a rung, and the best 1/eta of them eta times as far.
+    """Repeatedly keeps the best 1/eta of the configurations, and trains them eta times as long.
+
+    The positions at which they are compared are called rungs. With eta = 3, nine configurations
+    train to epoch 1, the best three to epoch 3, and the best one continues.
 
     Jamieson and Talwalkar, "Non-stochastic best arm identification", 2016. `trials` are those of
     one column. A configuration is ranked by the mean over its seeds and folds. Ties favor earlier
@@ -117,6 +126,7 @@ class SuccessiveHalving(Schedule):
         return not self._rung <= trial.position < trial.length
 
     def _promote(self) -> None:
+        """Keep the best 1/eta of the configurations at the current rung, and stop the others."""
         ranked = [runs for runs in self._configurations if all(map(_is_rankable, runs))]
         scores = [
             self._objective.score(sum(trial.value_at(self._rung) for trial in runs) / len(runs))

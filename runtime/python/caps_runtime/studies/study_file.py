@@ -58,6 +58,7 @@ def parse(
         keys.require("metric").fail(f"metric: move '{field}' to a [[secondary]] table")
     for entry in _metric_entries(keys):
         check_metric(entry, base, tables)
+    # For a metric of the model, the default scale, digits and direction come from the scenario.
     cells = [cell for table in tables for cell in table.cells]
     objective = find_objective(base, cells, metric_of_field(field))
     field = field or f"mean_test_{objective.name}"
@@ -150,7 +151,11 @@ def _read_secondary(study: Keys) -> list[Metric]:
 
 
 class _TableReader:
-    """Reads the tables, which share the top-level rows and columns but not their directories."""
+    """Reads the [[table]] entries of a study file.
+
+    A table without rows or columns of its own uses the top-level ones. The reader also checks that
+    no two tables or cells would write to the same directory.
+    """
 
     def __init__(self, study: Keys, field: str, base_settings: tuple[str, ...]) -> None:
         self._study = study

@@ -1,4 +1,4 @@
-"""Formats numbers as the program does."""
+"""Formats numbers as the runtime does."""
 
 from __future__ import annotations
 

@@ -54,7 +54,9 @@ class Outcome:
 
 @dataclass(eq=False)
 class Trial:
-    """A cell with a seed and a fold. A *position* counts the run's `unit`.
+    """One run of a study: a cell with one seed and one fold.
+
+    A *position* is the progress of the run in its `unit`, such as epoch 3.
 
     Attributes:
         settings: All overrides of the base scenario.
@@ -63,7 +65,7 @@ class Trial:
         is_selected: Whether `--only` admits the cell.
         length, first_compared: Early stopping compares the positions in this half-open range.
         values: In a search, the study's metric by position so far.
-        is_partial: Whether `folder` holds a beginning of this run.
+        is_partial: Whether `folder` holds an unfinished run of this trial, which can be resumed.
         stopped_at: The position at which early stopping ended the run.
         awaits_verdict: Whether early stopping has yet to decide on one of `values`.
     """
@@ -128,14 +130,16 @@ class TrialFiles:
         return trial.table.is_search and is_evaluated(self._study.metric.name)
 
     def restore(self, trial: Trial, scenario: str) -> None:
-        """Adopt earlier results if they are those of the resolved `scenario` and its code.
+        """Load the results that the trial's directory holds from an earlier invocation.
+
+        They are ignored if the resolved `scenario` or its Python code has changed since.
 
         Raises:
             InputError: The summary lacks the study's metric.
         """
         if _text_or_nothing(trial.folder / "scenario.toml") != scenario:
             return
-        # Without a summary, the program checks the code when it resumes the run.
+        # Without a summary, the runtime checks the code when it resumes the run.
         if (trial.folder / "summary.json").exists() and _has_code_changed(trial.folder):
             return
         outcome = self.read_outcome(trial)
@@ -201,7 +205,7 @@ class TrialFiles:
         _files.write(trial.folder / "values.csv", text.getvalue())
 
     def _read_values(self, trial: Trial) -> dict[int, float]:
-        """Return nothing if the file is missing or corrupt, or holds another metric."""
+        """Read values.csv; empty if the file is missing or corrupt, or holds another metric."""
         rows = csv.DictReader(io.StringIO(_text_or_nothing(trial.folder / "values.csv")))
         try:
             return {int(x[trial.position_key]): float(x[self._study.metric.name]) for x in rows}

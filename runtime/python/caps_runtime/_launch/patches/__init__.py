@@ -26,7 +26,11 @@ from . import (
 
 
 def install_for_node(node: Node, gpus: int) -> Callable[[], None]:
-    """Prepares the process of a rank or of a Flower server. Call the result after the program."""
+    """Patches the process of a rank or of a Flower server.
+
+    Returns a function to call when the program has ended. That function fails the run if a pool's
+    task or a child process failed unnoticed.
+    """
     install_machine(node.settings, node.warn, gpus)
     bypasses.install(node)
     files.install(node.files, node.warn)
@@ -36,7 +40,7 @@ def install_for_node(node: Node, gpus: int) -> Callable[[], None]:
 
 
 def install_machine(settings: Settings, warn: Callable[[str], None], gpus: int) -> None:
-    """Prepares any process that runs the program's code."""
+    """Installs the patches that every process needs, including that of Flower's clients."""
     compiler.install(settings, warn)
     entropy.install(warn)
     if settings.emulate_cuda:

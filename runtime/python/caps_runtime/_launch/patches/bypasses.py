@@ -22,7 +22,7 @@ from .child import sitecustomize
 from .hooks import PYTHON, PYTORCH, Function, stand_in
 
 _SERVER_PACKAGES = ("asyncio", "http", "multiprocessing", "socket", "socketserver", "xmlrpc")
-#: The class or function with which the use of each module begins.
+#: Libraries that could connect ranks, each with the class or function whose call gets a warning.
 _CHANNELS = {
     "multiprocessing.shared_memory": "SharedMemory",
     "grpc": "server",
@@ -32,6 +32,8 @@ _CHANNELS = {
 
 
 def install(node: Node) -> None:
+    """Refuses or warns of each known way in which ranks could bypass the simulated network."""
+
     def refusing(feature: str) -> Function:
         return lambda *_, **__: node.refuse(feature)
 
@@ -54,7 +56,10 @@ def install(node: Node) -> None:
 
 
 def _guard_sockets(refuse: Function) -> None:
-    """A script may still look for a free port, download files, and talk to its own children."""
+    """Refuses to accept connections, or to receive data, on a socket that the script has bound.
+
+    A script may still look for a free port, download files, and talk to its own children.
+    """
     servers: weakref.WeakSet[socket.socket] = weakref.WeakSet()
 
     def bind(original: Function, server: socket.socket, address: Any) -> None:
@@ -82,7 +87,10 @@ def _guard_sockets(refuse: Function) -> None:
 
 
 def _warn_of_shared_state(node: Node) -> None:
-    """These have other uses than communication between ranks, so they are not refused."""
+    """Warns when the script uses one of `_CHANNELS`.
+
+    They are not refused, because they have other uses than communication between ranks.
+    """
     effect = "is not simulated; between ranks, it takes no time, and runs may not repeat"
 
     def watch(name: str, module: ModuleType) -> None:
@@ -97,7 +105,7 @@ def _warn_of_shared_state(node: Node) -> None:
 
 def _replace_stores(refuse: Function) -> None:
     class LocalStore(dist.HashStore):
-        """Is good only as an argument of `init_process_group`."""
+        """A store that can be passed to `init_process_group`, but that refuses all reads."""
 
         host, port = "127.0.0.1", 29500
 
@@ -112,6 +120,7 @@ def _replace_stores(refuse: Function) -> None:
 
 
 def _guard_children(node: Node) -> None:
+    """Makes child processes report their failures to the watchdog; see `sitecustomize`."""
     PYTHON.require(multiprocessing.process.BaseProcess, "_bootstrap")
     sitecustomize.report_exit_codes(multiprocessing.process)
     folder = linux.path_for_other_processes(os.path.dirname(sitecustomize.__file__))

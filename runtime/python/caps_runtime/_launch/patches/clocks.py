@@ -73,7 +73,7 @@ def install(
     functions = {"sleep": checked_sleep, **_clocks(read), **_calendar_functions()}
     _replace_everywhere([_Replacement(*x, is_simulated) for x in functions.items()])
     _replace_datetime()
-    # It is in nanoseconds since Python 3.13.
+    # Log records have times relative to `_startTime`, which is in nanoseconds since Python 3.13.
     is_in_ns = isinstance(PYTHON.require(logging, "_startTime"), int)
     PYTHON.replace(logging, "_startTime", EPOCH_NS if is_in_ns else EPOCH_NS / 1e9)
     for owner, name in _REAL_TIME_FUNCTIONS:
@@ -82,7 +82,11 @@ def install(
 
 
 class _Replacement:
-    """Unlike a function, and like a built-in, it does not become a method of a class."""
+    """Replaces one function of `time`, and picks the simulated or the real one for each call.
+
+    It is an object because programs store clocks as class attributes. A Python function would
+    become a method there, which the built-in original does not.
+    """
 
     def __init__(self, name: str, simulated: Function, is_simulated: Callable[[], bool]) -> None:
         self.__name__, self.real = name, PYTHON.require(time, name)
@@ -104,6 +108,7 @@ def _needs_real_time() -> bool:
 
 
 def _clocks(read: Callable[[], int]) -> dict[str, Function]:
+    """Returns the simulated clocks of `time` by name, in seconds and in their `_ns` forms."""
     nanoseconds: dict[str, Function] = {
         "time": lambda: EPOCH_NS + read(),
         "clock_gettime": lambda clock: EPOCH_NS * (clock == time.CLOCK_REALTIME) + read(),
@@ -116,7 +121,7 @@ def _clocks(read: Callable[[], int]) -> dict[str, Function]:
 
 
 def _calendar_functions() -> dict[str, Function]:
-    """Their last argument defaults to the current time."""
+    """Returns versions of `ctime`, `strftime` and others that default to the simulated time."""
 
     def of_seconds(real: Function) -> Function:
         return lambda seconds=None: real(time.time() if seconds is None else seconds)
@@ -130,10 +135,12 @@ def _calendar_functions() -> dict[str, Function]:
 
 
 def _replace_everywhere(replacements: list[_Replacement]) -> None:
+    """Replaces the real functions in all imported modules, as after `from time import sleep`."""
     by_id = {id(x.real): x for x in replacements}
     for members in [vars(x) for x in list(sys.modules.values()) if type(x) is ModuleType]:
         if not by_id.keys().isdisjoint(map(id, members.values())):
             members.update({name: by_id[id(x)] for name, x in members.items() if id(x) in by_id})
+    # These captured the real clock as a default argument.
     for function in (timeit.timeit, timeit.repeat, timeit.Timer.__init__, sched.scheduler.__init__):
         function.__defaults__ = tuple(by_id.get(id(x), x) for x in function.__defaults__ or ())
 

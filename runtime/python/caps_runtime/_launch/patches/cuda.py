@@ -1,6 +1,7 @@
-"""Shows a program GPUs, for `--emulate-cuda`. Tested on `hooks.PYTORCH`.
+"""Makes `torch.cuda` report GPUs, for `--emulate-cuda`. Tested on `hooks.PYTORCH`.
 
-PyTorch itself sees none, and so takes its CPU paths. `cuda_tensors` handles the tensors.
+Calls from within PyTorch still find no GPU, so PyTorch takes its CPU paths. The module
+`cuda_tensors` emulates the devices of tensors.
 """
 
 from __future__ import annotations
@@ -41,7 +42,10 @@ _ZERO = "max_memory_allocated max_memory_reserved memory_allocated memory_reserv
 
 
 class Event:
-    """Reads the simulated clock. All work is synchronous, so an event is complete at once."""
+    """Replaces `torch.cuda.Event`, and measures simulated time.
+
+    All emulated work is synchronous, so an event is complete as soon as it is recorded.
+    """
 
     def __init__(self, *_: Any, **__: Any) -> None:
         self._seconds: float | None = None
@@ -50,7 +54,7 @@ class Event:
         self._seconds = time.perf_counter()
 
     def elapsed_time(self, end_event: Event) -> float:
-        """In milliseconds."""
+        """Returns the simulated milliseconds from this event to `end_event`."""
         if self._seconds is None or end_event._seconds is None:
             raise RuntimeError("both events must be recorded before calculating elapsed time")
         return 1000 * (end_event._seconds - self._seconds)
@@ -62,6 +66,8 @@ class Event:
 
 
 class Stream(contextlib.nullcontext):
+    """Replaces `torch.cuda.Stream`. It does nothing, because all emulated work is synchronous."""
+
     device, cuda_stream = torch.device("cuda"), 0
 
     def __init__(self, *_: Any, **__: Any) -> None:
@@ -75,6 +81,7 @@ class Stream(contextlib.nullcontext):
 
 
 def install(gpus: int, warn: Callable[[str], None]) -> None:
+    """Installs the whole CUDA emulation, for a host with `gpus` devices."""
     warn("CUDA was emulated: the CPU computed in each tensor's own dtype, without TF32")
     current = 0
 
@@ -118,6 +125,7 @@ def _constant(value: Any) -> Function:
 
 
 def _present_machine(gpus: int) -> None:
+    """Gives fixed answers to queries about devices and memory, and turns profiling off."""
     answers = {
         "get_device_capability": (_CARD.major, _CARD.minor),
         "get_device_name": _CARD.name,
@@ -181,6 +189,7 @@ def _map_arguments(owner: Any, name: str, **maps: Function) -> None:
 
 
 def _keep_parallelism_on_cpu() -> None:
+    """Removes the GPUs from the arguments of DDP, FSDP, pipelines and process groups."""
     none, parallel = _constant(None), torch.nn.parallel
 
     def scatter(devices: Any, sizes: Any, dim: int, tensor: torch.Tensor) -> Any:

@@ -106,6 +106,7 @@ def _gpu_dtype() -> torch.dtype:
 
 
 def _register_rules() -> None:
+    """Registers a CPU autocast kernel for each operator that CUDA's autocast has a rule for."""
     rules = dict.fromkeys(_LOW_PRECISION.split(), _in_low_precision)
     rules |= dict.fromkeys(_WIDEST.split(), _in_widest_dtype)
     rules |= dict.fromkeys(_UNCHANGED.split(), _in_input_dtype)
@@ -130,8 +131,10 @@ def _in_float32(operator: Function, /, *arguments: Any, **options: Any) -> Any:
 
 
 def _in_low_precision(operator: Function, /, *arguments: Any, **options: Any) -> Any:
-    """Rounds the inputs and the result, but accumulates in float32, as a GPU does. Most CPUs are
-    also much slower in 16 bits."""
+    """Runs an operator as if in 16 bits: rounds its inputs and result, but computes in float32.
+
+    A GPU also accumulates in float32, and most CPUs are much slower in 16 bits.
+    """
     dtype = _region_dtype()
     return _cast(_in_float32(operator, *_cast(arguments, dtype), **options), dtype)
 

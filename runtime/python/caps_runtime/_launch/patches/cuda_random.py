@@ -27,6 +27,7 @@ _INITIALIZERS = "cauchy_ geometric_ log_normal_ normal_ random_ uniform_"
 
 
 def install(locations: Locations) -> None:
+    """Makes random operators use the GPU's generator if their result is on the emulated GPU."""
     process, generator = os.getpid(), torch.Generator
 
     def draw(gpu_locations: Any, original: Function, /, *arguments: Any, **options: Any) -> Any:
@@ -74,8 +75,11 @@ def _replace_state_functions() -> None:
 
 
 def _rewind_both_generators() -> None:
-    """An activation checkpoint must repeat its dropout masks. Libraries see its tensors on the CPU,
-    and so save only that state."""
+    """Makes a library that saves and restores the CPU's generator also restore the GPU's.
+
+    An activation checkpoint must repeat its dropout masks. It sees the emulated GPU's tensors on
+    the CPU, and so would save only the CPU's state.
+    """
 
     def get_state(original: Function) -> Tensor:
         state = original()

@@ -18,15 +18,15 @@ from ..callers import OWN_PACKAGE, caller, is_user_code, package_of
 from ..locations import Locations
 from .hooks import PYTORCH, Function, stand_in, wrap_operator
 
-#: The device of a GPU tensor for libraries, which must take their CPU paths. It is recognized by
-#: its identity when it comes back, as in `x.to(y.device)`.
+#: What `tensor.device` returns to a library for a GPU tensor, so that the library takes its CPU
+#: path. If the library passes this very object back, as in `x.to(y.device)`, it means the GPU.
 _GPU_AS_CPU = torch.device("cpu")
 _FACTORIES = (
     "arange bartlett_window blackman_window empty empty_strided eye full hamming_window "
     "hann_window kaiser_window linspace logspace ones rand randint randn randperm range "
     "scalar_tensor sparse_coo_tensor sparse_csr_tensor tensor tril_indices triu_indices zeros"
 )
-#: Without a device, the result of these is on that of their arguments.
+#: Unless they get a device, these functions return a tensor on the device of their arguments.
 _DERIVING_FACTORIES = (
     "as_tensor asarray empty_like full_like normal ones_like rand_like randint_like randn_like "
     "zeros_like abs add cat div mean mul sign sqrt stack sub sum where"
@@ -60,6 +60,8 @@ def install(locations: Locations, current_device: Callable[[], int]) -> None:
 
 
 def _replace_factories(locations: Locations) -> None:
+    """Makes functions that create tensors accept "cuda", and record each result's location."""
+
     def create(derives: bool, original: Function, /, *arguments: Any, **options: Any) -> Any:
         options.pop("pin_memory", None)
         if (device := options.get("device")) is not None:
@@ -85,6 +87,7 @@ def _replace_factories(locations: Locations) -> None:
 
 
 def _replace_default_device(locations: Locations) -> None:
+    """Emulates `torch.set_default_device("cuda")` and `with torch.device("cuda")`."""
     from torch.utils import _device
 
     outer: list[bool] = []
@@ -120,12 +123,16 @@ def _split_device(arguments: Any, options: Any) -> tuple[Any, Any, Any]:
 
 
 def _is_internal(depth: int) -> bool:
-    """Whether the call came from PyTorch or the launcher, which know only the CPU. `depth` is 1 in
-    a replaced function, and 2 in a wrapped one."""
+    """Whether the call came from PyTorch or the launcher, which know only the CPU.
+
+    Pass a `depth` of 1 from a function that `replace` installed, and 2 from one that `wrap` did.
+    """
     return package_of(sys._getframe(depth + 1)) in ("torch", OWN_PACKAGE)
 
 
 def _replace_transfers(locations: Locations) -> None:
+    """Makes `to`, `cuda` and `cpu` copy a tensor when its emulated device changes."""
+
     def to(original: Function, tensor: Tensor, /, *arguments: Any, **options: Any) -> Tensor:
         device, arguments, options = _split_device(arguments, options)
         result = original(tensor, *arguments, **options)
@@ -169,10 +176,10 @@ def _replace_module_transfers(locations: Locations) -> None:
         return result if device is None else move(result, is_gpu(device))
 
     def move(module: Any, to_gpu: bool) -> Any:
-        for x in itertools.chain(module.parameters(), module.buffers()):
-            if locations.is_on_gpu(x) == (not to_gpu):
-                x.data = x.data.clone()
-            locations.mark(x, to_gpu)
+        for tensor in itertools.chain(module.parameters(), module.buffers()):
+            if locations.is_on_gpu(tensor) == (not to_gpu):
+                tensor.data = tensor.data.clone()
+            locations.mark(tensor, to_gpu)
         return module
 
     PYTORCH.wrap(torch.nn.Module, "to", to)
@@ -181,7 +188,8 @@ def _replace_module_transfers(locations: Locations) -> None:
 
 
 def _replace_legacy_types(locations: Locations) -> None:
-    #: By each GPU type and its name.
+    """Emulates typed constructors such as `torch.cuda.FloatTensor`, and `Tensor.type`."""
+    #: Maps each GPU type, and also its name, to the matching CPU type.
     cpu_types: dict[Any, Any] = {}
 
     def create(cpu_type: Any, *arguments: Any, device: Any = None) -> Tensor:
@@ -212,7 +220,10 @@ def _replace_legacy_types(locations: Locations) -> None:
 
 
 def _replace_attributes(locations: Locations, current_device: Callable[[], int]) -> None:
-    """Only the user's files see "cuda". A tensor of unknown location counts as on the GPU."""
+    """Makes `device`, `is_cuda` and related attributes report a tensor's emulated device.
+
+    Only the user's files see "cuda". A tensor of unknown location counts as on the GPU.
+    """
     real_device, real_gradient = Tensor.device.__get__, PYTORCH.require(Tensor, "grad")
 
     def device(tensor: Tensor, depth: int = 1) -> torch.device:

@@ -32,7 +32,10 @@ def install(pending: PendingWork, on_init: Callable[[], None]) -> None:
 
 
 def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None:
-    """`get_backend` still names the backend that the script asked for."""
+    """Registers the backend "caps", and uses it for every group that the script creates.
+
+    `get_backend` still returns the backend that the script asked for.
+    """
     node, process = pending.node, os.getpid()
     counts: collections.Counter[tuple[int, ...]] = collections.Counter()
     groups, requested = PYTORCH.require(c10d, "_pg_map"), ""
@@ -81,6 +84,7 @@ def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None
 
 
 def _check_rank(node: Node, rank: int, size: int) -> None:
+    """Fails the run unless the script's rank and world size are those of the scenario."""
     own, nodes = node.settings.node, node.settings.nodes
     one_machine = "list all nodes in one [[host]] if the script assumes one machine"
     if size != nodes:
@@ -96,6 +100,8 @@ def _check_rank(node: Node, rank: int, size: int) -> None:
 
 
 def _replace_rendezvous(node: Node) -> None:
+    """Lets `init_process_group` return without contacting the other ranks."""
+
     def rendezvous(url: str, rank: int = -1, size: int = -1, **_: Any) -> Iterator[Any]:
         rank = int(os.getenv("RANK", node.settings.node)) if rank == -1 else rank
         size = int(os.getenv("WORLD_SIZE", node.settings.nodes)) if size == -1 else size

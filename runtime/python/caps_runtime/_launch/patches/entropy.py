@@ -14,11 +14,14 @@ from ..callers import caller, is_user_code, module_of, source_line
 from ..generators import SEEDS, seed_generators
 from .hooks import NUMPY, PYTHON, PYTORCH, Function
 
-#: Other libraries draw only names, such as those of temporary files.
+#: The libraries whose use of entropy affects results. Others draw only names, as of temporary
+#: files.
 _RANDOMIZED_ALGORITHMS = ("flwr.client.mod", "flwr.clientapp.mod", "opacus")
 
 
 def install(warn: Callable[[str], None]) -> None:
+    """Warns if the program reads the system's entropy, and seeds its unseeded generators."""
+
     def draw(original: Function, *arguments: Any) -> Any:
         frame = caller(("random", "secrets", "uuid"))
         if is_user_code(frame) or module_of(frame).startswith(_RANDOMIZED_ALGORITHMS):
@@ -44,5 +47,5 @@ def install(warn: Callable[[str], None]) -> None:
 
 
 def _seed_child() -> None:
-    """`random` has just seeded itself from the system's entropy."""
+    """Reseeds a forked child, in which `random` has just seeded itself from system entropy."""
     seed_generators(SEEDS.getrandbits(64), names=("random", "seeds"))

@@ -1,4 +1,4 @@
-"""Notices the failures that Python only prints, or keeps to itself. Tested on `hooks.PYTHON`."""
+"""Fails the run on errors that Python would only print or ignore. Tested on `hooks.PYTHON`."""
 
 from __future__ import annotations
 
@@ -20,8 +20,12 @@ from .hooks import PYTHON, Function
 
 
 def install(settings: Settings, fail: Callable[[str], None]) -> Callable[[], None]:
-    """Calls `fail` at once for a thread or an exit handler. The returned function calls it for the
-    tasks whose exception nobody has asked for, and for crashed processes."""
+    """Watches for errors in threads, exit handlers, pools and child processes.
+
+    An exception in a thread or an exit handler calls `fail` at once. Call the returned function
+    when the program has ended. It calls `fail` for each crashed process, and for each task of a
+    pool whose exception the program never retrieved.
+    """
 
     def report(error: BaseException, role: str) -> None:
         if not isinstance(error, SystemExit):
@@ -56,7 +60,7 @@ def _watch_threads(report: Callable[[BaseException, str], None]) -> None:
 
 
 def _watch_tasks() -> dict[Any, BaseException]:
-    """Returns the unread exceptions of the program's tasks in executors and pools."""
+    """Returns a dict that will hold the exceptions of pool tasks until the program reads them."""
     tasks: weakref.WeakSet[Any] = weakref.WeakSet()
     unread: dict[Any, BaseException] = {}
 
@@ -97,7 +101,10 @@ def _watch_tasks() -> dict[Any, BaseException]:
 
 
 def _watch_children() -> dict[int, BaseProcess]:
-    """Returns by their ids the processes that the program has started, and sent no signal."""
+    """Returns a dict that will hold the program's child processes, by process id.
+
+    A process is removed when the program sends it a signal, since its exit is then no failure.
+    """
     children: dict[int, BaseProcess] = {}
 
     def start(original: Function, process: BaseProcess) -> None:

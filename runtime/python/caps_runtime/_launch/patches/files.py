@@ -1,4 +1,4 @@
-"""Watches the use of files. Tested on `hooks.PYTHON`, `PYTORCH` and `SAFETENSORS`."""
+"""Reports file accesses to `FileUse`. Tested on `hooks.PYTHON`, `PYTORCH` and `SAFETENSORS`."""
 
 from __future__ import annotations
 
@@ -38,6 +38,8 @@ def _is_empty(path: Any) -> bool:
 
 
 def _watch_python(files: FileUse) -> None:
+    """Observes `open`, renames, links and SQLite connections through Python's audit events."""
+
     def on_open(path: Any, _: Any, flags: int) -> None:
         is_writable = flags & os.O_ACCMODE != os.O_RDONLY
         only_writes = flags & (os.O_WRONLY | os.O_TRUNC | os.O_EXCL | os.O_APPEND)
@@ -66,6 +68,8 @@ def _watch_python(files: FileUse) -> None:
 
 
 def _watch_existence(files: FileUse, warn: Callable[[str], None]) -> None:
+    """Detects ranks that signal each other by creating a file and testing whether it exists."""
+
     def exists(original: Function, path: Any, **options: Any) -> bool:
         result = original(path, **options)
         if (frame := caller()) and is_user_code(frame):

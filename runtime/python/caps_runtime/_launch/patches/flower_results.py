@@ -34,6 +34,8 @@ def install(log: Callable[[str, int, Any], None]) -> None:
 
 
 class _ObservedDict(dict):
+    """A dict of metrics by round that reports each assignment to `observe`."""
+
     def __init__(self, items: Mapping[int, Any], observe: Callable[[int, Any], None]) -> None:
         super().__init__(items)
         self._observe = observe
@@ -43,7 +45,7 @@ class _ObservedDict(dict):
         self._observe(number, metrics or {})
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """Apps pickle their results."""
+        """Pickles as a plain dict without the observer, because apps save their results."""
         return dict, (dict(self),)
 
 

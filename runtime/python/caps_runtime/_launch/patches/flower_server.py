@@ -22,7 +22,10 @@ from .hooks import FLOWER
 
 
 def install(grid: Grid) -> None:
-    """Call this before importing the app, which may import the replaced functions."""
+    """Replaces the functions with which the legacy server calls and tracks its clients.
+
+    Call this before importing the app, which may import those functions.
+    """
     decode_fit = functools.partial(compat.recorddict_to_fitres, keep_input=False)
     fit = _group_call(grid, "train", compat.fitins_to_recorddict, decode_fit)
     evaluate = _group_call(
@@ -39,12 +42,16 @@ def install(grid: Grid) -> None:
 def _group_call(
     grid: Grid, kind: str, encode: Callable[..., Any], decode: Callable[..., Any]
 ) -> Callable[..., Any]:
+    """Returns a replacement for `fit_clients` or `evaluate_clients` that needs no thread pool."""
+
     def call(
         client_instructions: list[Any], max_workers: Any, timeout: float | None, group_id: int
     ) -> tuple[list[Any], list[Any]]:
         replies = grid.send_and_receive(
-            Message(encode(instruction, True), x.node_id, kind, ttl=timeout, group_id=str(group_id))
-            for x, instruction in client_instructions
+            Message(
+                encode(instruction, True), proxy.node_id, kind, ttl=timeout, group_id=str(group_id)
+            )
+            for proxy, instruction in client_instructions
         )
         results: list[tuple[Any, Any]] = []
         failures: list[tuple[Any, Any] | Exception] = []
@@ -60,7 +67,11 @@ def _group_call(
 
 
 def _track_clients(grid: Grid, manager: ClientManager) -> tuple[Any, Any, Any]:
-    """Updates the manager whenever it is asked. Returns stand-ins for a thread and two events."""
+    """Replaces Flower's thread that keeps the client manager up to date.
+
+    The manager is instead updated whenever it is queried. Returns stand-ins for the thread and the
+    two events that Flower expects.
+    """
     clients: dict[int, GridClientProxy] = {}
 
     def update() -> None:

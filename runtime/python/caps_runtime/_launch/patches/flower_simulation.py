@@ -17,7 +17,11 @@ from .hooks import FLOWER
 
 
 def install(grid: SimulatedGrid) -> None:
-    """The scenario replaces the options for Ray, such as `client_resources`."""
+    """Makes `start_simulation` and `run_simulation` run on `grid`.
+
+    Options for Ray, such as `client_resources`, are ignored, since the scenario defines the
+    clients.
+    """
     start_grid = FLOWER.require(app, "start_grid")
 
     def start_simulation(*, client_fn: Any, num_clients: int, **options: Any) -> History:

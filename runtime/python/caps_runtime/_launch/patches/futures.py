@@ -18,6 +18,7 @@ def install(pending: PendingWork) -> None:
     done = PYTORCH.require(future_type, "done")
 
     def wait(original: Function, future: Any) -> Any:
+        # No background thread completes futures, so finish operations until this one is done.
         if node.scheduler.has_turn():
             while not done(future) and pending.finish_next_future():
                 pass

@@ -1,4 +1,4 @@
-"""The means of patching, and the tested versions of each library."""
+"""Helpers that replace functions of other libraries, and the tested versions of each."""
 
 from __future__ import annotations
 
@@ -20,7 +20,11 @@ Function = Callable[..., Any]
 
 @dataclass(frozen=True)
 class Library:
-    """Each method raises `TaskError` if the installed version lacks the attribute."""
+    """Patches the attributes of one third-party library.
+
+    Each method raises `TaskError` if the installed version lacks the attribute. The error names the
+    tested versions.
+    """
 
     name: str
     tested_versions: str
@@ -36,6 +40,7 @@ class Library:
         return getattr(owner, name)
 
     def replace(self, owner: Any, name: str, value: Any) -> None:
+        """Sets an existing attribute, even on a built-in class such as `datetime`."""
         self.require(owner, name)
         try:
             setattr(owner, name, value)
@@ -84,8 +89,11 @@ def wrap_operator(owner: Any, name: str, wrapper: Function) -> None:
 
 
 def stand_in(original: Any, create: Function, *others: type) -> type:
-    """Returns a class that calls `create` instead of a constructor. It accepts the instances of
-    `original` and `others`, and a class that derives from it derives from `original`."""
+    """Returns a replacement for the class `original`, whose constructor calls `create`.
+
+    Unlike a plain function, it still works as a class. `isinstance` accepts the instances of
+    `original` and `others`, and a class that derives from it really derives from `original`.
+    """
 
     class StandIn(type):
         def __new__(cls, name: str, bases: tuple[type, ...], members: dict[str, Any]) -> type:

@@ -26,7 +26,7 @@ _libraries: list[torch.library.Library] = []
 
 
 class _Nesting(threading.local):
-    #: A formula includes the operators that its own one calls.
+    #: Set while a counted operator runs. Its formula already covers the operators that it calls.
     is_in_operator = False
 
 
@@ -70,6 +70,7 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
 
 
 def _with_keyset(kernel: Function) -> Function:
+    """Passes the dispatch keys of the arguments to `kernel`, for PyTorch before 2.4."""
     keys_of = PYTORCH.require(_C, "_dispatch_keys")
 
     def call(*arguments: Any, **options: Any) -> Any:
@@ -80,6 +81,7 @@ def _with_keyset(kernel: Function) -> Function:
 
 
 def _redispatcher(overload: Any) -> Function:
+    """Returns a substitute for `overload.redispatch`, for PyTorch before 2.4."""
     call_for_key = PYTORCH.require(overload, "_op_dk")
     name = f"aten::{overload.__name__}".removesuffix(".default")
 
@@ -93,6 +95,7 @@ def _redispatcher(overload: Any) -> Function:
 
 
 def _density(tensors: list[torch.Tensor]) -> float:
+    """Returns the fraction of stored elements in the sparsest operand; 1 if all are dense."""
     sparse = (x for x in tensors if x.layout in _SPARSE_LAYOUTS)
     return min((x._nnz() / max(1, x.numel()) for x in sparse), default=1)
 

@@ -1,7 +1,11 @@
 """Lets a script start its ranks as processes. Tested on `hooks.PYTHON` and `hooks.PYTORCH`.
 
-Every rank runs the whole script. Of the processes that it starts, it runs only its own, and does
-so in place. Any other process is a helper, which really starts and must not communicate.
+A script that calls `mp.spawn` expects one parent and n children. The launcher has instead started
+the whole script n times, once per rank. So in the copy for rank i, the n processes do not start.
+That copy runs the function of process i in its own process ("in place"), and skips the others.
+
+Any process that is not a rank, such as a data loader's, is called a helper. It really starts, and
+must not communicate.
 """
 
 from __future__ import annotations
@@ -56,7 +60,11 @@ _SHARED_TYPES = {
 
 
 class StartedProcesses:
-    """Holds back the processes that may be ranks, until the script waits for one of them."""
+    """Decides which of the processes that a script starts are ranks.
+
+    This depends on how many there are, which is unknown at the first `start`. The processes are
+    therefore held back until the script waits for one of them.
+    """
 
     def __init__(
         self, node: Node, placement: Placement, seeds: RankSeeds, barrier: Callable[[], Any]
@@ -68,6 +76,7 @@ class StartedProcesses:
         self._is_in_rank = False
 
     def start(self, process: _Process) -> None:
+        """Holds the process back if it may be a rank, and otherwise starts it as a helper."""
         if self._is_in_rank:
             self.start_helper(process, _PARENT_IS_RANK)
         elif not self._node.scheduler.has_turn():
@@ -76,7 +85,8 @@ class StartedProcesses:
             advice = "ranks can share data only through torch.distributed"
             self.start_helper(process, f"the script has {' and '.join(shared)}; {advice}")
         else:
-            # The parent may change the arguments next. A deep copy for each rank could be large.
+            # Copy the arguments, because the parent may change them before the process runs. Deep
+            # copies can be large, so only a process that this rank may run gets one.
             may_be_own = len(self._held) in (self._placement.rank, self._placement.local_rank)
             with contextlib.suppress(Exception):  # a fork also passes what cannot be copied
                 _copy_arguments(process, is_deep=may_be_own)
@@ -92,7 +102,7 @@ class StartedProcesses:
             os.environ.pop(REASON_VARIABLE, None)
 
     def note_process_group(self) -> None:
-        """The running code is a rank, so the processes that it has started are not."""
+        """Notes a call of `init_process_group`: the caller is a rank, so its children are not."""
         self._is_in_rank = True
         self._seeds.note_process_group()
         self.release(_PARENT_IS_RANK)
@@ -103,7 +113,10 @@ class StartedProcesses:
         self._start_helpers(held, reason)
 
     def poll(self) -> None:
-        """Like `run`, but a single process that the script only watches may never end."""
+        """Like `run`, for a script that polls a process instead of waiting for it.
+
+        A single polled process becomes a helper, because it may never end.
+        """
         if len(self._held) == 1 < self._placement.world_size:
             self.release("the script polled it before it started the other ranks")
         self.run()
@@ -126,7 +139,7 @@ class StartedProcesses:
             )
 
     def _run_in_place(self, process: _Process) -> bool:
-        """Returns whether the process was a rank."""
+        """Runs the process's function here, and returns whether it created a process group."""
         settings = self._node.settings
         earlier_threads = list(self._node.scheduler.threads)
         method = process._start_method or multiprocessing.get_start_method(allow_none=True)
@@ -143,6 +156,7 @@ class StartedProcesses:
         return was_rank
 
     def _end_rank(self, earlier_threads: list[Any]) -> None:
+        """Imitates the exit of a rank's process: joins its threads, and waits for all ranks."""
         threads = self._node.scheduler.threads
         for thread in [x for x in threads if x not in earlier_threads and not x.daemon]:
             module = getattr(getattr(thread, "_target", None), "__module__", "")
@@ -241,6 +255,7 @@ def _shared_objects() -> list[str]:
             return next(text for kind, text in _SHARED_TYPES.items() if isinstance(value, kind))
         return ""
 
+    # Objects that are already garbage must not count. Collect them only if anything was found.
     if not any(map(describe, gc.get_objects())):
         return []
     gc.collect()
@@ -250,7 +265,10 @@ def _shared_objects() -> list[str]:
 def install(
     node: Node, placement: Placement, seeds: RankSeeds, barrier: Callable[[], Any]
 ) -> StartedProcesses:
-    """`barrier` waits for all ranks, as the parent of their processes would."""
+    """Patches the start of processes, and makes the program see its simulated host's name.
+
+    `barrier` must wait for all ranks, as the parent of their processes would.
+    """
     started = StartedProcesses(node, placement, seeds, barrier)
 
     def start(original: Function, process: _Process) -> None:

@@ -22,10 +22,14 @@ from .hooks import NUMPY, PYTHON, PYTORCH, Function
 
 
 class RankSeeds:
-    """Gives each rank its own random numbers, but all copies of their parent the same ones.
+    """Seeds the random number generators that a script leaves unseeded.
 
-    Whether the script is a rank or their parent turns out only later. If it has drawn numbers under
-    the wrong expectation by then, the run gets a warning.
+    If the script is itself a rank, each copy of it needs different random numbers. If it is a
+    parent that spawns the ranks, all copies stand for one process, and need the same numbers.
+
+    Which case applies is known only when the script creates a process group or runs its processes.
+    Until then, `expects_parent` is a guess. If the guess was wrong and the script has already drawn
+    numbers, the run gets a warning.
     """
 
     def __init__(self, node: Node, expects_parent: bool) -> None:
@@ -39,12 +43,14 @@ class RankSeeds:
         self._seeded_on_import: set[str] = set()
 
     def note_seeding(self, name: str) -> None:
+        """Notes that the script is about to seed the generator `name` itself."""
         if name in self._unseeded:
             if not _is_past_main_guard():
                 self._seeded_on_import.add(name)
             self._has_drawn |= self._unseeded.pop(name) != _state(name)
 
     def note_process_group(self) -> None:
+        """Notes that the script is a rank, and reseeds it if it was taken for a parent."""
         if not self._is_role_known and self._expects_parent:
             self._warn_of_draws("before init_process_group were the same on all ranks")
             self._seed_own(self._unseeded)
@@ -52,7 +58,11 @@ class RankSeeds:
 
     @contextlib.contextmanager
     def child(self, is_forked: bool) -> Iterator[None]:
-        """For a process that runs in place. After a fork, only Python's generators are new."""
+        """Seeds the generators as in a new child process, and restores the parent's afterward.
+
+        A forked child inherits all generators except Python's. A spawned child keeps only the seeds
+        that the script sets when it is imported.
+        """
         if not self._is_role_known and not self._expects_parent:
             self._warn_of_draws("before it started its processes differed among the ranks")
         before = self._is_role_known, self._has_drawn, dict(self._unseeded)
@@ -76,6 +86,7 @@ class RankSeeds:
 
 
 def _is_past_main_guard() -> bool:
+    """Whether the script has reached its `if __name__ == "__main__"`."""
     for frame, line in traceback.walk_stack(None):
         if module_of(frame) == "__main__" and frame.f_code.co_name == "<module>":
             return any(re.match("if.*__main__", x) for x in main_source().splitlines()[:line])

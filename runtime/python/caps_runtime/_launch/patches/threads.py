@@ -24,7 +24,11 @@ from .hooks import PYTHON, Function, stand_in
 
 
 class Lock:
-    """Blocks in simulated time, and is fair. To unscheduled threads, it is an ordinary lock."""
+    """Replaces `threading.Lock` for the program, so that waiting for it takes simulated time.
+
+    Waiting threads get the lock in the order of their arrival. For a thread that the scheduler does
+    not control, it is an ordinary lock.
+    """
 
     def __init__(self, node: Node) -> None:
         self._node, self._lock, self._waiters = node, _thread.allocate_lock(), 0
@@ -76,6 +80,7 @@ def install(node: Node) -> None:
 
 
 def _replace_locks(node: Node, is_program: Callable[[], bool]) -> None:
+    """Makes new locks and queues simulated if the program creates them, and real otherwise."""
     reentrant = PYTHON.require(threading, "_PyRLock")
     real_queue, simulated_queue = queue.SimpleQueue, PYTHON.require(queue, "_PySimpleQueue")
 
@@ -117,6 +122,7 @@ def _replace_locks(node: Node, is_program: Callable[[], bool]) -> None:
 
 
 def _schedule_threads(node: Node, is_program: Callable[[], bool]) -> None:
+    """Puts the program's new threads under the scheduler, and joins them in simulated time."""
     scheduler = node.scheduler
 
     def start(original: Function, thread: threading.Thread) -> None:
@@ -151,6 +157,8 @@ def _schedule_threads(node: Node, is_program: Callable[[], bool]) -> None:
 
 
 def _checked(node: Node, run: Callable[[], None], name: str) -> Callable[[], None]:
+    """Wraps a thread's function, so that an exception fails the run and its work is charged."""
+
     def checked() -> None:
         try:
             run()
@@ -163,7 +171,10 @@ def _checked(node: Node, run: Callable[[], None], name: str) -> Callable[[], Non
 
 
 def _order_futures(node: Node) -> None:
-    """`wait` and `as_completed` keep futures in sets, whose order would depend on addresses."""
+    """Hashes futures by their order of creation, so that runs repeat.
+
+    `wait` and `as_completed` keep futures in sets, whose order would otherwise depend on addresses.
+    """
     numbers, future_type = itertools.count(), concurrent.futures.Future
 
     def create(original: Function, future: Any) -> None:

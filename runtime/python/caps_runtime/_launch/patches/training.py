@@ -38,6 +38,7 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
     def create(original: Function, optimizer: Any, /, *arguments: Any, **options: Any) -> None:
         original(optimizer, *arguments, **options)
         meter.has_optimizer = True
+        # Each optimizer class defines its own `step`, so patch it when its first instance appears.
         if type(optimizer) not in observed:
             observed.add(type(optimizer))
             PYTORCH.wrap(type(optimizer), "step", followed_by(meter.apply_gradients))
@@ -55,7 +56,10 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
 
 
 def _scale(original: Function, scaler: Any, outputs: Any) -> Any:
-    """Remembers each loss without its scale, whose changes would dominate the curve."""
+    """Wraps `GradScaler.scale` to remember the unscaled loss, which is the one to record.
+
+    Changes of the scale would otherwise dominate the loss curve.
+    """
     results = original(scaler, outputs)
     for result, output in zip(_as_list(results), _as_list(outputs)):
         if result is not output and isinstance(result, torch.Tensor):
@@ -78,7 +82,10 @@ def _losses(tensors: Any, grad_tensors: Any = None, *_: Any, **__: Any) -> list[
 
 
 def _is_readable_scalar(tensor: Any) -> bool:
-    """A subclass with its own operators may have no value, or wait for a collective to get it."""
+    """Whether `tensor` is a single floating-point value that is safe to read with `item`.
+
+    A subclass with its own operators may have no value, or may wait for a collective to get it.
+    """
     return (
         isinstance(tensor, torch.Tensor)
         and tensor.numel() == 1

@@ -42,6 +42,7 @@ class AfterImport:
     def find_spec(self, name: str, *_: Any) -> Any:
         if name != self._name or self._is_searching:
             return None
+        # This object is on `sys.meta_path`, so the search for the real module calls it again.
         self._is_searching = True
         try:
             spec = importlib.util.find_spec(name)
@@ -55,7 +56,7 @@ class AfterImport:
 
 
 def report_exit_codes(process: ModuleType) -> None:
-    """Patches `multiprocessing.process`."""
+    """Patches `multiprocessing.process` so that a child reports a nonzero exit code."""
     bootstrap = process.BaseProcess._bootstrap
 
     def checked(child: Any, *arguments: Any, **options: Any) -> int:
@@ -88,7 +89,7 @@ def _report_exception(kind: type, error: BaseException, traceback: Any) -> None:
 
 
 def _run_hidden_module() -> None:
-    """The interpreter may have a sitecustomize of its own."""
+    """Imports the interpreter's own sitecustomize, if any, which this file hides on the path."""
     sys.path.remove(os.path.dirname(__file__))
     own = sys.modules.pop(__name__)
     with contextlib.suppress(ImportError):
