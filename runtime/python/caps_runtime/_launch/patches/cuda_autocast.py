@@ -106,7 +106,7 @@ def _gpu_dtype() -> torch.dtype:
 
 
 def _register_rules() -> None:
-    """Registers a CPU autocast kernel for each operator that CUDA's autocast has a rule for."""
+    """Registers CPU autocast kernels that give each operator's result its dtype on CUDA."""
     rules = dict.fromkeys(_LOW_PRECISION.split(), _in_low_precision)
     rules |= dict.fromkeys(_WIDEST.split(), _in_widest_dtype)
     rules |= dict.fromkeys(_UNCHANGED.split(), _in_input_dtype)
