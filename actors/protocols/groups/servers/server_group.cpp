@@ -17,6 +17,8 @@ namespace caps {
 namespace {
 
 at::Tensor slice_of(const at::Tensor& vector, const element_range& part) {
+  if (part.numel == vector.numel()) // one server: save the cost of a view
+    return vector;
   return vector.narrow(0, part.offset, part.numel);
 }
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import array
 import bisect
 import contextlib
 import copy
@@ -132,10 +133,13 @@ class Split:
         """Returns what `default_collate` would, if the samples are rows of plain tensors."""
         if not self._has_plain_tensors:
             return None
-        dataset, start = self.dataset_of((min(indices), max(indices)))
-        if dataset is self._dataset and self.node_sizes:  # samples of several nodes
-            return None
-        rows = torch.from_numpy(np.array([x - start for x in indices], np.int64))
+        dataset = self._dataset
+        if self.node_sizes:
+            dataset, start = self.dataset_of((min(indices), max(indices)))
+            if dataset is self._dataset:  # samples of several nodes
+                return None
+            indices = [index - start for index in indices]
+        rows = torch.frombuffer(array.array("q", indices), dtype=torch.int64)
         return [x.index_select(0, rows) for x in dataset.tensors]
 
     def digest(self, seed: Callable[[int], None]) -> tuple[int | None, list[str]]:

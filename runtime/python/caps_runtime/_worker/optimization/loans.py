@@ -152,11 +152,11 @@ class BorrowedOptimizer:
             self._vectors.begin_update(gradients)
             if rates.factor == 1 and rates.hyperparameters == "[]":  # nothing is scheduled
                 self._create_if_new()
-                self._optimizers.step()
+                self._optimizers.step(self._source.is_stock)
                 self._steps += 1
             else:
                 with self.scheduled(rates) as optimizers:
-                    optimizers.step()
+                    optimizers.step(self._source.is_stock)
         finally:
             self._vectors.end_update(gradients)
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+import inspect
 import json
 import sys
 from collections.abc import Mapping
@@ -55,14 +57,29 @@ class OptimizerSet:
             for x in self.nested
         )
 
-    def step(self) -> None:
-        """Applies all optimizers to the dense gradients in ``grad``."""
+    def step(self, is_stock: bool = False) -> None:
+        """Applies all optimizers to the dense gradients in ``grad``.
+
+        PyTorch wraps each ``step`` to run hooks and to label it for the profiler, which costs a
+        small model a quarter of the step. If the caller knows `is_stock`, the wrapper is skipped.
+        """
         for group in self._sparse_groups:
             for x in group["params"]:
                 if x.grad is not None:
                     x.grad = x.grad.to_sparse(1)  # the rows that were looked up
         for optimizer in self.members:
-            optimizer.step()
+            step: Any = type(optimizer).step
+            if is_stock and _is_hook_wrapper(step):
+                step.__wrapped__(optimizer)
+            else:
+                optimizer.step()
+
+
+@functools.cache
+def _is_hook_wrapper(step: Any) -> bool:
+    """Other wrappers inherit the mark "hooked", so this also checks where the code is from."""
+    module = torch.optim.Optimizer.__init__.__code__.co_filename
+    return hasattr(step, "hooked") and inspect.isfunction(step) and inspect.getfile(step) == module
 
 
 class TaskOptimizer:
