@@ -46,8 +46,8 @@ set(worker_files
   evaluation/__init__.py evaluation/accumulator.py
   evaluation/evaluation_trial.py evaluation/whole_set.py
   model/__init__.py model/adapters.py model/buffers.py model/checkpoint.py
-  model/inventory.py model/objective.py model/roles.py model/slots.py
-  model/vectors.py
+  model/inventory.py model/kept_views.py model/objective.py model/roles.py
+  model/slots.py model/vectors.py
   optimization/__init__.py optimization/loaded_state.py optimization/loans.py
   optimization/optimizer_state.py optimization/optimizer_trial.py
   optimization/optimizers.py optimization/schedulers.py

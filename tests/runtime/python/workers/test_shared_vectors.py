@@ -10,7 +10,6 @@ from torch.testing import assert_close
 
 from caps_runtime import Task
 from caps_runtime._worker import linux
-from caps_runtime._worker.errors import TaskError
 from caps_runtime._worker.transport import task_wire as wire
 from tasks import metered
 from worker_client import WorkerClient, training_batch
@@ -108,24 +107,61 @@ def test_an_optimizer_may_write_to_its_gradient():
     assert (client.weights == -12).all()
 
 
-def test_a_view_is_refused_before_its_first_use():
-    class Projecting(torch.optim.SGD):
-        pass
-
-    def optimizer(model):
-        result, view = Projecting(model.parameters(), 1), model.weight.data
-        result.project = lambda: view.clamp_(-1, 1)
-        return result
-
-    with pytest.raises(TaskError, match="keeps a view"):
-        client_with(optimizer)
+VIEWS = {
+    "data": lambda weight: weight.data,
+    "column": lambda weight: weight.detach()[:, 1],
+    "transposed": lambda weight: weight.t(),
+    "numpy": lambda weight: weight.detach().numpy(),
+}
 
 
-def test_an_optimizer_that_hides_a_view_of_the_weights_is_refused():
+def values_in_a_kept_view(kind, is_late):
+    """Returns what a view shows in six steps, whose weights are 0 to 5 and alternate in memory."""
+    kept, seen = [], []
+
+    def loss(model, batch):
+        is_training = batch.tolist() == [7]
+        if not kept and (is_training or not is_late):
+            kept.append(VIEWS[kind](model.weight))
+        if is_training:
+            seen.append(kept[0].mean().item())
+        return model.bias.sum()
+
+    client = WorkerClient(lambda: Task(nn.Linear(300, 300), range(8), loss=loss))
+    for value in range(6):
+        client.weights.fill_(value)
+        client.request_gradient(training_batch([7]))
+        # The gradient's memory holds the weights of the next node.
+        first, second = client.model.weights, client.gradient_place.offset
+        client.model.weights, client.gradient_place.offset = second, first
+        client.weights, client.gradient = client.gradient, client.weights
+    return seen
+
+
+@pytest.mark.filterwarnings("error:the task keeps")
+@pytest.mark.parametrize(
+    ("kind", "is_late"),
+    [(kind, is_late) for kind in VIEWS for is_late in (False, True)][:-1],
+)
+def test_a_kept_view_shows_the_weights_of_each_node(kind, is_late):
+    assert values_in_a_kept_view(kind, is_late) == [0, 1, 2, 3, 4, 5]
+
+
+def test_a_late_numpy_view_gets_a_warning():
+    with pytest.warns(UserWarning, match="keeps a NumPy view"):
+        values_in_a_kept_view("numpy", is_late=True)
+
+
+def test_an_optimizer_may_keep_a_view_of_the_weights():
     def optimizer(model):
         result, view = torch.optim.SGD(model.parameters(), 1), model.weight.data
         result.step = lambda: view.sub_(model.weight.grad)
         return result
 
-    with pytest.raises(TaskError, match="instead of views"):
-        client_with(optimizer)
+    client = client_with(optimizer)
+    offsets = client.model.weights, client.gradient_place.offset
+    loan, rates = wire.OptimizerLoan("optimizer", None, 0, b"", {}), wire.StepRates(0, 1, 1, "[]")
+    client.weights.fill_(5)
+    client.gradient.fill_(2)
+    client.call(wire.OptimizerStep(*offsets, loan, rates, [False, False]))
+    assert client.weights[[0, -1]].tolist() == [3, 5]

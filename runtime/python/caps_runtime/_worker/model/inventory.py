@@ -17,6 +17,7 @@ from ..errors import TaskError
 from ..transport.task_wire import Buffer, FrozenTensor
 from ..transport.tensors import have_same_bits, is_storable
 from ..user_code.hidden_state import changed_paths, reachable_values
+from .kept_views import viewed_parameters
 from .objective import Objective
 from .slots import Slot, attribute_slots, buffer_slots, flag_slots, parameter_slots
 
@@ -39,7 +40,7 @@ class Inventory:
     constants: list[Slot]
     #: The keys of the model's state dictionary.
     persistent: set[str]
-    #: Trainable parameters that another tensor of the model is a view of.
+    #: Trainable parameters that another tensor is a view of.
     aliased: set[Slot]
     warnings: list[str]
     #: The part of `state` that nodes do not average, unless the scenario says so.
@@ -96,7 +97,8 @@ def take_inventory(objective: Objective, trial_pass: TrialPass, is_private: bool
     queues = trial.find_queues(checked_pass)
     views = _views_of(trainable, registered + attributes)
     registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
-    result = Inventory(trainable, [], [], set(shapes), set(views.values()), warnings)
+    aliased = {*views.values(), *viewed_parameters(trainable)}
+    result = Inventory(trainable, [], [], set(shapes), aliased, warnings)
     # A module with state of its own may count steps and change anything else at a later one.
     counting = {x.module for x in trial.changed if not isinstance(x.module, _NormBase)}
     for slot in filter(Slot.has_original_shape, registered):

@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Sequence
 from typing import Any, Optional
 
 import torch
 
 from ..errors import CorruptModelError, TaskError
-from ..transport.heap import Heap, ReadOnlyInput, Splitter, addresses_of, copy_all, have_same_memory
+from ..transport.heap import (
+    Heap,
+    ReadOnlyInput,
+    Splitter,
+    addresses_of,
+    cached_by_address,
+    copy_all,
+    have_same_memory,
+)
 from ..transport.task_wire import ModelVectors
 from .buffers import Buffers
 from .checkpoint import extra_state
 from .inventory import Inventory
+from .kept_views import KeptViews, WeightViews
 from .slots import Fingerprints, Slot, total_numel
 
 #: One per parameter, on its device and in the dtype of the vectors; None if it has no gradient.
@@ -33,19 +43,18 @@ class SharedVectors:
         self.input_weights = ReadOnlyInput(heap, dtype, self._numel)
         self.input_gradient = ReadOnlyInput(heap, dtype, self._numel)
         self.weights = torch.empty(self._numel, dtype=dtype, device="cpu")
+        self._split_weights = functools.partial(WeightViews, splitter=self._splitter)
+        self._cached_weights = cached_by_address(self._split_weights, len(slots))
+        self._selected, self._kept_views = self._split_weights(self.weights), KeptViews()
         self.parameters = {
             slot.name: _share(slot, view, slot in inventory.aliased)
-            for slot, view in zip(slots, self._splitter.split(self.weights))
+            for slot, view in zip(slots, self._selected.views)
         }
         self.names = list(self.parameters)
         self._copied = [x for x in self.parameters.values() if isinstance(x, CopiedParameter)]
         self.buffers = Buffers(inventory.state, dtype)
         self._buffer_vector = torch.empty(self.buffers.numel, dtype=dtype, device="cpu")
         self.store()
-
-    def views(self) -> list[torch.Tensor]:
-        """Lists the parameters that have no memory of their own."""
-        return [x.tensor for x in self.parameters.values() if type(x) is SharedParameter]
 
     def vector(self, offset: int) -> torch.Tensor:
         """Returns a writable vector [P] of the program."""
@@ -66,15 +75,13 @@ class SharedVectors:
     def isolate(self, values: torch.Tensor | None = None) -> None:
         """Selects a private copy of `values`, or of the current weights."""
         self.weights = (self.weights if values is None else values).clone()
-        for parameter, view in zip(self.parameters.values(), self._splitter.split(self.weights)):
-            parameter.point_at(view)
+        self._select(self._split_weights(self.weights))
         self.clear_gradients()
 
     def point_at(self, weights: torch.Tensor) -> None:
         """Selects the weights. A `CopiedParameter` gets them only with its `load`."""
         self.weights = weights
-        for parameter, view in zip(self.parameters.values(), self._splitter.cached(weights)):
-            parameter.point_at(view)
+        self._select(self._cached_weights(weights))
 
     def load(self) -> None:
         """Gives the model the selected weights and buffers, and clears its gradients."""
@@ -164,6 +171,13 @@ class SharedVectors:
     def end_update(self, gradients: Gradients) -> None:
         for name in gradients:
             self.parameters[name].end_update()
+
+    def _select(self, weights: WeightViews) -> None:
+        for parameter, view in zip(self.parameters.values(), weights.views):
+            parameter.point_at(view)
+        previous, self._selected = self._selected, weights
+        if previous is not weights:
+            self._kept_views.move(previous, weights)
 
     def _buffers_of(self, model: ModelVectors) -> torch.Tensor:
         return self._heap.vector(self.dtype, self.buffers.numel, model.buffers)

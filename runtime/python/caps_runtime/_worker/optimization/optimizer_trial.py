@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import gc
 import itertools
 import json
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import torch
-from torch.multiprocessing.reductions import StorageWeakRef
 
 from ..errors import TaskError
 from ..transport.task_wire import OptimizerDescription
@@ -31,14 +29,10 @@ class OptimizerTrial:
         reset: Callable[[], None],
         seed: Callable[[int], None],
         custom_step: Callable[[Any, int], Any],
-        movable: Sequence[torch.Tensor],
     ) -> None:
-        """`reset` restores the model's initial values and dtypes, and clears its gradients.
-
-        The `movable` parameters are at another address for each node.
-        """
+        """`reset` restores the model's initial values and dtypes, and clears its gradients."""
         self._optimizer, self._reset, self._seed = optimizer, reset, seed
-        self._custom_step, self._movable = custom_step, movable
+        self._custom_step = custom_step
         self._trainable = optimizer.trainable
 
     def run(self, is_split: bool) -> OptimizerDescription:
@@ -52,8 +46,6 @@ class OptimizerTrial:
         size = sum(_master_bytes(x) for tensors in tensor_lists.values() for x in tensors)
         vector = sum(map(_master_bytes, self._trainable))
         names = {name for x in self._trainable for name in optimizers.state.entries_of(x)}
-        if self._optimizer.has_custom_step or not optimizers.is_stock():
-            self._refuse_views()
         # The test suite covers PyTorch's own, and further steps would delay each worker's start.
         if not optimizers.is_stock():
             self._refuse_hidden_state()
@@ -87,29 +79,6 @@ class OptimizerTrial:
         self._reset()
         return result
 
-    def _refuse_views(self) -> None:
-        """Refuses a view of a parameter, which would stay with the weights of one node.
-
-        The view may be used only after many steps, so this looks for the memory that it holds.
-        """
-        self._reset()
-        self._move_parameters()
-        storages = [_weak_storage(parameter) for parameter in self._movable]
-        optimizers = self._optimizer.create()
-        optimizers.state.clear()
-        self._move_parameters()
-        if not all(storage.expired() for storage in storages):
-            gc.collect()
-        if not all(storage.expired() for storage in storages):
-            raise TaskError(
-                f"Task.{self._optimizer.field} keeps a view of a parameter, such as weight.data, "
-                "which cannot follow it from node to node; keep parameters instead of views of them"
-            )
-
-    def _move_parameters(self) -> None:
-        for parameter in self._movable:
-            parameter.data = parameter.data.clone()
-
     def _refuse_hidden_state(self) -> None:
         self._train(_STEPS)
         expected = [x.detach().clone() for x in self._trainable]
@@ -120,8 +89,7 @@ class OptimizerTrial:
             raise TaskError(
                 f"Task.{self._optimizer.field} has state that cannot be kept per node: a copy of "
                 "its state, parameter groups and attributes continued differently; keep the state "
-                "in tensors and numbers in self.state, keep parameters instead of views of them, "
-                "and use the global random generators"
+                "in tensors and numbers in self.state, and use the global random generators"
             )
 
     def _couples_tensors(self) -> bool:
@@ -192,14 +160,8 @@ class OptimizerTrial:
             for kind, tensors in tensor_lists.items()
         }
         result = self._optimizer.create()
-        self._move_parameters()
         result.state.load(json.loads(json.dumps(data)), vectors)
         return result
-
-
-def _weak_storage(tensor: torch.Tensor) -> StorageWeakRef:
-    get_storage = getattr(tensor, "untyped_storage", tensor.storage)  # since PyTorch 2
-    return StorageWeakRef(get_storage())
 
 
 def _master_bytes(x: torch.Tensor) -> int:

@@ -441,9 +441,7 @@ class Worker(RequestHandler):
             self._objective.step_scores(batch(0), optimizers, number)
 
         self._warnings += optimizer.warnings()
-        trial = OptimizerTrial(
-            optimizer, reset, self._seed_step, custom_step, self._vectors.views()
-        )
+        trial = OptimizerTrial(optimizer, reset, self._seed_step, custom_step)
         try:
             description = trial.run(self._settings.splits_optimizer)
             if self._settings.is_federated:

@@ -7,7 +7,8 @@ import ctypes
 import functools
 import mmap
 import os
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from typing import TypeVar
 
 import torch
 from torch._utils import _unflatten_dense_tensors
@@ -19,6 +20,8 @@ from .task_wire import Place
 _LARGE_BYTES = 64 << 10
 #: Bounds each cache of views to about 10 MB.
 _MAX_VIEWS = 20_000
+
+Views = TypeVar("Views")
 
 _memcmp = ctypes.CDLL(None).memcmp
 _memcmp.argtypes = ctypes.c_void_p, ctypes.c_void_p, ctypes.c_size_t
@@ -70,21 +73,24 @@ class ReadOnlyInput:
         if is_large and linux.reports_copied_pages(heap.memory_fd):
             self._copy_on_write = Heap(heap.memory_fd, mmap.ACCESS_COPY)
         self._offset, self._shown = 0, heap.vector(dtype, 0, 0)
+        self._may_be_written = False
 
     def open(self, offset: int) -> torch.Tensor:
         """Returns the values of a vector, which are valid until the next call."""
-        self._offset = offset
+        if self._may_be_written:
+            self.note_writes()
+        self._offset, self._may_be_written = offset, True
         if self._copy_on_write is not None:
             with contextlib.suppress(OSError):  # the system may limit private mappings
                 self._shown = self._copy_on_write.vector(self._dtype, self._numel, offset)
-                if not linux.has_copied_pages(addresses_of(self._shown)):
-                    return self._shown
+                return self._shown
             self._copy_on_write = None
         self._shown = self._copy.copy_(self._original())
         return self._shown
 
     def note_writes(self) -> None:
-        """Switches to copies if the open vector was written."""
+        """Switches to copies if the open vector was written. Call it after its last use."""
+        self._may_be_written = False
         if self._copy_on_write is not None and linux.has_copied_pages(addresses_of(self._shown)):
             self._copy_on_write = None
 
@@ -106,20 +112,28 @@ class Splitter:
 
     def __init__(self, shapes: Sequence[Sequence[int]]) -> None:
         scalar = torch.empty((), device="cpu")
-        self._templates = [scalar.expand(shape) for shape in shapes]
-        self._views: dict[int, Sequence[torch.Tensor]] = {}
+        self._templates = templates = [scalar.expand(shape) for shape in shapes]
+        #: Like `split`, for a vector that will come again.
+        self.cached = cached_by_address(lambda vector: views_like(vector, templates), len(shapes))
 
     def split(self, vector: torch.Tensor) -> Sequence[torch.Tensor]:
         return views_like(vector, self._templates)
 
-    def cached(self, vector: torch.Tensor) -> Sequence[torch.Tensor]:
-        """Like `split`, for a vector that will come again. It is kept alive."""
-        if (views := self._views.get(vector.data_ptr())) is None:
-            views = self.split(vector)
-            if len(self._views) * len(views) > _MAX_VIEWS:
-                self._views.popitem()  # nodes take turns, so the latest is needed last
-            self._views[vector.data_ptr()] = views
+
+def cached_by_address(
+    split: Callable[[torch.Tensor], Views], view_count: int
+) -> Callable[[torch.Tensor], Views]:
+    """Caches a function that makes `view_count` views of a vector. The vectors are kept alive."""
+    known: dict[int, Views] = {}
+
+    def cached(vector: torch.Tensor) -> Views:
+        if (views := known.get(vector.data_ptr())) is None:
+            if len(known) * view_count > _MAX_VIEWS:
+                known.popitem()  # nodes take turns, so the latest is needed last
+            views = known[vector.data_ptr()] = split(vector)
         return views
+
+    return cached
 
 
 def views_like(vector: torch.Tensor, tensors: Sequence[torch.Tensor]) -> Sequence[torch.Tensor]:

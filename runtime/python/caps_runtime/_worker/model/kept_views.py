@@ -1,0 +1,150 @@
+"""Supports views of parameters, such as ``weight.data``, that the user's code keeps between steps.
+
+In a plain training loop, such a view always shows the current weights. Here the parameters are
+pointed at other memory for each node, so a forgotten view would read or write another node's
+weights. A parameter that has a view before training never moves (`viewed_parameters`), and a view
+that is taken later moves with the parameters (`KeptViews`).
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import gc
+import inspect
+import itertools
+import operator
+import warnings
+import weakref
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import torch
+
+from ..transport.heap import Splitter, addresses_of
+from .slots import Slot
+
+#: A view that each forward pass replaces is gone after fewer moves than this.
+_MOVES_OF_A_LASTING_VIEW = 4
+
+
+def viewed_parameters(parameters: Sequence[Slot]) -> set[Slot]:
+    """Returns the CPU parameters of which another tensor or a NumPy array is a view."""
+    owners = {slot: slot.addresses() for slot in parameters if slot.value.is_cpu}
+
+    def search() -> set[Slot]:
+        storages = {_storage_id(slot.value) for slot in owners}
+        return {
+            slot
+            for view in _tensors_in(storages)
+            for slot, memory in owners.items()
+            if view.data_ptr() in memory and len(addresses_of(view)) <= len(memory)
+        }
+
+    if not search():
+        return set()
+    gc.collect()  # all executors must get the same result, whatever garbage they have
+    return search()
+
+
+class WeightViews:
+    """One view per parameter of a weight vector [P].
+
+    The views get a storage object of their own for the vector's memory. Its reference count then
+    tells, without a search, whether the user's code has kept any other view.
+    """
+
+    def __init__(self, weights: torch.Tensor, splitter: Splitter) -> None:
+        self.vector = torch.from_numpy(weights.numpy())
+        self.views = splitter.split(self.vector)
+        self._storage = _storage_id(self.vector)
+        self._own_references = _reference_count(self._storage)
+
+    def other_views(self) -> list[torch.Tensor]:
+        """Returns the user's views of this memory. Point the parameters elsewhere first."""
+        if not (count := _reference_count(self._storage) - self._own_references):
+            return []
+        own = {id(tensor) for tensor in (self.vector, *self.views)}
+        found = {}
+        for generation in 0, 1, None:  # a new view is usually among the few young objects
+            for tensor in _tensors_in({self._storage}, generation):
+                if id(tensor) not in own:
+                    found[id(tensor)] = tensor
+            if len(found) >= count:
+                break
+        return list(found.values())
+
+
+@dataclass
+class _KeptView:
+    tensor: weakref.ref[torch.Tensor]
+    #: Keeps the memory alive, because a NumPy array has only its address.
+    origin: WeightViews
+    moves: int = 0
+
+
+class KeptViews:
+    """Moves the user's views along with the parameters."""
+
+    def __init__(self) -> None:
+        self._kept: list[_KeptView] = []
+
+    def move(self, old: WeightViews, new: WeightViews) -> None:
+        """Call this after pointing the parameters from `old` at `new`."""
+        # Moving the known views first leaves only new ones to search for.
+        if self._kept:
+            self._kept = [kept for kept in self._kept if _move(kept, old, new)]
+        for tensor in old.other_views():
+            self._kept.append(_KeptView(weakref.ref(tensor), old))
+            _move(self._kept[-1], old, new)
+        if self._kept and any(map(self._is_lasting_array, self._kept)):
+            warnings.warn(
+                "the task keeps a NumPy view of a parameter between steps, which shows the weights "
+                "of other nodes; keep the parameter, or a copy from numpy().copy()",
+                stacklevel=1,
+            )
+
+    def _is_lasting_array(self, kept: _KeptView) -> bool:
+        """Whether a NumPy array, whose address cannot be moved, is the holder of this view.
+
+        The garbage collector knows all holders except arrays and the views of a base tensor.
+        """
+        if kept.moves != _MOVES_OF_A_LASTING_VIEW or (view := kept.tensor()) is None:
+            return False
+        bases = {id(getattr(other.tensor(), "_base", None)) for other in self._kept}
+        return id(view) not in bases and all(map(inspect.isframe, gc.get_referrers(view)))
+
+
+def _move(kept: _KeptView, old: WeightViews, new: WeightViews) -> bool:
+    """Returns False if the view is gone, or the user has pointed it elsewhere."""
+    view = kept.tensor()
+    if view is None or view.data_ptr() not in addresses_of(old.vector):
+        return False
+    memory = new.vector.view(view.dtype)
+    view.data = memory.as_strided(view.shape, view.stride(), view.storage_offset())
+    kept.moves += 1
+    return True
+
+
+def _tensors_in(storages: set[int], generation: int | None = None) -> list[torch.Tensor]:
+    """Lists the plain tensors with these storages, in one generation of objects or in all."""
+    objects, result = gc.get_objects(generation), []
+    is_plain = map(operator.is_, map(type, objects), itertools.repeat(torch.Tensor))
+    for tensor in itertools.compress(objects, is_plain):
+        with contextlib.suppress(RuntimeError):  # a sparse tensor has no storage
+            if _storage_id(tensor) in storages:
+                result.append(tensor)
+    return result
+
+
+def _storage_id(tensor: torch.Tensor) -> int:
+    """Returns the address of the tensor's ``c10::StorageImpl``."""
+    get_storage = getattr(tensor, "untyped_storage", tensor.storage)  # since PyTorch 2
+    return int(get_storage()._cdata)
+
+
+def _reference_count(storage: int) -> int:
+    if hasattr(torch._C, "_storage_Use_Count"):  # since PyTorch 2.1
+        return int(torch._C._storage_Use_Count(storage))
+    # In all earlier versions, the count follows the pointer to the virtual functions.
+    return ctypes.c_size_t.from_address(storage + ctypes.sizeof(ctypes.c_void_p)).value
