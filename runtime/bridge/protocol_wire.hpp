@@ -388,7 +388,7 @@ struct parameter_list {
   std::vector<parameter> parameters{};
 };
 
-struct shard {
+struct slice_status {
   int64_t offset = 0;
   int64_t numel = 0;
   uint64_t version = 0;
@@ -396,8 +396,8 @@ struct shard {
   bool is_finished = false;
 };
 
-struct shard_list {
-  std::vector<shard> shards{};
+struct slice_list {
+  std::vector<slice_status> slices{};
 };
 
 struct worker {
@@ -448,7 +448,7 @@ struct call_method {
 struct answer {
   /// The `result` of the operation, or a refusal.
   std::variant<nothing, refusal, place, flag, integer, real, seed, node_list,
-               name_list, mixing_weights, parameter_list, progress, shard_list,
+               name_list, mixing_weights, parameter_list, progress, slice_list,
                worker_list, round_options>
     outcome{};
   size_t free = 0;
@@ -754,18 +754,18 @@ struct round_length {
   int64_t steps = 0;
 };
 
-struct list_shards {
-  using result = shard_list;
+struct list_slices {
+  using result = slice_list;
 };
 
-struct shard_parameters {
+struct slice_parameters {
   using result = place;
-  size_t shard = 0;
+  size_t slice_index = 0;
 };
 
 struct push_to {
   using result = nothing;
-  size_t shard = 0;
+  size_t slice_index = 0;
   place values{};
   continuation then{};
 };

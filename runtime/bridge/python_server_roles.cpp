@@ -43,30 +43,30 @@ private:
     call.define<protocol_wire::round_length>([&](const auto& request) {
       return servers_.round_length(request.steps);
     });
-    offer_shards(call, cause);
+    offer_slices(call, cause);
   }
 
-  void offer_shards(method_call& call, const event& cause) {
-    call.define<protocol_wire::list_shards>([&](const auto&) {
+  void offer_slices(method_call& call, const event& cause) {
+    call.define<protocol_wire::list_slices>([&](const auto&) {
       auto last_version = static_cast<uint64_t>(node().steps_total());
-      std::vector<protocol_wire::shard> result;
-      for (const auto& shard : servers_.slices())
+      std::vector<protocol_wire::slice_status> result;
+      for (const auto& slice : servers_.slices())
         result.push_back(
-          {.offset = shard.part.offset,
-           .numel = shard.part.numel,
-           .version = shard.is_final() ? last_version : shard.version,
-           .is_pending = shard.pending != 0,
-           .is_finished = shard.is_final()});
+          {.offset = slice.part.offset,
+           .numel = slice.part.numel,
+           .version = slice.is_final() ? last_version : slice.version,
+           .is_pending = slice.pending != 0,
+           .is_finished = slice.is_final()});
       return result;
     });
-    call.define<protocol_wire::shard_parameters>([&](const auto& request) {
-      auto result = servers_.slices().at(request.shard).parameters;
+    call.define<protocol_wire::slice_parameters>([&](const auto& request) {
+      auto result = servers_.slices().at(request.slice_index).parameters;
       if (!result.defined())
-        throw error("a shard has no parameters before the first pull");
+        throw error("a slice has no parameters before the first pull");
       return result;
     });
     call.define<protocol_wire::push_to>([&](const auto& request) {
-      servers_.push_to(request.shard, call.tensor(request.values),
+      servers_.push_to(request.slice_index, call.tensor(request.values),
                        cause.batches, continuation_of(call, request.then));
     });
     call.define<protocol_wire::finish_step>(
@@ -78,10 +78,10 @@ private:
   bool is_merging_ = false;
 };
 
-class python_shard_role final : public python_role {
+class python_parameter_server_role final : public python_role {
 public:
-  python_shard_role(node_context& node, const role_class& code,
-                    const parameter_server_options& options)
+  python_parameter_server_role(node_context& node, const role_class& code,
+                               const parameter_server_options& options)
     : python_role(node, code,
                   {.start = "start_server",
                    .state = "server_state",
@@ -145,7 +145,8 @@ public:
 
   std::unique_ptr<protocol> make(node_context& node) const override {
     if (node.role() == node_role::parameter_server)
-      return std::make_unique<python_shard_role>(node, code_, options_);
+      return std::make_unique<python_parameter_server_role>(node, code_,
+                                                            options_);
     return std::make_unique<python_worker_role>(node, code_, options_);
   }
 

@@ -175,12 +175,12 @@ class Servers(_Group):
                 entry.is_pending,
                 entry.is_finished,
             )
-            for entry in self._role.operate(wire.ListShards()).shards
+            for entry in self._role.operate(wire.ListSlices()).slices
         ]
 
     def parameters(self, index: int) -> torch.Tensor:
         """Return the parameters, [S], that the server of ``slices[index]`` sent last."""
-        return self._link.fetch(wire.ShardParameters(self._index(index)))
+        return self._link.fetch(wire.SliceParameters(self._index(index)))
 
     def push_to(
         self, index: int, values: torch.Tensor, *, then: Handler, kept: Values = None

@@ -392,7 +392,7 @@ class ParameterList:
 
 
 @dataclass
-class Shard:
+class SliceStatus:
     offset: int
     numel: int
     version: UInt64
@@ -401,8 +401,8 @@ class Shard:
 
 
 @dataclass
-class ShardList:
-    shards: list[Shard]
+class SliceList:
+    slices: list[SliceStatus]
 
 
 @dataclass
@@ -469,7 +469,7 @@ class Answer:
         MixingWeights,
         ParameterList,
         Progress,
-        ShardList,
+        SliceList,
         WorkerList,
         RoundOptions,
     ]
@@ -780,18 +780,18 @@ class RoundLength(Operation[Integer]):
 
 
 @dataclass
-class ListShards(Operation[ShardList]):
+class ListSlices(Operation[SliceList]):
     pass
 
 
 @dataclass
-class ShardParameters(Operation[Place]):
-    shard: UInt64
+class SliceParameters(Operation[Place]):
+    slice_index: UInt64
 
 
 @dataclass
 class PushTo(Operation[Nothing]):
-    shard: UInt64
+    slice_index: UInt64
     values: Place
     then: Continuation
 
