@@ -48,7 +48,7 @@ set(worker_files
   model/__init__.py model/adapters.py model/buffers.py model/checkpoint.py
   model/inventory.py model/kept_views.py model/objective.py model/roles.py
   model/slots.py model/vectors.py
-  optimization/__init__.py optimization/loaded_state.py optimization/loans.py
+  optimization/__init__.py optimization/loaded_state.py optimization/shared_optimizers.py
   optimization/optimizer_state.py optimization/optimizer_trial.py
   optimization/optimizers.py optimization/schedulers.py
   process/__init__.py process/fork_request.py process/fork_server.py

@@ -81,7 +81,7 @@ named_values method_call::run(worker_channel& channel, shared_arena& arena,
   arena_ = &arena;
   if (log_.empty()) {
     log_.emplace_back();
-    request_.lent = lend_ahead(reads);
+    request_.prefetched = prefetch_values(reads);
     request_.free = free_;
   }
   size_t sent = 0;
@@ -116,7 +116,7 @@ named_values method_call::run(worker_channel& channel, shared_arena& arena,
   auto result = reply.as<protocol_wire::returned>();
   reads = std::move(result.reads);
   write_back();
-  check_loans();
+  check_arena_copies();
   return values(result.values);
 }
 
@@ -127,12 +127,12 @@ protocol_wire::answer method_call::answer(const wire_reader& request,
     if (request.holds<protocol_wire::get_value>()) {
       auto wanted = request.as<protocol_wire::get_value>();
       free_ = wanted.free;
-      result.outcome = lend(wanted.label);
+      result.outcome = share_value(wanted.label);
     } else {
       ++operations_done_;
       result.outcome = execute(request);
       if (device_.is_cpu()) // elsewhere, a wrong guess costs a transfer
-        result.lent = lend_ahead(reads);
+        result.prefetched = prefetch_values(reads);
     }
   } catch (const c10::Error& e) {
     result.outcome = protocol_wire::refusal{e.what_without_backtrace()};
@@ -171,14 +171,14 @@ void method_call::assign(const std::string& label, const at::Tensor& value) {
 // -- tensors ------------------------------------------------------------------
 
 std::map<std::string, protocol_wire::place>
-method_call::lend_ahead(const read_labels& reads) {
+method_call::prefetch_values(const read_labels& reads) {
   std::map<std::string, protocol_wire::place> result;
   if (operations_done_ >= reads.size())
     return result;
   for (const auto& label : reads[operations_done_]) {
     try {
       if (bindings_.contains(label) && bindings_.at(label).get().defined())
-        result[label] = lend(label);
+        result[label] = share_value(label);
     } catch (const error&) {
       // A withheld value is an error only if the method asks for it.
     }
@@ -186,13 +186,13 @@ method_call::lend_ahead(const read_labels& reads) {
   return result;
 }
 
-protocol_wire::place method_call::lend(const std::string& label) {
-  for (const auto& x : loans_)
+protocol_wire::place method_call::share_value(const std::string& label) {
+  for (const auto& x : arena_copies_)
     if (x.label == label && is_current(x))
       return describe_copy(x.host, x.offset);
   auto value = available(bindings_.at(label).get(), label);
   auto host = value.cpu().contiguous();
-  loans_.push_back({label, value, host, free_});
+  arena_copies_.push_back({label, value, host, free_});
   return attach(host);
 }
 
@@ -215,10 +215,13 @@ at::Tensor method_call::copy_from_arena(at::ScalarType type,
 /// A value that Python only passes back needs no copy.
 at::Tensor method_call::tensor(const protocol_wire::place& source) {
   const auto& [type, shape, offset] = source;
-  auto lent = std::ranges::find(loans_, offset, &loan::offset);
-  auto is_lent = lent != loans_.end() && lent->host.scalar_type() == type
-                 && lent->host.sizes() == shape;
-  return is_lent ? lent->original : copy_from_arena(type, shape, offset);
+  auto known_copy
+    = std::ranges::find(arena_copies_, offset, &arena_copy::offset);
+  auto is_known_copy = known_copy != arena_copies_.end()
+                       && known_copy->host.scalar_type() == type
+                       && known_copy->host.sizes() == shape;
+  return is_known_copy ? known_copy->original
+                       : copy_from_arena(type, shape, offset);
 }
 
 std::vector<at::Tensor>
@@ -239,8 +242,8 @@ method_call::values(const std::vector<protocol_wire::named_place>& sources) {
 
 // -- changes in place ---------------------------------------------------------
 
-bool method_call::is_current(const loan& x) const {
-  // The loan shares the tensor, so the node never updates it in place.
+bool method_call::is_current(const arena_copy& x) const {
+  // The copy shares the tensor, so the node never updates it in place.
   return bindings_.at(x.label).get().is_same(x.original);
 }
 
@@ -248,7 +251,7 @@ bool method_call::is_writable(const std::string& label) const {
   return mode_ == access::read_write && bindings_.at(label).set != nullptr;
 }
 
-bool method_call::was_modified(const loan& x) {
+bool method_call::was_modified(const arena_copy& x) {
   auto size = x.host.nbytes();
   return size > 0
          && std::memcmp(arena_->at(x.offset, size), x.host.data_ptr(), size)
@@ -256,7 +259,7 @@ bool method_call::was_modified(const loan& x) {
 }
 
 void method_call::write_back() {
-  for (auto& x : loans_) {
+  for (auto& x : arena_copies_) {
     if (!is_writable(x.label) || !is_current(x) || !was_modified(x))
       continue;
     assign(x.label,
@@ -266,8 +269,8 @@ void method_call::write_back() {
   }
 }
 
-void method_call::check_loans() {
-  for (const auto& x : loans_) {
+void method_call::check_arena_copies() {
+  for (const auto& x : arena_copies_) {
     auto is_written_back = is_writable(x.label) && is_current(x);
     if (is_written_back || !was_modified(x))
       continue;

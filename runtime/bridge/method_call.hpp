@@ -113,7 +113,7 @@ private:
   };
 
   /// A value that has a copy in the arena.
-  struct loan {
+  struct arena_copy {
     std::string label;
     at::Tensor original;
     /// `original` as a contiguous CPU tensor.
@@ -146,10 +146,10 @@ private:
   protocol_wire::answer answer(const wire_reader& request,
                                const read_labels& reads);
   outcome execute(const wire_reader& request);
-  /// Lends what the previous call has read after as many operations.
+  /// Shares what the previous call has read after as many operations.
   std::map<std::string, protocol_wire::place>
-  lend_ahead(const read_labels& reads);
-  protocol_wire::place lend(const std::string& label);
+  prefetch_values(const read_labels& reads);
+  protocol_wire::place share_value(const std::string& label);
   /// Adds a tensor to the last message of the log.
   protocol_wire::place attach(const at::Tensor& host);
   at::Tensor copy_from_arena(at::ScalarType type, at::IntArrayRef shape,
@@ -157,13 +157,13 @@ private:
   void assign(const std::string& label, const at::Tensor& value);
 
   /// Whether the node still holds the value.
-  bool is_current(const loan& x) const;
+  bool is_current(const arena_copy& x) const;
   bool is_writable(const std::string& label) const;
-  bool was_modified(const loan& x);
+  bool was_modified(const arena_copy& x);
   /// Assigns the copies that Python has modified in place.
   void write_back();
   /// @throws error if Python has modified a copy that cannot be written back
-  void check_loans();
+  void check_arena_copies();
   [[noreturn]] void refuse_change(const std::string& label) const;
 
   access mode_;
@@ -172,7 +172,7 @@ private:
   std::map<std::string, binding> bindings_;
   std::vector<offered_operation> operations_;
   size_t operations_done_ = 0;
-  std::vector<loan> loans_;
+  std::vector<arena_copy> arena_copies_;
   std::vector<sent_message> log_;
   shared_arena* arena_ = nullptr;
   /// The offset of the arena's unused part.

@@ -442,7 +442,7 @@ struct call_method {
   /// The offset of the arena's unused part.
   size_t free = 0;
   /// By label, the values that it will probably read before its next operation.
-  std::map<std::string, place> lent{};
+  std::map<std::string, place> prefetched{};
 };
 
 struct answer {
@@ -452,7 +452,7 @@ struct answer {
                worker_list, round_options>
     outcome{};
   size_t free = 0;
-  std::map<std::string, place> lent{};
+  std::map<std::string, place> prefetched{};
 };
 
 // -- the operations of nodes.py, which documents them -------------------------

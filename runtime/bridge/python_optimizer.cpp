@@ -43,33 +43,34 @@ python_optimizer::python_optimizer(
   : optimizer(recipe->base_rate), recipe_(std::move(recipe)),
     layout_(std::move(layout)) {}
 
-lent_state python_optimizer::lend(python_worker& worker) const {
-  lent_state result{{.field = recipe_->field, .steps = steps_}};
+exported_state python_optimizer::export_state(python_worker& worker) const {
+  exported_state result{{.field = recipe_->field, .steps = steps_}};
   if (!worker.is_whole(*layout_))
-    result.loan.parameters = worker.indices_of(layout_.get());
+    result.optimizer_state.parameters = worker.indices_of(layout_.get());
   for (const auto& [name, vector] : vectors_) {
     auto copy = worker.heap().copy_of(vector, vector.scalar_type());
-    result.loan.vectors[name] = wire_place(copy);
+    result.optimizer_state.vectors[name] = wire_place(copy);
     result.vectors[name] = std::move(copy.tensor);
   }
   if (worker.last_structure != structure_)
-    result.loan.structure = worker.last_structure = structure_;
+    result.optimizer_state.structure = worker.last_structure = structure_;
   return result;
 }
 
-void python_optimizer::take_back(python_worker& worker, lent_state lent,
-                                 task_wire::returned_loan returned) {
+void python_optimizer::import_state(python_worker& worker,
+                                    exported_state exported,
+                                    task_wire::optimizer_output returned) {
   if (returned.needed_vectors) {
-    // The worker still reads the loan's vectors.
-    auto outgrown = std::exchange(lent.vectors, {});
+    // The worker still reads the input vectors.
+    auto outgrown = std::exchange(exported.vectors, {});
     for (auto& [name, place] : *returned.needed_vectors) {
       auto vector = worker.heap().empty(place.numel, place.dtype);
       place.offset = vector.offset;
-      lent.vectors[name] = std::move(vector.tensor);
+      exported.vectors[name] = std::move(vector.tensor);
     }
     worker.call(task_wire::store_optimizer_state{*returned.needed_vectors});
   }
-  vectors_ = std::move(lent.vectors);
+  vectors_ = std::move(exported.vectors);
   steps_ = returned.steps;
   if (returned.structure)
     worker.last_structure = structure_ = std::move(*returned.structure);
@@ -119,11 +120,11 @@ void python_optimizer::step_in(python_worker& worker, const at::Tensor& weights,
                   : at::Tensor{};
   worker.scatter(*layout_, weights, target.tensor);
   try {
-    auto lent = lend(worker);
+    auto exported = export_state(worker);
     auto returned = worker.call(task_wire::optimizer_step{
-      target.offset, direction.offset, std::move(lent.loan), rates(),
-      std::move(skipped)});
-    take_back(worker, std::move(lent), std::move(returned));
+      target.offset, direction.offset, std::move(exported.optimizer_state),
+      rates(), std::move(skipped)});
+    import_state(worker, std::move(exported), std::move(returned));
   } catch (...) {
     if (backup.defined())
       heap.copy(weights, backup);
@@ -149,9 +150,9 @@ void python_optimizer::read_state(const std::string& name,
                                   const at::Tensor& result) {
   recipe_->run({}, [&](python_worker& worker) {
     auto values = worker.new_vector();
-    auto lent = lend(worker);
-    worker.call(
-      task_wire::read_optimizer_state{values.offset, lent.loan, name});
+    auto exported = export_state(worker);
+    worker.call(task_wire::read_optimizer_state{
+      values.offset, exported.optimizer_state, name});
     worker.heap().copy(result, worker.gather(*layout_, values.tensor));
   });
 }
@@ -160,10 +161,10 @@ void python_optimizer::write_state(const std::string& name,
                                    const at::Tensor& value) {
   recipe_->run({}, [&](python_worker& worker) {
     auto values = as_whole(worker, value);
-    auto lent = lend(worker);
-    auto returned = worker.call(
-      task_wire::write_optimizer_state{values.offset, lent.loan, name});
-    take_back(worker, std::move(lent), std::move(returned));
+    auto exported = export_state(worker);
+    auto returned = worker.call(task_wire::write_optimizer_state{
+      values.offset, exported.optimizer_state, name});
+    import_state(worker, std::move(exported), std::move(returned));
   });
 }
 

@@ -9,7 +9,7 @@
 #include <string>
 
 // A task's torch.optim optimizers, which step in its workers. Their state stays
-// in this process and is lent with each request; see
+// in this process and is passed with each request; see
 // _worker/optimization/optimizers.py.
 
 namespace caps {
@@ -25,9 +25,9 @@ task_optimizers python_optimizers(const task_wire::description& description,
 
 /// A copy of an optimizer's state, which a worker updates. The original stays,
 /// in case the worker is lost.
-struct lent_state {
-  task_wire::optimizer_loan loan;
-  /// Own the memory of the loan's vectors.
+struct exported_state {
+  task_wire::optimizer_input optimizer_state;
+  /// Own the memory of the input vectors.
   std::map<std::string, at::Tensor> vectors{};
 };
 
@@ -39,16 +39,16 @@ public:
   python_optimizer(std::shared_ptr<const optimizer_recipe> recipe,
                    std::shared_ptr<const parameter_layout> layout);
 
-  /// The loan must be part of the worker's next request.
-  lent_state lend(python_worker& worker) const;
+  /// The state must be part of the worker's next request.
+  exported_state export_state(python_worker& worker) const;
 
   /// Returns the settings of the next step.
   task_wire::step_rates rates() const;
 
   /// Adopts the updated state. It may need a further request, and changes
   /// nothing if that fails.
-  void take_back(python_worker& worker, lent_state lent,
-                 task_wire::returned_loan returned);
+  void import_state(python_worker& worker, exported_state exported,
+                    task_wire::optimizer_output returned);
 
   /// Reports the memory traffic of one step.
   /// @param element_size of the weights, in bytes

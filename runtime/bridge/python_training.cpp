@@ -50,12 +50,12 @@ struct batch_origin {
   std::optional<int64_t> affinity;
 };
 
-/// @param lent the optimizer whose rates the worker needs; null for none
+/// @param exported the optimizer whose rates the worker needs; null for none
 task_wire::training_step describe_step(const python_worker& worker,
                                        const step_request& request,
                                        const batch_origin& origin,
                                        const unshared_parameters& unshared,
-                                       const python_optimizer* lent) {
+                                       const python_optimizer* exported) {
   task_wire::training_step result{.number = request.step,
                                   .max_grad_norm = request.max_grad_norm,
                                   .measures_norm = request.measures_norm,
@@ -69,8 +69,8 @@ task_wire::training_step describe_step(const python_worker& worker,
     for (const auto& later : batch.upcoming)
       described.upcoming.push_back({later.dropout_seed, later.samples});
   }
-  if (lent != nullptr)
-    result.rates = lent->rates();
+  if (exported != nullptr)
+    result.rates = exported->rates();
   return result;
 }
 
@@ -110,10 +110,10 @@ task_wire::step_report gradient_in(python_worker& worker,
   task_wire::gradient message{model.offsets(), wire_place(gradient),
                               std::move(step),
                               request.batches.front().clip_norm};
-  lent_state lent;
+  exported_state exported;
   if (custom != nullptr) {
-    lent = custom->lend(worker);
-    message.loan = std::move(lent.loan);
+    exported = custom->export_state(worker);
+    message.optimizer_state = std::move(exported.optimizer_state);
   }
   auto reply = worker.call(message, batches);
   auto weights
@@ -121,7 +121,8 @@ task_wire::step_report gradient_in(python_worker& worker,
         ? worker.fetch_model().weights.tensor.to(tensors.weights.options())
         : tensors.weights;
   if (custom != nullptr)
-    custom->take_back(worker, std::move(lent), std::move(reply.loan.value()));
+    custom->import_state(worker, std::move(exported),
+                         std::move(reply.optimizer_state.value()));
   tensors.weights = std::move(weights);
   heap.copy(tensors.gradient, gradient.tensor);
   heap.copy(tensors.buffers, model.buffers.tensor);
@@ -139,7 +140,7 @@ public:
       origin_(origin), parts_(request.optimizers()) {
     for (const auto& part : parts_)
       if (auto* own = dynamic_cast<python_optimizer*>(part.rule))
-        lent_.push_back(own);
+        exported_.push_back(own);
   }
 
   std::vector<step_record> steps(std::span<const session_step> planned,
@@ -149,7 +150,7 @@ public:
       message.start = start();
     auto begin = std::chrono::steady_clock::now();
     // A built-in optimizer steps here, between the requests.
-    for (const auto& step : lent_.empty() ? planned.first(1) : planned) {
+    for (const auto& step : exported_.empty() ? planned.first(1) : planned) {
       set_rate(step);
       message.steps.push_back(describe(step.request));
     }
@@ -162,8 +163,8 @@ public:
     auto elapsed = std::chrono::steady_clock::now() - begin;
     for (auto& record : result)
       record.time = elapsed / std::ssize(result);
-    if (reply.loans)
-      finish(std::move(*reply.loans));
+    if (reply.optimizer_states)
+      finish(std::move(*reply.optimizer_states));
     return result;
   }
 
@@ -181,7 +182,7 @@ public:
       reply = worker_.call<channel_wire::done, decltype(reply)>({}, batches);
     }
     auto& returned = std::get<task_wire::function_values>(reply);
-    finish(std::move(returned.loans));
+    finish(std::move(returned.optimizer_states));
     auto record = read_step(std::move(returned.report));
     tensors_.norm = record.norm;
     return {{std::move(returned.values), returned.has_stepped},
@@ -197,7 +198,7 @@ private:
                   : worker_.new_vector();
     auto share
       = [&](const at::Tensor& term) -> std::optional<task_wire::place> {
-      if (!term.defined() || lent_.empty())
+      if (!term.defined() || exported_.empty())
         return std::nullopt;
       return wire_place(
         terms_.emplace_back(heap.input(term, term.scalar_type())));
@@ -208,16 +209,17 @@ private:
                                     .center = share(center),
                                     .mu = mu,
                                     .drift = share(drift)};
-    for (const auto* own : lent_)
-      result.loans.push_back(states_.emplace_back(own->lend(worker_)).loan);
+    for (const auto* own : exported_)
+      result.optimizer_states.push_back(
+        states_.emplace_back(own->export_state(worker_)).optimizer_state);
     return result;
   }
 
   /// Takes the model and the optimizers' state back.
-  void finish(std::vector<task_wire::returned_loan> loans) {
-    for (size_t i = 0; i < lent_.size(); ++i)
-      lent_[i]->take_back(worker_, std::move(states_[i]),
-                          std::move(loans.at(i)));
+  void finish(std::vector<task_wire::optimizer_output> optimizer_states) {
+    for (size_t i = 0; i < exported_.size(); ++i)
+      exported_[i]->import_state(worker_, std::move(states_[i]),
+                                 std::move(optimizer_states.at(i)));
     if (tensors_.gradient.defined())
       worker_.heap().copy(tensors_.gradient, gradient_.tensor);
     worker_.heap().copy(tensors_.buffers, copy_.buffers.tensor);
@@ -238,13 +240,13 @@ private:
 
   task_wire::training_step describe(const step_request& request) const {
     return describe_step(worker_, request, origin_, request_.unshared,
-                         lent_.empty() ? nullptr : lent_.front());
+                         exported_.empty() ? nullptr : exported_.front());
   }
 
   step_record complete_step(task_wire::step_report report) {
     auto result = read_step(std::move(report));
     memory_traffic_scope counted{&result.memory_traffic};
-    if (lent_.empty())
+    if (exported_.empty())
       update_in_shared_memory(result.missing);
     else
       count_update_in_worker();
@@ -287,7 +289,7 @@ private:
       count_memory_traffic(
         static_cast<double>(3 * size * parts_.front().layout->numel()));
     else
-      for (const auto* own : lent_)
+      for (const auto* own : exported_)
         own->count_step(size);
   }
 
@@ -298,12 +300,12 @@ private:
   const batch_origin& origin_;
   std::vector<optimizer_part> parts_;
   /// The same optimizers if they are the task's own; otherwise empty.
-  std::vector<python_optimizer*> lent_;
+  std::vector<python_optimizer*> exported_;
   // The memory that the worker uses, from `start` on.
   heap_model copy_;
   shared_vector gradient_;
   std::vector<shared_vector> terms_;
-  std::vector<lent_state> states_;
+  std::vector<exported_state> states_;
 };
 
 } // namespace

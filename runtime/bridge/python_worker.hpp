@@ -77,7 +77,7 @@ public:
   /// Tells the process to exit, without waiting.
   void close() noexcept { channel_.close(); }
 
-  /// What an unset `optimizer_loan::structure` stands for, if that is known.
+  /// What an unset `optimizer_input::structure` stands for, if that is known.
   std::optional<std::string> last_structure;
 
   // -- their arguments --------------------------------------------------------

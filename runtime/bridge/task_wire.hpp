@@ -217,7 +217,7 @@ struct place {
 };
 
 /// A node's optimizer state, for one request or session.
-struct optimizer_loan {
+struct optimizer_input {
   /// The field of `Task`.
   std::string field{};
   /// Those that this optimizer updates; unset for all.
@@ -231,11 +231,11 @@ struct optimizer_loan {
   std::map<std::string, place> vectors{};
 };
 
-struct returned_loan {
+struct optimizer_output {
   int64_t steps = 0;
-  /// Unset if it is that of the loan.
+  /// Unset if it is that of the input.
   std::optional<binary_data> structure{};
-  /// Set if the state no longer fits the loan's vectors: those that it needs,
+  /// Set if the state no longer fits the input vectors: those that it needs,
   /// without offsets. `store_optimizer_state` must follow.
   std::optional<std::map<std::string, place>> needed_vectors{};
   /// See `optimizer::applied_rate`.
@@ -260,15 +260,15 @@ struct step_rates {
   std::string hyperparameters{};
 };
 
-/// Both vectors have shape [P], but only the loan's parameters count.
+/// Both vectors have shape [P], but only the optimizer's parameters count.
 struct optimizer_step {
-  using reply = returned_loan;
+  using reply = optimizer_output;
   /// Updated.
   int64_t weights = 0;
   int64_t gradient = 0;
-  optimizer_loan loan{};
+  optimizer_input optimizer_state{};
   step_rates rates{};
-  /// For each parameter of the loan, whether it has no gradient.
+  /// For each parameter of the optimizer, whether it has no gradient.
   std::vector<bool> skipped{};
 };
 
@@ -277,15 +277,15 @@ struct read_optimizer_state {
   using reply = channel_wire::done;
   /// Written; [P].
   int64_t values = 0;
-  optimizer_loan loan{};
+  optimizer_input optimizer_state{};
   std::string name{};
 };
 
 /// See `optimizer::write_state`.
 struct write_optimizer_state {
-  using reply = returned_loan;
+  using reply = optimizer_output;
   int64_t values = 0;
-  optimizer_loan loan{};
+  optimizer_input optimizer_state{};
   std::string name{};
 };
 
@@ -333,7 +333,7 @@ struct training_step {
   /// The parameters with these policies.
   std::vector<int64_t> personal{};
   std::vector<int64_t> frozen{};
-  /// Set if the step has a loan.
+  /// Set if the step has an optimizer state.
   std::optional<step_rates> rates{};
 };
 
@@ -357,7 +357,7 @@ struct computed_gradient {
   step_report report{};
   /// Whether the model has changed its weights, which `store_model` then gives.
   bool has_new_weights = false;
-  std::optional<returned_loan> loan{};
+  std::optional<optimizer_output> optimizer_state{};
 };
 
 struct gradient {
@@ -370,18 +370,19 @@ struct gradient {
   /// See `gradient_request::clip_norm`.
   double clip_norm = 0;
   /// For a custom step, unless it is a trial.
-  std::optional<optimizer_loan> loan{};
+  std::optional<optimizer_input> optimizer_state{};
 };
 
 /// Gives a worker a node's model for a `training_session`. The vectors stay
-/// valid until a reply returns the loans, or an unrelated request comes.
+/// valid until a reply returns the optimizer states, or an unrelated request
+/// comes.
 struct session_start {
   /// Updated.
   model_vectors model{};
   /// Written by the last step, and before each update by this program; [P].
   int64_t gradient = 0;
   /// Empty if this program steps a built-in optimizer.
-  std::vector<optimizer_loan> loans{};
+  std::vector<optimizer_input> optimizer_states{};
   /// As in `step_correction`.
   std::optional<place> center{};
   double mu = 0;
@@ -391,7 +392,7 @@ struct session_start {
 struct taken_steps {
   std::vector<step_report> reports{};
   /// Set if the session has ended.
-  std::optional<std::vector<returned_loan>> loans{};
+  std::optional<std::vector<optimizer_output>> optimizer_states{};
 };
 
 /// Takes the first step, and as many others as begin within `seconds`.
@@ -409,7 +410,7 @@ struct function_values {
   std::vector<named_tensor> values{};
   bool has_stepped = false;
   step_report report{};
-  std::vector<returned_loan> loans{};
+  std::vector<optimizer_output> optimizer_states{};
 };
 
 /// Asks for a step of a built-in optimizer. After `done`, the function resumes.

@@ -15,8 +15,8 @@
 
 namespace caps {
 
-/// Lends interchangeable Python workers to threads, and starts them as needed.
-/// Thread-safe.
+/// Assigns interchangeable Python workers to threads, and starts them as
+/// needed. Thread-safe.
 class python_worker_pool {
 public:
   /// @param first a worker started with `config`, which all others must match

@@ -28,7 +28,7 @@ OPTIMIZERS = [
 
 
 class Node:
-    """Plays the program's part: keeps the state, and lends it to each worker in turn."""
+    """Plays the program's part: keeps the state, and passes it to each worker in turn."""
 
     def __init__(self, make_task):
         def checked_task():
@@ -58,10 +58,12 @@ class Node:
         places = {kind: own.allocate(x.dtype, len(x)) for kind, x in self.vectors.items()}
         for kind, place in places.items():
             own.heap.at(place).copy_(self.vectors[kind])
-        loan = wire.OptimizerLoan("optimizer", None, self.steps, self.structure, places)
+        optimizer_state = wire.OptimizerInput("optimizer", None, self.steps, self.structure, places)
         gradient = own.gradient.clone()
         returned = own.call(
-            wire.OptimizerStep(own.model.weights, own.gradient_place.offset, loan, rates, missing)
+            wire.OptimizerStep(
+                own.model.weights, own.gradient_place.offset, optimizer_state, rates, missing
+            )
         )
         assert torch.equal(own.gradient, gradient)
         if (needed := returned.needed_vectors) is not None:

@@ -98,11 +98,14 @@ def test_an_optimizer_may_write_to_its_gradient():
 
     client = client_with(lambda model: Doubling(model.parameters(), 1))
     offsets = client.model.weights, client.gradient_place.offset
-    loan, rates = wire.OptimizerLoan("optimizer", None, 0, b"", {}), wire.StepRates(0, 1, 1, "[]")
+    optimizer_state, rates = (
+        wire.OptimizerInput("optimizer", None, 0, b"", {}),
+        wire.StepRates(0, 1, 1, "[]"),
+    )
     client.weights.zero_()
     for value in 1, 2, 3:
         client.gradient.fill_(value)
-        client.call(wire.OptimizerStep(*offsets, loan, rates, [False, False]))
+        client.call(wire.OptimizerStep(*offsets, optimizer_state, rates, [False, False]))
         assert (client.gradient == value).all()
     assert (client.weights == -12).all()
 
@@ -160,8 +163,11 @@ def test_an_optimizer_may_keep_a_view_of_the_weights():
 
     client = client_with(optimizer)
     offsets = client.model.weights, client.gradient_place.offset
-    loan, rates = wire.OptimizerLoan("optimizer", None, 0, b"", {}), wire.StepRates(0, 1, 1, "[]")
+    optimizer_state, rates = (
+        wire.OptimizerInput("optimizer", None, 0, b"", {}),
+        wire.StepRates(0, 1, 1, "[]"),
+    )
     client.weights.fill_(5)
     client.gradient.fill_(2)
-    client.call(wire.OptimizerStep(*offsets, loan, rates, [False, False]))
+    client.call(wire.OptimizerStep(*offsets, optimizer_state, rates, [False, False]))
     assert client.weights[[0, -1]].tolist() == [3, 5]

@@ -1,4 +1,4 @@
-"""A task's torch.optim optimizers. loans.py steps them with the state of a node."""
+"""A task's torch.optim optimizers. shared_optimizers.py steps them with the state of a node."""
 
 from __future__ import annotations
 
@@ -60,8 +60,8 @@ class OptimizerSet:
     def step(self, is_stock: bool = False) -> None:
         """Applies all optimizers to the dense gradients in ``grad``.
 
-        PyTorch wraps each ``step`` to run hooks and to label it for the profiler, which is slow next
-        to the update of a small model. With `is_stock` there are no hooks, so this skips it.
+        PyTorch wraps each ``step`` to run hooks and to label it for the profiler, which is slow
+        next to the update of a small model. With `is_stock` there are no hooks, so this skips it.
         """
         for group in self._sparse_groups:
             for x in group["params"]:

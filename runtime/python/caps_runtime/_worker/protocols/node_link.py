@@ -30,7 +30,7 @@ class NodeLink:
         #: The offset of the arena's unused part.
         self._free = request.free
         #: The places of values that the program sent in advance, until the next `call`.
-        self._lent = request.lent
+        self._prefetched = request.prefetched
         #: The labels that were read before the first `call`, and after each.
         self._reads: list[list[str]] = [[]]
         #: The values that were read since the node last changed, by label.
@@ -44,7 +44,7 @@ class NodeLink:
 
     def get(self, label: str) -> Any:
         if label not in self._current:
-            place = self._lent.get(label)
+            place = self._prefetched.get(label)
             if place is None:
                 place = cast(wire.Place, self._request(wire.GetValue(label, self._free)))
             value = self._view(place)
@@ -83,7 +83,7 @@ class NodeLink:
         """Has the node perform an operation. Raises `ProtocolError` if it refuses."""
         self._check_storage()
         self._current.clear()
-        self._lent.clear()
+        self._prefetched.clear()
         self._reads.append([])
         return cast(wire.Result, self._request(operation))
 
@@ -106,7 +106,7 @@ class NodeLink:
         self._channel.send(operation)
         answer = self._channel.receive(wire.Answer)
         self._free = answer.free
-        self._lent.update(answer.lent)
+        self._prefetched.update(answer.prefetched)
         if isinstance(answer.outcome, wire.Refusal):
             raise ProtocolError(answer.outcome.text)
         return answer.outcome

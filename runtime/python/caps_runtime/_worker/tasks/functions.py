@@ -38,7 +38,7 @@ class FunctionCall:
         self._norm: float | None = None
 
     def run(self, seed: Callable[[ProtocolInstance], None]) -> FunctionValues:
-        """Returns the reply, except for its loans."""
+        """Returns the reply, except for its optimizer states."""
         request, arguments = self._request, self._request.arguments
         instance, function, takes_values = _find(request.locator)
         objective, vectors = self._trainer.objective, self._trainer.vectors
@@ -109,7 +109,7 @@ class FunctionCall:
                 )
             metrics = checked_metrics({k: x for k, x in values.items() if k == "accuracy"})
             result.scores.append((Scores(values["loss"], metrics), count))
-        return FunctionValues(values, self._norm is not None, result.report(), loans=[])
+        return FunctionValues(values, self._norm is not None, result.report(), optimizer_states=[])
 
 
 def _attributes(model: torch.nn.Module) -> dict[str, str]:

@@ -15,7 +15,7 @@ from ..devices import read_scalars
 from ..errors import TaskError
 from ..model.objective import Objective, Scores
 from ..model.vectors import Gradients, SharedVectors
-from ..optimization.loans import BorrowedOptimizer
+from ..optimization.shared_optimizers import SharedOptimizer
 from ..transport.heap import Heap
 from ..transport.task_wire import (
     Place,
@@ -112,7 +112,7 @@ class Session:
     def __init__(
         self,
         trainer: Trainer,
-        optimizers: Sequence[BorrowedOptimizer],
+        optimizers: Sequence[SharedOptimizer],
         heap: Heap,
         start: SessionStart,
     ) -> None:

@@ -38,9 +38,9 @@ from ..model.inventory import take_inventory
 from ..model.objective import Objective, Scores, foreign_parameters
 from ..model.roles import ParameterUses, autograd_nodes, parameter_roles
 from ..model.vectors import ConstantGuard, PrivacyGuard, SharedVectors
-from ..optimization.loans import BorrowedOptimizer, Loans
 from ..optimization.optimizer_trial import OptimizerTrial
 from ..optimization.optimizers import OPTIMIZER_FIELDS, TaskOptimizer
+from ..optimization.shared_optimizers import OptimizerPool, SharedOptimizer
 from ..transport import task_wire as wire
 from ..transport.channel import Channel, RequestHandler
 from ..transport.channel_wire import Done
@@ -62,7 +62,7 @@ class Worker(RequestHandler):
 
     def __init__(self, memory_fd: int, channel: Channel | None = None) -> None:
         self._heap, self._channel = Heap(memory_fd), channel
-        self._loans = Loans(self._heap, self._make_borrower)
+        self._optimizer_pool = OptimizerPool(self._heap, self._make_shared_optimizer)
         self._session: Session | None = None
         self._optimizers: dict[str, TaskOptimizer] = {}
         self._splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
@@ -165,7 +165,9 @@ class Worker(RequestHandler):
             )
             vectors.store_gradients(result.gradients, target)
         vectors.store()
-        returned = None if request.loan is None else self._loans.give_back()[0]
+        returned = (
+            None if request.optimizer_state is None else self._optimizer_pool.return_state()[0]
+        )
         return wire.ComputedGradient(result.report(), vectors.input_weights.has_changed(), returned)
 
     def train(self, request: wire.Train) -> wire.TakenSteps:
@@ -180,7 +182,7 @@ class Worker(RequestHandler):
             if is_last:
                 self._session = None
                 self._vectors.store()
-                return wire.TakenSteps(reports, self._loans.give_back())
+                return wire.TakenSteps(reports, self._optimizer_pool.return_state())
             if time.monotonic() >= deadline:
                 break
         return wire.TakenSteps(reports, None)
@@ -193,14 +195,14 @@ class Worker(RequestHandler):
 
         call = FunctionCall(self._start_session(request.start), request, self._ask_program)
         result = call.run(seed_all)
-        result.loans = self._loans.give_back()
+        result.optimizer_states = self._optimizer_pool.return_state()
         return result
 
-    def optimizer_step(self, request: wire.OptimizerStep) -> wire.ReturnedLoan:
+    def optimizer_step(self, request: wire.OptimizerStep) -> wire.OptimizerOutput:
         vectors = self._vectors
         vectors.point_at(vectors.vector(request.weights))
         vectors.clear_gradients()
-        (optimizer,) = self._loans.borrow(request.loan)
+        (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
         own = [vectors.parameters[name] for name in optimizer.names]
         for parameter in own:
             parameter.load()
@@ -209,22 +211,22 @@ class Worker(RequestHandler):
         for parameter in own:
             parameter.store()
         vectors.input_gradient.note_writes()
-        return self._loans.give_back()[0]
+        return self._optimizer_pool.return_state()[0]
 
     def store_optimizer_state(self, request: wire.StoreOptimizerState) -> None:
-        self._loans.store(request.vectors)
+        self._optimizer_pool.store(request.vectors)
 
     def read_optimizer_state(self, request: wire.ReadOptimizerState) -> None:
         self._vectors.isolate()
-        state = self._loans.borrow(request.loan)[0].read(request.name)
+        state = self._optimizer_pool.load_state(request.optimizer_state)[0].read(request.name)
         on_host = {name: x if x is None else x.cpu() for name, x in state.items()}
         self._vectors.store_gradients(on_host, self._vectors.vector(request.values))
 
-    def write_optimizer_state(self, request: wire.WriteOptimizerState) -> wire.ReturnedLoan:
+    def write_optimizer_state(self, request: wire.WriteOptimizerState) -> wire.OptimizerOutput:
         self._vectors.isolate()
-        (optimizer,) = self._loans.borrow(request.loan)
+        (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
         optimizer.write(request.name, self._vectors.load_gradients(request.values, optimizer.names))
-        return self._loans.give_back()[0]
+        return self._optimizer_pool.return_state()[0]
 
     def optimizer_schedule(self, request: wire.OptimizerSchedule) -> wire.ScheduleTable:
         self._vectors.isolate()
@@ -301,15 +303,20 @@ class Worker(RequestHandler):
 
     def _start_session(self, start: wire.SessionStart) -> Session:
         self._vectors.edit(start.model)
-        return Session(self._trainer, self._loans.borrow(*start.loans), self._heap, start)
+        return Session(
+            self._trainer,
+            self._optimizer_pool.load_state(*start.optimizer_states),
+            self._heap,
+            start,
+        )
 
     def _custom_step(self, request: wire.Gradient) -> StepResult:
         step, rates = request.step, request.step.rates
-        if request.loan is None or rates is None:  # a trial
+        if request.optimizer_state is None or rates is None:  # a trial
             create = self._optimizers["optimizer"].create
             return self._trainer.custom_step(step, lambda: contextlib.nullcontext(create()))
-        (borrowed,) = self._loans.borrow(request.loan)
-        return self._trainer.custom_step(step, lambda: borrowed.scheduled(rates))
+        (shared_optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
+        return self._trainer.custom_step(step, lambda: shared_optimizer.scheduled(rates))
 
     def _evaluation_batch(self, split: str, seed: int, samples: Sequence[int]) -> tuple[Any, float]:
         return self._batch(digest(seed, samples[0]), split, samples)
@@ -346,9 +353,9 @@ class Worker(RequestHandler):
             f"squeeze(), {remedy}"
         )
 
-    def _make_borrower(self, field: str) -> BorrowedOptimizer:
+    def _make_shared_optimizer(self, field: str) -> SharedOptimizer:
         untrained = self._inventory.state + self._inventory.constants
-        return BorrowedOptimizer(self._optimizers[field], self._vectors, untrained, self._seed_step)
+        return SharedOptimizer(self._optimizers[field], self._vectors, untrained, self._seed_step)
 
     def _ask_program(self, update: wire.UpdateNeeded) -> None:
         assert self._channel is not None

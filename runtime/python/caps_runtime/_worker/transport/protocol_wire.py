@@ -451,7 +451,7 @@ class CallMethod:
     seed: UInt64
     returns: bool
     free: UInt64
-    lent: dict[str, Place]
+    prefetched: dict[str, Place]
 
 
 @dataclass
@@ -474,7 +474,7 @@ class Answer:
         RoundOptions,
     ]
     free: UInt64
-    lent: dict[str, Place]
+    prefetched: dict[str, Place]
 
 
 @dataclass

@@ -187,7 +187,7 @@ class Place:
 
 
 @dataclass
-class OptimizerLoan:
+class OptimizerInput:
     field: str
     parameters: Optional[list[int]]
     steps: int
@@ -196,7 +196,7 @@ class OptimizerLoan:
 
 
 @dataclass
-class ReturnedLoan:
+class OptimizerOutput:
     steps: int
     structure: Optional[bytes] = None
     needed_vectors: Optional[dict[str, Place]] = None
@@ -220,7 +220,7 @@ class StepRates:
 class OptimizerStep:
     weights: int
     gradient: int
-    loan: OptimizerLoan
+    optimizer_state: OptimizerInput
     rates: StepRates
     skipped: list[bool]
 
@@ -228,14 +228,14 @@ class OptimizerStep:
 @dataclass
 class ReadOptimizerState:
     values: int
-    loan: OptimizerLoan
+    optimizer_state: OptimizerInput
     name: str
 
 
 @dataclass
 class WriteOptimizerState:
     values: int
-    loan: OptimizerLoan
+    optimizer_state: OptimizerInput
     name: str
 
 
@@ -297,7 +297,7 @@ class StepReport:
 class ComputedGradient:
     report: StepReport
     has_new_weights: bool
-    loan: Optional[ReturnedLoan]
+    optimizer_state: Optional[OptimizerOutput]
 
 
 @dataclass
@@ -306,14 +306,14 @@ class Gradient:
     result: Place
     step: TrainingStep
     clip_norm: float = 0
-    loan: Optional[OptimizerLoan] = None
+    optimizer_state: Optional[OptimizerInput] = None
 
 
 @dataclass
 class SessionStart:
     model: ModelVectors
     gradient: int
-    loans: list[OptimizerLoan]
+    optimizer_states: list[OptimizerInput]
     center: Optional[Place]
     mu: float
     drift: Optional[Place]
@@ -322,7 +322,7 @@ class SessionStart:
 @dataclass
 class TakenSteps:
     reports: list[StepReport]
-    loans: Optional[list[ReturnedLoan]]
+    optimizer_states: Optional[list[OptimizerOutput]]
 
 
 @dataclass
@@ -338,7 +338,7 @@ class FunctionValues:
     values: Tensors
     has_stepped: bool
     report: StepReport
-    loans: list[ReturnedLoan]
+    optimizer_states: list[OptimizerOutput]
 
 
 @dataclass

@@ -1,4 +1,4 @@
-"""Steps a task's optimizers with the state that a node lends to the worker.
+"""Steps a task's optimizers with the state that a node passes to the worker.
 
 The other side is runtime/bridge/python_optimizer.cpp.
 """
@@ -17,7 +17,7 @@ from ..errors import CorruptModelError, TaskError
 from ..model.slots import Fingerprints, Slot
 from ..model.vectors import Gradients, SharedVectors
 from ..transport.heap import Heap, addresses_of, copy_all, have_same_memory, views_like
-from ..transport.task_wire import OptimizerLoan, Place, ReturnedLoan, StepRates
+from ..transport.task_wire import OptimizerInput, OptimizerOutput, Place, StepRates
 from ..transport.tensors import Tensors, aligned
 from ..user_code.reproducibility import digest
 from .loaded_state import LoadedState
@@ -29,7 +29,7 @@ from .schedulers import overriding, plain_value
 _STARTS_AT_ZERO = ("Adadelta", "Adagrad", "Adam", "AdamW", "Muon", "RAdam", "RMSprop", "SGD")
 
 
-class BorrowedOptimizer:
+class SharedOptimizer:
     """One instance of a task's optimizer, which holds the state of whichever node is served."""
 
     def __init__(
@@ -44,22 +44,24 @@ class BorrowedOptimizer:
         self._is_on_device = not any(x.is_cpu for x in source.trainable)
         #: Of the state that was last here; empty for none.
         self._structure = b""
-        #: Its objects, if they can serve the next loan.
+        #: Its objects, if they can serve the next request.
         self._reusable: LoadedState | None = None
         #: Copies of its vectors, while the device still has that state.
         self._resident: Tensors | None = None
         #: A custom step's gradients belong to that state, but each request clears ``grad``.
         self._gradients: Gradients = {}
 
-    def borrow(self, loan: OptimizerLoan, structure: bytes, vectors: Tensors) -> None:
-        """Takes a node's state, whose `vectors` it may update until `give_back`."""
+    def load_state(self, received: OptimizerInput, structure: bytes, vectors: Tensors) -> None:
+        """Takes a node's state, whose `vectors` it may update until `return_state`."""
         names = self._vectors.names
         #: The parameters that it updates.
-        self.names = names if loan.parameters is None else [names[i] for i in loan.parameters]
-        self._steps, self._lent, self._is_new = loan.steps, vectors, not structure
+        self.names = (
+            names if received.parameters is None else [names[i] for i in received.parameters]
+        )
+        self._steps, self._state_vectors, self._is_new = received.steps, vectors, not structure
         self._rate: float | None = None
         is_known, self._structure = structure == self._structure, structure
-        # Only a loan that is given back leaves something to reuse.
+        # Only a state that is given back leaves something to reuse.
         self._loaded = self._reusable if is_known else None
         resident, gradients = self._resident if is_known else None, self._gradients
         self._reusable, self._resident, self._gradients = None, None, {}
@@ -71,13 +73,13 @@ class BorrowedOptimizer:
             for name, gradient in gradients.items():
                 self._source.parameters[name].grad = gradient
         elif structure:
-            # The counters of a state on a device stay on the host, and outlive the loan.
+            # The counters of a state on a device stay on the host, and outlive the request.
             own = _cloned(vectors) if self._is_on_device else vectors
             aligns = not self._source.is_stock
             self._loaded = self._optimizers.state.load(json.loads(structure), own, aligns)
 
     def step(self, gradients: Gradients, rates: StepRates) -> None:
-        """Updates the parameters of the loan. The optimizer may modify `gradients`."""
+        """Updates the parameters of the optimizer. The optimizer may modify `gradients`."""
         own = {name: gradients.get(name) for name in self.names}
         if not own:
             return
@@ -120,10 +122,10 @@ class BorrowedOptimizer:
             if entry is not None:
                 entry.copy_(values[key])
 
-    def give_back(self) -> tuple[ReturnedLoan, TensorLists]:
-        """Updates the loan's vectors, or else returns the tensors for the needed ones."""
-        result = ReturnedLoan(self._steps, applied_rate=self._rate)
-        if self._is_new or (self._loaded is not None and self._loaded.store(self._lent)):
+    def return_state(self) -> tuple[OptimizerOutput, TensorLists]:
+        """Updates the input vectors, or else returns the tensors for the needed ones."""
+        result = OptimizerOutput(self._steps, applied_rate=self._rate)
+        if self._is_new or (self._loaded is not None and self._loaded.store(self._state_vectors)):
             self._reusable = self._loaded
             return result, {}
         source, self._loaded = self._source, None
@@ -137,12 +139,12 @@ class BorrowedOptimizer:
         needed = {
             kind: Place(own[0].dtype, sum(map(torch.numel, own))) for kind, own in tensors.items()
         }
-        if needed != {kind: Place(x.dtype, x.numel()) for kind, x in self._lent.items()}:
+        if needed != {kind: Place(x.dtype, x.numel()) for kind, x in self._state_vectors.items()}:
             result.needed_vectors = needed
             return result, tensors
-        _store(tensors, self._lent)
+        _store(tensors, self._state_vectors)
         if self._is_on_device:
-            self._resident = _cloned(self._lent)
+            self._resident = _cloned(self._state_vectors)
             if source.has_custom_step:
                 self._gradients = {name: x.grad for name, x in source.parameters.items()}
         return result, {}
@@ -209,38 +211,40 @@ class BorrowedOptimizer:
             parameter.commit()
 
 
-class Loans:
-    """Takes the loans of one request, and gives them back."""
+class OptimizerPool:
+    """Takes the optimizer states of one request, and gives them back."""
 
-    def __init__(self, heap: Heap, make: Callable[[str], BorrowedOptimizer]) -> None:
+    def __init__(self, heap: Heap, make: Callable[[str], SharedOptimizer]) -> None:
         """`make` creates an instance for one of `OPTIMIZER_FIELDS`."""
         self._heap, self._make = heap, make
-        self._instances: dict[tuple[str, int], BorrowedOptimizer] = {}
-        self._borrowed: list[BorrowedOptimizer] = []
-        #: See `OptimizerLoan.structure`.
+        self._instances: dict[tuple[str, int], SharedOptimizer] = {}
+        self._in_use: list[SharedOptimizer] = []
+        #: See `OptimizerInput.structure`.
         self._last_structure = b""
         #: The states that wait for `store`.
         self._outgrown: list[TensorLists] = []
-        self._has_borrowed_vectors = False
+        self._has_loaded_vectors = False
 
-    def borrow(self, *loans: OptimizerLoan) -> list[BorrowedOptimizer]:
-        self._borrowed, self._outgrown = [], []
-        for index, loan in enumerate(loans):
-            if loan.structure is not None:
-                self._last_structure = loan.structure
-            if loan.vectors and not self._has_borrowed_vectors:
-                self._has_borrowed_vectors = True
+    def load_state(self, *inputs: OptimizerInput) -> list[SharedOptimizer]:
+        self._in_use, self._outgrown = [], []
+        for index, received in enumerate(inputs):
+            if received.structure is not None:
+                self._last_structure = received.structure
+            if received.vectors and not self._has_loaded_vectors:
+                self._has_loaded_vectors = True
                 linux.release_freed_memory()  # new optimizers had their state in this process
-            if (key := (loan.field, index)) not in self._instances:
-                self._instances[key] = self._make(loan.field)
-            self._instances[key].borrow(loan, self._last_structure, self._map(loan.vectors))
-            self._borrowed.append(self._instances[key])
-        return self._borrowed
+            if (key := (received.field, index)) not in self._instances:
+                self._instances[key] = self._make(received.field)
+            self._instances[key].load_state(
+                received, self._last_structure, self._map(received.vectors)
+            )
+            self._in_use.append(self._instances[key])
+        return self._in_use
 
-    def give_back(self) -> list[ReturnedLoan]:
+    def return_state(self) -> list[OptimizerOutput]:
         result = []
-        for optimizer in self._borrowed:
-            returned, tensors = optimizer.give_back()
+        for optimizer in self._in_use:
+            returned, tensors = optimizer.return_state()
             if returned.structure is not None:
                 self._last_structure = returned.structure
             if returned.needed_vectors is not None:
@@ -249,7 +253,7 @@ class Loans:
         return result
 
     def store(self, places: Mapping[str, Place]) -> None:
-        """Writes the next state for which `give_back` has needed new vectors."""
+        """Writes the next state for which `return_state` has needed new vectors."""
         for kind, tensors in self._outgrown.pop(0).items():
             with torch.no_grad():
                 copy_all(views_like(self._heap.at(places[kind]), tensors), tensors)
@@ -264,13 +268,13 @@ def _cloned(vectors: Tensors) -> Tensors:
 
 def _store(tensors: TensorLists, vectors: Tensors) -> None:
     """Writes each list of tensors to its vector, of which they may be views in any order."""
-    lent = [addresses_of(vector) for vector in vectors.values()]
+    state_addresses = [addresses_of(vector) for vector in vectors.values()]
     moves = []
     for kind, own in tensors.items():
         for part, tensor in zip(views_like(vectors[kind], own), own):
             address = tensor.data_ptr() if tensor.is_cpu else 0
             if address != part.data_ptr() or not tensor.is_contiguous():
-                may_be_overwritten = any(address in memory for memory in lent)
+                may_be_overwritten = any(address in memory for memory in state_addresses)
                 moves.append((part, tensor.clone() if may_be_overwritten else tensor))
     for part, tensor in moves:
         part.copy_(tensor.detach())
