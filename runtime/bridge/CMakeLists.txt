@@ -44,12 +44,12 @@ set(worker_files
   data/__init__.py data/datasets.py data/loader.py data/overlap.py
   data/prefetch.py data/samplers.py data/shard_checks.py data/streams.py
   evaluation/__init__.py evaluation/accumulator.py
-  evaluation/evaluation_trial.py evaluation/whole_set.py
+  evaluation/evaluation_dry_run.py evaluation/whole_set.py
   model/__init__.py model/adapters.py model/buffers.py model/checkpoint.py
   model/inventory.py model/kept_views.py model/objective.py model/roles.py
   model/slots.py model/vectors.py
   optimization/__init__.py optimization/loaded_state.py optimization/shared_optimizers.py
-  optimization/optimizer_state.py optimization/optimizer_trial.py
+  optimization/optimizer_state.py optimization/optimizer_dry_run.py
   optimization/optimizers.py optimization/schedulers.py
   process/__init__.py process/fork_request.py process/fork_server.py
   process/request_loop.py

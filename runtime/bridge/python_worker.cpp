@@ -12,8 +12,8 @@ python_worker::python_worker(const python_worker_config& config)
   // Loading has no time limit, because it may download models and data.
   channel_.call(task_wire::load{config.settings}, {});
   // Describing takes up to this many forward passes.
-  constexpr int trial_passes = 8;
-  channel_.post(task_wire::describe{}, time_limit(trial_passes));
+  constexpr int dry_run_passes = 8;
+  channel_.post(task_wire::describe{}, time_limit(dry_run_passes));
   auto reply = channel_.next_message();
   description_ = reply.as<task_wire::description>();
   description_hash_ = std::hash<std::string_view>{}(reply.bytes());

@@ -131,7 +131,7 @@ struct description {
   std::vector<std::string> warnings{};
 };
 
-/// The second request: takes trial steps. The model keeps its initial values.
+/// The second request: makes dry runs. The model keeps its initial values.
 struct describe {
   using reply = description;
 };
@@ -314,7 +314,7 @@ struct later_batch {
 
 struct training_batch {
   uint64_t seed = 0;
-  /// The node that has drawn it; negative for a trial step.
+  /// The node that has drawn it; negative for a dry run.
   int64_t node = -1;
   /// "train" or "test".
   std::string split{};
@@ -369,7 +369,7 @@ struct gradient {
   training_step step{};
   /// See `gradient_request::clip_norm`.
   double clip_norm = 0;
-  /// For a custom step, unless it is a trial.
+  /// For a custom step, unless it is a dry run.
   std::optional<optimizer_input> optimizer_state{};
 };
 

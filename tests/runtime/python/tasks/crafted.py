@@ -59,8 +59,8 @@ def task(dtype="float32", reaction="none", has_step=False):
 
     for parameter, value in zip(model.parameters(), crafted_weights(dtype)):
         parameter.data.copy_(value)
-    # With data.node_sizes, the trials read only the test set. Its rows activate no hidden unit, so
-    # the trials pass, as they would if a head sent these weights later.
+    # With data.node_sizes, the dry runs read only the test set. Its rows activate no hidden unit,
+    # so the dry runs pass, as they would if a head sent these weights later.
     test = TensorDataset(-1 - torch.rand(4, 2), torch.arange(4))
     result = caps.Task(model, lambda node: TensorDataset(*rows(node)), test, loss=loss)
     if has_step:

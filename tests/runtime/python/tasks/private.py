@@ -55,7 +55,7 @@ def classifier(flaw="", dropout=0):
 
 
 def rare(flaw):
-    """One sample of 1,000, which the trial misses, takes another branch or has no label."""
+    """One sample of 1,000, which the dry run misses, takes another branch or has no label."""
     x, y = torch.zeros(1000, 2), torch.zeros(1000, dtype=torch.long)
     x[500], y[500] = 1e6, -100 if flaw == "label" else 1
     model = nn.Sequential(nn.Linear(2, 2), nn.Linear(2, 2))
@@ -162,7 +162,7 @@ class Centered(nn.Module):
 
 
 def buffered(write=""):
-    """With `write`, the model stores the value 12345 of a sample that the trial steps miss."""
+    """With `write`, the model stores the value 12345 of a sample that the dry runs miss."""
     x = torch.rand(200, 200)
     x[101, 0] = 12345
     return caps.Task(Centered(write), TensorDataset(x, torch.arange(200) % 2))

@@ -39,7 +39,7 @@ def recipe(kind, nodes, prefetch=0):
 
 
 def seen_by_node_1(sandbox):
-    """Returns the positions in its part of the stream. Trial steps use the part of node 0."""
+    """Returns the positions in its part of the stream. Dry runs use the part of node 0."""
     numbers = map(int, (sandbox.path / "seen").read_text().split())
     return [x // 3 for x in numbers if x % 3 == 1]
 

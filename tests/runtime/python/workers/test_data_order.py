@@ -132,7 +132,7 @@ def test_global_generators_differ_by_node_and_epoch():
     assert client.epoch(0, range(50)) == first
 
 
-def test_trial_steps_use_the_batch_sampler():
+def test_dry_run_steps_use_the_batch_sampler():
     def equal_lengths(dataset):
         return [[i for i, x in enumerate(dataset) if len(x) == n] for n in (1, 2)]
 

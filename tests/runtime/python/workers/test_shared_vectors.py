@@ -66,7 +66,7 @@ def test_a_worker_that_dies_after_its_writes_changes_no_bit(sandbox, protocol):
 @pytest.mark.parametrize("has_page_map", [True, False])
 def test_a_rare_write_of_the_model_is_found_and_confined(monkeypatch, width, has_page_map):
     def loss(model, batch):
-        if batch.tolist() == [7]:  # in no trial, and without advancing the tensor's version
+        if batch.tolist() == [7]:  # in no dry run, and without advancing the tensor's version
             model.bias.data.numpy()[-1] = 5
         return model.bias.square().sum()
 

@@ -190,7 +190,7 @@ class PrivateSplit:
             )
         if task.test is None:
             raise TaskError(
-                "data.node_sizes: Task.test is required, because the trial steps before training "
+                "data.node_sizes: Task.test is required, because the dry runs before training "
                 "cannot use private samples"
             )
         if task.labels is not None:

@@ -45,8 +45,8 @@ class Loader:
             shares_stream=isinstance(self._split, StreamSplit) and len(self._split.parts) == 1,
         )
 
-    def trial_samples(self, index: int) -> list[int] | None:
-        """Returns trial batch 0 or 1 if `collate` may accept only those of a batch sampler."""
+    def dry_run_samples(self, index: int) -> list[int] | None:
+        """Returns dry-run batch 0 or 1 if `collate` may accept only those of a batch sampler."""
         if self._task.batch_sampler is None or not isinstance(self._split, Split):
             return None
         epoch = self.epoch(0, np.arange(len(self._split.parts[0])), 0)

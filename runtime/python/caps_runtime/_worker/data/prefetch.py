@@ -183,7 +183,7 @@ def _serve(
     try:
         linux.die_with_parent(parent, signal.SIGKILL)
         torch.set_num_threads(1)  # the parent's thread pool does not exist here
-        linux.reopen_files()  # the parent's trial steps may have opened the data
+        linux.reopen_files()  # the parent's dry runs may have opened the data
         answers: queue.SimpleQueue[bytes] = queue.SimpleQueue()
         threading.Thread(target=_send_all, args=(connection, answers), daemon=True).start()
         while True:

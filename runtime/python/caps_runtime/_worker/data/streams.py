@@ -254,14 +254,14 @@ class StreamSplit:
 
     def fetch(self, indices: Sequence[int]) -> list:
         """Returns the samples of `first_batch` or `last_batch`."""
-        return self._trial_batches[min(indices[0], 1)]
+        return self._dry_run_batches[min(indices[0], 1)]
 
     def digest(self, _: Any) -> tuple[int, list[str]]:
         content, warnings = streams_digest("train", self.streams)
         return digest(content, self.stream_sizes), warnings
 
     @functools.cached_property
-    def _trial_batches(self) -> list[list]:
+    def _dry_run_batches(self) -> list[list]:
         first, second = self._readers[0].first_batches(2)
         return [first, second if len(second) == len(first) else first]
 

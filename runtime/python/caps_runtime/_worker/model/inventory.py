@@ -1,4 +1,4 @@
-"""Finds out, by trial forward passes, which values of a model belong to a node.
+"""Finds out, by dry runs, which values of a model belong to a node.
 
 Workers serve all nodes, so whatever training changes must travel with each request. The rest,
 such as frozen weights and attention masks, stays in the workers.
@@ -22,7 +22,7 @@ from .objective import Objective
 from .slots import Slot, attribute_slots, buffer_slots, flag_slots, parameter_slots
 
 #: Runs a forward pass on batch 0 or 1, always with the same seed, and returns its loss.
-TrialPass = Callable[[int], torch.Tensor]
+DryRunPass = Callable[[int], torch.Tensor]
 
 #: A larger vector is taken for a table, such as packed frozen weights.
 _MAX_STATISTIC_ELEMENTS = 1 << 16
@@ -69,10 +69,11 @@ class Inventory:
         ]
 
 
-def take_inventory(objective: Objective, trial_pass: TrialPass, is_private: bool) -> Inventory:
+def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: bool) -> Inventory:
     """Classifies the values of a model and leaves them unchanged.
 
-    A private run cannot have state, so every value that the trial leaves alone must stay constant.
+    A private run cannot have state, so every value that the dry run leaves alone must stay
+    constant.
     """
     model = objective.model
     parameters = parameter_slots(model)
@@ -83,7 +84,7 @@ def take_inventory(objective: Objective, trial_pass: TrialPass, is_private: bool
     shapes = _state_dict_shapes(model)
 
     def checked_pass(batch: int) -> torch.Tensor:
-        loss = trial_pass(batch)
+        loss = dry_run_pass(batch)
         if resized := shapes.items() ^ _state_dict_shapes(model).items():
             raise TaskError(
                 f"the forward pass creates or resizes '{min(x for x, _ in resized)}'; "
@@ -91,27 +92,29 @@ def take_inventory(objective: Objective, trial_pass: TrialPass, is_private: bool
             )
         return loss
 
-    trial = _Trial(trainable, registered, attributes)
-    trial.changed.update(_named(registered + attributes, objective.task.state))
-    warnings = trial.run(checked_pass, objective)
-    queues = trial.find_queues(checked_pass)
+    dry_run = _DryRun(trainable, registered, attributes)
+    dry_run.changed.update(_named(registered + attributes, objective.task.state))
+    warnings = dry_run.run(checked_pass, objective)
+    queues = dry_run.find_queues(checked_pass)
     views = _views_of(trainable, registered + attributes)
     registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
     aliased = {*views.values(), *viewed_parameters(trainable)}
     result = Inventory(trainable, [], [], set(shapes), aliased, warnings)
     # A module with state of its own may count steps and change anything else at a later one.
-    counting = {x.module for x in trial.changed if not isinstance(x.module, _NormBase)}
+    counting = {x.module for x in dry_run.changed if not isinstance(x.module, _NormBase)}
     for slot in filter(Slot.has_original_shape, registered):
         likely = slot.name in shapes and _resembles_statistic(slot, slot.module in counting)
-        is_state = (likely and not is_private) or slot in trial.changed
+        is_state = (likely and not is_private) or slot in dry_run.changed
         (result.state if is_state else result.constants).append(slot)
     # It may also schedule a setting of a submodule, such as a dropout rate.
     nested = {x for module in counting for x in module.modules()}
     for slot in filter(Slot.has_original_shape, attributes):
         is_setting = slot.module in nested and isinstance(slot.value, (bool, float))
-        if slot in trial.changed:
+        if slot in dry_run.changed:
             result.state.append(slot)
-        elif (slot.module in counting or is_setting or is_private) and not trial.has_written(slot):
+        elif (slot.module in counting or is_setting or is_private) and not dry_run.has_written(
+            slot
+        ):
             result.constants.append(slot)
     result.state += flag_slots(model, counting)
     result.local = {
@@ -121,7 +124,7 @@ def take_inventory(objective: Objective, trial_pass: TrialPass, is_private: bool
     return result
 
 
-class _Trial:
+class _DryRun:
     """Repeats one forward pass and records which values carry over between passes."""
 
     def __init__(
@@ -132,26 +135,26 @@ class _Trial:
         self._fingerprints = {x: x.fingerprint() for x in registered + attributes}
         self.changed: set[Slot] = set()
 
-    def run(self, trial_pass: TrialPass, objective: Objective) -> list[str]:
+    def run(self, dry_run_pass: DryRunPass, objective: Objective) -> list[str]:
         """Fills `changed`, and returns warnings."""
         task = objective.task
         roots = [("model", objective.model), ("loss", task.loss), ("step", task.step)]
-        first = self._perturbed(trial_pass)
+        first = self._perturbed(dry_run_pass)
         reachable = reachable_values(roots)
         self._keep_written(self._registered)
         # Unlike a counter, a cached attribute has the same value after each pass.
         after_first = _copy_values(self._attributes)
-        self._perturbed(trial_pass)
+        self._perturbed(dry_run_pass)
         hidden = changed_paths(reachable, reachable_values(roots))
         after_second = _copy_values(list(after_first))
         self.changed.update(
             x for x, y in after_second.items() if not have_same_bits(y, after_first[x])
         )
-        last = self._after_another_node(trial_pass)
+        last = self._after_another_node(dry_run_pass)
         if not _is_same_loss(first, last, objective):
             # Not a cache after all, but, for example, a flag for data-dependent initialization.
             self._keep_written(self._attributes)
-            last = self._after_another_node(trial_pass)
+            last = self._after_another_node(dry_run_pass)
         hidden -= {f"model.{x.name}" for x in [*self.changed, *self._trainable]}
         if hidden:  # values that follow from a node's state are back at their first value
             hidden &= changed_paths(reachable, reachable_values(roots))
@@ -171,7 +174,7 @@ class _Trial:
             f"if it affects the results, {advice}"
         ]
 
-    def find_queues(self, trial_pass: TrialPass) -> set[Slot]:
+    def find_queues(self, dry_run_pass: DryRunPass) -> set[Slot]:
         """Returns the ring buffers, such as a memory bank. Call after `run`.
 
         Their module has a write position, and successive passes change different elements.
@@ -184,9 +187,9 @@ class _Trial:
         ]
         if not slots:
             return set()
-        self._perturbed(trial_pass)
+        self._perturbed(dry_run_pass)
         first = _copy_values(slots)
-        trial_pass(0)
+        dry_run_pass(0)
         second = _copy_values(list(first))
         self._restore()
         writes = {x: (first[x] != self._initial[x], second[x] != first[x]) for x in second}
@@ -200,19 +203,19 @@ class _Trial:
     def _keep_written(self, slots: list[Slot]) -> None:
         self.changed.update(x for x in slots if x.has_original_shape() and self.has_written(x))
 
-    def _after_another_node(self, trial_pass: TrialPass) -> torch.Tensor:
+    def _after_another_node(self, dry_run_pass: DryRunPass) -> torch.Tensor:
         """Repeats the first pass after one with other weights and samples."""
         with contextlib.suppress(Exception):  # reported by the step that needs these samples
-            self._perturbed(trial_pass, batch=1)
+            self._perturbed(dry_run_pass, batch=1)
         self._keep_written(self._registered)
-        return self._perturbed(trial_pass)
+        return self._perturbed(dry_run_pass)
 
-    def _perturbed(self, trial_pass: TrialPass, batch: int = 0) -> torch.Tensor:
+    def _perturbed(self, dry_run_pass: DryRunPass, batch: int = 0) -> torch.Tensor:
         """Moves the weights as a step would, which exposes moving averages of them."""
         self._restore()
         for slot in self._trainable:
             slot.tensor().mul_(1.01 if batch else 0.99).add_(1e-3)
-        return trial_pass(batch)
+        return dry_run_pass(batch)
 
     def _restore(self) -> None:
         for slot, value in self._initial.items():
@@ -254,7 +257,7 @@ def _state_dict_shapes(model: torch.nn.Module) -> dict[str, torch.Size | None]:
 
 
 def _resembles_statistic(slot: Slot, has_changing_sibling: bool) -> bool:
-    """Whether a buffer that the trial left alone, as in a skipped layer, may change later."""
+    """Whether a buffer that the dry run left alone, as in a skipped layer, may change later."""
     if slot.is_parameter or not slot.module.training or "Frozen" in slot.layer_type():
         return False
     value = slot.tensor()

@@ -49,7 +49,7 @@ class Objective:
         )
         self._autocast = autocast
         self._takes_number = task.step and "step" in inspect.signature(task.step).parameters
-        #: A trial also sets this if the task turns out to use autocast itself.
+        #: A dry run also sets this if the task turns out to use autocast itself.
         self.is_half_precision = autocast != "none" or any(
             x.dtype in (torch.bfloat16, torch.float16) for x in self.model.parameters()
         )

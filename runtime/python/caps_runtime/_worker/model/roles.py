@@ -1,6 +1,6 @@
 """Derives each parameter's role; see `parameter_role` in models/tensor/parameter_layout.hpp.
 
-The owning module decides if it is a standard layer. The autograd graph of a trial pass shows how
+The owning module decides if it is a standard layer. The autograd graph of a dry run shows how
 other modules use their parameters, and which layers compute the output.
 """
 

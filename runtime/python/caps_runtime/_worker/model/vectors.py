@@ -356,7 +356,7 @@ class ConstantGuard:
                 )
             if slot.name in self._persistent or slot.has_original_shape():
                 raise CorruptModelError(
-                    f"the model changed '{slot.name}', which was constant in the trial steps; "
+                    f"the model changed '{slot.name}', which was constant in the dry runs; "
                     f"pass Task(state=['{slot.name}']) to give each node its own copy"
                 )
             self._fingerprints.forget(slot)  # a cache that grows with the input

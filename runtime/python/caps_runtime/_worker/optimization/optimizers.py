@@ -119,7 +119,7 @@ class TaskOptimizer:
     def describe(
         self, state_vectors: float, state_names: list[str], couples_tensors: bool
     ) -> OptimizerDescription:
-        """The arguments are the findings of a trial."""
+        """The arguments are the findings of a dry run."""
         sgd_momenta = [
             float(group.get("momentum", 0))
             for member in self._unused.members

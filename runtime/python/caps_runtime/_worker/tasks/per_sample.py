@@ -19,7 +19,7 @@ from .private_failures import TASK_FAILURES, report_failure
 #: Returns a batch of the given samples, and its count.
 BatchReader = Callable[[Sequence[int]], "tuple[Any, float]"]
 
-_TRIAL_SAMPLES = 16
+_DRY_RUN_SAMPLES = 16
 _EMBEDDINGS = (torch.nn.Embedding, torch.nn.EmbeddingBag)
 _MEAN = 1  # at::Reduction::Mean
 _COUPLED_SAMPLES = (
@@ -105,7 +105,7 @@ class PerSampleClipper:
     def check(self, read: BatchReader, available: int, seed: Callable[[int], None]) -> None:
         """Raises TaskError if passes over single samples would minimize another loss.
 
-        This is a trial on a few samples. The bound on a sample's influence does not rest on it.
+        This is a dry run on a few samples. The bound on a sample's influence does not rest on it.
         """
 
         def gradient(positions: Sequence[int], draw: int = 0) -> torch.Tensor:
@@ -118,7 +118,8 @@ class PerSampleClipper:
                 self._backward(loss * count, self._split(result))
             except Exception as error:
                 raise TaskError(
-                    f"in a trial of DP-SGD, which computes each sample alone: {format_error(error)}"
+                    f"in a dry run of DP-SGD, which computes each sample alone: "
+                    f"{format_error(error)}"
                 ) from None
             if has_class_weights and self._objective.task.count is None:
                 raise TaskError(_COUPLED_SAMPLES)
@@ -130,7 +131,7 @@ class PerSampleClipper:
                     f"'{name}' has max_norm, so its forward pass modifies the rows that a sample "
                     "uses, which would reveal that sample; remove max_norm or [privacy]"
                 )
-        spread = random.Random(0).sample(range(available), min(_TRIAL_SAMPLES, available))
+        spread = random.Random(0).sample(range(available), min(_DRY_RUN_SAMPLES, available))
         with self._without_dropout(), self._watching_precision():
             together, apart, scale = gradient(spread), self._zeros(), 0.0
             for sample in spread:
@@ -188,7 +189,7 @@ class PerSampleClipper:
 
 
 def _divides_by_class_weights(loss: torch.Tensor) -> bool:
-    """The trial's samples may all have the same weight, so this looks at the autograd graph."""
+    """The dry run's samples may all have the same weight, so this looks at the autograd graph."""
     return any(
         type(x).__name__.startswith("NllLoss")
         and x._saved_reduction == _MEAN

@@ -31,14 +31,14 @@ from ..data.overlap import OverlapCheck
 from ..data.prefetch import Request
 from ..data.streams import StreamSplit
 from ..errors import ProtocolError, TaskError, format_error
-from ..evaluation.evaluation_trial import EvaluationTrial
+from ..evaluation.evaluation_dry_run import EvaluationDryRun
 from ..evaluation.whole_set import WholeSetMetrics
 from ..model import checkpoint
 from ..model.inventory import take_inventory
 from ..model.objective import Objective, Scores, foreign_parameters
 from ..model.roles import ParameterUses, autograd_nodes, parameter_roles
 from ..model.vectors import ConstantGuard, PrivacyGuard, SharedVectors
-from ..optimization.optimizer_trial import OptimizerTrial
+from ..optimization.optimizer_dry_run import OptimizerDryRun
 from ..optimization.optimizers import OPTIMIZER_FIELDS, TaskOptimizer
 from ..optimization.shared_optimizers import OptimizerPool, SharedOptimizer
 from ..transport import task_wire as wire
@@ -68,9 +68,9 @@ class Worker(RequestHandler):
         self._splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
         self._source_code: list[bytes] = []
         self._warnings: list[str] = []
-        #: Parameters outside the model that the latest trial pass used.
+        #: Parameters outside the model that the latest dry run used.
         self._foreign: set[torch.nn.Parameter] = set()
-        #: From the first trial pass; TorchScript fuses operations in later ones.
+        #: From the first dry run; TorchScript fuses operations in later ones.
         self._uses: ParameterUses | None = None
         self._uses_float16 = False
         #: The settings that the task has given to Opacus.
@@ -108,13 +108,13 @@ class Worker(RequestHandler):
 
     def describe(self, _: wire.Describe) -> wire.Description:
         try:
-            batch = self._trial_batches()
+            batch = self._dry_run_batches()
             self._prepare_model(batch)
         except TaskError:
             raise
         except Exception as error:
             reason = format_error(error) + self._single_sample_advice(is_evaluation=False)
-            raise TaskError(f"in a trial step before training: {reason}") from None
+            raise TaskError(f"in a dry run before training: {reason}") from None
         parameters = self._inventory.parameters
         is_double = any(x.value.dtype == torch.float64 for x in parameters)
         dtype = "float64" if is_double else self._settings.dtype
@@ -133,9 +133,9 @@ class Worker(RequestHandler):
         if self._privacy_level() == "none":
             self._reset_guard()
         elif not self._inventory.state:  # the program refuses state
-            self._guard.check()  # these trials have used private samples too
+            self._guard.check()  # these dry runs have used private samples too
         result = self._description(optimizers)
-        linux.release_freed_memory()  # the trials have needed several copies of the model
+        linux.release_freed_memory()  # the dry runs have needed several copies of the model
         return result
 
     def store_model(self, request: wire.StoreModel) -> None:
@@ -263,13 +263,13 @@ class Worker(RequestHandler):
             return wire.EvaluationFindings({}, [])
         self._vectors.read(request.model)
         read = functools.partial(self._evaluation_batch, request.split)
-        trial = EvaluationTrial(
+        dry_run = EvaluationDryRun(
             self._objective, self._whole_set, read, source.size, request.batch_size
         )
         with catch_warnings():
             simplefilter("ignore")  # such as that a class has no samples
-            result = wire.EvaluationFindings(trial.directions(), trial.warnings())
-            result.warnings += trial.unsaved_state_warnings(self._inventory.unsaved_state())
+            result = wire.EvaluationFindings(dry_run.directions(), dry_run.warnings())
+            result.warnings += dry_run.unsaved_state_warnings(self._inventory.unsaved_state())
         self._guard.check()
         return result
 
@@ -312,7 +312,7 @@ class Worker(RequestHandler):
 
     def _custom_step(self, request: wire.Gradient) -> StepResult:
         step, rates = request.step, request.step.rates
-        if request.optimizer_state is None or rates is None:  # a trial
+        if request.optimizer_state is None or rates is None:  # a dry run
             create = self._optimizers["optimizer"].create
             return self._trainer.custom_step(step, lambda: contextlib.nullcontext(create()))
         (shared_optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
@@ -448,26 +448,26 @@ class Worker(RequestHandler):
             self._objective.step_scores(batch(0), optimizers, number)
 
         self._warnings += optimizer.warnings()
-        trial = OptimizerTrial(optimizer, reset, self._seed_step, custom_step)
+        dry_run = OptimizerDryRun(optimizer, reset, self._seed_step, custom_step)
         try:
-            description = trial.run(self._settings.splits_optimizer)
+            description = dry_run.run(self._settings.splits_optimizer)
             if self._settings.is_federated:
-                self._warnings += trial.restart_warnings()
+                self._warnings += dry_run.restart_warnings()
         except TaskError:
             raise
         except Exception as error:
             raise TaskError(
-                f"in a trial step of Task.{optimizer.field}: {format_error(error)}"
+                f"in a dry run of Task.{optimizer.field}: {format_error(error)}"
             ) from None
         return description
 
     def _training_batch(self, drawn: wire.TrainingBatch) -> tuple[Any, float]:
-        """Like `_batch`, for a batch that a node has drawn, or else for a trial step."""
+        """Like `_batch`, for a batch that a node has drawn, or else for a dry run."""
         seed, split, samples, node = drawn.seed, drawn.split, drawn.samples, drawn.node
         if split != "train":
             return self._batch(seed, split, samples)
         if node < 0:
-            return self._batch(seed, split, self._loader.trial_samples(0) or samples)
+            return self._batch(seed, split, self._loader.dry_run_samples(0) or samples)
         expected = drawn.data_digest
         if expected is not None and expected != self.load_node(wire.LoadNode(node)).digest:
             raise TaskError(
@@ -491,7 +491,7 @@ class Worker(RequestHandler):
         """Collates a batch, which the task may modify in place."""
         source = self._splits[split]
         batch = read_batch(self._task, source, samples)
-        is_stream = isinstance(source, StreamSplit)  # one index stands for a whole trial batch
+        is_stream = isinstance(source, StreamSplit)  # one index stands for a whole dry-run batch
         self._batch_size = len(source.fetch(samples) if is_stream else samples)
         return self._on_device(batch)
 
@@ -499,15 +499,15 @@ class Worker(RequestHandler):
         device = self._objective.device
         return batch if device.type == "cpu" else to_device(batch, device)
 
-    def _trial_batches(self) -> Callable[[int], Any]:
-        """Finds the task's generators, and returns a function that copies trial batch 0 or 1."""
+    def _dry_run_batches(self) -> Callable[[int], Any]:
+        """Finds the task's generators, and returns a function that copies dry-run batch 0 or 1."""
 
         def read(index: int) -> Any:
             name = "test" if self._settings.node_sizes else "train"
             split, size = self._splits[name], self._settings.batch_size
             assert not isinstance(split, PrivateSplit)
             samples = (split.last_batch if index else split.first_batch)(size)
-            drawn = self._loader.trial_samples(index)
+            drawn = self._loader.dry_run_samples(index)
             return self._read(name, drawn or samples)
 
         def copy_of(index: int) -> Any:
@@ -541,7 +541,7 @@ class Worker(RequestHandler):
                 self._optimizers[field] = TaskOptimizer(self._task, field, self._model)
         extra_state = checkpoint.extra_state(self._model.state_dict())
         self._inventory = take_inventory(
-            self._objective, lambda i: self._trial_pass(batch(i)), self._privacy_level() != "none"
+            self._objective, lambda i: self._dry_run_pass(batch(i)), self._privacy_level() != "none"
         )
         self._warnings += self._inventory.warnings
         self._frozen = checkpoint.FrozenTensors(self._model, self._inventory.constants)
@@ -550,7 +550,7 @@ class Worker(RequestHandler):
         if self._uses_float16 and self._task.step is not None:
             self._warnings.append(loss_scaling.UNSCALED_STEP)
         self._warnings += self._optimizer_warnings()
-        # Extra state that the trial could not restore belongs to the worker, not to a node.
+        # Extra state that the dry run could not restore belongs to the worker, not to a node.
         restored = checkpoint.extra_state(self._model.state_dict())
         self._extra_state = {name for name, x in extra_state.items() if restored.get(name) == x}
         self._warnings += checkpoint.checkpoint_warnings(self._model, self._extra_state)
@@ -569,7 +569,7 @@ class Worker(RequestHandler):
             ]
         return []
 
-    def _trial_pass(self, batch: Any) -> torch.Tensor:
+    def _dry_run_pass(self, batch: Any) -> torch.Tensor:
         self._generators.seed(self._settings.seed)
         if self._task.step is None:
             loss = self._objective.training_scores(batch).loss
@@ -594,7 +594,7 @@ class Worker(RequestHandler):
             return loss.detach()
 
     def _description(self, optimizers: dict[str, wire.OptimizerDescription]) -> wire.Description:
-        assert self._uses is not None  # a trial pass has run
+        assert self._uses is not None  # a dry run has run
         splits, parameters = self._describe_splits(), self._inventory.parameters
         return wire.Description(
             dtype=self._vectors.dtype,

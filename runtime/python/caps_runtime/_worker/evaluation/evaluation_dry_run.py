@@ -17,7 +17,7 @@ _MAX_SAMPLES = 32
 _MAX_BATCHES = 2
 
 
-class EvaluationTrial:
+class EvaluationDryRun:
     """Ignores errors: a metric may be undefined for few samples, and evaluations report the rest.
 
     Args:

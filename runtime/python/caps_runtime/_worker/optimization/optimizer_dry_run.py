@@ -20,7 +20,7 @@ _TOLERANCE = 1e-3
 _LARGE_FACTOR = -1e8
 
 
-class OptimizerTrial:
+class OptimizerDryRun:
     """Takes a few steps with arbitrary gradients, or with the task's own training step."""
 
     def __init__(
