@@ -218,7 +218,7 @@ void gradient_job::visit_state(state_visitor& visitor,
       visit_value(visitor, "weights", tensors.weights);
     visit_value(visitor, "missing", tensors.missing);
   }
-  if (environment->describe_model().has_workers) {
+  if (environment->describe_model().has_executors) {
     visit_value(visitor, "is_inner_step", is_inner_step);
     visit_value(visitor, "norm", tensors.norm);
     visit_function(visitor, function, training);

@@ -307,7 +307,7 @@ void gradient_runner::visit_last_batches(state_visitor& visitor) {
   auto is_known = [&](int64_t sample) {
     // The Python executor checks its own indices, which may be positions in a
     // stream.
-    return environment_->describe_model().has_workers
+    return environment_->describe_model().has_executors
            || environment_->is_timing_only
            || (sample >= 0 && sample < data.size());
   };

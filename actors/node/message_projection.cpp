@@ -150,7 +150,7 @@ struct packed_part {
   std::optional<element_type> type;
 };
 
-/// Reads the format of caps_runtime/_worker/protocols/compression.py.
+/// Reads the format of caps_runtime/_executor/protocols/compression.py.
 std::vector<packed_part> list_packed_parts(const tensor_payload& packed) {
   // Bytes per element, by dtype index. The first two are float64 and float32.
   constexpr std::array<int64_t, 10> widths{8, 4, 2, 2, 8, 4, 2, 1, 1, 1};

@@ -71,7 +71,7 @@ void node_stepper::check(const model_work& work) const {
     throw input_error(
       "compute would give the protocol the training data without the noise of "
       "[privacy]; use gradient and train, or remove [privacy]");
-  if (work.function && !model.has_workers)
+  if (work.function && !model.has_executors)
     throw input_error("compute needs a PyTorch module; set task.python, "
                       "without target.timing_only");
   if (work.function && !parts_.config.attacks.empty())
@@ -118,7 +118,7 @@ void node_stepper::start_computation() {
     // attack must be applied to each gradient, which happens in C++.
     auto is_local = work.local_steps > 0 && !job.private_batch
                     && parts_.config.attacks.empty()
-                    && parts_.environment->describe_model().has_workers;
+                    && parts_.environment->describe_model().has_executors;
     job.is_inner_step = is_local && work.local_steps > 1 && !is_last_step();
     trainer_.start(is_local,
                    parts_.environment->compute->begin(&self_, job.cost));

@@ -79,7 +79,7 @@ void private_gradient::compute_for(std::span<const int64_t> samples,
                                        .node = node_,
                                        .clip_norm = clip_norm_});
   } catch (const std::exception& e) {
-    if (training.describe_model().has_workers) // they handle a failed pass
+    if (training.describe_model().has_executors) // they handle a failed pass
       throw;
     // Crafted weights could make the pass fail only for certain samples, which
     // the end of the run would reveal. The policy tells only the data's owner.

@@ -10,7 +10,7 @@ namespace caps {
 /// A request to run a method of a Python protocol in the executor that
 /// holds the model; see `training_session::call`.
 struct model_function {
-  /// Tells the executor where the method is; see _worker/tasks/functions.py.
+  /// Tells the executor where the method is; see _executor/tasks/functions.py.
   std::string locator;
   std::vector<named_tensor> arguments{};
 };

@@ -226,7 +226,7 @@ public:
 
   gradient_summary step_gradient(gradient_tensors& tensors,
                                  const step_request& request) const override {
-    if (!describe().has_workers)
+    if (!describe().has_executors)
       return task::step_gradient(tensors, request);
     gradient_summary result;
     with_whole(tensors, [&](gradient_tensors& whole) {

@@ -41,7 +41,7 @@ gradient_summary task::step_gradient(gradient_tensors& tensors,
 }
 
 void task::train(gradient_tensors&, const training_request&) const {
-  throw error("the task has no workers");
+  throw error("the task has no executors");
 }
 
 } // namespace caps

@@ -47,7 +47,7 @@ struct task_description {
   /// Whether `task::gradient` honors `gradient_request::clip_norm`.
   bool clips_per_sample = false;
   /// Whether the model is in other processes, and `task::train` is available.
-  bool has_workers = false;
+  bool has_executors = false;
 };
 
 /// A batch that a node will request later, announced so that it can be
@@ -92,7 +92,7 @@ struct step_request {
   /// Asks only for the summary, in evaluation mode. No tensor is written.
   bool only_evaluates = false;
 
-  // The rest is only for a task that `has_workers`.
+  // The rest is only for a task that `has_executors`.
 
   /// The steps that the node has counted so far.
   int64_t step = 0;
@@ -156,7 +156,7 @@ public:
   /// Moves a node's model into an executor, calls `request.work`, and moves it
   /// back: `tensors` and the optimizers are updated as by `gradient`.
   /// `tensors.gradient` is undefined unless the work takes a last step.
-  /// @throws error unless the task `has_workers`
+  /// @throws error unless the task `has_executors`
   virtual void train(gradient_tensors& tensors,
                      const training_request& request) const;
 

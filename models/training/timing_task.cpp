@@ -16,7 +16,7 @@ constexpr double noise_std = 1e-3;
 task_description without_computation(task_description description) {
   description.multiply_adds = 0;
   description.is_dynamic = false;
-  description.has_workers = false;
+  description.has_executors = false;
   description.has_whole_set_metrics = false;
   return description;
 }

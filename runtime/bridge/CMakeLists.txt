@@ -1,8 +1,8 @@
-# The C++ side of Python workers, which run users' tasks and protocols.
+# The C++ side of Python executors, which run users' tasks and protocols.
 caps_sources(engine GROUP protocols
   method_call.cpp
   protocol_class.cpp
-  protocol_worker.cpp
+  protocol_executor.cpp
   python_compressor.cpp
   python_federated.cpp
   python_peer.cpp
@@ -24,22 +24,22 @@ caps_sources(engine GROUP protocols
   rank_role.cpp)
 
 caps_sources(engine GROUP tasks
-  forked_worker.cpp
+  forked_executor.cpp
   python_optimizer.cpp
   python_task.cpp
   python_training.cpp
-  python_worker.cpp
+  python_executor.cpp
   shared_heap.cpp
   wire_codec.cpp
-  worker_channel.cpp
-  worker_pool.cpp)
+  executor_channel.cpp
+  executor_pool.cpp)
 
-# The program embeds the worker's code, so the two always match and tasks and
+# The program embeds the executor's code, so the two always match and tasks and
 # protocols run without the Python package.
 set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
-set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_worker.cmake)
-set(archive ${CMAKE_CURRENT_BINARY_DIR}/worker_archive.cpp)
-set(worker_files
+set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_executor.cmake)
+set(archive ${CMAKE_CURRENT_BINARY_DIR}/executor_archive.cpp)
+set(executor_files
   __init__.py devices.py errors.py linux.py
   data/__init__.py data/datasets.py data/loader.py data/overlap.py
   data/prefetch.py data/samplers.py data/shard_checks.py data/streams.py
@@ -54,18 +54,18 @@ set(worker_files
   process/__init__.py process/fork_request.py process/fork_server.py
   process/request_loop.py
   protocols/__init__.py protocols/compression.py protocols/declarations.py
-  protocols/handlers.py protocols/node_link.py protocols/protocol_worker.py
+  protocols/handlers.py protocols/node_link.py protocols/protocol_executor.py
   protocols/role_link.py
   tasks/__init__.py tasks/functions.py tasks/loss_scaling.py
   tasks/per_sample.py tasks/private_failures.py tasks/training.py
-  tasks/worker.py
+  tasks/executor.py
   transport/__init__.py transport/arena.py transport/channel.py
   transport/channel_wire.py transport/codec.py transport/heap.py
   transport/program_wire.py transport/protocol_wire.py transport/task_wire.py
   transport/tensors.py
   user_code/__init__.py user_code/generators.py user_code/hidden_state.py
   user_code/loading.py user_code/reproducibility.py user_code/sources.py)
-list(TRANSFORM worker_files PREPEND _worker/)
+list(TRANSFORM executor_files PREPEND _executor/)
 set(patch_files
   __init__.py bypasses.py child/__init__.py child/sitecustomize.py clocks.py
   compiler.py cuda.py cuda_autocast.py cuda_random.py cuda_tensors.py
@@ -79,18 +79,18 @@ set(launch_files ${patch_files}
   flower_client.py flower_grid.py flower_rounds.py generators.py link.py
   locations.py node.py
   placement.py process_group.py rank.py scheduler.py schedules.py script.py
-  sync_batch_norm.py watchdog.py work.py work_meter.py worker.py)
+  sync_batch_norm.py watchdog.py work.py work_meter.py executor.py)
 list(TRANSFORM launch_files PREPEND _launch/)
-list(APPEND worker_files ${launch_files}
+list(APPEND executor_files ${launch_files}
   _ddp_hook.py compressor.py ddp.py groups.py local_model.py logged.py
   messages.py nodes.py protocol.py role_node.py task.py)
-list(TRANSFORM worker_files PREPEND ${package}/ OUTPUT_VARIABLE worker_paths)
+list(TRANSFORM executor_files PREPEND ${package}/ OUTPUT_VARIABLE executor_paths)
 add_custom_command(OUTPUT ${archive}
-  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${worker_files}"
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${archive} "-DFILES=${executor_files}"
     -P ${embed}
-  DEPENDS ${embed} ${worker_paths}
+  DEPENDS ${embed} ${executor_paths}
   WORKING_DIRECTORY ${package}
   VERBATIM)
-add_library(caps_worker_archive STATIC ${archive})
-target_link_libraries(caps_worker_archive PRIVATE caps_options)
-target_link_libraries(caps_engine PRIVATE caps_worker_archive)
+add_library(caps_executor_archive STATIC ${archive})
+target_link_libraries(caps_executor_archive PRIVATE caps_options)
+target_link_libraries(caps_engine PRIVATE caps_executor_archive)

@@ -10,10 +10,10 @@ using binary_data = std::string;
 
 } // namespace caps
 
-/// The records that all kinds of Python workers use; see wire_codec.hpp.
+/// The records that all kinds of Python executors use; see wire_codec.hpp.
 namespace caps::channel_wire {
 
-/// The first message to a worker, which has no reply.
+/// The first message to an executor, which has no reply.
 struct kept_sources {
   /// The contents of the files that a run has kept, by path.
   std::map<std::string, binary_data> files{};
@@ -21,7 +21,7 @@ struct kept_sources {
   std::string run{};
 };
 
-/// A file that the worker has loaded. It may precede any of its messages.
+/// A file that the executor has loaded. It may precede any of its messages.
 struct loaded_source {
   std::string path{};
   binary_data content{};
@@ -30,10 +30,10 @@ struct loaded_source {
 /// The reply to a request without a result.
 struct done {};
 
-/// Replaces any message of the worker.
+/// Replaces any message of the executor.
 struct failure {
   std::string text{};
-  /// Whether the worker has become unusable.
+  /// Whether the executor has become unusable.
   bool is_fatal = false;
 };
 

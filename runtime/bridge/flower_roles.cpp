@@ -84,7 +84,7 @@ private:
 /// keep no client state. Thread-safe.
 class client_app_pool {
 public:
-  /// Throws like `worker_channel::call`.
+  /// Throws like `executor_channel::call`.
   program_wire::client_result
   call(const program_factory& options,
        const program_wire::run_client_app& request) {
@@ -98,7 +98,7 @@ public:
   }
 
 private:
-  std::unique_ptr<worker_channel> take_idle() {
+  std::unique_ptr<executor_channel> take_idle() {
     std::lock_guard lock{mutex_};
     if (idle_.empty())
       return nullptr;
@@ -108,7 +108,7 @@ private:
   }
 
   std::mutex mutex_;
-  std::vector<std::unique_ptr<worker_channel>> idle_;
+  std::vector<std::unique_ptr<executor_channel>> idle_;
 };
 
 class flower final : public program_factory,

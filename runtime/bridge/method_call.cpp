@@ -74,7 +74,7 @@ void method_call::prepare(std::string options, uint64_t seed, bool returns) {
 
 // -- requests -----------------------------------------------------------------
 
-named_values method_call::run(worker_channel& channel, shared_arena& arena,
+named_values method_call::run(executor_channel& channel, shared_arena& arena,
                               std::chrono::nanoseconds timeout,
                               read_labels& reads) {
   using clock = std::chrono::steady_clock;
@@ -101,8 +101,9 @@ named_values method_call::run(worker_channel& channel, shared_arena& arena,
       log_.push_back({hash});
       log_.back().answer = answer(reply, reads);
     } else if (log_[sent].request_hash != hash) {
-      throw worker_lost_error(
-        "its Python worker ended, and the method behaves differently in a new "
+      throw executor_lost_error(
+        "its Python executor ended, and the method behaves differently in a "
+        "new "
         "one; make it depend only on its arguments and on seeded generators");
     }
     reply = send_next(log_[sent].answer);

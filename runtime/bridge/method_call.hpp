@@ -2,9 +2,9 @@
 
 #include "actors/protocols/core/named_values.hpp"
 #include "actors/protocols/core/state_table.hpp"
+#include "runtime/bridge/executor_channel.hpp"
 #include "runtime/bridge/protocol_wire.hpp"
 #include "runtime/bridge/shared_arena.hpp"
-#include "runtime/bridge/worker_channel.hpp"
 
 #include <chrono>
 #include <functional>
@@ -18,16 +18,16 @@ namespace caps {
 
 /// One call of a Python protocol's method. It serves the method's requests for
 /// the values and functions of its node; the other end is `NodeLink` in
-/// _worker/protocols/node_link.py.
+/// _executor/protocols/node_link.py.
 ///
 /// Python gets a copy of a value when it first reads it, so it cannot corrupt a
 /// tensor that other nodes share. A change of that copy is assigned to the node
 /// before the next function runs, or is an error if the value is read-only.
 ///
-/// A method changes its node while it runs, so a call that has lost its worker
-/// cannot simply start over. The call therefore logs what it sends. A new
-/// worker receives the logged answers, and the node is involved again only from
-/// the first new request.
+/// A method changes its node while it runs, so a call that has lost its
+/// executor cannot simply start over. The call therefore logs what it sends. A
+/// new executor receives the logged answers, and the node is involved again
+/// only from the first new request.
 class method_call {
 public:
   enum class access : uint8_t { read_only, read_write };
@@ -91,11 +91,11 @@ public:
   void prepare(std::string options, uint64_t seed, bool returns);
 
   /// Calls the method, and returns its result.
-  /// Throws like `worker_channel::call`, or `error` for a refused change.
-  /// After `worker_exit_error`, it may be called again with a new worker.
+  /// Throws like `executor_channel::call`, or `error` for a refused change.
+  /// After `executor_exit_error`, it may be called again with a new executor.
   /// @param reads those of the method's previous call, and then of this one.
   ///   Sending their values unasked saves round trips.
-  named_values run(worker_channel& channel, shared_arena& arena,
+  named_values run(executor_channel& channel, shared_arena& arena,
                    std::chrono::nanoseconds timeout, read_labels& reads);
 
 private:

@@ -83,9 +83,9 @@ program_wire::settings program_factory::settings(node_context& node) const {
           .seconds_per_flop = seconds_per_flop(node.speed())};
 }
 
-std::unique_ptr<worker_channel> program_factory::start_process() const {
-  return std::make_unique<worker_channel>(
-    worker_role::program, program_output.load(), sources_, timeout_);
+std::unique_ptr<executor_channel> program_factory::start_process() const {
+  return std::make_unique<executor_channel>(
+    executor_role::program, program_output.load(), sources_, timeout_);
 }
 
 void add_program_protocols(registry<protocol_factory>& protocols) {

@@ -2,9 +2,9 @@
 
 #include "actors/node/protocol.hpp"
 #include "messages/base/registry.hpp"
+#include "runtime/bridge/executor_channel.hpp"
 #include "runtime/bridge/file_exchanges.hpp"
 #include "runtime/bridge/program_wire.hpp"
-#include "runtime/bridge/worker_channel.hpp"
 #include "runtime/scenario/network_options.hpp"
 
 #include <chrono>
@@ -34,8 +34,8 @@ public:
 
   virtual program_wire::settings settings(node_context& node) const;
 
-  /// Starts a Python process. Throws like `worker_channel`.
-  std::unique_ptr<worker_channel> start_process() const;
+  /// Starts a Python process. Throws like `executor_channel`.
+  std::unique_ptr<executor_channel> start_process() const;
 
   /// Real time for which a process may be silent; zero for no limit.
   std::chrono::nanoseconds timeout() const noexcept { return timeout_; }

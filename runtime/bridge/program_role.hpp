@@ -81,7 +81,7 @@ private:
 
   const program_factory& options_;
   std::string name_;
-  std::unique_ptr<worker_channel> process_;
+  std::unique_ptr<executor_channel> process_;
   program_timer timer_;
   /// The threads share one device, which is busy with the first entry.
   std::deque<queued_work> work_;

@@ -102,11 +102,11 @@ void require_digest(const python_protocol_source& source,
       source.entry_point, actual, key, source.digest));
 }
 
-protocol_class::protocol_class(std::shared_ptr<protocol_worker> worker,
+protocol_class::protocol_class(std::shared_ptr<protocol_executor> executor,
                                python_protocol_source source)
-  : worker_(std::move(worker)), source_(std::move(source)),
+  : executor_(std::move(executor)), source_(std::move(source)),
     name_(entry_point_name(source_.entry_point)),
-    options_(worker_->description().options) {}
+    options_(executor_->description().options) {}
 
 void protocol_class::describe(option_visitor& visitor) {
   source_.describe(visitor);
@@ -114,7 +114,7 @@ void protocol_class::describe(option_visitor& visitor) {
 }
 
 std::unique_ptr<protocol_class> protocol_class::clone() const {
-  auto result = std::make_unique<protocol_class>(worker_, source_);
+  auto result = std::make_unique<protocol_class>(executor_, source_);
   result->options_ = options_;
   result->configuration_ = configuration_;
   result->instance_ = instance_;
@@ -135,7 +135,7 @@ void protocol_class::configure() {
   protocol_wire::configure request{values.dump()};
   if (request.options == configuration_)
     return;
-  use_worker([&](worker_channel& channel, shared_arena&) {
+  use_executor([&](executor_channel& channel, shared_arena&) {
     instance_ = channel.call(request, source_.timeout);
   });
   configuration_ = request.options;
@@ -144,7 +144,7 @@ void protocol_class::configure() {
 std::string protocol_class::locate(const std::string& method) const {
   std::string result;
   wire_writer{result}.message(protocol_wire::function_locator{
-    worker_->entry_point(), description().file_digests, configuration_,
+    executor_->entry_point(), description().file_digests, configuration_,
     method});
   return result;
 }
@@ -187,7 +187,7 @@ int64_t protocol_class::count_elements(const std::string& field,
                                         parameter_shapes(&layout)};
   protocol_wire::integer reply;
   try {
-    use_worker([&](worker_channel& channel, shared_arena&) {
+    use_executor([&](executor_channel& channel, shared_arena&) {
       reply = channel.call(request, source_.timeout);
     });
   } catch (const error& e) {
@@ -203,17 +203,17 @@ bool protocol_class::overrides(std::string_view method) const {
 
 void protocol_class::start() const {
   attributed(name_, "its declaration",
-             [this] { use_worker([](worker_channel&, shared_arena&) {}); });
+             [this] { use_executor([](executor_channel&, shared_arena&) {}); });
 }
 
-void protocol_class::use_worker(
-  const std::function<void(worker_channel&, shared_arena&)>& job) const {
+void protocol_class::use_executor(
+  const std::function<void(executor_channel&, shared_arena&)>& job) const {
   std::lock_guard lock{mutex_};
   if (loss_)
     throw *loss_;
   try {
-    worker_->use(job);
-  } catch (const worker_lost_error& e) {
+    executor_->use(job);
+  } catch (const executor_lost_error& e) {
     loss_ = e;
     throw;
   }
@@ -223,7 +223,7 @@ named_values protocol_class::invoke(method_call& call, uint64_t seed,
                                     bool returns, node_id peer) const {
   call.prepare(configuration_, seed, returns);
   named_values result;
-  use_worker([&](worker_channel& channel, shared_arena& arena) {
+  use_executor([&](executor_channel& channel, shared_arena& arena) {
     result = call.run(channel, arena, source_.timeout,
                       reads_[{peer, call.method()}]);
   });

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/node/protocol.hpp"
-#include "runtime/bridge/protocol_worker.hpp"
+#include "runtime/bridge/protocol_executor.hpp"
 #include "runtime/bridge/python_protocol.hpp"
 
 #include <initializer_list>
@@ -23,14 +23,14 @@ void require_digest(const python_protocol_source& source,
 /// Calls are thread-safe.
 class protocol_class {
 public:
-  protocol_class(std::shared_ptr<protocol_worker> worker,
+  protocol_class(std::shared_ptr<protocol_executor> executor,
                  python_protocol_source source);
 
   const std::string& name() const noexcept { return name_; }
 
-  /// What does not depend on options; see `protocol_worker::description`.
+  /// What does not depend on options; see `protocol_executor::description`.
   const protocol_wire::class_description& description() const {
-    return worker_->description();
+    return executor_->description();
   }
 
   /// Declares the options, and instantiates the class with their values.
@@ -72,7 +72,7 @@ public:
   /// Whether the class overrides a method of its base class.
   bool overrides(std::string_view method) const;
 
-  /// Starts the worker if necessary, so that the first step need not wait.
+  /// Starts the executor if necessary, so that the first step need not wait.
   void start() const;
 
   /// Runs a method with its generators seeded by `seed`.
@@ -104,10 +104,10 @@ private:
   /// Calls the function that `field_sizes` has for `field`.
   int64_t count_elements(const std::string& field,
                          const parameter_layout& layout) const;
-  void use_worker(
-    const std::function<void(worker_channel&, shared_arena&)>& job) const;
+  void use_executor(
+    const std::function<void(executor_channel&, shared_arena&)>& job) const;
 
-  std::shared_ptr<protocol_worker> worker_;
+  std::shared_ptr<protocol_executor> executor_;
   python_protocol_source source_;
   std::string name_;
   /// With their current values.
@@ -115,8 +115,8 @@ private:
   /// The options of `instance_`, as a JSON object.
   std::string configuration_;
   protocol_wire::instance_description instance_;
-  /// Once the worker is lost, other nodes fail at once instead of in turn.
-  mutable std::optional<worker_lost_error> loss_;
+  /// Once the executor is lost, other nodes fail at once instead of in turn.
+  mutable std::optional<executor_lost_error> loss_;
   /// By peer, since labels name its neighbors, and by method; see
   /// `method_call::run`.
   mutable std::map<std::pair<node_id, std::string>, method_call::read_labels>

@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
-/// The records between this program and the worker of a Python protocol or
+/// The records between this program and the executor of a Python protocol or
 /// compressor; see wire_codec.hpp. A request of the program names its `reply`,
-/// and an operation of the worker its `result`.
+/// and an operation of the executor its `result`.
 namespace caps::protocol_wire {
 
 // -- the class and its declarations -------------------------------------------
@@ -206,7 +206,8 @@ struct count_elements {
   std::vector<std::vector<int64_t>> shapes{};
 };
 
-/// Tells a task's worker where to find a method; see `model_function::locator`.
+/// Tells a task's executor where to find a method; see
+/// `model_function::locator`.
 struct function_locator {
   std::string entry_point{};
   std::map<std::string, std::string> file_digests{};
@@ -426,8 +427,8 @@ struct returned {
   std::vector<std::vector<std::string>> reads{};
 };
 
-/// Runs a method. Before its reply, the worker sends any number of operations,
-/// and waits for the `answer` to each.
+/// Runs a method. Before its reply, the executor sends any number of
+/// operations, and waits for the `answer` to each.
 struct call_method {
   using reply = returned;
   std::string options{};
@@ -460,7 +461,7 @@ struct answer {
 struct get_value {
   using result = place;
   std::string label{};
-  /// The worker may already have stored arguments of its next operation.
+  /// The executor may already have stored arguments of its next operation.
   size_t free = 0;
 };
 

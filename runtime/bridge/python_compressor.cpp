@@ -13,7 +13,7 @@ namespace caps {
 
 namespace {
 
-/// Calls a method of `Codec` in _worker/protocols/compression.py.
+/// Calls a method of `Codec` in _executor/protocols/compression.py.
 at::Tensor call_codec(const protocol_class& code, const char* method,
                       const at::Tensor& input, int64_t numel,
                       at::ScalarType type, uint64_t seed) {
@@ -98,11 +98,12 @@ private:
     try {
       if (!names_python_protocol(source_.entry_point))
         throw error("expected \"file.py:Class\" or \"module:Class\"");
-      auto worker = protocol_worker::of(source_.entry_point, source_.timeout);
-      if (worker->description().kind != "compressor")
+      auto executor
+        = protocol_executor::of(source_.entry_point, source_.timeout);
+      if (executor->description().kind != "compressor")
         throw error("the class must derive from caps_runtime.Compressor");
-      source_.digest = worker->description().digest;
-      code_ = std::make_unique<protocol_class>(std::move(worker), source_);
+      source_.digest = executor->description().digest;
+      code_ = std::make_unique<protocol_class>(std::move(executor), source_);
     } catch (const error& e) {
       throw input_error(fmt::format("protocol.compressor_class: {}", e.what()));
     }

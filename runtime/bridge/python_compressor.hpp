@@ -5,7 +5,7 @@
 namespace caps {
 
 /// The compressor "python": the subclass of `caps_runtime.Compressor` that
-/// `protocol.compressor_class` names. See _worker/protocols/compression.py.
+/// `protocol.compressor_class` names. See _executor/protocols/compression.py.
 std::unique_ptr<compressor_factory> python_compressor();
 
 } // namespace caps

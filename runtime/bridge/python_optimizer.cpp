@@ -18,7 +18,7 @@ namespace caps {
 
 /// What all instances of an optimizer share.
 struct optimizer_recipe {
-  worker_runner run;
+  executor_runner run;
   /// The field of `Task`: "optimizer" or "outer_optimizer".
   std::string field;
   double base_rate = 1;
@@ -27,7 +27,7 @@ struct optimizer_recipe {
   double state_vectors = 0;
   std::set<std::string> state_names{};
   /// By schedule position: the factor on `base_rate`, and the hyperparameters
-  /// that the scheduler has set, which only workers interpret.
+  /// that the scheduler has set, which only executors interpret.
   std::vector<double> factors{1};
   std::vector<std::string> hyperparameters{"[]"};
 
@@ -43,37 +43,37 @@ python_optimizer::python_optimizer(
   : optimizer(recipe->base_rate), recipe_(std::move(recipe)),
     layout_(std::move(layout)) {}
 
-exported_state python_optimizer::export_state(python_worker& worker) const {
+exported_state python_optimizer::export_state(python_executor& executor) const {
   exported_state result{{.field = recipe_->field, .steps = steps_}};
-  if (!worker.is_whole(*layout_))
-    result.optimizer_state.parameters = worker.indices_of(layout_.get());
+  if (!executor.is_whole(*layout_))
+    result.optimizer_state.parameters = executor.indices_of(layout_.get());
   for (const auto& [name, vector] : vectors_) {
-    auto copy = worker.heap().copy_of(vector, vector.scalar_type());
+    auto copy = executor.heap().copy_of(vector, vector.scalar_type());
     result.optimizer_state.vectors[name] = wire_place(copy);
     result.vectors[name] = std::move(copy.tensor);
   }
-  if (worker.last_structure != structure_)
-    result.optimizer_state.structure = worker.last_structure = structure_;
+  if (executor.last_structure != structure_)
+    result.optimizer_state.structure = executor.last_structure = structure_;
   return result;
 }
 
-void python_optimizer::import_state(python_worker& worker,
+void python_optimizer::import_state(python_executor& executor,
                                     exported_state exported,
                                     task_wire::optimizer_output returned) {
   if (returned.needed_vectors) {
-    // The worker still reads the input vectors.
+    // The executor still reads the input vectors.
     auto outgrown = std::exchange(exported.vectors, {});
     for (auto& [name, place] : *returned.needed_vectors) {
-      auto vector = worker.heap().empty(place.numel, place.dtype);
+      auto vector = executor.heap().empty(place.numel, place.dtype);
       place.offset = vector.offset;
       exported.vectors[name] = std::move(vector.tensor);
     }
-    worker.call(task_wire::store_optimizer_state{*returned.needed_vectors});
+    executor.call(task_wire::store_optimizer_state{*returned.needed_vectors});
   }
   vectors_ = std::move(exported.vectors);
   steps_ = returned.steps;
   if (returned.structure)
-    worker.last_structure = structure_ = std::move(*returned.structure);
+    executor.last_structure = structure_ = std::move(*returned.structure);
   if (returned.applied_rate)
     applied_rate_ = returned.applied_rate;
 }
@@ -87,50 +87,51 @@ task_wire::step_rates python_optimizer::rates() const {
           .hyperparameters = recipe_->hyperparameters[index]};
 }
 
-shared_vector python_optimizer::as_whole(python_worker& worker,
+shared_vector python_optimizer::as_whole(python_executor& executor,
                                          const at::Tensor& values) const {
-  if (worker.is_whole(*layout_))
-    return worker.heap().input(values, worker.dtype());
-  auto result = worker.new_vector();
-  worker.scatter(*layout_, values, result.tensor);
+  if (executor.is_whole(*layout_))
+    return executor.heap().input(values, executor.dtype());
+  auto result = executor.new_vector();
+  executor.scatter(*layout_, values, result.tensor);
   return result;
 }
 
 void python_optimizer::step(const at::Tensor& weights,
                             const at::Tensor& gradient,
                             const at::Tensor& next) {
-  recipe_->run({gradient, weights}, [&](python_worker& worker) {
-    step_in(worker, weights, gradient, next);
+  recipe_->run({gradient, weights}, [&](python_executor& executor) {
+    step_in(executor, weights, gradient, next);
   });
   count_step(weights.element_size());
 }
 
-void python_optimizer::step_in(python_worker& worker, const at::Tensor& weights,
+void python_optimizer::step_in(python_executor& executor,
+                               const at::Tensor& weights,
                                const at::Tensor& gradient,
                                const at::Tensor& next) {
-  auto& heap = worker.heap();
-  auto direction = as_whole(worker, gradient);
+  auto& heap = executor.heap();
+  auto direction = as_whole(executor, gradient);
   auto skipped = skipped_tensors(*layout_, gradient);
-  auto target = worker.is_whole(*layout_) && !next.is_alias_of(gradient)
-                  ? heap.output(next, worker.dtype())
-                  : worker.new_vector();
+  auto target = executor.is_whole(*layout_) && !next.is_alias_of(gradient)
+                  ? heap.output(next, executor.dtype())
+                  : executor.new_vector();
   // A step in place may fail halfway.
   auto backup = target.tensor.is_alias_of(weights)
-                  ? heap.copy_of(weights, worker.dtype()).tensor
+                  ? heap.copy_of(weights, executor.dtype()).tensor
                   : at::Tensor{};
-  worker.scatter(*layout_, weights, target.tensor);
+  executor.scatter(*layout_, weights, target.tensor);
   try {
-    auto exported = export_state(worker);
-    auto returned = worker.call(task_wire::optimizer_step{
+    auto exported = export_state(executor);
+    auto returned = executor.call(task_wire::optimizer_step{
       target.offset, direction.offset, std::move(exported.optimizer_state),
       rates(), std::move(skipped)});
-    import_state(worker, std::move(exported), std::move(returned));
+    import_state(executor, std::move(exported), std::move(returned));
   } catch (...) {
     if (backup.defined())
       heap.copy(weights, backup);
     throw;
   }
-  heap.copy(next, worker.gather(*layout_, target.tensor));
+  heap.copy(next, executor.gather(*layout_, target.tensor));
 }
 
 void python_optimizer::count_step(int64_t element_size) const {
@@ -148,23 +149,23 @@ std::set<std::string> python_optimizer::state_names() {
 
 void python_optimizer::read_state(const std::string& name,
                                   const at::Tensor& result) {
-  recipe_->run({}, [&](python_worker& worker) {
-    auto values = worker.new_vector();
-    auto exported = export_state(worker);
-    worker.call(task_wire::read_optimizer_state{
+  recipe_->run({}, [&](python_executor& executor) {
+    auto values = executor.new_vector();
+    auto exported = export_state(executor);
+    executor.call(task_wire::read_optimizer_state{
       values.offset, exported.optimizer_state, name});
-    worker.heap().copy(result, worker.gather(*layout_, values.tensor));
+    executor.heap().copy(result, executor.gather(*layout_, values.tensor));
   });
 }
 
 void python_optimizer::write_state(const std::string& name,
                                    const at::Tensor& value) {
-  recipe_->run({}, [&](python_worker& worker) {
-    auto values = as_whole(worker, value);
-    auto exported = export_state(worker);
-    auto returned = worker.call(task_wire::write_optimizer_state{
+  recipe_->run({}, [&](python_executor& executor) {
+    auto values = as_whole(executor, value);
+    auto exported = export_state(executor);
+    auto returned = executor.call(task_wire::write_optimizer_state{
       values.offset, exported.optimizer_state, name});
-    import_state(worker, std::move(exported), std::move(returned));
+    import_state(executor, std::move(exported), std::move(returned));
   });
 }
 
@@ -226,7 +227,7 @@ private:
   std::shared_ptr<const optimizer_recipe> recipe_;
 };
 
-/// Has a worker run the scheduler, if there is one, through all its steps.
+/// Has an executor run the scheduler, if there is one, through all its steps.
 scheduled_optimizer tabulate_schedule(const optimizer_recipe& unscheduled,
                                       std::optional<schedule_unit> unit,
                                       int64_t length) {
@@ -235,9 +236,9 @@ scheduled_optimizer tabulate_schedule(const optimizer_recipe& unscheduled,
     std::make_shared<python_optimizer_factory>(recipe)};
   if (!unit)
     return result;
-  recipe->run({}, [&](python_worker& worker) {
+  recipe->run({}, [&](python_executor& executor) {
     auto table
-      = worker.call(task_wire::optimizer_schedule{recipe->field, length});
+      = executor.call(task_wire::optimizer_schedule{recipe->field, length});
     recipe->factors = std::move(table.factors);
     recipe->hyperparameters = std::move(table.hyperparameters);
     recipe->is_plain = table.is_plain;
@@ -250,7 +251,7 @@ scheduled_optimizer tabulate_schedule(const optimizer_recipe& unscheduled,
 
 std::optional<task_optimizer>
 described_optimizer(const task_wire::description& description,
-                    const std::string& field, const worker_runner& run) {
+                    const std::string& field, const executor_runner& run) {
   const auto& all = description.optimizers;
   if (!all.contains(field))
     return std::nullopt;
@@ -278,7 +279,7 @@ described_optimizer(const task_wire::description& description,
 } // namespace
 
 task_optimizers python_optimizers(const task_wire::description& description,
-                                  const worker_runner& run) {
+                                  const executor_runner& run) {
   return {described_optimizer(description, "optimizer", run),
           described_optimizer(description, "outer_optimizer", run)};
 }

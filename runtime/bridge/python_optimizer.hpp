@@ -1,30 +1,31 @@
 #pragma once
 
 #include "models/optim/task_optimizer.hpp"
-#include "runtime/bridge/python_worker.hpp"
+#include "runtime/bridge/python_executor.hpp"
 
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
 
-// A task's torch.optim optimizers, which step in its workers. Their state stays
-// in this process and is passed with each request; see
-// _worker/optimization/optimizers.py.
+// A task's torch.optim optimizers, which step in its executors. Their state
+// stays in this process and is passed with each request; see
+// _executor/optimization/optimizers.py.
 
 namespace caps {
 
-/// Calls a job with exclusive use of a worker, as `python_worker_pool::run`.
-/// `vectors` of a node, if any, select the worker whose device has its state.
-using worker_runner = std::function<void(
-  at::TensorList vectors, const std::function<void(python_worker&)>& job)>;
+/// Calls a job with exclusive use of an executor, as
+/// `python_executor_pool::run`. `vectors` of a node, if any, select the
+/// executor whose device has its state.
+using executor_runner = std::function<void(
+  at::TensorList vectors, const std::function<void(python_executor&)>& job)>;
 
-/// Returns the optimizers that a worker has described.
+/// Returns the optimizers that an executor has described.
 task_optimizers python_optimizers(const task_wire::description& description,
-                                  const worker_runner& run);
+                                  const executor_runner& run);
 
-/// A copy of an optimizer's state, which a worker updates. The original stays,
-/// in case the worker is lost.
+/// A copy of an optimizer's state, which an executor updates. The original
+/// stays, in case the executor is lost.
 struct exported_state {
   task_wire::optimizer_input optimizer_state;
   /// Own the memory of the input vectors.
@@ -39,15 +40,15 @@ public:
   python_optimizer(std::shared_ptr<const optimizer_recipe> recipe,
                    std::shared_ptr<const parameter_layout> layout);
 
-  /// The state must be part of the worker's next request.
-  exported_state export_state(python_worker& worker) const;
+  /// The state must be part of the executor's next request.
+  exported_state export_state(python_executor& executor) const;
 
   /// Returns the settings of the next step.
   task_wire::step_rates rates() const;
 
   /// Adopts the updated state. It may need a further request, and changes
   /// nothing if that fails.
-  void import_state(python_worker& worker, exported_state exported,
+  void import_state(python_executor& executor, exported_state exported,
                     task_wire::optimizer_output returned);
 
   /// Reports the memory traffic of one step.
@@ -67,15 +68,16 @@ public:
 
 private:
   /// Returns a read-only vector [P] with the `values` of `layout_`.
-  shared_vector as_whole(python_worker& worker, const at::Tensor& values) const;
-  void step_in(python_worker& worker, const at::Tensor& weights,
+  shared_vector as_whole(python_executor& executor,
+                         const at::Tensor& values) const;
+  void step_in(python_executor& executor, const at::Tensor& weights,
                const at::Tensor& gradient, const at::Tensor& next);
   void visit_structure(state_visitor& visitor);
 
   std::shared_ptr<const optimizer_recipe> recipe_;
   std::shared_ptr<const parameter_layout> layout_;
   int64_t steps_ = 0;
-  /// JSON that only workers interpret; empty before the first step.
+  /// JSON that only executors interpret; empty before the first step.
   std::string structure_;
   /// The state's tensors, concatenated by kind, such as "exp_avg".
   std::map<std::string, at::Tensor> vectors_;

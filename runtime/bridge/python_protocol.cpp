@@ -25,10 +25,10 @@ make_factory(std::unique_ptr<protocol_class> code) {
 
 components with_python_protocol(components components,
                                 const python_protocol_source& source) {
-  auto worker = protocol_worker::of(source.entry_point, source.timeout);
-  auto digest = worker->description().digest;
+  auto executor = protocol_executor::of(source.entry_point, source.timeout);
+  auto digest = executor->description().digest;
   require_digest(source, digest, "python_digest");
-  if (worker->description().kind == "compressor")
+  if (executor->description().kind == "compressor")
     throw input_error("the class is a compressor; set protocol.compressor = "
                       "\"python\" and name it in protocol.compressor_class");
   python_protocol_source defaults{source.entry_point, digest};
@@ -36,7 +36,8 @@ components with_python_protocol(components components,
     = std::make_shared<registry<protocol_factory>>(*components.protocols);
   components.protocols->add(
     {entry_point_name(source.entry_point), "written in Python", [=] {
-       return make_factory(std::make_unique<protocol_class>(worker, defaults));
+       return make_factory(
+         std::make_unique<protocol_class>(executor, defaults));
      }});
   return components;
 }

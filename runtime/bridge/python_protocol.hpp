@@ -8,7 +8,7 @@
 
 namespace caps {
 
-/// Imports a class in a Python worker and returns `components` extended with
+/// Imports a class in a Python executor and returns `components` extended with
 /// it, under the name `entry_point_name(source.entry_point)`.
 /// @throws error if the class cannot be loaded or does not match the digest
 components with_python_protocol(components components,

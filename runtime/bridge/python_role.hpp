@@ -115,7 +115,7 @@ private:
   int64_t updates_in_step_ = 0;
   /// The waits that watch over an idle period.
   std::vector<wait_id> watches_;
-  /// The worker runs one method at a time, so handlers that an operation
+  /// The executor runs one method at a time, so handlers that an operation
   /// reaches synchronously wait here until the end of the event.
   std::deque<std::pair<std::string, event>> deferred_;
   bool is_in_call_ = false;

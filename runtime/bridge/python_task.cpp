@@ -1,9 +1,9 @@
 #include "runtime/bridge/python_task.hpp"
 
+#include "runtime/bridge/executor_pool.hpp"
 #include "runtime/bridge/python_optimizer.hpp"
 #include "runtime/bridge/python_training.hpp"
 #include "runtime/bridge/remote_dataset.hpp"
-#include "runtime/bridge/worker_pool.hpp"
 #include "runtime/scenario/parameter_roles.hpp"
 
 #include <c10/util/accumulate.h>
@@ -23,8 +23,8 @@ namespace {
 
 class python_task final : public task {
 public:
-  python_task(task_description description, python_worker_config config,
-              std::unique_ptr<python_worker> first)
+  python_task(task_description description, python_executor_config config,
+              std::unique_ptr<python_executor> first)
     : task(std::move(description)), heap_(config.heap),
       allocation_(heap_, describe().start.weights.nbytes()),
       pool_(std::move(config), std::move(first)) {}
@@ -38,12 +38,12 @@ public:
 
   gradient_summary step_gradient(gradient_tensors& tensors,
                                  const step_request& request) const override {
-    return compute_in_worker(pool_, tensors, request);
+    return compute_in_executor(pool_, tensors, request);
   }
 
   void train(gradient_tensors& tensors,
              const training_request& request) const override {
-    train_in_worker(pool_, describe(), tensors, request);
+    train_in_executor(pool_, describe(), tensors, request);
   }
 
   evaluation_sum evaluate(const at::Tensor& weights, const at::Tensor& buffers,
@@ -101,12 +101,12 @@ public:
   void load_state_dict(const tensor_file& contents, const std::string& origin,
                        const at::Tensor& weights,
                        const at::Tensor& buffers) const override {
-    pool_.run("load_state_dict", [&](python_worker& worker) {
+    pool_.run("load_state_dict", [&](python_executor& executor) {
       // Non-persistent buffers are not in the file.
       auto model
-        = worker.copy_of(describe().start.weights, describe().start.buffers);
-      worker.call(task_wire::load_state_dict{model.offsets(), contents.metadata,
-                                             contents.tensors, origin});
+        = executor.copy_of(describe().start.weights, describe().start.buffers);
+      executor.call(task_wire::load_state_dict{
+        model.offsets(), contents.metadata, contents.tensors, origin});
       heap_->copy(weights, model.weights.tensor);
       heap_->copy(buffers, model.buffers.tensor);
     });
@@ -127,11 +127,12 @@ public:
       loaded.data.warnings.push_back(text);
   }
 
-  /// Implements `dataset::load_node`. Other workers load the node on first use.
+  /// Implements `dataset::load_node`. Other executors load the node on first
+  /// use.
   node_data_summary load_node(int64_t node) const {
     node_data_summary result;
-    pool_.run("load_node", [&](python_worker& worker) {
-      auto reply = worker.call(task_wire::load_node{node});
+    pool_.run("load_node", [&](python_executor& executor) {
+      auto reply = executor.call(task_wire::load_node{node});
       result.digest = reply.digest;
       result.warnings = std::move(reply.warnings);
       result.is_stream = reply.is_stream;
@@ -139,9 +140,9 @@ public:
     return result;
   }
 
-  /// A `worker_runner` for the task's optimizers.
+  /// An `executor_runner` for the task's optimizers.
   void run_optimizer(at::TensorList vectors,
-                     const std::function<void(python_worker&)>& job) const {
+                     const std::function<void(python_executor&)>& job) const {
     pool_.run("optimizer", pool_.device_affinity(vectors), job);
   }
 
@@ -150,8 +151,9 @@ public:
                      int64_t pass) const {
     task_wire::batches request{node, pass, {samples.begin(), samples.end()}};
     task_wire::epoch_batches reply;
-    pool_.run("batches", node,
-              [&](python_worker& worker) { reply = worker.call(request); });
+    pool_.run("batches", node, [&](python_executor& executor) {
+      reply = executor.call(request);
+    });
     return {std::move(reply.samples), std::move(reply.ends)};
   }
 
@@ -162,22 +164,22 @@ private:
                                 const at::Tensor& buffers, Request request,
                                 int64_t batch_count = 1) const {
     typename Request::reply reply;
-    pool_.run(record_name<Request>(), [&](python_worker& worker) {
-      auto model = worker.share(weights, buffers);
+    pool_.run(record_name<Request>(), [&](python_executor& executor) {
+      auto model = executor.share(weights, buffers);
       request.model = model.offsets();
-      reply = worker.call(request, batch_count);
+      reply = executor.call(request, batch_count);
     });
     return reply;
   }
 
   std::shared_ptr<shared_heap> heap_;
   shared_allocation allocation_;
-  mutable python_worker_pool pool_;
+  mutable python_executor_pool pool_;
 };
 
-task_description describe_worker_task(const task_wire::description& description,
-                                      const heap_model& start,
-                                      const scenario& config) {
+task_description
+describe_executor_task(const task_wire::description& description,
+                       const heap_model& start, const scenario& config) {
   parameter_layout layout;
   for (const auto& parameter : description.parameters) {
     auto index = layout.add(parameter.name, parameter.shape,
@@ -201,7 +203,7 @@ task_description describe_worker_task(const task_wire::description& description,
           .has_whole_set_metrics = description.has_whole_set_metrics,
           .has_custom_step = description.has_custom_step,
           .clips_per_sample = description.clips_per_sample,
-          .has_workers = true};
+          .has_executors = true};
 }
 
 /// Converts to Python's dialect of JSON, which has Infinity and NaN.
@@ -213,7 +215,7 @@ std::string inline_table_to_json(const std::string& text) {
   return result.str();
 }
 
-python_worker_config task_worker_config(const scenario& scenario) {
+python_executor_config task_executor_config(const scenario& scenario) {
   auto servers = scenario.protocol.factory()->servers();
   auto splits_optimizer = servers.servers > 1 || scenario.tensors != "{}";
   return {.settings = {.seed = scenario.seed,
@@ -240,16 +242,16 @@ python_worker_config task_worker_config(const scenario& scenario) {
 } // namespace
 
 loaded_task start_python_task(const scenario& scenario) {
-  auto config = task_worker_config(scenario);
-  std::unique_ptr<python_worker> first;
+  auto config = task_executor_config(scenario);
+  std::unique_ptr<python_executor> first;
   heap_model start;
-  retry_on_worker_exit([&] {
-    first = std::make_unique<python_worker>(config);
+  retry_on_executor_exit([&] {
+    first = std::make_unique<python_executor>(config);
     start = first->fetch_model();
   });
   auto description = first->description();
   auto model = std::make_shared<python_task>(
-    describe_worker_task(description, start, scenario), std::move(config),
+    describe_executor_task(description, start, scenario), std::move(config),
     std::move(first));
   loaded_task result{model, {}, description.dtype == at::kDouble};
   result.optimizers = python_optimizers(

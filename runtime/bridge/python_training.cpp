@@ -15,11 +15,11 @@ namespace caps {
 
 namespace {
 
-/// A worker reports its steps after this time, so that a node on the real clock
-/// can follow or cancel them. A round trip takes about 1% of it.
+/// An executor reports its steps after this time, so that a node on the real
+/// clock can follow or cancel them. A round trip takes about 1% of it.
 constexpr double step_report_seconds = 0.05;
 
-/// Where a node's batches come from. Finding out may need a worker, so
+/// Where a node's batches come from. Finding out may need an executor, so
 /// construct it before taking one.
 struct batch_origin {
   batch_origin(const dataset* data, int64_t node) {
@@ -29,7 +29,7 @@ struct batch_origin {
     if (node < 0)
       return;
     common.node = node;
-    // Each worker builds a private dataset itself, and must get the same one.
+    // Each executor builds a private dataset itself, and must get the same one.
     if (data->is_private())
       common.data_digest = data->load_node(node).digest;
     if (data->loading().lookahead > 0 || data->is_stream(node))
@@ -37,7 +37,7 @@ struct batch_origin {
   }
 
   /// Also keeps the node on one device, if that saves transfers.
-  void prefer_device(python_worker_pool& pool, int64_t node,
+  void prefer_device(python_executor_pool& pool, int64_t node,
                      const gradient_tensors& tensors) {
     if (pool.device_affinity(node, {tensors.weights, tensors.gradient}))
       affinity = node;
@@ -45,23 +45,23 @@ struct batch_origin {
 
   /// What all the batches have in common.
   task_wire::training_batch common;
-  /// The node, if one worker should serve all its batches, because it holds an
-  /// open stream or prefetched batches.
+  /// The node, if one executor should serve all its batches, because it holds
+  /// an open stream or prefetched batches.
   std::optional<int64_t> affinity;
 };
 
-/// @param exported the optimizer whose rates the worker needs; null for none
-task_wire::training_step describe_step(const python_worker& worker,
+/// @param exported the optimizer whose rates the executor needs; null for none
+task_wire::training_step describe_step(const python_executor& executor,
                                        const step_request& request,
                                        const batch_origin& origin,
                                        const unshared_parameters& unshared,
                                        const python_optimizer* exported) {
-  task_wire::training_step result{.number = request.step,
-                                  .max_grad_norm = request.max_grad_norm,
-                                  .measures_norm = request.measures_norm,
-                                  .personal
-                                  = worker.indices_of(unshared.personal),
-                                  .frozen = worker.indices_of(unshared.frozen)};
+  task_wire::training_step result{
+    .number = request.step,
+    .max_grad_norm = request.max_grad_norm,
+    .measures_norm = request.measures_norm,
+    .personal = executor.indices_of(unshared.personal),
+    .frozen = executor.indices_of(unshared.frozen)};
   for (const auto& batch : request.batches) {
     auto& described = result.batches.emplace_back(origin.common);
     described.seed = batch.dropout_seed;
@@ -94,34 +94,35 @@ step_record read_step(task_wire::step_report report) {
 
 /// Updates `tensors`, and the optimizer of a custom step, once no request is
 /// left that could fail.
-task_wire::step_report gradient_in(python_worker& worker,
+task_wire::step_report gradient_in(python_executor& executor,
                                    gradient_tensors& tensors,
                                    const step_request& request,
                                    const batch_origin& origin) {
   auto* custom = dynamic_cast<python_optimizer*>(request.optimizer);
-  auto model = worker.share(tensors.weights, tensors.buffers);
-  auto step = describe_step(worker, request, origin, request.unshared, custom);
+  auto model = executor.share(tensors.weights, tensors.buffers);
+  auto step
+    = describe_step(executor, request, origin, request.unshared, custom);
   auto batches = std::ssize(request.batches);
   if (request.only_evaluates)
-    return worker.call(
+    return executor.call(
       task_wire::evaluate_step{model.offsets(), std::move(step)}, batches);
-  auto& heap = worker.heap();
+  auto& heap = executor.heap();
   auto gradient = heap.output(tensors.gradient, tensors.gradient.scalar_type());
   task_wire::gradient message{model.offsets(), wire_place(gradient),
                               std::move(step),
                               request.batches.front().clip_norm};
   exported_state exported;
   if (custom != nullptr) {
-    exported = custom->export_state(worker);
+    exported = custom->export_state(executor);
     message.optimizer_state = std::move(exported.optimizer_state);
   }
-  auto reply = worker.call(message, batches);
+  auto reply = executor.call(message, batches);
   auto weights
     = reply.has_new_weights
-        ? worker.fetch_model().weights.tensor.to(tensors.weights.options())
+        ? executor.fetch_model().weights.tensor.to(tensors.weights.options())
         : tensors.weights;
   if (custom != nullptr)
-    custom->import_state(worker, std::move(exported),
+    custom->import_state(executor, std::move(exported),
                          std::move(reply.optimizer_state.value()));
   tensors.weights = std::move(weights);
   heap.copy(tensors.gradient, gradient.tensor);
@@ -129,14 +130,14 @@ task_wire::step_report gradient_in(python_worker& worker,
   return std::move(reply.report);
 }
 
-/// Has a worker train a copy of a node's model, which replaces the original at
-/// the end.
+/// Has an executor train a copy of a node's model, which replaces the original
+/// at the end.
 class python_session final : public training_session {
 public:
-  python_session(python_worker& worker, const task_description& model,
+  python_session(python_executor& executor, const task_description& model,
                  gradient_tensors& tensors, const training_request& request,
                  const batch_origin& origin)
-    : worker_(worker), model_(model), tensors_(tensors), request_(request),
+    : executor_(executor), model_(model), tensors_(tensors), request_(request),
       origin_(origin), parts_(request.optimizers()) {
     for (const auto& part : parts_)
       if (auto* own = dynamic_cast<python_optimizer*>(part.rule))
@@ -155,8 +156,8 @@ public:
       message.steps.push_back(describe(step.request));
     }
     message.is_last = is_last && message.steps.size() == planned.size();
-    auto reply
-      = worker_.call(message, std::ssize(planned.front().request.batches) + 1);
+    auto reply = executor_.call(
+      message, std::ssize(planned.front().request.batches) + 1);
     std::vector<step_record> result;
     for (auto& report : reply.reports)
       result.push_back(complete_step(std::move(report)));
@@ -172,14 +173,14 @@ public:
   call(const model_function& function, const step_request& request,
        uint64_t seed) override {
     auto batches = std::ssize(request.batches) + 1;
-    auto reply = worker_.call(
+    auto reply = executor_.call(
       task_wire::compute{start(), describe(request), function.locator,
                          function.arguments, request_.node, seed,
                          parts_.front().rule->learning_rate()},
       batches);
     while (auto* update = std::get_if<task_wire::update_needed>(&reply)) {
       update_in_shared_memory(update->missing);
-      reply = worker_.call<channel_wire::done, decltype(reply)>({}, batches);
+      reply = executor_.call<channel_wire::done, decltype(reply)>({}, batches);
     }
     auto& returned = std::get<task_wire::function_values>(reply);
     finish(std::move(returned.optimizer_states));
@@ -191,11 +192,11 @@ public:
 
 private:
   task_wire::session_start start() {
-    auto& heap = worker_.heap();
-    copy_ = worker_.copy_of(tensors_.weights, tensors_.buffers);
+    auto& heap = executor_.heap();
+    copy_ = executor_.copy_of(tensors_.weights, tensors_.buffers);
     gradient_ = tensors_.gradient.defined()
-                  ? heap.output(tensors_.gradient, worker_.dtype())
-                  : worker_.new_vector();
+                  ? heap.output(tensors_.gradient, executor_.dtype())
+                  : executor_.new_vector();
     auto share
       = [&](const at::Tensor& term) -> std::optional<task_wire::place> {
       if (!term.defined() || exported_.empty())
@@ -211,18 +212,18 @@ private:
                                     .drift = share(drift)};
     for (const auto* own : exported_)
       result.optimizer_states.push_back(
-        states_.emplace_back(own->export_state(worker_)).optimizer_state);
+        states_.emplace_back(own->export_state(executor_)).optimizer_state);
     return result;
   }
 
   /// Takes the model and the optimizers' state back.
   void finish(std::vector<task_wire::optimizer_output> optimizer_states) {
     for (size_t i = 0; i < exported_.size(); ++i)
-      exported_[i]->import_state(worker_, std::move(states_[i]),
+      exported_[i]->import_state(executor_, std::move(states_[i]),
                                  std::move(optimizer_states.at(i)));
     if (tensors_.gradient.defined())
-      worker_.heap().copy(tensors_.gradient, gradient_.tensor);
-    worker_.heap().copy(tensors_.buffers, copy_.buffers.tensor);
+      executor_.heap().copy(tensors_.gradient, gradient_.tensor);
+    executor_.heap().copy(tensors_.buffers, copy_.buffers.tensor);
     // After a step, the comparison ends within the first few bytes.
     const auto& weights = copy_.weights.tensor;
     auto before = tensors_.weights.to(weights.options()).contiguous();
@@ -239,7 +240,7 @@ private:
   }
 
   task_wire::training_step describe(const step_request& request) const {
-    return describe_step(worker_, request, origin_, request_.unshared,
+    return describe_step(executor_, request, origin_, request_.unshared,
                          exported_.empty() ? nullptr : exported_.front());
   }
 
@@ -249,7 +250,7 @@ private:
     if (exported_.empty())
       update_in_shared_memory(result.missing);
     else
-      count_update_in_worker();
+      count_update_in_executor();
     result.missing = mask_of(*parts_.front().layout, result.missing);
     return result;
   }
@@ -257,7 +258,7 @@ private:
   /// Selects the flags of `part`, whose tensors are in the model's order.
   tensor_mask mask_of(const parameter_layout& part,
                       const tensor_mask& whole) const {
-    if (worker_.is_whole(part))
+    if (executor_.is_whole(part))
       return whole;
     tensor_mask result;
     for (size_t i = 0;
@@ -272,18 +273,18 @@ private:
     auto terms = request_.correction;
     auto like = tensors_.weights.options();
     for (const auto& [rule, layout] : parts_) {
-      auto weights = worker_.gather(*layout, copy_.weights.tensor).to(like);
-      auto gradient = worker_.gather(*layout, gradient_.tensor).to(like);
+      auto weights = executor_.gather(*layout, copy_.weights.tensor).to(like);
+      auto gradient = executor_.gather(*layout, gradient_.tensor).to(like);
       rule->missing_gradients(mask_of(*layout, missing));
       counted_step(*rule, weights, terms.direction(weights, gradient), weights);
       if (terms.drift.defined())
         weights.sub_(terms.drift.mul(rule->learning_rate()));
-      worker_.scatter(*layout, weights, copy_.weights.tensor);
+      executor_.scatter(*layout, weights, copy_.weights.tensor);
       terms = {}; // they are only for the shared parameters
     }
   }
 
-  void count_update_in_worker() const {
+  void count_update_in_executor() const {
     auto size = tensors_.weights.element_size();
     if (model_.has_custom_step) // as `counted_step` does
       count_memory_traffic(
@@ -293,7 +294,7 @@ private:
         own->count_step(size);
   }
 
-  python_worker& worker_;
+  python_executor& executor_;
   const task_description& model_;
   gradient_tensors& tensors_;
   const training_request& request_;
@@ -301,7 +302,7 @@ private:
   std::vector<optimizer_part> parts_;
   /// The same optimizers if they are the task's own; otherwise empty.
   std::vector<python_optimizer*> exported_;
-  // The memory that the worker uses, from `start` on.
+  // The memory that the executor uses, from `start` on.
   heap_model copy_;
   shared_vector gradient_;
   std::vector<shared_vector> terms_;
@@ -310,29 +311,29 @@ private:
 
 } // namespace
 
-gradient_summary compute_in_worker(python_worker_pool& pool,
-                                   gradient_tensors& tensors,
-                                   const step_request& request) {
+gradient_summary compute_in_executor(python_executor_pool& pool,
+                                     gradient_tensors& tensors,
+                                     const step_request& request) {
   const auto& first = request.batches.front();
   batch_origin origin{&first.data, first.node};
   origin.prefer_device(pool, first.node, tensors);
   step_record record;
-  pool.run("gradient", origin.affinity, [&](python_worker& worker) {
-    record = read_step(gradient_in(worker, tensors, request, origin));
+  pool.run("gradient", origin.affinity, [&](python_executor& executor) {
+    record = read_step(gradient_in(executor, tensors, request, origin));
   });
   tensors.missing = std::move(record.missing);
   tensors.norm = record.norm;
   return std::move(record.summary);
 }
 
-void train_in_worker(python_worker_pool& pool, const task_description& model,
-                     gradient_tensors& tensors,
-                     const training_request& request) {
+void train_in_executor(python_executor_pool& pool,
+                       const task_description& model, gradient_tensors& tensors,
+                       const training_request& request) {
   batch_origin origin{request.data, request.node};
   origin.prefer_device(pool, request.node, tensors);
   pool.run(request.is_speculative ? "train ahead" : "train", origin.affinity,
-           [&](python_worker& worker) {
-             python_session session{worker, model, tensors, request, origin};
+           [&](python_executor& executor) {
+             python_session session{executor, model, tensors, request, origin};
              request.work(session);
            });
 }

@@ -17,7 +17,7 @@ namespace caps {
 /// subprocesses of a task.
 class remote_dataset final : public dataset {
 public:
-  /// Requests to a worker; empty for the test split.
+  /// Requests to an executor; empty for the test split.
   struct requests {
     /// Empty unless the samples are private.
     std::function<node_data_summary(int64_t)> load_node;
@@ -27,9 +27,9 @@ public:
 
   /// @param split "train" or "test"
   remote_dataset(const task_wire::description& description, std::string split,
-                 std::string origin, requests worker = {})
+                 std::string origin, requests executor = {})
     : split_(std::move(split)), origin_(std::move(origin)),
-      worker_(std::move(worker)) {
+      executor_(std::move(executor)) {
     auto is_train = split_ == "train";
     const auto& own = is_train ? description.train : description.test.value();
     size_ = own.size;
@@ -51,18 +51,18 @@ public:
   std::span<const int64_t> labels() const override { return labels_; }
   uint64_t digest() const override { return digest_; }
   std::string origin() const override { return origin_; }
-  bool is_private() const override { return worker_.load_node != nullptr; }
+  bool is_private() const override { return executor_.load_node != nullptr; }
 
   node_data_summary load_node(int64_t node) const override {
     std::lock_guard lock{mutex_};
     if (!loaded_.contains(node))
-      loaded_.emplace(node, worker_.load_node(node));
+      loaded_.emplace(node, executor_.load_node(node));
     return loaded_.at(node);
   }
 
   batch_list batches(int64_t node, std::span<const int64_t> samples,
                      int64_t pass) const override {
-    return worker_.batches(node, samples, pass);
+    return executor_.batches(node, samples, pass);
   }
 
   batch gather(std::span<const int64_t>, at::ScalarType, const augmentation&,
@@ -73,7 +73,7 @@ public:
 private:
   std::string split_;
   std::string origin_;
-  requests worker_;
+  requests executor_;
   mutable std::mutex mutex_;
   mutable std::map<int64_t, node_data_summary> loaded_;
   int64_t size_ = 0;
@@ -82,7 +82,7 @@ private:
   std::vector<int64_t> labels_;
 };
 
-/// Returns the name by which workers know a dataset of their task.
+/// Returns the name by which executors know a dataset of their task.
 inline const std::string& remote_split(const dataset& data) {
   return dynamic_cast<const remote_dataset&>(data).split();
 }

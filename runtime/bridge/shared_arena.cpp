@@ -30,8 +30,9 @@ std::byte* shared_arena::at(size_t offset, size_t size) {
       address = ::mmap(nullptr, 2 * end, PROT_READ | PROT_WRITE, MAP_SHARED,
                        file(), 0);
     if (address == MAP_FAILED)
-      throw error(fmt::format("cannot share {} bytes with a Python worker: {}",
-                              requested, std::strerror(errno)));
+      throw error(
+        fmt::format("cannot share {} bytes with a Python executor: {}",
+                    requested, std::strerror(errno)));
     if (address_ != nullptr)
       ::munmap(address_, size_);
     address_ = address;

@@ -6,7 +6,7 @@
 
 namespace caps {
 
-/// A memory file through which tensors pass to and from a Python worker. It
+/// A memory file through which tensors pass to and from a Python executor. It
 /// grows as either process needs it. Not thread-safe.
 class shared_arena {
 public:

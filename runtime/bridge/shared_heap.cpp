@@ -225,7 +225,7 @@ void shared_heap::add_segment(size_t block_bytes) {
     std::string reason = std::strerror(errno);
     if (address != MAP_FAILED)
       ::munmap(address, bytes);
-    throw error(fmt::format("cannot share {} bytes with the Python workers: "
+    throw error(fmt::format("cannot share {} bytes with the Python executors: "
                             "{}; check ulimit -v and ulimit -f",
                             file_bytes_ + bytes, reason));
   }

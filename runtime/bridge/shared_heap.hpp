@@ -20,9 +20,9 @@ struct shared_vector {
   int64_t offset = 0;
 };
 
-/// Allocates vectors in a memory file that all workers of a task map, so that a
-/// request can name a vector by its offset instead of copying it. The other end
-/// is _worker/transport/heap.py.
+/// Allocates vectors in a memory file that all executors of a task map, so that
+/// a request can name a vector by its offset instead of copying it. The other
+/// end is _executor/transport/heap.py.
 ///
 /// The file is not in /dev/shm, whose size containers limit. It grows by
 /// segments, and no vector spans two of them. Freed blocks are reused, because
@@ -46,7 +46,7 @@ public:
   /// Returns `vector` itself if it is here and has this dtype, or else a copy.
   shared_vector input(const at::Tensor& vector, at::ScalarType dtype);
 
-  /// Like `input`, but without the values. Once a worker has written them,
+  /// Like `input`, but without the values. Once an executor has written them,
   /// `copy` the result to `vector`.
   shared_vector output(const at::Tensor& vector, at::ScalarType dtype);
 

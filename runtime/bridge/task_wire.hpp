@@ -9,17 +9,17 @@
 #include <variant>
 #include <vector>
 
-/// The requests to the worker of a task, and its replies; see wire_codec.hpp.
+/// The requests to the executor of a task, and its replies; see wire_codec.hpp.
 ///
-/// Vectors are named by their offsets in the `shared_heap`, in bytes. A worker
-/// changes only those that a request calls written or updated, and keeps none
-/// after it, so any worker can repeat a request. Parameters are named by their
-/// indices in `description::parameters`.
+/// Vectors are named by their offsets in the `shared_heap`, in bytes. An
+/// executor changes only those that a request calls written or updated, and
+/// keeps none after it, so any executor can repeat a request. Parameters are
+/// named by their indices in `description::parameters`.
 namespace caps::task_wire {
 
 // -- startup ------------------------------------------------------------------
 
-/// The scenario's keys that a worker needs.
+/// The scenario's keys that an executor needs.
 struct settings {
   int64_t seed = 0;
   int64_t nodes = 0;
@@ -44,7 +44,7 @@ struct settings {
   /// Whether checkpoints include the frozen tensors.
   bool saves_frozen = true;
   /// Selects a device, and must not affect results.
-  int64_t worker_index = 0;
+  int64_t executor_index = 0;
 };
 
 /// The first request: builds the model and the datasets.
@@ -110,7 +110,7 @@ struct opacus_settings {
   double clip_norm = 0;
 };
 
-/// All workers of a task must give the same one.
+/// All executors of a task must give the same one.
 struct description {
   /// Of the weights, gradients and buffers.
   at::ScalarType dtype = at::kFloat;
@@ -224,8 +224,8 @@ struct optimizer_input {
   std::optional<std::vector<int64_t>> parameters{};
   /// The steps that it has taken.
   int64_t steps = 0;
-  /// JSON that only workers interpret; empty before the first step. Unset if it
-  /// is the last one that this worker has received or returned.
+  /// JSON that only executors interpret; empty before the first step. Unset if
+  /// it is the last one that this executor has received or returned.
   std::optional<binary_data> structure{};
   /// Updated. The state's tensors, concatenated by kind, such as "exp_avg.F32".
   std::map<std::string, place> vectors{};
@@ -293,7 +293,7 @@ struct write_optimizer_state {
 struct schedule_table {
   /// On `optimizer_description::rate`.
   std::vector<double> factors{};
-  /// JSON that only workers interpret.
+  /// JSON that only executors interpret.
   std::vector<std::string> hyperparameters{};
   bool is_plain = false;
 };
@@ -306,7 +306,7 @@ struct optimizer_schedule {
 
 // -- training -----------------------------------------------------------------
 
-/// A batch that the worker may read ahead.
+/// A batch that the executor may read ahead.
 struct later_batch {
   uint64_t seed = 0;
   std::vector<int64_t> samples{};
@@ -320,7 +320,7 @@ struct training_batch {
   std::string split{};
   std::vector<int64_t> samples{};
   std::vector<later_batch> upcoming{};
-  /// Of a private dataset, which each worker builds itself.
+  /// Of a private dataset, which each executor builds itself.
   std::optional<uint64_t> data_digest{};
 };
 
@@ -373,7 +373,7 @@ struct gradient {
   std::optional<optimizer_input> optimizer_state{};
 };
 
-/// Gives a worker a node's model for a `training_session`. The vectors stay
+/// Gives an executor a node's model for a `training_session`. The vectors stay
 /// valid until a reply returns the optimizer states, or an unrelated request
 /// comes.
 struct session_start {

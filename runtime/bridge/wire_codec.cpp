@@ -68,7 +68,7 @@ wire_reader::wire_reader(std::string_view message)
 
 void wire_reader::fail(std::string_view problem) const {
   throw error(fmt::format(
-    "the message '{}' of a Python worker is malformed at byte {} of {}: {}; "
+    "the message '{}' of a Python executor is malformed at byte {} of {}: {}; "
     "check that the Python code does not write to descriptors that it has not "
     "opened",
     name_, message_.size() - rest_.size(), message_.size(), problem));

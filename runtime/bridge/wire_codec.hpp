@@ -15,10 +15,10 @@
 #include <variant>
 #include <vector>
 
-/// Encodes the messages between this program and its Python workers.
+/// Encodes the messages between this program and its Python executors.
 ///
 /// A message is a *record*: a plain struct in a header `*_wire.hpp`, and a
-/// dataclass with the same fields in _worker/transport/`*_wire.py`. The test
+/// dataclass with the same fields in _executor/transport/`*_wire.py`. The test
 /// python.wire compares the two. Both ends are one build on one host, so the
 /// encoding has no field names or versions, and uses the host's byte order.
 ///

@@ -77,10 +77,10 @@ void add_process_tree(pid_t root, std::set<pid_t>& result) {
     add_process_tree(child, result);
 }
 
-/// Returns the parents of the Python workers of this process and its
+/// Returns the parents of the Python executors of this process and its
 /// descendants. The server may also work for other runs, so it names each
 /// parent after its client.
-std::vector<pid_t> worker_supervisors(const python_fork_server& server) {
+std::vector<pid_t> executor_supervisors(const python_fork_server& server) {
   std::set<pid_t> clients, candidates;
   add_process_tree(getpid(), clients);
   add_process_tree(server.pid, candidates);
@@ -107,17 +107,17 @@ std::set<pid_t> process_tree_of(pid_t root) {
 std::set<pid_t> own_process_tree() {
   auto result = process_tree_of(getpid());
   if (auto server = current_python_fork_server())
-    for (auto supervisor : worker_supervisors(*server)) {
+    for (auto supervisor : executor_supervisors(*server)) {
       add_process_tree(supervisor, result);
       result.insert(server->pid);
     }
   return result;
 }
 
-std::set<pid_t> python_worker_processes() {
+std::set<pid_t> python_executor_processes() {
   std::set<pid_t> result;
   if (auto server = current_python_fork_server())
-    for (auto supervisor : worker_supervisors(*server)) {
+    for (auto supervisor : executor_supervisors(*server)) {
       add_process_tree(supervisor, result);
       result.erase(supervisor);
     }

@@ -29,12 +29,12 @@ uint64_t peak_memory_bytes(pid_t pid = getpid());
 /// Returns a process and its descendants.
 std::set<pid_t> process_tree_of(pid_t root);
 
-/// Returns this process and its descendants. Their Python workers and the
+/// Returns this process and its descendants. Their Python executors and the
 /// `python_fork_server` count as descendants, whoever has started the server.
 std::set<pid_t> own_process_tree();
 
-/// Returns the Python workers in `own_process_tree`, and their descendants.
-std::set<pid_t> python_worker_processes();
+/// Returns the Python executors in `own_process_tree`, and their descendants.
+std::set<pid_t> python_executor_processes();
 
 /// Tracks the peak of the resident memory of this process and its descendants,
 /// counting shared pages once. Thread-safe.
@@ -60,7 +60,7 @@ private:
     resident_memory pss;
     /// At the time of `pss`.
     resident_memory rss;
-    /// A Python worker maps shared pages several times, and its RSS counts
+    /// A Python executor maps shared pages several times, and its RSS counts
     /// each.
     bool is_this_program = false;
   };

@@ -23,7 +23,7 @@ ino_t socket_inode(int file) {
                                                                  : 0;
 }
 
-/// Workers must not escape from a sandbox that was entered, or regain
+/// Executors must not escape from a sandbox that was entered, or regain
 /// privileges that were dropped, after the server had started. The kernel
 /// shows the namespaces of a process only to its own user.
 bool has_own_user_and_namespaces(pid_t pid) {

@@ -7,10 +7,10 @@
 
 namespace caps {
 
-/// A process that has imported PyTorch and forks Python workers on request; see
-/// caps_runtime/_worker/process/fork_server.py. Its socket has no address, so
-/// only the process that started it, and children that inherit the socket, can
-/// reach it.
+/// A process that has imported PyTorch and forks Python executors on request;
+/// see caps_runtime/_executor/process/fork_server.py. Its socket has no
+/// address, so only the process that started it, and children that inherit the
+/// socket, can reach it.
 struct python_fork_server {
   /// Tells a child about an inherited server, as "socket,inode,pid".
   static constexpr auto variable = "CAPS_FORK_SERVER";

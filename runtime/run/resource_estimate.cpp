@@ -197,8 +197,9 @@ memory_cost memory_of_nodes(const run_plan& plan,
       own.stored += 1;
     }
     auto moments = optimizer * optimizer_share(plan, *node);
-    // The result of a worker's local steps waits beside the node's own model.
-    if (training.describe_model().has_workers && node->duties.has_data
+    // The result of an executor's local steps waits beside the node's own
+    // model.
+    if (training.describe_model().has_executors && node->duties.has_data
         && (training.has_idle_nodes || plan.facts.outline.local_steps > 1))
       own.resident += 2 * optimizer_share(plan, *node)
                       + (training.has_idle_nodes ? 0 : moments);
@@ -480,15 +481,15 @@ void refuse_excess(const run_plan& plan, const memory_items& needed,
 struct step_profile {
   double gradient_seconds = 0;
   double seconds_per_evaluated_sample = 0;
-  /// Memory for activations, other temporaries and a Python worker, in bytes.
+  /// Memory for activations, other temporaries and a Python executor, in bytes.
   double working_bytes = 0;
-  /// The libraries of the Python workers, which all of them share.
+  /// The libraries of the Python executors, which all of them share.
   double library_bytes = 0;
 };
 
-/// Planning has started one worker, if the task needs any.
-void add_python_worker(step_profile& profile) {
-  for (auto pid : python_worker_processes()) {
+/// Planning has started one executor, if the task needs any.
+void add_python_executor(step_profile& profile) {
+  for (auto pid : python_executor_processes()) {
     auto now = resident_memory_of(pid);
     auto libraries = static_cast<double>(now.file);
     // The vectors that it maps belong to this process.
@@ -531,7 +532,7 @@ step_profile measure_step(const run_plan& plan) {
         / static_cast<double>(chunk.size());
   result.working_bytes
     = static_cast<double>(std::max<int64_t>(0, allocated() - before));
-  add_python_worker(result);
+  add_python_executor(result);
   return result;
 }
 

@@ -12,7 +12,7 @@
 
 // A run keeps copies of the user's Python files in its directory. Commands that
 // execute the run again load the copies under the original paths, so `__file__`
-// still leads to the user's data. See _worker/user_code/sources.py for the
+// still leads to the user's data. See _executor/user_code/sources.py for the
 // other side.
 
 namespace caps {

@@ -1,6 +1,6 @@
 """Fine-tune DistilGPT2 with LoRA (Hu et al. 2021) by DiLoCo on four nodes.
 
-Only the adapters are exchanged and saved; each worker process holds one copy of the frozen model.
+Only the adapters are exchanged and saved; each executor holds one copy of the frozen model.
 """
 
 import argparse

@@ -111,9 +111,10 @@ def logging_task(workload, samples, logs):
     return caps.Task(*workload(samples), loss=logged_loss)
 
 
-def runtime_speed(workload, total_steps, nodes=1, workers=1):
-    """Return the steps per second with one core per worker, and the number of Python processes."""
-    os.sched_setaffinity(0, CORES[:workers])
+def runtime_speed(workload, total_steps, nodes=1, executors=1):
+    """Return the steps per second with one core per executor, and the number of Python
+    processes."""
+    os.sched_setaffinity(0, CORES[:executors])
     batch_size, (optimizer_class, settings), _ = WORKLOADS[workload]
     samples = nodes * batch_size * (WARMUP_STEPS + 2 + int(total_steps / nodes))
     scenario = {
@@ -123,7 +124,7 @@ def runtime_speed(workload, total_steps, nodes=1, workers=1):
     }
     with tempfile.TemporaryDirectory() as logs, tempfile.TemporaryDirectory() as out:
         make_task = functools.partial(logging_task, workload, samples, logs)
-        caps.run(scenario, make_task, out=out, threads=workers, quiet=True)
+        caps.run(scenario, make_task, out=out, threads=executors, quiet=True)
         files = list(Path(logs).iterdir())
         starts = [float(line) for file in files for line in file.read_text().split()]
     return speed(starts, nodes), len(files)
@@ -151,9 +152,9 @@ def main():
         met.append(report(f"{workload.__name__} / plain loop", measured, baseline, target))
 
     one, _ = runtime_speed(gpt, steps[gpt], nodes=4)
-    two, few = runtime_speed(gpt, 2 * steps[gpt], nodes=4, workers=2)
-    met.append(report("gpt, two workers / one", two, one, 1.6))
-    _, many = runtime_speed(lenet5, 0, nodes=32, workers=2)
+    two, few = runtime_speed(gpt, 2 * steps[gpt], nodes=4, executors=2)
+    met.append(report("gpt, two executors / one", two, one, 1.6))
+    _, many = runtime_speed(lenet5, 0, nodes=32, executors=2)
     print(f"Python processes: {few} for 4 nodes, {many} for 32 nodes (target: equal)")
     return 0 if all(met) and few == many else 1
 

@@ -13,7 +13,7 @@
 #   self-contained.
 # - Code below runtime/ does not sleep, read the wall clock or draw random
 #   numbers that do not derive from the scenario's seed.
-# - Only runtime/os and _worker/linux.py use interfaces that only Linux has.
+# - Only runtime/os and _executor/linux.py use interfaces that only Linux has.
 cmake_minimum_required(VERSION 3.25)
 
 include(${CMAKE_CURRENT_LIST_DIR}/modules.cmake)
@@ -39,9 +39,9 @@ string(JOIN "|" linux_only
 
 function(check_portability file)
   file(STRINGS ${ROOT}/${file} uses REGEX "${linux_only}")
-  if(uses AND NOT file MATCHES "^runtime/os/|/_worker/linux\\.py$")
+  if(uses AND NOT file MATCHES "^runtime/os/|/_executor/linux\\.py$")
     message(SEND_ERROR "${file} has '${uses}', which needs Linux: move it to "
-      "runtime/os or _worker/linux.py")
+      "runtime/os or _executor/linux.py")
   endif()
 endfunction()
 

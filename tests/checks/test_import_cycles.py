@@ -34,9 +34,9 @@ def test_modules():
     assert not (cycle := find_cycle(imports)), " imports\n".join(cycle)
 
 
-def test_subpackages_of_the_worker():
+def test_subpackages_of_the_executor():
     imports = defaultdict(set)
-    for file, imported in imports_of(ROOT, f"{PACKAGE}/_worker").items():
+    for file, imported in imports_of(ROOT, f"{PACKAGE}/_executor").items():
         folder = str(Path(file).parent)
         imports[folder] |= {str(Path(other).parent) for other in imported} - {folder}
     assert any(imports.values())

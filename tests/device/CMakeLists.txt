@@ -17,14 +17,14 @@ if(NOT CAPS_SANITIZE)
     set(python bash ${PROJECT_SOURCE_DIR}/tests/runtime/python/with_current_pytorch.sh
       ${CAPS_TEST_PYTHON} ${PROJECT_BINARY_DIR}/conda-pytorch)
   endif()
-  add_test(NAME device.python_worker
-    COMMAND ${python} -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_python_worker.py)
-  set_tests_properties(device.python_worker PROPERTIES LABELS "device;long"
+  add_test(NAME device.python_executor
+    COMMAND ${python} -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_python_executor.py)
+  set_tests_properties(device.python_executor PROPERTIES LABELS "device;long"
     SKIP_RETURN_CODE 77 RESOURCE_LOCK conda-pytorch) # other tests also install it
-  caps_test_timeout(device.python_worker 2400)
-  caps_set_test_environment(device.python_worker)
-  set_property(TEST device.python_worker APPEND PROPERTY ENVIRONMENT_MODIFICATION
+  caps_test_timeout(device.python_executor 2400)
+  caps_set_test_environment(device.python_executor)
+  set_property(TEST device.python_executor APPEND PROPERTY ENVIRONMENT_MODIFICATION
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>
     PYTHONPATH=set:${PROJECT_SOURCE_DIR}/runtime/python)
-  caps_test_without_shortcuts(device.python_worker)
+  caps_test_without_shortcuts(device.python_executor)
 endif()

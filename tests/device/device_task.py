@@ -1,4 +1,4 @@
-"""The task and the protocol of test_python_worker.py."""
+"""The task and the protocol of test_python_executor.py."""
 
 import dataclasses
 import json
@@ -59,9 +59,9 @@ def adamw(model):
 def log_requests(path, model, copied):
     """Appends a line for each request, with the device and the bytes that it has `copied`."""
     frame = sys._getframe()
-    while not hasattr(worker := frame.f_locals.get("self"), "dispatch"):
+    while not hasattr(executor := frame.f_locals.get("self"), "dispatch"):
         frame = frame.f_back
-    dispatch = worker.dispatch
+    dispatch = executor.dispatch
 
     def logged(method, *arguments):
         copied.clear()
@@ -72,7 +72,7 @@ def log_requests(path, model, copied):
             print(json.dumps(row | copied), file=file)
         return reply
 
-    worker.dispatch = logged
+    executor.dispatch = logged
 
 
 def task(device, recipe="own", dtype="float32", dropout=0.0, prefetch=0, log=""):

@@ -3,7 +3,7 @@
     python3 tests/device/python_task.py DEVICE PROGRAM [arguments of the program]
 
 On a GPU, both the nodes' vectors and the PyTorch model are on the device. PyTorch's Python side
-does not know the emulated device, so there the model stays on the CPU. test_python_worker.py has
+does not know the emulated device, so there the model stays on the CPU. test_python_executor.py has
 the opposite case: only the model is on a device.
 """
 

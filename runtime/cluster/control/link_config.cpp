@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-#include "runtime/bridge/forked_worker.hpp"
+#include "runtime/bridge/forked_executor.hpp"
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -143,7 +143,7 @@ std::optional<std::string> transfer_timeout_warning(const run_plan& plan) {
 run_identity identity_of(const run_plan& plan) {
   run_identity result;
   result.version = fmt::format("{}, wire {}", version_text(), wire_version);
-  result.pytorch = worker_pytorch_version();
+  result.pytorch = executor_pytorch_version();
   result.layout = plan.model->layout().digest();
   result.data = !plan.training.disclosures.allows(disclosure::data_digests)
                     && plan.data.train->is_private()

@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from ._errors import InputError, RunError, printable
-from ._worker import linux
+from ._executor import linux
 
 #: Each command's module, and the libraries it needs. Debian's packages are python3-<library>.
 _COMMANDS = {

@@ -1,7 +1,7 @@
 """Starts the fork server, which saves each run of a script the time to import PyTorch.
 
 The server imports PyTorch once, and Python executors are then forked from it. It is implemented in
-_worker/process/fork_server.py.
+_executor/process/fork_server.py.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from ._worker import linux
+from ._executor import linux
 
-#: Imports `_worker` without its parent package. The arguments are its directory and the socket.
+#: Imports `_executor` without its parent package. The arguments are its directory and the socket.
 _STANDBY = (
     "import sys; sys.path.append(sys.argv[1]); "
-    "from _worker.process.fork_request import become_server; become_server(int(sys.argv[2]))"
+    "from _executor.process.fork_request import become_server; become_server(int(sys.argv[2]))"
 )
 
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import torch
 
-from ._worker.model.checkpoint import join_state_dict
-from ._worker.optimization.optimizer_state import state_by_name
-from ._worker.transport.tensors import Tensors, read_safetensors
+from ._executor.model.checkpoint import join_state_dict
+from ._executor.optimization.optimizer_state import state_by_name
+from ._executor.transport.tensors import Tensors, read_safetensors
 
 #: The shapes of the parameters in a flat vector, in order.
 Layout = Mapping[str, list[int]]

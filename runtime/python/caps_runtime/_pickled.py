@@ -145,9 +145,7 @@ def _save(what: str, value: Any, definition: str, advice: str, folder: Path) -> 
     try:
         torch.save(value, data, _pickle_module(), pickle_protocol=pickle.HIGHEST_PROTOCOL)
     except (pickle.PicklingError, RuntimeError, TypeError) as error:
-        raise TypeError(
-            f"{what}: cannot send it to the worker processes ({error}); {advice}"
-        ) from error
+        raise TypeError(f"{what}: cannot send it to the executors ({error}); {advice}") from error
     script = getattr(sys.modules["__main__"], "__file__", None) or ""  # none in a notebook
     source = _LOADER.format(
         what=what,

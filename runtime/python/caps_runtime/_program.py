@@ -21,7 +21,7 @@ from urllib.parse import unquote, urlparse
 from . import _fork_server
 from ._callbacks import CallbackServer
 from ._errors import RunError, printable
-from ._worker import linux
+from ._executor import linux
 
 _BUFFER_SIZE = 1 << 16
 _POLL_SECONDS = 0.05

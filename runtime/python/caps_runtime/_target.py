@@ -19,9 +19,9 @@ from typing import Any
 import torch
 
 from ._errors import InputError
+from ._executor.errors import format_error
+from ._executor.user_code.loading import import_source, may_be_entry_point
 from ._target_flops import flops_per_token
-from ._worker.errors import format_error
-from ._worker.user_code.loading import import_source, may_be_entry_point
 
 #: Keys of a config.json that make transformers load further code. They do not affect shapes.
 _CODE_KEYS = ("auto_map", "attn_implementation", "experts_implementation", "quantization_config")

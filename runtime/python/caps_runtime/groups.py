@@ -14,9 +14,9 @@ import operator
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, Optional
 
-from ._worker.errors import ProtocolError
-from ._worker.protocols.role_link import RoleLink, wait_limits
-from ._worker.transport import protocol_wire as wire
+from ._executor.errors import ProtocolError
+from ._executor.protocols.role_link import RoleLink, wait_limits
+from ._executor.transport import protocol_wire as wire
 from .nodes import Value
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from ._worker.errors import ProtocolError
+from ._executor.errors import ProtocolError
 
 if TYPE_CHECKING:
     import torch

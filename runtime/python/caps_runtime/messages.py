@@ -11,8 +11,8 @@ from .nodes import Message
 if TYPE_CHECKING:
     import torch
 
-    from ._worker.protocols.node_link import NodeLink
-    from ._worker.transport import protocol_wire as wire
+    from ._executor.protocols.node_link import NodeLink
+    from ._executor.transport import protocol_wire as wire
 
 _F = TypeVar("_F", bound=Callable[..., None])
 

@@ -10,12 +10,12 @@ import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Union
 
-from ._worker.transport import protocol_wire as wire
+from ._executor.transport import protocol_wire as wire
 
 if TYPE_CHECKING:
     import torch
 
-    from ._worker.protocols.node_link import NodeLink
+    from ._executor.protocols.node_link import NodeLink
 
 #: A field of a message or of the state.
 Value = Union["torch.Tensor", float]

@@ -9,17 +9,17 @@ import operator
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from ._worker.errors import ProtocolError
-from ._worker.protocols.role_link import RoleLink, nanoseconds, wait_limits
-from ._worker.transport import protocol_wire as wire
+from ._executor.errors import ProtocolError
+from ._executor.protocols.role_link import RoleLink, nanoseconds, wait_limits
+from ._executor.transport import protocol_wire as wire
 from .groups import Clients, Handler, Neighbors, Ring, Servers, Values, Workers
 from .nodes import Node, StateTable, Value
 
 if TYPE_CHECKING:
     import torch
 
-    from ._worker.protocols.handlers import Handlers
-    from ._worker.protocols.node_link import NodeLink
+    from ._executor.protocols.handlers import Handlers
+    from ._executor.protocols.node_link import NodeLink
 
 
 class OuterOptimizer:

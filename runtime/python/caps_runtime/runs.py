@@ -128,8 +128,8 @@ class Run:
         Raises:
             RunError: The weights are missing or do not match `model`.
         """
-        from ._worker.errors import TaskError
-        from ._worker.model.checkpoint import SavedModel
+        from ._executor.errors import TaskError
+        from ._executor.model.checkpoint import SavedModel
 
         saved = SavedModel(*self._read_weights(node))
         try:
@@ -331,7 +331,7 @@ def run(
         FileNotFoundError: The `caps_runtime` executable was not found.
         TypeError: A setting has no TOML representation, or a task or class cannot be pickled.
     """
-    _refuse_in_worker("run")
+    _refuse_in_executor("run")
     with ExitStack() as stack:
         server = stack.enter_context(closing(CallbackServer(callbacks))) if callbacks else None
         # The runtime is a separate process, so a dict must become a file, and Python objects must
@@ -358,11 +358,11 @@ def run(
         return _train([*command, *args], Run(folder, trust=True), server)
 
 
-def _refuse_in_worker(function: str) -> None:
+def _refuse_in_executor(function: str) -> None:
     """Keep a script from starting another run when a Python executor imports it."""
-    if "_caps_runtime" in sys.modules:  # the name of this package within a worker
+    if "_caps_runtime" in sys.modules:  # the name of this package within an executor
         raise RuntimeError(
-            f"caps_runtime.{function} was called in a worker process, which imports the file of "
+            f"caps_runtime.{function} was called in an executor, which imports the file of "
             'the task or protocol; move the call under `if __name__ == "__main__":`'
         )
 

@@ -1,4 +1,4 @@
-"""The cost of starting Python workers, and of a protocol that is written in Python."""
+"""The cost of starting Python executors, and of a protocol that is written in Python."""
 
 import csv
 import functools

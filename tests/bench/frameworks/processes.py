@@ -16,7 +16,7 @@ ENVIRONMENT = {
     "GLOO_SOCKET_IFNAME": "lo",
     "FLWR_TELEMETRY_ENABLED": "0",
     "RAY_USAGE_STATS_ENABLED": "0",
-    # The runtime sets these for its Python workers, so the other frameworks get them too.
+    # The runtime sets these for its Python executors, so the other frameworks get them too.
     "MALLOC_MMAP_THRESHOLD_": str(32 << 20),
     "MALLOC_TRIM_THRESHOLD_": str(1 << 30),
 }

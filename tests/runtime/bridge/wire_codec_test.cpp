@@ -1,4 +1,4 @@
-// Tests the encoding of the messages of Python workers.
+// Tests the encoding of the messages of Python executors.
 
 #include "tests/support/catch.hpp"
 

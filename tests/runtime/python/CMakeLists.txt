@@ -79,9 +79,9 @@ caps_pytest_folder(training
   steps stopping task_optimizers task_semantics tensor_policies)
 caps_pytest_folder(training
   time_backlog time_cuts time_model time_plan time_schedule time_stragglers)
-caps_pytest_folder(workers
+caps_pytest_folder(executors
   data_order fork_server intra_op_threads local_steps old_kernel optimizer_state
-  shared_vectors task_failures wire worker)
+  shared_vectors task_failures wire executor)
 caps_test_timeout(python.compressor_defaults 2400)
 caps_test_timeout(python.objective 2400)
 caps_test_timeout(python.recovery 1800)

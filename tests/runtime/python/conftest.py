@@ -96,7 +96,7 @@ class Sandbox:
     def start(self, *arguments, program=EXECUTABLE, pass_fds=()):
         """Starts the executable itself, so that a test can signal and inspect its process.
 
-        The runs of a test session share a fork server for workers, as those of a notebook do.
+        The runs of a test session share a fork server for executors, as those of a notebook do.
         """
         with _fork_server.access() as server:
             return subprocess.Popen(

@@ -79,13 +79,13 @@ def test_a_signal_to_the_client_ends_the_fork(number):
     fork.wait(60)
 
 
-def test_the_program_and_its_workers_are_forks(tmp_path):
+def test_the_program_and_its_executors_are_forks(tmp_path):
     """This fails if start_servers.sh.in lacks a variable that the program sets."""
     (tmp_path / "task.py").write_text(
         "import os, psutil\n"
-        "worker = psutil.Process()\n"
-        "program = psutil.Process(int(worker.parent().name().removeprefix('caps:')))\n"
-        "open('found', 'w').write(f'{worker.cmdline()[1]} {len(program.cmdline())}')\n"
+        "executor = psutil.Process()\n"
+        "program = psutil.Process(int(executor.parent().name().removeprefix('caps:')))\n"
+        "open('found', 'w').write(f'{executor.cmdline()[1]} {len(program.cmdline())}')\n"
     )
     (tmp_path / "s.toml").write_text('[nodes]\ncount = 2\n[task]\npython = "task.py:task"\n')
     subprocess.run([PROGRAM, "--scenario=s.toml"], cwd=tmp_path)

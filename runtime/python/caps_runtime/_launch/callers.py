@@ -11,7 +11,7 @@ import sys
 from collections.abc import Collection
 from types import FrameType
 
-from .._worker.user_code.sources import is_library_file
+from .._executor.user_code.sources import is_library_file
 
 #: These modules create locks and threads on behalf of their callers.
 THREAD_MODULES = frozenset(

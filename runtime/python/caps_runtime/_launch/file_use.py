@@ -12,8 +12,8 @@ import stat
 from pathlib import Path
 from typing import Any
 
-from .._worker import linux
-from .._worker.transport import program_wire as wire
+from .._executor import linux
+from .._executor.transport import program_wire as wire
 from .callers import THREAD_MODULES, caller, is_program_code, source_line
 
 #: These open files on behalf of their callers. Other libraries share only their caches.

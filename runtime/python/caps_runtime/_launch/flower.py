@@ -9,7 +9,7 @@ import importlib.metadata
 import re
 import sys
 
-from .._worker.errors import TaskError
+from .._executor.errors import TaskError
 from . import patches
 from .generators import seed_generators
 from .node import Node

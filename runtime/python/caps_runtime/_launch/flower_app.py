@@ -19,10 +19,10 @@ from flwr.common import config, serde
 from flwr.common.constant import SUPERLINK_NODE_ID
 from flwr.proto import message_pb2, recorddict_pb2
 
-from .._worker.errors import TaskError
-from .._worker.transport.program_wire import Settings
-from .._worker.transport.tensors import raw_bytes
-from .._worker.user_code.sources import SOURCES
+from .._executor.errors import TaskError
+from .._executor.transport.program_wire import Settings
+from .._executor.transport.tensors import raw_bytes
+from .._executor.user_code.sources import SOURCES
 
 RUN_ID = 1
 #: Flower's node id of client 0. It reserves the lower ones.

@@ -13,9 +13,9 @@ import torch
 from flwr.app import Context, Error, Message, RecordDict
 from flwr.common.constant import ErrorCode
 
-from .._worker.errors import TaskError
-from .._worker.transport import program_wire as wire
-from .._worker.user_code.sources import SOURCES
+from .._executor.errors import TaskError
+from .._executor.transport import program_wire as wire
+from .._executor.user_code.sources import SOURCES
 from . import patches
 from .file_use import FileUse
 from .flower_app import (

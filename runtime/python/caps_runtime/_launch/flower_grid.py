@@ -13,8 +13,8 @@ from flwr.app import Error, Message, RecordDict
 from flwr.common.constant import SUPERLINK_NODE_ID, ErrorCode
 from flwr.serverapp import Grid
 
-from .._worker.errors import TaskError
-from .._worker.transport import program_wire as wire
+from .._executor.errors import TaskError
+from .._executor.transport import program_wire as wire
 from .flower_app import (
     FIRST_NODE_ID,
     RUN_ID,

@@ -8,9 +8,9 @@ import signal
 from collections.abc import Callable, Iterable
 from typing import NoReturn
 
-from .._worker.transport import program_wire as wire
-from .._worker.transport.channel import Channel
-from .._worker.transport.channel_wire import Failure
+from .._executor.transport import program_wire as wire
+from .._executor.transport.channel import Channel
+from .._executor.transport.channel_wire import Failure
 
 
 class Link:

@@ -10,8 +10,8 @@ import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import ClassVar, NoReturn, SupportsFloat
 
-from .._worker.transport import program_wire as wire
-from .._worker.transport.channel import Channel
+from .._executor.transport import program_wire as wire
+from .._executor.transport.channel import Channel
 from .callers import THREAD_MODULES, caller, is_program_code, source_line
 from .file_use import FileUse
 from .link import Link

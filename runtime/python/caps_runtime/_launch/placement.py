@@ -7,7 +7,7 @@ import itertools
 from collections.abc import MutableMapping
 from dataclasses import dataclass
 
-from .._worker.transport.program_wire import Settings
+from .._executor.transport.program_wire import Settings
 
 #: The variables of torchrun, Slurm and Open MPI for each field.
 _VARIABLES = {

@@ -13,8 +13,8 @@ from typing import Any, NoReturn
 import torch
 import torch.distributed as dist
 
-from .._worker.transport import program_wire as wire
-from .._worker.transport.tensors import DTYPE_NAMES
+from .._executor.transport import program_wire as wire
+from .._executor.transport.tensors import DTYPE_NAMES
 from . import schedules
 from .callers import source_line
 from .node import Node

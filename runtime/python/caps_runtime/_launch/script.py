@@ -17,9 +17,9 @@ from types import ModuleType
 
 import torch
 
-from .._worker.errors import TaskError, format_error
-from .._worker.transport.program_wire import Settings
-from .._worker.user_code.sources import SOURCES
+from .._executor.errors import TaskError, format_error
+from .._executor.transport.program_wire import Settings
+from .._executor.user_code.sources import SOURCES
 
 #: These communicate outside the simulation; see patches/refused_packages.py.
 REFUSED_PACKAGES = {"mpi4py": "mpi4py", "horovod": "Horovod"}

@@ -11,7 +11,7 @@ from datetime import timedelta
 import torch
 from torch._C._distributed_c10d import Work as WorkBase
 
-from .._worker.transport import program_wire as wire
+from .._executor.transport import program_wire as wire
 from .node import POLL_SECONDS, Background, Node
 
 

@@ -6,7 +6,7 @@ import contextlib
 import threading
 from collections.abc import Callable, Iterator, Sequence
 
-from .._worker.transport.program_wire import Settings
+from .._executor.transport.program_wire import Settings
 
 #: The forward pass's share of a step; a backward pass has twice its FLOPs.
 _FORWARD = 1 / 3

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any
 
 from .. import _pickled, _scenario
 from .._errors import RunError
-from ..runs import _refuse_in_worker, _warn_of_private_pickle
+from ..runs import _refuse_in_executor, _warn_of_private_pickle
 from ..task import Task
 
 if TYPE_CHECKING:
@@ -152,7 +152,7 @@ def study(
     from .planning import Options
     from .runner import default_folder, read_file, run_study
 
-    _refuse_in_worker("study")
+    _refuse_in_executor("study")
     for argument, count in {"seeds": seeds, "jobs": jobs, "threads": threads}.items():
         if count is not None and count < 1:
             raise ValueError(f"{argument}: expected 1 or more, found {count}")

@@ -21,7 +21,7 @@ from typing import Any
 
 from .. import _program
 from .._errors import InputError, RunError
-from .._worker import linux
+from .._executor import linux
 from .program import Child
 from .slurm_task import LEASE_SECONDS, MARKER, Kind
 from .trial import INTERRUPTED, LOST, Trial

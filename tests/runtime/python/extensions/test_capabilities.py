@@ -5,8 +5,8 @@ import os
 import pytest
 
 import caps_runtime as caps
-from caps_runtime._worker.errors import TaskError
-from caps_runtime._worker.protocols.declarations import describe_instance
+from caps_runtime._executor.errors import TaskError
+from caps_runtime._executor.protocols.declarations import describe_instance
 from extensions.test_compressors import compressor
 from extensions.test_protocol_model import JITTER, role, summary
 from extensions.test_protocols import assert_same_weights

@@ -9,8 +9,8 @@ import numpy as np
 import pytest
 import torch
 
-from caps_runtime._worker.errors import ProtocolError
-from caps_runtime._worker.protocols.compression import pack, unpack
+from caps_runtime._executor.errors import ProtocolError
+from caps_runtime._executor.protocols.compression import pack, unpack
 from extensions import test_example_protocols as quadratic
 from extensions.test_protocol_model import DILOCO, summary
 from extensions.test_protocols import DSGD, FEDPROX, RESTART, assert_same_weights

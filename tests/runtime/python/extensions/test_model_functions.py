@@ -11,8 +11,8 @@ from pytest import approx
 from torch.nn.functional import l1_loss
 from torch.testing import assert_close
 
+from executors.test_local_steps import BUILT_IN, EXTRAS, POLICIES, ROUNDS, results
 from tasks.stages import BATCH, Stages, adamw, data, loss
-from workers.test_local_steps import BUILT_IN, EXTRAS, POLICIES, ROUNDS, results
 
 EXAMPLES = Path(__file__).parents[4] / "scenarios/examples/protocols"
 NODES, STEPS, COUNT = range(2), 3, 2

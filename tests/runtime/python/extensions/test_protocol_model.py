@@ -197,7 +197,7 @@ def test_the_sender_checks_the_limits_of_a_message(sandbox, flags):
     assert "has 257 bytes, but the limit is 256" in output
 
 
-def test_a_killed_worker_repeats_no_operation(everything):
+def test_a_killed_executor_repeats_no_operation(everything):
     settings = role("Everything"), *JITTER, "protocol.kill_at=4"
     everything.train("protocols", *settings, out="again")
     assert (everything.path / "killed").exists()

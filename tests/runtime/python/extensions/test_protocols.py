@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from torch.testing import assert_close
 
-from caps_runtime._worker.user_code.hidden_state import ChangeWatch
+from caps_runtime._executor.user_code.hidden_state import ChangeWatch
 
 EXAMPLES = Path(__file__).parents[4] / "scenarios/examples/protocols"
 DSGD = f"protocol.python={EXAMPLES}/dsgd.py:DSGD"

@@ -1,4 +1,4 @@
-"""Runs that lose Python workers, nodes, or a part of their recording."""
+"""Runs that lose Python executors, nodes, or a part of their recording."""
 
 import contextlib
 import json
@@ -25,7 +25,7 @@ from faults.test_recovery import (
 MORTAL = "task.python=mortal.py:task", "training.accumulation_steps=2", "training.batch_size=2"
 
 
-def test_replaced_workers_change_no_bit(sandbox):
+def test_replaced_executors_change_no_bit(sandbox):
     settings = *MORTAL, "protocol.python=mortal.py:Protocol"
     sandbox.train("ring", *settings, out="reference")
     for places, flags in [
@@ -35,7 +35,7 @@ def test_replaced_workers_change_no_bit(sandbox):
         for place in places:
             (sandbox.path / f"die-{place}").touch()
         output = sandbox.train("ring", *settings, flags=[*flags, "--force"], threads=1)
-        assert output.count("repeating the request in a new worker") == len(places)
+        assert output.count("repeating the request in a new executor") == len(places)
         assert summary(sandbox)["status"] == "ok"
         assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
         assert summary(sandbox)["mean_test_loss"] == summary(sandbox, "reference")["mean_test_loss"]

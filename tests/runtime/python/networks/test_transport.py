@@ -80,10 +80,10 @@ def test_peak_counts_forked_processes_but_their_data_once(box):
 
 
 @pytest.mark.long
-def test_peak_counts_python_workers(box):
+def test_peak_counts_python_executors(box):
     settings = ["--set=compute.delay=200ms", "--set=training.epochs=8", "--clock=real"]
     command = ["--scenario=ring.toml", "--out=out", "--threads=2", *settings]
-    # The workers descend from this session's fork server, not from the run.
+    # The executors descend from this session's fork server, not from the run.
     check_peak(box, command, lambda _: [psutil.Process().children(recursive=True)])
 
 

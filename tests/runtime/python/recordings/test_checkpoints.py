@@ -10,8 +10,8 @@ from safetensors.torch import save_file
 from torch.testing import assert_close
 
 import caps_runtime as caps
-from caps_runtime._worker.errors import TaskError
-from caps_runtime._worker.model import checkpoint
+from caps_runtime._executor.errors import TaskError
+from caps_runtime._executor.model import checkpoint
 from tasks import partly_frozen
 
 PYTHON = """

@@ -20,7 +20,7 @@ def assert_same_bits(sandbox, out):
     assert_close(sandbox.weights(out), sandbox.weights(), atol=0, rtol=0)
 
 
-def test_results_do_not_depend_on_the_worker_count(recorded):
+def test_results_do_not_depend_on_the_executor_count(recorded):
     assert recorded.train("ring", out="two", threads=2).count("options:") == 2
     assert_same_bits(recorded, "two")
     assert [x["test_loss"] for x in recorded.metrics("two")] == [

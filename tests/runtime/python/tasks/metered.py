@@ -1,4 +1,4 @@
-"""A task whose worker logs what each request costs, or dies after a request has done its work."""
+"""A task whose executor logs what each request costs, or dies after a request has done its work."""
 
 import json
 import os
@@ -28,12 +28,14 @@ class CopyCounter(TorchDispatchMode):
         return operator(*args, **kwargs or {})
 
 
-def meter(worker, log, dies_after):
-    handle, dispatch, row = worker.handle, worker.dispatch, {}
+def meter(executor, log, dies_after):
+    handle, dispatch, row = executor.handle, executor.dispatch, {}
 
     def metered_handle(message):
         row["request_bytes"] = len(message)
-        row["program_total"] = int.from_bytes(os.pread(worker._heap.memory_fd, 8, 0), sys.byteorder)
+        row["program_total"] = int.from_bytes(
+            os.pread(executor._heap.memory_fd, 8, 0), sys.byteorder
+        )
         return handle(message)
 
     def metered_dispatch(method, request):
@@ -44,19 +46,19 @@ def meter(worker, log, dies_after):
         with CopyCounter() as copies:
             reply = dispatch(method, request)
         with open(log, "a") as file:
-            print(json.dumps(row | {"method": method, "worker_bytes": copies.total}), file=file)
+            print(json.dumps(row | {"method": method, "executor_bytes": copies.total}), file=file)
         if method in dies_after and Path(log).read_text().count(f'"{method}"') in (2, 7):
             os._exit(1)
         return reply
 
-    worker.handle, worker.dispatch = metered_handle, metered_dispatch
+    executor.handle, executor.dispatch = metered_handle, metered_dispatch
 
 
 def task(log, dies_after=()):
     frame = sys._getframe()
-    while not hasattr(worker := frame.f_locals.get("self"), "dispatch"):
+    while not hasattr(executor := frame.f_locals.get("self"), "dispatch"):
         frame = frame.f_back
-    meter(worker, log, dies_after)
+    meter(executor, log, dies_after)
     data = torch.utils.data.TensorDataset(torch.randn(80, FEATURES), torch.arange(80))
     return caps.Task(
         nn.Linear(FEATURES, CLASSES),

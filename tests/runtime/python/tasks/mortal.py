@@ -1,4 +1,4 @@
-"""A task and a protocol whose workers end once at each place that has a file `die-<place>`."""
+"""A task and a protocol whose executors end once at each place that has a file `die-<place>`."""
 
 import os
 import signal

@@ -106,7 +106,7 @@ class Everything(caps.Protocol):
     """Has a computation, requests, posts and timers pending at once, and draws random numbers."""
 
     uses_mixing = False
-    kill_at = caps.option(-1, "the step in which the worker is killed once", min=-1, max=100)
+    kill_at = caps.option(-1, "the step in which the executor is killed once", min=-1, max=100)
     state = {
         "losses": caps.State("empty"),
         "answers": caps.State(0, shape=(2, 4), dtype=torch.int32),

@@ -54,16 +54,16 @@ def accumulating_step(model, batch, optimizer, step):
 
 
 def log_requests(path, dies_at):
-    """Appends the name of each request to a file. The worker exits once, at line `dies_at`.
+    """Appends the name of each request to a file. The executor exits once, at line `dies_at`.
 
     The number of steps in a request "train" depends on their speed, so these count one by one.
     """
     import sys
 
     frame = sys._getframe()
-    while not hasattr(worker := frame.f_locals.get("self"), "dispatch"):
+    while not hasattr(executor := frame.f_locals.get("self"), "dispatch"):
         frame = frame.f_back
-    dispatch = worker.dispatch
+    dispatch = executor.dispatch
 
     def log(name):
         with open(path, "a") as file:
@@ -79,7 +79,7 @@ def log_requests(path, dies_at):
             log("train_step")
         return reply
 
-    worker.dispatch = logged
+    executor.dispatch = logged
 
 
 def task(recipe="own", extras=False, dtype="float32", log="", dies_at=0):

@@ -61,7 +61,7 @@ def nadam(model):
 
 
 class Mortal(optim.Adam):
-    """After its seventh update, ends its worker once if the file "die" exists, or raises."""
+    """After its seventh update, ends its executor once if the file "die" exists, or raises."""
 
     def step(self):
         super().step()

@@ -1,4 +1,4 @@
-"""Runs with samplers, streams and prefetching; test_data_order.py tests the worker alone."""
+"""Runs with samplers, streams and prefetching; test_data_order.py tests the executor alone."""
 
 import json
 import os

@@ -9,10 +9,10 @@ import pytest
 import torch
 
 import caps_runtime as caps
-from caps_runtime._worker.errors import TaskError
-from caps_runtime._worker.evaluation import accumulator
-from caps_runtime._worker.evaluation.whole_set import WholeSetMetrics
-from caps_runtime._worker.model.objective import Objective
+from caps_runtime._executor.errors import TaskError
+from caps_runtime._executor.evaluation import accumulator
+from caps_runtime._executor.evaluation.whole_set import WholeSetMetrics
+from caps_runtime._executor.model.objective import Objective
 
 
 @pytest.fixture(scope="module")

@@ -11,13 +11,13 @@ from torch.testing import assert_close
 from torch.utils.checkpoint import checkpoint
 
 from caps_runtime import Task
-from caps_runtime._worker.errors import TaskError
+from caps_runtime._executor.errors import TaskError
+from executor_client import ExecutorClient, training_batch
 from tasks import half_precision
-from worker_client import WorkerClient, training_batch
 
 
-class Step(WorkerClient):
-    """The result of one batch in a worker."""
+class Step(ExecutorClient):
+    """The result of one batch in an executor."""
 
     def __init__(self, task, autocast="none"):
         super().__init__(lambda: task, batch_size=8, autocast=autocast)
@@ -107,7 +107,7 @@ training = { steps = 6, batch_size = 2, accumulation_steps = 2, max_grad_norm = 
 """
 
 
-def test_training_follows_a_float32_loop_with_any_number_of_workers(sandbox):
+def test_training_follows_a_float32_loop_with_any_number_of_executors(sandbox):
     (sandbox.path / "half.toml").write_text(SCENARIO)
     sandbox.train("half")
     sandbox.train("half", out="two", threads=2)

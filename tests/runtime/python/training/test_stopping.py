@@ -210,7 +210,7 @@ def test_an_exception_in_a_callback_leaves_nothing_running(kind, monkeypatch):
         direct = [child for file in tasks for child in file.read_text().split()]
         return direct + [x for child in direct for x in descendants(child)]
 
-    def runs_program(pid):  # the fork server of Python workers is meant to stay
+    def runs_program(pid):  # the fork server of Python executors is meant to stay
         with suppress(OSError):
             return Path(f"/proc/{pid}/exe").readlink().name.startswith("caps_runtime")
 

@@ -202,14 +202,14 @@ def test_every_protocol_treats_them_like_a_built_in_optimizer(sandbox, protocol)
         [*ADAMW, *OUTER, "protocol.name=async_diloco", ROUNDS, "protocol.servers=2"],
     ],
 )
-def test_a_fork_with_more_workers_gives_the_same_bits(sandbox, settings):
+def test_a_fork_with_more_executors_gives_the_same_bits(sandbox, settings):
     train(sandbox, *settings, "recording.snapshot_steps=0")
     sandbox.command("fork", "out/run.caps", "--at=21", "--out=fork", "--trust", "--threads=2")
     assert_close(final_weights(sandbox, "fork"), final_weights(sandbox, "out"), atol=0, rtol=0)
 
 
 @pytest.mark.long
-def test_neither_a_lost_worker_nor_a_resume_changes_the_bits(sandbox):
+def test_neither_a_lost_executor_nor_a_resume_changes_the_bits(sandbox):
     settings = "task.options={optimizer='mortal', scheduler='one_cycle'}", "checkpoint.every=2"
     train(sandbox, *settings)
     (sandbox.path / "die").touch()

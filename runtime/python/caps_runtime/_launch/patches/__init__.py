@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from ..._worker.transport.program_wire import Settings
+from ..._executor.transport.program_wire import Settings
 from ..node import Node
 from ..work_meter import WorkMeter
 from . import (

@@ -14,7 +14,7 @@ from typing import Any
 
 import torch.distributed as dist
 
-from ..._worker import linux
+from ..._executor import linux
 from ..callers import caller, is_user_code
 from ..node import Node
 from . import refused_packages

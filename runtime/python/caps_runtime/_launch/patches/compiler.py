@@ -10,7 +10,7 @@ from typing import Any
 
 import torch
 
-from ..._worker.transport.program_wire import Settings
+from ..._executor.transport.program_wire import Settings
 from ..callers import caller, module_of
 from .hooks import PYTORCH, Function
 

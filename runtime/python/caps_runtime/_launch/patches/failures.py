@@ -13,7 +13,7 @@ from multiprocessing import pool
 from multiprocessing.process import BaseProcess
 from typing import Any
 
-from ..._worker.transport.program_wire import Settings
+from ..._executor.transport.program_wire import Settings
 from ..callers import caller, is_program_code, is_user_code
 from ..script import explain
 from .hooks import PYTHON, Function

@@ -12,7 +12,7 @@ from typing import Any
 
 import torch
 
-from ..._worker.errors import TaskError
+from ..._executor.errors import TaskError
 from ..callers import caller, is_user_code, source_line
 
 Function = Callable[..., Any]

@@ -26,7 +26,7 @@ from typing import TYPE_CHECKING, Any
 import torch
 import torch.distributed as dist
 
-from ..._worker.errors import TaskError
+from ..._executor.errors import TaskError
 from ..callers import caller, is_program_code
 from ..node import Node
 from ..placement import Placement

@@ -14,7 +14,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import Any
 
-from ..._worker.user_code.sources import SOURCES
+from ..._executor.user_code.sources import SOURCES
 from ..callers import OWN_PACKAGE, package_of
 from ..script import REFUSED_PACKAGES
 from .hooks import PYTHON

@@ -1,0 +1,159 @@
+#include "runtime/bridge/executor_channel.hpp"
+
+#include "messages/base/options.hpp"
+#include "runtime/os/file_descriptors.hpp"
+#include "runtime/os/python_command.hpp"
+#include "runtime/os/standard_streams.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+
+#include <poll.h>
+#include <sys/socket.h>
+
+namespace caps {
+
+namespace {
+
+constexpr std::chrono::seconds python_exit_grace{3};
+
+const char* role_name(executor_role role) {
+  constexpr std::array names{"task", "protocol", "program"};
+  return names.at(static_cast<size_t>(role));
+}
+
+} // namespace
+
+void retry_on_executor_exit(const std::function<void()>& attempt) {
+  constexpr int attempts_max = 4;
+  for (int count = 1;; ++count) {
+    try {
+      return attempt();
+    } catch (const executor_exit_error& e) {
+      if (count == attempts_max)
+        throw executor_lost_error(fmt::format(
+          "{}; giving up, because {} executors in a row ended during the same "
+          "request; check the Python code for a crash or an exit, and the "
+          "host for a lack of memory",
+          e.what(), count));
+      print_diagnostic("warning: {}; repeating the request in a new executor\n",
+                       e.what());
+    }
+  }
+}
+
+executor_channel::executor_channel(executor_role role, int memory,
+                                   std::shared_ptr<source_files> sources,
+                                   std::chrono::nanoseconds timeout)
+  : role_(role), sources_(std::move(sources)), timeout_(timeout) {
+  auto [here, remote]
+    = make_socket_pair(SOCK_STREAM, "connect to a Python executor");
+  socket_ = std::move(here);
+  process_.emplace(
+    forked_executor_options{role_name(role), remote.get(), memory, timeout});
+  if (process_->timed_out())
+    fail_with_timeout();
+  post(channel_wire::kept_sources{sources_->kept(), sources_->run().string()},
+       timeout);
+}
+
+executor_channel::~executor_channel() {
+  close();
+  if (process_)
+    process_->wait(python_exit_grace);
+}
+
+void executor_channel::close() noexcept {
+  socket_ = {};
+}
+
+wire_reader executor_channel::next_message() {
+  for (;;) {
+    uint64_t size = 0;
+    std::memcpy(&size, receive(sizeof size).data(), sizeof size);
+    wire_reader received{receive(size)};
+    if (received.holds<channel_wire::failure>()) {
+      auto [text, is_fatal] = received.as<channel_wire::failure>();
+      if (is_fatal)
+        throw executor_lost_error(text, exit_code::failure);
+      throw input_error(text);
+    }
+    if (!received.holds<channel_wire::loaded_source>())
+      return received;
+    auto [path, content] = received.as<channel_wire::loaded_source>();
+    sources_->add(path, std::move(content));
+  }
+}
+
+void executor_channel::send_frame(std::string& frame) {
+  uint64_t size = frame.size() - sizeof size;
+  std::memcpy(frame.data(), &size, sizeof size);
+  for (std::string_view bytes = frame; !bytes.empty();) {
+    auto count = ::send(socket_.get(), bytes.data(), bytes.size(),
+                        MSG_NOSIGNAL | MSG_DONTWAIT);
+    if (count >= 0)
+      bytes.remove_prefix(static_cast<size_t>(count));
+    else if (errno == EAGAIN)
+      await(POLLOUT);
+    else
+      fail_with_exit_status();
+  }
+}
+
+std::string_view executor_channel::receive(size_t size) {
+  if (unread_.size() < size) {
+    // Most messages take one system call. A large one keeps its memory only
+    // until the next.
+    constexpr size_t capacity_min = 4096;
+    std::string buffer(std::max(size, capacity_min), '\0');
+    auto filled = unread_.copy(buffer.data(), unread_.size());
+    while (filled < size) {
+      auto count = ::recv(socket_.get(), buffer.data() + filled,
+                          buffer.size() - filled, MSG_DONTWAIT);
+      if (count > 0)
+        filled += static_cast<size_t>(count);
+      else if (count < 0 && errno == EAGAIN)
+        await(POLLIN);
+      else
+        fail_with_exit_status();
+    }
+    input_.swap(buffer);
+    unread_ = {input_.data(), filled};
+  }
+  return std::exchange(unread_, unread_.substr(size)).substr(0, size);
+}
+
+void executor_channel::await(short events) {
+  // Counting intervals excludes the time for which this process is suspended.
+  constexpr std::chrono::milliseconds interval{100};
+  pollfd watched{socket_.get(), events, 0};
+  for (auto waited = interval; ::poll(&watched, 1, interval.count()) <= 0;
+       waited += interval) {
+    if (process_->wait({})) // its children may keep the socket open
+      fail_with_exit_status();
+    if (timeout_.count() > 0 && waited >= timeout_)
+      fail_with_timeout();
+  }
+}
+
+void executor_channel::fail_with_timeout() {
+  process_.reset(); // the executor prints its stack on SIGTERM
+  throw executor_lost_error(fmt::format(
+    "the Python executor did not respond within {}; if the {} is only slow, "
+    "increase {}",
+    to_text(timeout_), role_name(role_),
+    role_ == executor_role::task ? "task.timeout" : "protocol.python_timeout"));
+}
+
+void executor_channel::fail_with_exit_status() {
+  throw executor_exit_error(fmt::format(
+    "the Python executor ({}) {}", python_interpreter(),
+    process_->wait(python_exit_grace).value_or("closed its connection")));
+}
+
+} // namespace caps

@@ -1,0 +1,115 @@
+#pragma once
+
+#include "messages/base/errors.hpp"
+#include "runtime/bridge/channel_wire.hpp"
+#include "runtime/bridge/forked_executor.hpp"
+#include "runtime/bridge/wire_codec.hpp"
+#include "runtime/os/file_descriptors.hpp"
+#include "runtime/scenario/source_files.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace caps {
+
+/// A Python executor has crashed, timed out or become unusable.
+class executor_lost_error : public error {
+public:
+  explicit executor_lost_error(const std::string& message,
+                               exit_code status = exit_code::lost)
+    : error(message, status) {}
+};
+
+/// A Python executor has exited or was killed.
+class executor_exit_error : public executor_lost_error {
+public:
+  using executor_lost_error::executor_lost_error;
+};
+
+/// Calls `attempt` again, with a warning, whenever it throws
+/// `executor_exit_error`. A repeated attempt must start a new executor.
+/// Timeouts and exceptions of Python code are not repeated.
+/// @throws executor_lost_error if four attempts have lost their executor
+void retry_on_executor_exit(const std::function<void()>& attempt);
+
+/// The kind of user code that an executor runs.
+enum class executor_role : uint8_t { task, protocol, program };
+
+/// Owns a `forked_executor` and the socket to it, on which each message
+/// follows its 64-bit size. Not thread-safe.
+class executor_channel {
+public:
+  /// @param memory a file that the executor gets as shared memory, or a program
+  ///   as its standard output
+  /// @param sources provides the kept files, and receives those that the
+  /// executor
+  ///   loads
+  /// @param timeout for importing PyTorch; zero for none
+  /// @throws input_error if the interpreter cannot be started
+  /// @throws executor_lost_error after `timeout`
+  executor_channel(executor_role role, int memory,
+                   std::shared_ptr<source_files> sources,
+                   std::chrono::nanoseconds timeout = {});
+
+  /// Gives the executor a moment to flush its files and exit.
+  ~executor_channel();
+
+  /// Calls the executor's method that is named like the request, and waits for
+  /// the reply.
+  /// @param timeout zero for none
+  /// @throws input_error with the traceback if the method raises an exception
+  /// @throws executor_lost_error, after which the channel is unusable
+  template <class Request>
+  typename Request::reply call(const Request& request,
+                               std::chrono::nanoseconds timeout) {
+    post(request, timeout);
+    return next_message().as<typename Request::reply>();
+  }
+
+  /// The first half of `call`, for an executor that sends several messages.
+  template <class Record>
+  void post(const Record& record, std::chrono::nanoseconds timeout) {
+    std::string frame(sizeof(uint64_t), '\0');
+    wire_writer{frame}.message(record);
+    timeout_ = timeout;
+    send_frame(frame);
+  }
+
+  /// The second half. The result is valid until the next message is received.
+  wire_reader next_message();
+
+  /// Ends the executor at once.
+  void kill() noexcept { process_.reset(); }
+
+  /// Tells the executor to exit, without waiting.
+  void close() noexcept;
+
+  /// Ends an executor that has exceeded the time limit of the latest call.
+  /// @throws executor_lost_error
+  [[noreturn]] void fail_with_timeout();
+
+private:
+  /// Fills in the size at the start of `frame`, and sends it.
+  void send_frame(std::string& frame);
+  /// Returns the next `size` bytes, valid until the next call.
+  std::string_view receive(size_t size);
+  /// Waits until the socket is ready for the `poll` events.
+  void await(short events);
+  [[noreturn]] void fail_with_exit_status();
+
+  executor_role role_;
+  std::shared_ptr<source_files> sources_;
+  std::optional<forked_executor> process_;
+  unique_fd socket_;
+  /// The receive buffer, and its part that `receive` has yet to return.
+  std::string input_;
+  std::string_view unread_;
+  /// The time limit of the current call.
+  std::chrono::nanoseconds timeout_{0};
+};
+
+} // namespace caps

@@ -1,0 +1,65 @@
+#pragma once
+
+#include "runtime/os/file_descriptors.hpp"
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include <sys/types.h>
+
+namespace caps {
+
+struct python_fork_server;
+
+/// What a new executor gets, apart from the environment, working directory,
+/// standard error and limits of this process.
+struct forked_executor_options {
+  /// "task", "protocol" or "program".
+  std::string role;
+  /// The executor's end of the connection.
+  int socket = -1;
+  /// A file to use as shared memory.
+  int memory = -1;
+  /// Time limit for importing PyTorch; zero for none.
+  std::chrono::nanoseconds timeout{0};
+};
+
+/// A process that runs `caps_runtime._executor` in `CAPS_PYTHON`, or else in
+/// `python3`. It has its own process group, which the kernel kills when this
+/// object is destroyed or this process dies. Not thread-safe.
+class forked_executor {
+public:
+  /// Asks the `python_fork_server` for an executor, and starts a server first
+  /// if none answers. If that one exits too, the executor counts as ended.
+  /// @throws input_error if the interpreter cannot be started
+  explicit forked_executor(const forked_executor_options& options);
+
+  /// Sends SIGTERM to a running executor, and SIGKILL two seconds later.
+  ~forked_executor();
+
+  /// Whether the time limit has passed before the executor existed.
+  bool timed_out() const noexcept { return pid_ < 0 && !exit_text_; }
+
+  /// Waits up to `timeout` for the executor to exit. Returns a description,
+  /// such as "failed with exit code 1", or `nullopt` if it is still running.
+  const std::optional<std::string>& wait(std::chrono::milliseconds timeout);
+
+private:
+  /// Returns false if the server has exited or refuses this process.
+  bool request(const python_fork_server& server,
+               const forked_executor_options& options);
+
+  /// Receives the process id, and later the wait status.
+  unique_fd reports_;
+  /// Closing this pipe kills the process group.
+  unique_fd lifeline_;
+  pid_t pid_ = -1;
+  std::optional<std::string> exit_text_;
+};
+
+/// Returns `torch.__version__` in the Python executors of this process; empty
+/// before the first has started. Thread-safe.
+std::string executor_pytorch_version();
+
+} // namespace caps

@@ -1,0 +1,80 @@
+#include "runtime/bridge/python_executor.hpp"
+
+#include "messages/base/checked_arithmetic.hpp"
+
+#include <c10/util/accumulate.h>
+
+namespace caps {
+
+python_executor::python_executor(const python_executor_config& config)
+  : timeout_(config.timeout), heap_(config.heap),
+    channel_(executor_role::task, heap_->file(), config.sources) {
+  // Loading has no time limit, because it may download models and data.
+  channel_.call(task_wire::load{config.settings}, {});
+  // Describing takes up to this many forward passes.
+  constexpr int dry_run_passes = 8;
+  channel_.post(task_wire::describe{}, time_limit(dry_run_passes));
+  auto reply = channel_.next_message();
+  description_ = reply.as<task_wire::description>();
+  description_hash_ = std::hash<std::string_view>{}(reply.bytes());
+  for (int64_t index = 0; const auto& parameter : description_.parameters) {
+    positions_[parameter.name] = {index++, numel_};
+    numel_ += c10::multiply_integers(parameter.shape);
+  }
+  for (const auto& buffer : description_.buffers)
+    buffer_numel_ += c10::multiply_integers(buffer.shape);
+  no_buffers_ = heap_->empty(0, dtype());
+}
+
+std::chrono::nanoseconds python_executor::time_limit(int64_t batches) const {
+  return bounded_duration(timeout_ * static_cast<double>(batches));
+}
+
+heap_model python_executor::fetch_model() {
+  heap_model result{new_vector(), heap_->empty(buffer_numel_, dtype())};
+  call(task_wire::store_model{result.offsets()});
+  return result;
+}
+
+heap_model python_executor::share(const at::Tensor& weights,
+                                  const at::Tensor& buffers) const {
+  return {heap_->input(weights, dtype()),
+          buffer_numel_ > 0 ? heap_->copy_of(buffers, dtype()) : no_buffers_};
+}
+
+heap_model python_executor::copy_of(const at::Tensor& weights,
+                                    const at::Tensor& buffers) const {
+  return share(heap_->copy_of(weights, dtype()).tensor, buffers);
+}
+
+std::vector<int64_t>
+python_executor::indices_of(const parameter_layout* part) const {
+  std::vector<int64_t> result;
+  if (part != nullptr)
+    for (const auto& entry : part->entries())
+      result.push_back(positions_.at(entry.name).index);
+  return result;
+}
+
+void python_executor::scatter(const parameter_layout& part,
+                              const at::Tensor& values,
+                              const at::Tensor& whole) const {
+  if (is_whole(part))
+    return heap_->copy(whole, values);
+  for (const auto& entry : part.entries())
+    heap_->copy(whole.narrow(0, positions_.at(entry.name).offset, entry.numel),
+                values.narrow(0, entry.offset, entry.numel));
+}
+
+at::Tensor python_executor::gather(const parameter_layout& part,
+                                   const at::Tensor& whole) const {
+  if (is_whole(part))
+    return whole;
+  auto result = whole.new_empty({part.numel()});
+  for (const auto& entry : part.entries())
+    heap_->copy(result.narrow(0, entry.offset, entry.numel),
+                whole.narrow(0, positions_.at(entry.name).offset, entry.numel));
+  return result;
+}
+
+} // namespace caps

@@ -1,0 +1,138 @@
+#pragma once
+
+#include "models/tensor/parameter_layout.hpp"
+#include "runtime/bridge/executor_channel.hpp"
+#include "runtime/bridge/shared_heap.hpp"
+#include "runtime/bridge/task_wire.hpp"
+
+#include <ATen/core/Tensor.h>
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace caps {
+
+/// What all executors of a task start with.
+struct python_executor_config {
+  task_wire::settings settings;
+  std::shared_ptr<shared_heap> heap;
+  std::shared_ptr<source_files> sources;
+  /// Time limit of one batch; zero for none.
+  std::chrono::nanoseconds timeout{0};
+};
+
+/// Weights [P] and buffers [B] that a request can name.
+struct heap_model {
+  shared_vector weights;
+  shared_vector buffers;
+
+  task_wire::model_vectors offsets() const noexcept {
+    return {weights.offset, buffers.offset};
+  }
+};
+
+inline task_wire::place wire_place(const shared_vector& vector) {
+  return {vector.tensor.scalar_type(), vector.tensor.numel(), vector.offset};
+}
+
+/// A Python process with a loaded task. Not thread-safe.
+class python_executor {
+public:
+  /// Starts the process and waits until it has loaded the task. Throws like
+  /// `executor_channel::call`.
+  explicit python_executor(const python_executor_config& config);
+
+  const task_wire::description& description() const noexcept {
+    return description_;
+  }
+
+  /// Is equal for executors that have the same description.
+  size_t description_hash() const noexcept { return description_hash_; }
+
+  // -- requests ---------------------------------------------------------------
+
+  /// See `executor_channel::call`.
+  /// @param batches the time limit applies to each batch of the request
+  template <class Request, class Reply = typename Request::reply>
+  Reply call(const Request& request, int64_t batches = 1) {
+    try {
+      channel_.post(request, time_limit(batches));
+      return channel_.next_message().as<Reply>();
+    } catch (const executor_exit_error&) {
+      channel_.kill(); // what is left of it must not write to freed vectors
+      throw;
+    } catch (...) {
+      last_structure.reset();
+      throw;
+    }
+  }
+
+  /// Returns the model as the previous request has left it, in new vectors.
+  heap_model fetch_model();
+
+  /// Tells the process to exit, without waiting.
+  void close() noexcept { channel_.close(); }
+
+  /// What an unset `optimizer_input::structure` stands for, if that is known.
+  std::optional<std::string> last_structure;
+
+  // -- their arguments --------------------------------------------------------
+
+  shared_heap& heap() const noexcept { return *heap_; }
+
+  /// Of the weights, gradients and buffers in requests.
+  at::ScalarType dtype() const noexcept { return description_.dtype; }
+
+  /// Returns a vector [P] with undefined contents.
+  shared_vector new_vector() const { return heap_->empty(numel_, dtype()); }
+
+  /// Returns a node's model with read-only weights and a copy of its buffers,
+  /// which may be undefined if there are none.
+  heap_model share(const at::Tensor& weights, const at::Tensor& buffers) const;
+
+  /// Like `share`, but the executor may also update the weights.
+  heap_model copy_of(const at::Tensor& weights,
+                     const at::Tensor& buffers) const;
+
+  /// Whether `part` has all parameters of the model.
+  bool is_whole(const parameter_layout& part) const noexcept {
+    return part.entries().size() == description_.parameters.size();
+  }
+
+  /// Returns the indices of the parameters of `part`; none for null.
+  std::vector<int64_t> indices_of(const parameter_layout* part) const;
+
+  /// Copies the `values` of `part` to their places in `whole`, [P].
+  void scatter(const parameter_layout& part, const at::Tensor& values,
+               const at::Tensor& whole) const;
+
+  /// The inverse of `scatter`. The result may be `whole` itself.
+  at::Tensor gather(const parameter_layout& part,
+                    const at::Tensor& whole) const;
+
+private:
+  struct parameter_position {
+    int64_t index = 0;
+    int64_t offset = 0;
+  };
+
+  std::chrono::nanoseconds time_limit(int64_t batches) const;
+
+  std::chrono::nanoseconds timeout_;
+  std::shared_ptr<shared_heap> heap_;
+  executor_channel channel_;
+  task_wire::description description_;
+  size_t description_hash_ = 0;
+  int64_t numel_ = 0;
+  int64_t buffer_numel_ = 0;
+  /// By name.
+  std::map<std::string, parameter_position> positions_;
+  /// Stands for the buffers of a model that has none.
+  shared_vector no_buffers_;
+};
+
+} // namespace caps

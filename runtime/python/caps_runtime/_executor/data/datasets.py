@@ -1,0 +1,393 @@
+"""The datasets of a task."""
+
+from __future__ import annotations
+
+import array
+import bisect
+import contextlib
+import copy
+import dataclasses
+import functools
+import itertools
+from collections.abc import Callable, Iterable, Iterator, MutableMapping, Sequence
+from typing import Any
+
+import numpy as np
+import torch
+from torch.utils.data import ConcatDataset, DataLoader, Subset, TensorDataset, default_collate
+
+from ...task import Task
+from ..errors import TaskError
+from ..transport.task_wire import Settings
+from ..transport.tensors import is_storable
+from ..user_code.generators import Generators
+from ..user_code.reproducibility import (
+    MAX_READ_BYTES,
+    MAX_READ_SAMPLES,
+    content_size,
+    copy_samples,
+    digest,
+    is_number_list,
+)
+from .overlap import OverlapCheck
+from .shard_checks import NodeDataset, overlap_warnings
+from .streams import StreamReader, StreamSplit, is_stream, node_stream, read_all, streams_digest
+
+_MAX_ARRAY_BYTES = 256 << 20
+_PROBE_SAMPLES = 32
+
+UNINDEXED_STREAM = "Task.train is a stream, whose samples cannot be evaluated; use the test set"
+
+
+def open_splits(
+    task: Task, settings: Settings, device: torch.device
+) -> tuple[dict[str, Any], dict[str, list[str]]]:
+    """Returns "train", and "test" if the task has it, and warnings about per-node datasets.
+
+    A test stream is read into memory.
+    """
+    splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
+    warnings: dict[str, list[str]] = {"train": [], "test": []}
+    fixed_train = []
+    if settings.node_sizes:
+        splits["train"] = PrivateSplit(task, settings, device)
+    else:
+        parts, first = _parts("train", task.train, settings.nodes)
+        splits["train"], warnings["train"] = _open_train(parts, first, settings)
+        if not is_stream(parts[0]) and not (first and first.is_random):
+            fixed_train = parts[:1]
+    if task.test is not None:
+        parts, first = _parts("test", task.test, settings.nodes)
+        splits["test"] = Split("test", parts, first is not None, settings.nodes)
+        # A random test set may also overlap the node's training set, unless that can be compared.
+        others = fixed_train + parts[1:] if fixed_train else []
+        warnings["test"] = first.warnings(others=others) if first else []
+    return splits, warnings
+
+
+def _open_train(
+    parts: list[Any], first: NodeDataset | None, settings: Settings
+) -> tuple[Split | StreamSplit, list[str]]:
+    streams = [is_stream(x) for x in parts]
+    split: Split | StreamSplit
+    if all(streams):
+        split = StreamSplit(parts, first is not None, settings)
+        parts, stream = split.streams, split.streams[0]
+    elif any(streams):
+        raise TaskError(
+            f"Task.train({streams.index(True)}) is a stream, but "
+            f"Task.train({streams.index(False)}) is not; use one kind of dataset for all nodes"
+        )
+    else:
+        split, stream = Split("train", parts, first is not None, settings.nodes), None
+    if first is None or len(parts) == 1:
+        return split, []
+    return split, overlap_warnings(parts) or first.warnings(stream, parts[1:])
+
+
+class Split:
+    """A map-style ``Task.train`` or ``Task.test``, with per-node datasets concatenated."""
+
+    def __init__(self, name: str, parts: Sequence[Any], per_node: bool, nodes: int) -> None:
+        self._name, self.parts = name, parts
+        self._dataset = ConcatDataset(self.parts) if per_node else parts[0]
+        self.node_sizes = [len(x) for x in self.parts] if per_node else []
+        self.size = len(self._dataset)
+        self._shard_size = max(1, self.node_sizes[0] if per_node else -(-self.size // nodes))
+        self._has_plain_tensors = all(
+            type(x) is TensorDataset and all(map(_is_plain_tensor, x.tensors)) for x in parts
+        )
+        if self.size == 0:
+            raise TaskError(f"Task.{name} has no samples")
+
+    def reader(self, node: int) -> None:
+        """No node reads a stream."""
+
+    def dataset_of(self, indices: Sequence[int] | np.ndarray) -> tuple[Any, int]:
+        """Returns the user's dataset that has all ascending `indices`, and its first index.
+
+        That is the concatenation if a node has inherited samples from another node's dataset.
+        """
+        if self.node_sizes:
+            ends = self._dataset.cumulative_sizes
+            node = bisect.bisect_right(ends, indices[0])
+            if indices[-1] < ends[node]:
+                return self.parts[node], ends[node] - self.node_sizes[node]
+        return self._dataset, 0
+
+    def first_batch(self, batch_size: int) -> range:
+        """Returns indices for a batch of the size that node 0 uses; 0 stands for a full batch."""
+        return range(min(batch_size or self.size, self._shard_size))
+
+    def last_batch(self, batch_size: int) -> range:
+        """Like `first_batch`, but with other samples if there are any."""
+        return range(self._shard_size)[-batch_size:]
+
+    def fetch(self, indices: Sequence[int]) -> Any:
+        """Reads samples as a DataLoader does."""
+        if read_samples := getattr(self._dataset, "__getitems__", None):
+            return read_samples(list(indices))
+        return [self._dataset[i] for i in indices]
+
+    def gather(self, indices: Sequence[int]) -> list[torch.Tensor] | None:
+        """Returns what `default_collate` would, if the samples are rows of plain tensors."""
+        if not self._has_plain_tensors:
+            return None
+        dataset = self._dataset
+        if self.node_sizes:
+            dataset, start = self.dataset_of((min(indices), max(indices)))
+            if dataset is self._dataset:  # samples of several nodes
+                return None
+            indices = [index - start for index in indices]
+        rows = torch.frombuffer(array.array("q", indices), dtype=torch.int64)
+        return [x.index_select(0, rows) for x in dataset.tensors]
+
+    def digest(self, seed: Callable[[int], None]) -> tuple[int | None, list[str]]:
+        """Hashes the data (see runtime/python/tasks.md); returns the hash and warnings.
+
+        `seed` seeds all random generators.
+        """
+
+        def digest_of(indices: Iterable[int], value: int) -> int:
+            seed(value)
+            return digest([digest(x) for x in self._read(indices)])
+
+        probes = np.linspace(0, self.size - 1, min(self.size, _PROBE_SAMPLES), dtype=int).tolist()
+        first = digest_of(probes, 0)
+        seed(1)  # exposes random in-place changes, which the same seed would only repeat
+        total_bytes = sum(map(content_size, self._read(probes))) * self.size // len(probes)
+        if first != digest_of(probes, 0):
+            return None, [
+                f"Task.{self._name} gives different samples for the same seed, so results depend "
+                "on the number of executors; clone a stored sample before modifying it, and use "
+                "the global generators of torch, NumPy or random"
+            ]
+        if self.size <= MAX_READ_SAMPLES and total_bytes <= MAX_READ_BYTES:
+            return digest_of(range(self.size), 0), []
+        stored = [_stored_values(x) for x in {id(x): x for x in _sources(self._dataset)}.values()]
+        warning = (
+            f"Task.{self._name} is too large to read at startup, so resume and hosts detect "
+            f"changes in only {len(probes)} of its {self.size} samples"
+        )
+        return digest(first, stored), [] if all(stored) else [warning]
+
+    def _read(self, indices: Iterable[int]) -> Iterator[Any]:
+        for index in indices:
+            with contextlib.suppress(Exception):  # reported by the step that needs the sample
+                yield self.fetch([index])
+
+
+class PrivateSplit:
+    """``Task.train`` with ``data.node_sizes``: a node's dataset is built on its first use."""
+
+    #: None are searched for generators at startup; see `prepare`.
+    parts = ()
+
+    def __init__(self, task: Task, settings: Settings, device: torch.device) -> None:
+        if not _is_per_node(task.train):
+            raise TaskError(
+                "data.node_sizes: Task.train must be a function from a node id to its dataset"
+            )
+        if task.test is None:
+            raise TaskError(
+                "data.node_sizes: Task.test is required, because the dry runs before training "
+                "cannot use private samples"
+            )
+        if task.labels is not None:
+            raise TaskError("data.node_sizes: Task.labels is not used; remove it")
+        assert callable(task.train)
+        self._source, self._settings, self._device = task.train, settings, device
+        self.node_sizes = list(settings.node_sizes)
+        self._starts = [0, *itertools.accumulate(self.node_sizes)]
+        self.size = self._starts[-1]
+        self._loaded: dict[int, tuple[Split, Generators]] = {}
+        self._streams: dict[int, StreamReader] = {}
+        self._digests: dict[int, tuple[int, list[str]]] = {}
+        #: Checks each dataset before its first use in a private run.
+        self.overlap: OverlapCheck | None = None
+        self._warnings: dict[int, list[str]] = {}
+
+    def reader(self, node: int) -> StreamReader | None:
+        """Returns None unless the node's dataset is a stream."""
+        self._build(node)
+        return self._streams.get(node)
+
+    def dataset_of(self, indices: Sequence[int] | np.ndarray) -> tuple[Any, int]:
+        """Like `Split.dataset_of`, for the samples of one node."""
+        node = self._node_of(indices[0])
+        return self._load(node)[0].parts[0], self._starts[node]
+
+    def prepare(self, indices: Sequence[int], seed: int) -> None:
+        """Builds the datasets of a batch and seeds the generators that they own."""
+        for node in sorted({self._node_of(x) for x in indices}):
+            self._load(node)[1].seed(digest(seed, node))
+
+    def fetch(self, indices: Sequence[int]) -> Any:
+        batches = [
+            self._load(node)[0].fetch([x - self._starts[node] for x in group])
+            for node, group in itertools.groupby(indices, self._node_of)
+        ]
+        return batches[0] if len(batches) == 1 else [x for batch in batches for x in batch]
+
+    def digest(self, _: Callable[[int], None]) -> tuple[None, list[str]]:
+        """No samples are shared between hosts; see `node_digest`."""
+        return None, []
+
+    def node_digest(self, node: int, seed: Callable[[int], None]) -> tuple[int, list[str]]:
+        """Like `Split.digest`, for one node."""
+        self._build(node)
+        if node not in self._digests:
+            self._digests[node] = self._indexed_digest(node, seed)
+        content, warnings = self._digests[node]
+        return content, warnings + self._warnings[node]
+
+    def _indexed_digest(self, node: int, seed: Callable[[int], None]) -> tuple[int, list[str]]:
+        split, generators = self._load(node)
+
+        def seed_all(value: int) -> None:
+            generators.seed(value)
+            seed(value)
+
+        content, warnings = split.digest(seed_all)
+        return digest(content), warnings
+
+    def _node_of(self, index: int) -> int:
+        return bisect.bisect_right(self._starts, index) - 1
+
+    def _load(self, node: int) -> tuple[Split, Generators]:
+        if self.reader(node):
+            raise TaskError(UNINDEXED_STREAM)
+        return self._loaded[node]
+
+    def _build(self, node: int) -> None:
+        if node in self._loaded or node in self._streams:
+            return
+        # The dataset must not depend on what this executor has computed so far.
+        Generators([self._source], self._device).seed(digest(self._settings.seed, node))
+        name, size = f"train({node})", self.node_sizes[node]
+        own = NodeDataset("train", functools.partial(self._source, node))
+        dataset = _checked(name, own.value)
+        stream = node_stream(dataset, node, self._settings) if is_stream(dataset) else None
+        found = len(dataset) if stream is None else stream.size
+        if found != size:
+            raise TaskError(f"Task.{name} has {found} samples, but data.node_sizes lists {size}")
+        sizes = self.node_sizes[:node] + self.node_sizes[node + 1 :]
+        self._warnings[node] = own.warnings(stream, other_sizes=sizes) if sizes else []
+        if self.overlap is not None:
+            self._warnings[node] = self.overlap.add({node: dataset}, self._warnings[node])
+        if stream is None:
+            split = Split(name, [dataset], per_node=False, nodes=1)
+            self._loaded[node] = split, Generators(split.parts, self._device)
+        else:
+            self._digests[node] = streams_digest(name, [stream])
+            self._streams[node] = StreamReader(stream, self._settings, size=size)
+
+
+def _parts(name: str, source: Any, nodes: int) -> tuple[list[Any], NodeDataset | None]:
+    """Returns the datasets of a split, and that of node 0 if there is one for each node."""
+
+    def prepared(dataset: Any) -> Any:
+        dataset = _checked(name, dataset)
+        return read_all(name, dataset) if name == "test" and is_stream(dataset) else dataset
+
+    if not _is_per_node(source):
+        return [prepared(source)], None
+    first = NodeDataset(name, lambda: prepared(source(0)))
+    return [first.value, *(prepared(source(i)) for i in range(1, nodes))], first
+
+
+def _checked(name: str, dataset: Any) -> Any:
+    if isinstance(dataset, DataLoader):
+        raise TaskError(
+            f"Task.{name} is a DataLoader, but the runtime forms each node's batches; pass "
+            "loader.dataset instead. Replace collate_fn with Task.collate, sampler with "
+            "Task(sampler=lambda dataset: ...), batch_sampler likewise, num_workers with "
+            "Task.prefetch, and batch_size and drop_last with these keys of [training]"
+        )
+    is_indexable = hasattr(dataset, "__len__") and hasattr(dataset, "__getitem__")
+    if not is_indexable and not is_stream(dataset):
+        raise TaskError(
+            f"Task.{name} is {type(dataset).__name__}, expected a map-style dataset "
+            "with __len__ and __getitem__, or an IterableDataset"
+        )
+    return dataset
+
+
+def _is_per_node(source: Any) -> bool:
+    return callable(source) and not hasattr(source, "__len__") and not is_stream(source)
+
+
+def _sources(dataset: Any) -> Iterator[Any]:
+    """Yields the datasets within subsets and concatenations, and the indices of the subsets."""
+    if isinstance(dataset, ConcatDataset):
+        for part in dataset.datasets:
+            yield from _sources(part)
+    elif isinstance(dataset, Subset):
+        yield np.asarray(dataset.indices)
+        yield from _sources(dataset.dataset)
+    else:
+        yield dataset
+
+
+def _stored_values(dataset: Any) -> list[Any]:
+    """Returns the containers that hold the samples; empty if they are not in memory."""
+    if isinstance(dataset, TensorDataset):
+        return list(dataset.tensors)
+    if type(dataset) in (list, tuple, range, np.ndarray, torch.Tensor):
+        return [dataset]
+    # Private attributes may be caches, and strings may be paths that differ between hosts.
+    public = [x for name, x in getattr(dataset, "__dict__", {}).items() if name[0] != "_"]
+    arrays = [
+        x
+        for x in public
+        if torch.is_tensor(x) or (isinstance(x, np.ndarray) and x.dtype.kind in "biufc")
+    ]
+    if not len(dataset) <= content_size(arrays) <= _MAX_ARRAY_BYTES:
+        return []
+    return arrays + [x for x in public if is_number_list(x)]
+
+
+def collate(task: Task, samples: Any) -> Any:
+    """Builds a batch, which the task may modify in place."""
+    return default_collate(samples) if task.collate is None else task.collate(copy_samples(samples))
+
+
+def read_batch(task: Task, split: Any, indices: Sequence[int]) -> Any:
+    """Like `collate`, for samples of a split."""
+    if task.collate is None and isinstance(split, Split) and (batch := split.gather(indices)):
+        return batch
+    return collate(task, split.fetch(indices))
+
+
+def _is_plain_tensor(x: Any) -> bool:
+    """Stacking rows keeps an unusual memory format, which decides how kernels round."""
+    is_dense = type(x) is torch.Tensor and is_storable(x) and x.is_cpu and not x.requires_grad
+    return is_dense and x.stride() == tuple(x.shape[i + 1 :].numel() for i in range(x.dim()))
+
+
+def class_indices(labels: Any, size: int) -> torch.Tensor:
+    """Numbers the distinct labels in sorted order. Returns int64 of shape [size]."""
+    values = np.asarray(labels.cpu() if torch.is_tensor(labels) else labels)
+    if values.shape != (size,):
+        raise TaskError(
+            f"Task.labels has shape {list(values.shape)}, expected one label for each of the "
+            f"{size} training samples"
+        )
+    return torch.from_numpy(np.unique(values, return_inverse=True)[1]).long()
+
+
+def to_device(batch: Any, device: torch.device) -> Any:
+    """Moves the tensors in a batch, keeping the types of its containers."""
+    if callable(getattr(batch, "to", None)):
+        return batch.to(device)
+    if isinstance(batch, (list, tuple)):
+        return getattr(batch, "_make", type(batch))(to_device(x, device) for x in batch)
+    if isinstance(batch, MutableMapping):
+        batch = copy.copy(batch)
+        batch.update({key: to_device(x, device) for key, x in batch.items()})
+    elif dataclasses.is_dataclass(batch):
+        batch = copy.copy(batch)  # `replace` would run __post_init__ again
+        names = getattr(batch, "__dict__", None) or [x.name for x in dataclasses.fields(batch)]
+        for name in names:
+            object.__setattr__(batch, name, to_device(getattr(batch, name), device))
+    return batch

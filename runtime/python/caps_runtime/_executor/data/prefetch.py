@@ -1,0 +1,212 @@
+"""Reads batches ahead of time, in processes that are forked from the executor.
+
+Threads would share the global random generators with the model, and the interpreter lock.
+"""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import io
+import itertools
+import multiprocessing
+import os
+import pickle
+import queue
+import signal
+import sys
+import threading
+import warnings
+from collections.abc import Callable, Sequence
+from multiprocessing.connection import Connection
+from typing import Any, NamedTuple, NoReturn
+
+import torch
+
+from .. import linux
+from ..errors import TaskError, format_error
+
+#: Limit on the batches in flight, unless one node alone announces more.
+_MAX_PENDING = 64
+#: The batches of a node that has missed this many requests, such as an idle client, make room.
+_IDLE_REQUESTS = 4 * _MAX_PENDING
+
+
+class Request(NamedTuple):
+    """Everything that determines a batch."""
+
+    node: int
+    samples: tuple[int, ...]
+    seed: int
+
+
+class Prefetcher:
+    """Calls `read`, a pure function of a request, in `processes` child processes."""
+
+    def __init__(self, read: Callable[[Request], Any], processes: int) -> None:
+        classes = _classes()
+        self._loaders = [_LoaderProcess(read, classes) for _ in range(processes)]
+        self._turns = itertools.cycle(self._loaders)
+        #: The process that holds each node's open stream.
+        self._homes: dict[int, _LoaderProcess] = {}
+        #: By node, from least to most recently served: when that was, and its batches.
+        self._pending: dict[int, tuple[int, dict[Request, tuple[_LoaderProcess, int]]]] = {}
+        self._served = 0
+        atexit.register(self.close)
+
+    def read(self, request: Request, upcoming: Sequence[Request], is_stream: bool) -> Any:
+        """Returns `read(request)`, and starts on the same node's `upcoming` requests."""
+        node, wanted = request.node, [request, *upcoming]
+        self._served += 1
+        _, own = self._pending.pop(node, (0, {}))
+        for stale in own.keys() - wanted:
+            _LoaderProcess.discard(*own.pop(stale))
+        if is_stream and node not in self._homes:
+            self._homes[node] = next(self._turns)
+        room = max(_MAX_PENDING, len(wanted)) - self._make_room()
+        for x in wanted[: max(1, room)]:
+            if x not in own:
+                loader = self._homes.get(node) or next(self._turns)
+                own[x] = loader, loader.submit(x)
+        loader, ticket = own.pop(request)
+        if own:
+            self._pending[node] = self._served, own
+        return loader.result(ticket)
+
+    def close(self) -> None:
+        while self._loaders:
+            self._loaders.pop().close()
+
+    def _make_room(self) -> int:
+        """Drops the batches of idle nodes, and returns the number of the remaining ones."""
+        for node, (served, batches) in list(self._pending.items()):
+            # A stream would have to start over to read a batch again.
+            if self._served - served > _IDLE_REQUESTS and node not in self._homes:
+                for loader, ticket in batches.values():
+                    loader.discard(ticket)
+                del self._pending[node]
+        return sum(len(batches) for _, batches in self._pending.values())
+
+
+class _LoaderProcess:
+    """A child process that answers requests in order."""
+
+    def __init__(self, read: Callable[[Request], Any], classes: dict[int, type]) -> None:
+        self._classes = classes
+        self._submitted = self._received = 0
+        #: The answers that are still wanted, by ticket; empty until they are received.
+        self._answers: dict[int, bytes] = {}
+        self._connection, remote = multiprocessing.Pipe()
+        parent = os.getpid()
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", DeprecationWarning)  # about the threads of libraries
+            self._pid = os.fork()
+        if self._pid == 0:
+            self._connection.close()
+            _serve(remote, read, classes, parent)
+        remote.close()
+
+    def submit(self, request: Request) -> int:
+        """Returns the ticket for `result` or `discard`."""
+        try:
+            self._connection.send(tuple(request))
+        except OSError:
+            self._exit()
+        self._submitted += 1
+        self._answers[self._submitted] = b""
+        return self._submitted
+
+    def discard(self, ticket: int) -> None:
+        del self._answers[ticket]
+
+    def result(self, ticket: int) -> Any:
+        while self._received < ticket:
+            try:
+                answer = self._connection.recv_bytes()
+            except (EOFError, OSError):
+                self._exit()
+            self._received += 1
+            if self._received in self._answers:
+                self._answers[self._received] = answer
+        error, value = _Unpickler(self._answers.pop(ticket), self._classes).load()
+        if error is not None:
+            raise TaskError(error)
+        return value
+
+    def close(self) -> None:
+        self._connection.close()
+        with contextlib.suppress(ProcessLookupError, ChildProcessError):
+            os.kill(self._pid, signal.SIGKILL)
+            os.waitpid(self._pid, 0)
+
+    def _exit(self) -> NoReturn:
+        """Ends the executor, which the program replaces to repeat the request."""
+        sys.exit("a prefetching process has ended")
+
+
+class _Pickler(pickle.Pickler):
+    """Sends classes by address, so that they need not be importable, as in a notebook."""
+
+    def __init__(self, file: io.BytesIO, classes: dict[int, type]) -> None:
+        super().__init__(file, pickle.HIGHEST_PROTOCOL)
+        self._classes = classes
+
+    def persistent_id(self, value: Any) -> int | None:
+        return id(value) if id(value) in self._classes else None
+
+
+class _Unpickler(pickle.Unpickler):
+    """Finds classes by their address."""
+
+    def __init__(self, content: bytes, classes: dict[int, type]) -> None:
+        super().__init__(io.BytesIO(content))
+        self._classes = classes
+
+    def persistent_load(self, address: int) -> type:
+        return self._classes[address]
+
+
+def _classes() -> dict[int, type]:
+    """Returns all classes by address, which a forked process shares."""
+    result: dict[int, type] = {}
+    stack = [object]
+    while stack:
+        found = stack.pop()
+        result[id(found)] = found
+        stack += [x for x in type.__subclasses__(found) if id(x) not in result]
+    return result
+
+
+def _serve(
+    connection: Connection, read: Callable[[Request], Any], classes: dict[int, type], parent: int
+) -> NoReturn:
+    try:
+        linux.die_with_parent(parent, signal.SIGKILL)
+        torch.set_num_threads(1)  # the parent's thread pool does not exist here
+        linux.reopen_files()  # the parent's dry runs may have opened the data
+        answers: queue.SimpleQueue[bytes] = queue.SimpleQueue()
+        threading.Thread(target=_send_all, args=(connection, answers), daemon=True).start()
+        while True:
+            answers.put(_answer(read, Request(*connection.recv()), classes))
+    finally:
+        os._exit(0)
+
+
+def _send_all(connection: Connection, answers: queue.SimpleQueue[bytes]) -> None:
+    with contextlib.suppress(OSError):
+        while True:
+            connection.send_bytes(answers.get())
+
+
+def _answer(read: Callable[[Request], Any], request: Request, classes: dict[int, type]) -> bytes:
+    """Returns an error and a value. An error counts only if its batch is used."""
+    try:
+        value = read(request)
+    except Exception as error:
+        return pickle.dumps((format_error(error), None))
+    try:
+        _Pickler(file := io.BytesIO(), classes).dump((None, value))
+    except Exception as error:
+        text = f"Task.prefetch: a batch cannot be pickled ({error}); change it or use prefetch=0"
+        return pickle.dumps((text, None))
+    return file.getvalue()

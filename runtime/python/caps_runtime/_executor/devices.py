@@ -1,0 +1,44 @@
+"""Places an executor on one of the host's accelerators."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from typing import Any
+
+import torch
+
+#: Each backend is prepared once, so that a later ``set_device`` of the task holds.
+_prepared: set[Any] = set()
+
+
+def prepare_devices(executor_index: int) -> None:
+    """Selects the device that "cuda" without an index stands for. Call before the task's code.
+
+    The selection waits for the first use of a device, so a task on the CPU takes no GPU memory.
+    """
+    os.environ.setdefault("CUBLAS_WORKSPACE_CONFIG", ":4096:8")  # deterministic; read only once
+    extension = getattr(torch._C, "_get_privateuse1_backend_name", str)()
+    for backend in map(_backend, ("cuda", "xpu", extension)):
+        if executor_index and hasattr(backend, "_lazy_call") and backend not in _prepared:
+            _prepared.add(backend)
+            backend._lazy_call(lambda x=backend: x.set_device(executor_index % x.device_count()))
+
+
+def make_current(device: torch.device) -> None:
+    """Makes ``cuda()`` in a loss mean the model's device, also if the task has named an index."""
+    if device.type != "cpu" and hasattr(backend := _backend(device.type), "set_device"):
+        backend.set_device(device)
+
+
+def read_scalars(scalars: Iterable[torch.Tensor]) -> list[Any]:
+    """Like ``item`` for each, but waits for a device only once."""
+    values = list(scalars)
+    if values and not values[0].is_cpu and len({x.device for x in values}) == 1:
+        return torch.stack(values).tolist()
+    return [x.item() for x in values]
+
+
+def _backend(device_type: str) -> Any:
+    """Returns a module such as ``torch.cuda``, or None."""
+    return getattr(torch, device_type, None)

@@ -1,0 +1,35 @@
+"""Error reports for the user."""
+
+import os
+import traceback
+from collections.abc import Sequence
+
+
+class TaskError(Exception):
+    """An invalid or unsupported task or protocol. The message says how to fix it."""
+
+
+class CorruptModelError(TaskError):
+    """A value that all nodes share has changed, so the executor must be replaced."""
+
+
+class ProtocolError(Exception):
+    """The runtime has refused an operation of a protocol's method."""
+
+
+def format_error(error: BaseException, role: str = "task") -> str:
+    """Returns a summary line and the traceback without the executor's own frames."""
+    if isinstance(error, TaskError):
+        return str(error)
+    report = traceback.TracebackException.from_exception(error)
+    internal = (os.path.dirname(os.path.dirname(__file__)) + os.sep, "<frozen ")
+    report.stack[:] = [x for x in report.stack if not x.filename.startswith(internal)]
+    if isinstance(error, ProtocolError):
+        return "".join(f"{x.filename}:{x.lineno}: " for x in report.stack[-1:]) + str(error)
+    return f"the {role} raised {type(error).__name__}\n" + "".join(report.format()).rstrip()
+
+
+def list_names(names: Sequence[str], shown: int = 4) -> str:
+    """Quotes the first names and counts the others."""
+    more = f" and {len(names) - shown} more" if len(names) > shown else ""
+    return ", ".join(f"'{x}'" for x in names[:shown]) + more

@@ -1,0 +1,288 @@
+"""Finds out, by dry runs, which values of a model belong to a node.
+
+Executors serve all nodes, so whatever training changes must travel with each request. The rest,
+such as frozen weights and attention masks, stays in the executors.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+import torch
+from torch.nn.modules.batchnorm import _NormBase
+
+from ..errors import TaskError
+from ..transport.task_wire import Buffer, FrozenTensor
+from ..transport.tensors import have_same_bits, is_storable
+from ..user_code.hidden_state import changed_paths, reachable_values
+from .kept_views import viewed_parameters
+from .objective import Objective
+from .slots import Slot, attribute_slots, buffer_slots, flag_slots, parameter_slots
+
+#: Runs a forward pass on batch 0 or 1, always with the same seed, and returns its loss.
+DryRunPass = Callable[[int], torch.Tensor]
+
+#: A larger vector is taken for a table, such as packed frozen weights.
+_MAX_STATISTIC_ELEMENTS = 1 << 16
+
+
+@dataclass
+class Inventory:
+    """A model's values by owner."""
+
+    #: Trainable parameters; they form a node's weight vector.
+    parameters: list[Slot]
+    #: Other values that training changes; they form a node's buffer vector, local ones last.
+    state: list[Slot]
+    #: Values that all nodes share and that must not change.
+    constants: list[Slot]
+    #: The keys of the model's state dictionary.
+    persistent: set[str]
+    #: Trainable parameters that another tensor is a view of.
+    aliased: set[Slot]
+    warnings: list[str]
+    #: The part of `state` that nodes do not average, unless the scenario says so.
+    local: set[Slot] = field(default_factory=set)
+
+    def unsaved_state(self) -> list[Slot]:
+        """Lists the numbers in `state` that the state dictionary lacks, also as extra state."""
+        suffix = "_extra_state"
+        owners = tuple(x[: -len(suffix)] for x in self.persistent if x.endswith(suffix))
+        return [
+            x
+            for x in self.state
+            if x.name not in self.persistent
+            and not x.name.startswith(owners)
+            and x.tensor().dtype != torch.bool
+        ]
+
+    def describe_buffers(self) -> list[Buffer]:
+        return [
+            Buffer(x.name, list(x.shape), x in self.local, x.is_averageable()) for x in self.state
+        ]
+
+    def describe_frozen(self) -> list[FrozenTensor]:
+        return [
+            FrozenTensor(x.name, list(x.shape)) for x in self.constants if x.name in self.persistent
+        ]
+
+
+def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: bool) -> Inventory:
+    """Classifies the values of a model and leaves them unchanged.
+
+    A private run cannot have state, so every value that the dry run leaves alone must stay
+    constant.
+    """
+    model = objective.model
+    parameters = parameter_slots(model)
+    trainable = [x for x in parameters if x.value.requires_grad]
+    _check_trainable(model, trainable)
+    registered = [x for x in parameters if not x.value.requires_grad] + buffer_slots(model)
+    attributes = attribute_slots(model)
+    shapes = _state_dict_shapes(model)
+
+    def checked_pass(batch: int) -> torch.Tensor:
+        loss = dry_run_pass(batch)
+        if resized := shapes.items() ^ _state_dict_shapes(model).items():
+            raise TaskError(
+                f"the forward pass creates or resizes '{min(x for x, _ in resized)}'; "
+                "call the model once before returning the task"
+            )
+        return loss
+
+    dry_run = _DryRun(trainable, registered, attributes)
+    dry_run.changed.update(_named(registered + attributes, objective.task.state))
+    warnings = dry_run.run(checked_pass, objective)
+    queues = dry_run.find_queues(checked_pass)
+    views = _views_of(trainable, registered + attributes)
+    registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
+    aliased = {*views.values(), *viewed_parameters(trainable)}
+    result = Inventory(trainable, [], [], set(shapes), aliased, warnings)
+    # A module with state of its own may count steps and change anything else at a later one.
+    counting = {x.module for x in dry_run.changed if not isinstance(x.module, _NormBase)}
+    for slot in filter(Slot.has_original_shape, registered):
+        likely = slot.name in shapes and _resembles_statistic(slot, slot.module in counting)
+        is_state = (likely and not is_private) or slot in dry_run.changed
+        (result.state if is_state else result.constants).append(slot)
+    # It may also schedule a setting of a submodule, such as a dropout rate.
+    nested = {x for module in counting for x in module.modules()}
+    for slot in filter(Slot.has_original_shape, attributes):
+        is_setting = slot.module in nested and isinstance(slot.value, (bool, float))
+        if slot in dry_run.changed:
+            result.state.append(slot)
+        elif (slot.module in counting or is_setting or is_private) and not dry_run.has_written(
+            slot
+        ):
+            result.constants.append(slot)
+    result.state += flag_slots(model, counting)
+    result.local = {
+        x for x in result.state if not x.is_averageable() or x.name not in shapes or x in queues
+    }
+    result.state.sort(key=result.local.__contains__)
+    return result
+
+
+class _DryRun:
+    """Repeats one forward pass and records which values carry over between passes."""
+
+    def __init__(
+        self, trainable: list[Slot], registered: list[Slot], attributes: list[Slot]
+    ) -> None:
+        self._trainable, self._registered, self._attributes = trainable, registered, attributes
+        self._initial = _copy_values(trainable + registered + attributes)
+        self._fingerprints = {x: x.fingerprint() for x in registered + attributes}
+        self.changed: set[Slot] = set()
+
+    def run(self, dry_run_pass: DryRunPass, objective: Objective) -> list[str]:
+        """Fills `changed`, and returns warnings."""
+        task = objective.task
+        roots = [("model", objective.model), ("loss", task.loss), ("step", task.step)]
+        first = self._perturbed(dry_run_pass)
+        reachable = reachable_values(roots)
+        self._keep_written(self._registered)
+        # Unlike a counter, a cached attribute has the same value after each pass.
+        after_first = _copy_values(self._attributes)
+        self._perturbed(dry_run_pass)
+        hidden = changed_paths(reachable, reachable_values(roots))
+        after_second = _copy_values(list(after_first))
+        self.changed.update(
+            x for x, y in after_second.items() if not have_same_bits(y, after_first[x])
+        )
+        last = self._after_another_node(dry_run_pass)
+        if not _is_same_loss(first, last, objective):
+            # Not a cache after all, but, for example, a flag for data-dependent initialization.
+            self._keep_written(self._attributes)
+            last = self._after_another_node(dry_run_pass)
+        hidden -= {f"model.{x.name}" for x in [*self.changed, *self._trainable]}
+        if hidden:  # values that follow from a node's state are back at their first value
+            hidden &= changed_paths(reachable, reachable_values(roots))
+        self._restore()
+        advice = "store it in Task.model with register_buffer, or as a frozen submodule"
+        if not _is_same_loss(first, last, objective):
+            example = f", such as '{min(hidden)}'" if hidden else ""
+            raise TaskError(
+                f"the same batch, weights and seed gave the losses {first.item()} and "
+                f"{last.item()}, so the task has state that cannot be kept per node{example}; "
+                f"{advice}, and use the global random generators"
+            )
+        if not hidden:
+            return []
+        return [
+            f"'{min(hidden)}' changes in every forward pass, but all nodes of an executor share "
+            f"it; "
+            f"if it affects the results, {advice}"
+        ]
+
+    def find_queues(self, dry_run_pass: DryRunPass) -> set[Slot]:
+        """Returns the ring buffers, such as a memory bank. Call after `run`.
+
+        Their module has a write position, and successive passes change different elements.
+        """
+        counting = {x.module for x in self.changed if not x.tensor().is_floating_point()}
+        slots = [
+            x
+            for x in self.changed
+            if x.module in counting and not isinstance(x.module, _NormBase) and x.is_averageable()
+        ]
+        if not slots:
+            return set()
+        self._perturbed(dry_run_pass)
+        first = _copy_values(slots)
+        dry_run_pass(0)
+        second = _copy_values(list(first))
+        self._restore()
+        writes = {x: (first[x] != self._initial[x], second[x] != first[x]) for x in second}
+        return {x for x, (a, b) in writes.items() if a.any() and b.any() and not (a & b).any()}
+
+    def has_written(self, slot: Slot) -> bool:
+        return slot.fingerprint() != self._fingerprints[slot] or not have_same_bits(
+            slot.tensor(), self._initial[slot]
+        )
+
+    def _keep_written(self, slots: list[Slot]) -> None:
+        self.changed.update(x for x in slots if x.has_original_shape() and self.has_written(x))
+
+    def _after_another_node(self, dry_run_pass: DryRunPass) -> torch.Tensor:
+        """Repeats the first pass after one with other weights and samples."""
+        with contextlib.suppress(Exception):  # reported by the step that needs these samples
+            self._perturbed(dry_run_pass, batch=1)
+        self._keep_written(self._registered)
+        return self._perturbed(dry_run_pass)
+
+    def _perturbed(self, dry_run_pass: DryRunPass, batch: int = 0) -> torch.Tensor:
+        """Moves the weights as a step would, which exposes moving averages of them."""
+        self._restore()
+        for slot in self._trainable:
+            slot.tensor().mul_(1.01 if batch else 0.99).add_(1e-3)
+        return dry_run_pass(batch)
+
+    def _restore(self) -> None:
+        for slot, value in self._initial.items():
+            if slot in self.changed:
+                slot.assign(value)
+        for slot in self._trainable:
+            slot.assign(self._initial[slot])
+            slot.value.requires_grad = True
+
+
+def _is_same_loss(a: torch.Tensor, b: torch.Tensor, objective: Objective) -> bool:
+    """Some kernels of a device round differently in each call."""
+    if objective.device.type == "cpu":
+        return have_same_bits(a, b)
+    return torch.allclose(a.cpu(), b.cpu(), objective.tolerance(), atol=1e-5, equal_nan=True)
+
+
+def _views_of(parameters: list[Slot], others: list[Slot]) -> dict[Slot, Slot]:
+    """Maps those of `others` that share memory with a parameter to that parameter."""
+    owners = {x: x.addresses() for x in parameters}
+    starts = {x: x.value.data_ptr() for x in others if is_storable(x.value)}
+    return {x: y for x, start in starts.items() for y, owned in owners.items() if start in owned}
+
+
+def _named(slots: list[Slot], names: Sequence[str]) -> list[Slot]:
+    if unknown := set(names) - {x.name for x in slots}:
+        raise TaskError(
+            f"Task.state: '{min(unknown)}' is not a buffer, frozen parameter or numeric attribute"
+        )
+    return [x for x in slots if x.name in names]
+
+
+def _copy_values(slots: list[Slot]) -> dict[Slot, torch.Tensor]:
+    return {x: x.tensor().clone() for x in slots if x.has_original_shape()}
+
+
+def _state_dict_shapes(model: torch.nn.Module) -> dict[str, torch.Size | None]:
+    return {name: getattr(x, "shape", None) for name, x in model.state_dict().items()}
+
+
+def _resembles_statistic(slot: Slot, has_changing_sibling: bool) -> bool:
+    """Whether a buffer that the dry run left alone, as in a skipped layer, may change later."""
+    if slot.is_parameter or not slot.module.training or "Frozen" in slot.layer_type():
+        return False
+    value = slot.tensor()
+    if not has_changing_sibling and not isinstance(slot.module, _NormBase):
+        if value.dim() > 1 or value.numel() > _MAX_STATISTIC_ELEMENTS:  # a mask or table
+            return False
+        if not torch.equal(value.float().to(value), value):  # a node's copy would be rounded
+            return False
+    return bool(value.double().abs().max() < 2**24)  # survives averaging in float32
+
+
+def _check_trainable(model: torch.nn.Module, trainable: list[Slot]) -> None:
+    for name, x in model.named_parameters():
+        if x.requires_grad and not is_storable(x):
+            raise TaskError(
+                f"the parameter '{name}' is {x.dtype} with layout {x.layout}; only dense real "
+                "parameters can be trained (see torch.view_as_complex)"
+            )
+    if not trainable:
+        raise TaskError("the model has no parameters with requires_grad = True")
+    ordered = sorted(trainable, key=lambda x: x.value.data_ptr())
+    for a, b in zip(ordered, ordered[1:]):
+        if b.value.data_ptr() in a.addresses():
+            raise TaskError(
+                f"the distinct parameters '{a.name}' and '{b.name}' overlap in memory; "
+                "to tie them, use the same nn.Parameter for both"
+            )

@@ -1,0 +1,173 @@
+"""Tries a task's optimizer before training, so that what cannot work is refused at once."""
+
+from __future__ import annotations
+
+import itertools
+import json
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+import torch
+
+from ..errors import TaskError
+from ..transport.task_wire import OptimizerDescription
+from .optimizers import OptimizerSet, TaskOptimizer
+
+_STEPS = 3
+#: Relative to the distance travelled. Rounding may depend on the alignment of tensors in memory.
+_TOLERANCE = 1e-3
+#: Scales gradients beyond any threshold for clipping, and reverses normalized updates.
+_LARGE_FACTOR = -1e8
+
+
+class OptimizerDryRun:
+    """Takes a few steps with arbitrary gradients, or with the task's own training step."""
+
+    def __init__(
+        self,
+        optimizer: TaskOptimizer,
+        reset: Callable[[], None],
+        seed: Callable[[int], None],
+        custom_step: Callable[[Any, int], Any],
+    ) -> None:
+        """`reset` restores the model's initial values and dtypes, and clears its gradients."""
+        self._optimizer, self._reset, self._seed = optimizer, reset, seed
+        self._custom_step = custom_step
+        self._trainable = optimizer.trainable
+
+    def run(self, is_split: bool) -> OptimizerDescription:
+        """Measures the size of the state in parameter vectors, and whether tensors are coupled.
+
+        Coupling is measured only if the optimizer `is_split`, since that takes many steps.
+        """
+        is_split = is_split and not self._optimizer.has_custom_step
+        optimizers = self._train(1)
+        _, tensor_lists = optimizers.state.save(self._optimizer.parameters)
+        size = sum(_master_bytes(x) for tensors in tensor_lists.values() for x in tensors)
+        vector = sum(map(_master_bytes, self._trainable))
+        names = {name for x in self._trainable for name in optimizers.state.entries_of(x)}
+        # The test suite covers PyTorch's own, and further steps would delay each executor's start.
+        if not optimizers.is_stock():
+            self._refuse_hidden_state()
+        couples_tensors = is_split and not optimizers.is_stock() and self._couples_tensors()
+        self._reset()
+        return self._optimizer.describe(size / vector, sorted(names), couples_tensors)
+
+    def restart_warnings(self) -> list[str]:
+        """Warns if a custom step needs the gradients that a restart of the optimizer drops."""
+        if not (self._optimizer.has_custom_step and self._accumulates_gradients()):
+            return []
+        return [
+            "Task.step accumulates gradients over calls, but a client drops those that remain at "
+            "the end of a round; make protocol.local_steps a multiple of the calls per update"
+        ]
+
+    def _accumulates_gradients(self) -> bool:
+        """Whether weights or gradients depend on the gradients that an earlier call left."""
+
+        def values(steps: int, flips_gradients: bool = False) -> list[list[torch.Tensor]]:
+            weights = self._train(steps, flips_gradients=flips_gradients).parameters()
+            gradients = [torch.zeros_like(x) if x.grad is None else x.grad for x in weights]
+            return [[x.detach().to_dense().clone() for x in xs] for xs in (weights, gradients)]
+
+        # Adam would ignore a mere change of scale, and two flips can cancel.
+        result = any(
+            _distance(kept, flipped) > _TOLERANCE * _distance(kept, initial)
+            for steps in range(2, _STEPS + 1)
+            for initial, kept, flipped in zip(values(0), values(steps), values(steps, True))
+        )
+        self._reset()
+        return result
+
+    def _refuse_hidden_state(self) -> None:
+        self._train(_STEPS)
+        expected = [x.detach().clone() for x in self._trainable]
+        self._reset()
+        travelled = _distance(self._trainable, expected)
+        self._train(_STEPS, moves_state=True)
+        if _distance(self._trainable, expected) > _TOLERANCE * travelled:
+            raise TaskError(
+                f"Task.{self._optimizer.field} has state that cannot be kept per node: a copy of "
+                "its state, parameter groups and attributes continued differently; keep the state "
+                "in tensors and numbers in self.state, and use the global random generators"
+            )
+
+    def _couples_tensors(self) -> bool:
+        """Whether one tensor's update depends on the gradient of another."""
+        self._train(_STEPS)
+        expected = {x: x.detach().clone() for x in self._trainable}
+
+        def affects_others(tensors: Sequence[torch.Tensor], factor: float | None) -> bool:
+            factors = dict.fromkeys(tensors, factor)
+            self._train(_STEPS, factors)
+            return not all(
+                x in factors or torch.allclose(x, value, rtol=0, atol=0, equal_nan=True)
+                for x, value in expected.items()
+            )
+
+        # The indices of any two tensors differ in some bit.
+        count = len(self._trainable)
+        for bit, value in itertools.product(range((count - 1).bit_length()), (0, 1)):
+            tensors = [x for i, x in enumerate(self._trainable) if (i >> bit) & 1 == value]
+            try:
+                is_coupled = affects_others(tensors, _LARGE_FACTOR)
+            except RuntimeError:  # a matrix decomposition may fail at that scale
+                is_coupled = affects_others(tensors, -2)
+            if is_coupled:
+                return True
+        # The last tensors lose their gradients, so that the others get the same random numbers.
+        return affects_others(self._trainable[(count + 1) // 2 :], None)
+
+    def _train(
+        self,
+        steps: int,
+        factors: Mapping[torch.Tensor, float | None] = {},
+        moves_state: bool = False,
+        flips_gradients: bool = False,
+    ) -> OptimizerSet:
+        """`factors` scale the gradients of some tensors; None removes one.
+
+        `flips_gradients` reverses and doubles those that the previous step left.
+        """
+        self._reset()
+        for x in () if self._optimizer.has_custom_step else self._trainable:
+            if x.element_size() < 4:  # an optimizer steps the master weights
+                x.data = x.data.float()
+        self._seed(0)
+        optimizers = self._optimizer.create()
+        for step in range(steps):
+            if moves_state and step > 0:
+                optimizers = self._copy(optimizers)
+            for x in self._trainable if flips_gradients else ():
+                x.grad = None if x.grad is None else -2 * x.grad
+            self._seed(step)
+            if self._optimizer.has_custom_step:
+                self._custom_step(optimizers.value, step)
+                continue
+            for x in self._trainable:
+                gradient = torch.randn_like(x) + 1  # a trend, so that adaptive rates grow
+                factor = factors.get(x, 1)
+                x.grad = None if factor is None else gradient.mul_(factor)
+            self._seed(_STEPS + step)
+            optimizers.step()
+        return optimizers
+
+    def _copy(self, optimizers: OptimizerSet) -> OptimizerSet:
+        """Passes the state to new optimizers, as to another executor."""
+        data, tensor_lists = optimizers.state.save(self._optimizer.parameters)
+        vectors = {
+            kind: torch.cat([x.detach().cpu().flatten() for x in tensors])
+            for kind, tensors in tensor_lists.items()
+        }
+        result = self._optimizer.create()
+        result.state.load(json.loads(json.dumps(data)), vectors)
+        return result
+
+
+def _master_bytes(x: torch.Tensor) -> int:
+    """The size if half precision becomes float32, as it does for weights."""
+    return x.numel() * max(x.element_size(), 4 if x.is_floating_point() else 1)
+
+
+def _distance(a: Sequence[torch.Tensor], b: Sequence[torch.Tensor]) -> float:
+    return sum(float(torch.dist(x.detach().double(), y.double(), p=1)) for x, y in zip(a, b))

@@ -1,0 +1,359 @@
+"""Converts the state of torch.optim optimizers to JSON and tensors, and back.
+
+``Optimizer.state_dict`` would not do: it omits attributes, ``load_state_dict`` copies and casts
+every tensor, and both need pickle for anything else. Restoring runs no code from the state.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any
+
+import numpy as np
+import torch
+from torch.optim import Optimizer
+
+from ..errors import TaskError
+from ..transport.tensors import DTYPE_NAMES, aligned, is_storable
+from .loaded_state import LoadedState
+
+#: The tensors of a state by kind, such as "exp_avg.F32". Each list travels as one vector.
+TensorLists = dict[str, list[torch.Tensor]]
+
+_CPU = torch.device("cpu")
+_SEQUENCES = {x.__name__: x for x in (list, tuple, torch.Size)}
+_DICTIONARIES = {x.__name__: x for x in (dict, collections.OrderedDict)}
+_DEFAULTS = {x.__name__: x for x in (dict, list, int, float)}
+
+
+def nested_optimizers(value: Any) -> list[Optimizer]:
+    """Lists the optimizers in a list, tuple or dictionary, and those that they wrap."""
+    result, pending = [], [value]
+    while pending:
+        x = pending.pop(0)
+        if isinstance(x, Optimizer) and x not in result:
+            result.append(x)
+            pending += [y for name, y in vars(x).items() if name not in ("state", "param_groups")]
+        elif isinstance(x, (list, tuple, Mapping)):
+            items = x.values() if isinstance(x, Mapping) else x
+            pending += [y for y in items if isinstance(y, Optimizer)]
+    return result
+
+
+def parameter_groups(optimizers: Sequence[Optimizer]) -> list[dict[str, Any]]:
+    """Lists each group once, although a wrapper shares its groups with the inner optimizer."""
+    return list({id(group): group for x in optimizers for group in x.param_groups}.values())
+
+
+class OptimizerState:
+    """Saves and restores ``state``, the hyperparameters and the attributes of optimizers.
+
+    Hyperparameters and attributes that are not plain data, such as functions, are taken for
+    constants.
+    """
+
+    def __init__(
+        self,
+        optimizers: list[Optimizer],
+        parameters: Mapping[str, torch.Tensor],
+        classes: dict[str, type],
+        keeps_gradients: bool = False,
+    ) -> None:
+        """`classes` collects those that `save` meets; `load` creates objects of no others.
+
+        With `keeps_gradients`, the parameters' ``grad`` is part of the state.
+        """
+        self._keeps_gradients = keeps_gradients
+        self._optimizers, self._parameters, self._classes = optimizers, parameters, classes
+        self._names = {id(x): name for name, x in parameters.items()}
+        self._device = next((x.device for x in parameters.values() if x.requires_grad), _CPU)
+        self._tables = [vars(x) for x in optimizers] + parameter_groups(optimizers)
+        #: The keys of each table that belong to the state that was last here.
+        self._keys: list[Collection[str]] = [() for _ in self._tables]
+
+    def save(self, names: Collection[str]) -> tuple[Any, TensorLists]:
+        """Returns JSON data and its tensors, leaving out parameters other than `names`."""
+        encoder = _Encoder(self._names, self._classes)
+        others = {key for key, name in self._names.items() if name not in names}
+        try:
+            states = [
+                encoder.encode({key: x for key, x in state.items() if id(key) not in others})
+                for state in self._states()
+            ]
+        except _UnsupportedError as error:
+            raise TaskError(
+                f"the optimizer's state contains a {error}, which a node cannot keep; only dense "
+                "tensors, numbers, strings and containers of them are supported"
+            ) from None
+        tables = [encoder.encode_table(x) for x in self._tables]
+        self._keys = [x.keys() for x in tables]
+        data: dict[str, Any] = {"states": states, "tables": tables}
+        if self._device != _CPU:
+            data["is_from_device"] = True
+        if self._keeps_gradients:
+            gradients = [(x, _parts_of(x.grad)) for x in self._parameters.values()]
+            data["gradients"] = encoder.encode(gradients, "grad")
+        return data, encoder.tensor_lists()
+
+    def load(
+        self, data: Any, vectors: Mapping[str, torch.Tensor], aligns: bool = False
+    ) -> LoadedState | None:
+        """The inverse of `save`. The tensors are views of `vectors`, or else `aligned` copies.
+
+        Returns None unless another state with the same `data` could replace it without decoding.
+        """
+        decoder = _Decoder(
+            self._parameters, self._classes, vectors, aligns, self._device, "is_from_device" in data
+        )
+        for state, saved in zip(self._states(), data["states"]):
+            state.clear()
+            state.update(decoder.decode(saved))
+        for table, keys, saved in zip(self._tables, self._keys, data["tables"]):
+            for key in keys:
+                table.pop(key, None)
+            if any(_is_structure(key) for key in saved):
+                raise TaskError("the saved optimizer state is corrupt")
+            table.update({key: decoder.decode(x) for key, x in saved.items()})
+        self._keys = [x.keys() for x in data["tables"]]
+        for parameter, parts in decoder.decode(data["gradients"]) if self._keeps_gradients else ():
+            is_sparse = isinstance(parts, tuple)
+            parameter.grad = (
+                torch.sparse_coo_tensor(parts[0], parts[1], parameter.shape) if is_sparse else parts
+            )
+        if self._keeps_gradients or self._device != _CPU or decoder.has_opaque_values:
+            return None
+        return LoadedState([*self._states(), *self._tables, *decoder.containers], decoder.parts)
+
+    def clear(self) -> None:
+        """Frees the tensors in ``state``."""
+        for state in self._states():
+            state.clear()
+
+    def entries_of(self, parameter: torch.Tensor) -> dict[str, torch.Tensor]:
+        """Returns a parameter's state that has one value per element, such as "exp_avg"."""
+        tables = (x.get(parameter) for x in self._states())
+        return {
+            name: x
+            for table in tables
+            if isinstance(table, dict)
+            for name, x in table.items()
+            if type(name) is str
+            and name != "step"
+            and torch.is_tensor(x)
+            and x.shape == parameter.shape
+        }
+
+    def _states(self) -> Iterator[dict[Any, Any]]:
+        return iter({id(x.state): x.state for x in self._optimizers}.values())
+
+
+def state_by_name(data: Any, vectors: Mapping[str, torch.Tensor]) -> dict[Any, Any]:
+    """Decodes what `OptimizerState.save` made of ``state``, without the task and its classes."""
+    decoder = _PlainDecoder({}, {}, vectors)
+    result: dict[Any, Any] = {}
+    for saved in data["states"]:
+        for key, value in decoder.decode(saved).items():
+            earlier = result.get(key)  # from an optimizer that wraps this one
+            result[key] = earlier | value if type(earlier) is type(value) is dict else value
+    return result
+
+
+def _parts_of(gradient: torch.Tensor | None) -> Any:
+    if gradient is not None and gradient.is_sparse:
+        return gradient._indices(), gradient._values()
+    return gradient
+
+
+def _is_counter(kind: str) -> bool:
+    """Whether torch.optim keeps such tensors on the CPU, also for parameters on a device."""
+    return kind.startswith(("step.", "mu_product."))
+
+
+def _is_structure(key: str) -> bool:
+    """Whether an attribute or entry belongs to the optimizer's structure, not to its state."""
+    return key in ("state", "param_groups", "defaults", "params") or key.endswith("_hooks")
+
+
+class _UnsupportedError(Exception):
+    """A value has no encoding. The message is the name of its type."""
+
+
+class _Encoder:
+    """Encodes scalars as themselves, and all else as a list that starts with a tag."""
+
+    def __init__(self, names: Mapping[int, str], classes: dict[str, type]) -> None:
+        self._names = names
+        self._classes: dict[str, type] | None = classes
+        #: The index, kind and value of each tensor by its id.
+        self._tensors: dict[int, tuple[int, str, torch.Tensor]] = {}
+
+    def tensor_lists(self) -> TensorLists:
+        result = collections.defaultdict(list)
+        for _, kind, tensor in self._tensors.values():
+            result[kind].append(tensor)
+        return result
+
+    def encode_table(self, table: dict[str, Any]) -> dict[str, Any]:
+        """Encodes the plain data among an optimizer's attributes or a group's entries."""
+        self._classes = None  # objects in attributes may be anything, such as the model
+        result = {}
+        for key, value in table.items():
+            if _is_structure(key):
+                continue
+            count = len(self._tensors)
+            with contextlib.suppress(_UnsupportedError, RecursionError):
+                result[key] = self.encode(value, key)
+            while key not in result and len(self._tensors) > count:
+                self._tensors.popitem()
+        return result
+
+    def encode(self, x: Any, label: str = "tensor") -> Any:
+        """`label` is the innermost string key, which names the kind of a tensor."""
+        kind = type(x)
+        if x is None or kind in (str, bool, float):
+            return x
+        if id(x) in self._names:
+            return ["parameter", self._names[id(x)]]
+        if kind in (torch.Tensor, torch.nn.Parameter) and is_storable(x):
+            return self._tensor(x, label)
+        if kind is int:  # addresses differ between executors
+            return ["id", self._names[x]] if x in self._names else x
+        if kind in _SEQUENCES.values():
+            return ["sequence", kind.__name__, [self.encode(y, label) for y in x]]
+        if kind is collections.deque:
+            return ["deque", x.maxlen, [self.encode(y, label) for y in x]]
+        if kind in _DICTIONARIES.values():
+            return ["dictionary", kind.__name__, self._items(x, label)]
+        if kind is collections.defaultdict and x.default_factory in _DEFAULTS.values():
+            return ["defaultdict", x.default_factory.__name__, self._items(x, label)]
+        if isinstance(x, (np.ndarray, np.generic)) and x.dtype.kind in "bif":
+            tensor = torch.from_numpy(np.array(x))
+            return ["numpy", isinstance(x, np.generic), self._tensor(tensor, label)]
+        if kind is torch.Generator:
+            return ["generator", x.device.type == "cpu", self._tensor(x.get_state(), label)]
+        if self._classes is None or callable(x) or not hasattr(x, "__dict__") or torch.is_tensor(x):
+            raise _UnsupportedError(kind.__name__)
+        self._classes[kind.__qualname__] = kind
+        return ["object", kind.__qualname__, self._items(vars(x), label)]
+
+    def _items(self, table: Mapping[Any, Any], label: str) -> list[Any]:
+        return [
+            [self.encode(key), self.encode(x, key if type(key) is str else label)]
+            for key, x in table.items()
+        ]
+
+    def _tensor(self, x: torch.Tensor, label: str) -> list[Any]:
+        if id(x) in self._tensors:
+            return ["alias", self._tensors[id(x)][0]]
+        kind = f"{label if label.isidentifier() else 'tensor'}.{DTYPE_NAMES[x.dtype]}"
+        self._tensors[id(x)] = len(self._tensors), kind, x
+        # The memory format decides which kernels run, and thus the rounding.
+        strides = None if x.is_contiguous() or 0 in x.stride() else x.stride()
+        return ["tensor", kind, x.shape, strides, x.is_cpu]
+
+
+class _Decoder:
+    """The inverse of `_Encoder`. Values must be decoded in the order of their encoding."""
+
+    def __init__(
+        self,
+        parameters: Mapping[str, torch.Tensor],
+        classes: Mapping[str, type],
+        vectors: Mapping[str, torch.Tensor],
+        aligns: bool = False,
+        device: torch.device = _CPU,
+        is_from_device: bool = False,
+    ) -> None:
+        self._aligns, self._device, self._is_from_device = aligns, device, is_from_device
+        self._parameters, self._classes, self._vectors = parameters, classes, vectors
+        self._offsets = dict.fromkeys(vectors, 0)
+        self._tensors: list[torch.Tensor] = []
+        #: For `LoadedState`.
+        self.containers: list[Any] = []
+        self.parts: dict[str, list[tuple[torch.Tensor, bool]]] = collections.defaultdict(list)
+        self.has_opaque_values = False
+
+    def decode(self, x: Any) -> Any:
+        if type(x) is not list:
+            return x
+        result = getattr(self, f"_decode_{x[0]}")(*x[1:])
+        self.has_opaque_values |= x[0] in ("numpy", "generator", "object")
+        if isinstance(result, (dict, list, collections.deque)):
+            self.containers.append(result)
+        return result
+
+    def _decode_parameter(self, name: str) -> torch.Tensor:
+        return self._parameters[name]
+
+    def _decode_id(self, name: str) -> int:
+        return id(self._parameters[name])
+
+    def _decode_alias(self, index: int) -> torch.Tensor:
+        return self._tensors[index]
+
+    def _decode_tensor(
+        self, kind: str, shape: list[int], strides: list[int] | None, is_cpu: bool
+    ) -> torch.Tensor:
+        start = self._offsets[kind]
+        end = self._offsets[kind] = start + torch.Size(shape).numel()
+        result = view = self._vectors[kind][start:end].view(shape)
+        if self._device != _CPU and not (is_cpu if self._is_from_device else _is_counter(kind)):
+            result = result.to(self._device)
+        elif self._aligns:
+            result = aligned(result)
+        if strides is not None:
+            result = result.new_empty_strided(shape, strides).copy_(result)
+        self._tensors.append(result)
+        self.parts[kind].append((result, result is view))
+        return result
+
+    def _decode_sequence(self, kind: str, items: list[Any]) -> Any:
+        return _SEQUENCES[kind]([self.decode(x) for x in items])
+
+    def _decode_deque(self, limit: int | None, items: list[Any]) -> collections.deque:
+        return collections.deque(map(self.decode, items), limit)
+
+    def _decode_dictionary(self, kind: str, items: list[Any]) -> dict:
+        return _DICTIONARIES[kind](self._pairs(items))
+
+    def _decode_defaultdict(self, default: str, items: list[Any]) -> dict:
+        return collections.defaultdict(_DEFAULTS[default], self._pairs(items))
+
+    def _decode_numpy(self, is_scalar: bool, tensor: Any) -> Any:
+        array = self.decode(tensor).cpu().numpy()
+        return array[()] if is_scalar else array
+
+    def _decode_generator(self, is_cpu: bool, state: Any) -> torch.Generator:
+        result = torch.Generator("cpu" if is_cpu else self._device)
+        result.set_state(self.decode(state).cpu().clone())
+        return result
+
+    def _decode_object(self, name: str, items: list[Any]) -> Any:
+        if name not in self._classes:
+            raise TaskError(
+                f"the optimizer's state contains a {name}, but had none in its first steps; "
+                "keep tensors and numbers instead"
+            )
+        result: object = object.__new__(self._classes[name])
+        vars(result).update(self._pairs(items))
+        return result
+
+    def _pairs(self, items: list[Any]) -> list[tuple[Any, Any]]:
+        return [(self.decode(key), self.decode(x)) for key, x in items]
+
+
+class _PlainDecoder(_Decoder):
+    """Replaces parameters by their names, objects by their attributes, generators by state."""
+
+    def _decode_parameter(self, name: str) -> Any:
+        return name
+
+    _decode_id = _decode_parameter
+
+    def _decode_generator(self, is_cpu: bool, state: Any) -> Any:
+        return self.decode(state)
+
+    def _decode_object(self, name: str, items: list[Any]) -> Any:
+        return dict(self._pairs(items))

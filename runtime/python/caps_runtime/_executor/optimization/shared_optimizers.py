@@ -1,0 +1,280 @@
+"""Steps a task's optimizers with the state that a node passes to the executor.
+
+The other side is runtime/bridge/python_optimizer.cpp.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import math
+from collections.abc import Callable, Iterator, Mapping, Sequence
+
+import torch
+
+from .. import linux
+from ..errors import CorruptModelError, TaskError
+from ..model.slots import Fingerprints, Slot
+from ..model.vectors import Gradients, SharedVectors
+from ..transport.heap import Heap, addresses_of, copy_all, have_same_memory, views_like
+from ..transport.task_wire import OptimizerInput, OptimizerOutput, Place, StepRates
+from ..transport.tensors import Tensors, aligned
+from ..user_code.reproducibility import digest
+from .loaded_state import LoadedState
+from .optimizer_state import TensorLists
+from .optimizers import OptimizerSet, TaskOptimizer
+from .schedulers import overriding, plain_value
+
+#: A step with zero weights and gradients gives these their initial state, except for "step".
+_STARTS_AT_ZERO = ("Adadelta", "Adagrad", "Adam", "AdamW", "Muon", "RAdam", "RMSprop", "SGD")
+
+
+class SharedOptimizer:
+    """One instance of a task's optimizer, which holds the state of whichever node is served."""
+
+    def __init__(
+        self,
+        source: TaskOptimizer,
+        vectors: SharedVectors,
+        untrained: Sequence[Slot],
+        seed: Callable[[int], None],
+    ) -> None:
+        self._source, self._vectors, self._untrained, self._seed = source, vectors, untrained, seed
+        self._optimizers = source.create()
+        self._is_on_device = not any(x.is_cpu for x in source.trainable)
+        #: Of the state that was last here; empty for none.
+        self._structure = b""
+        #: Its objects, if they can serve the next request.
+        self._reusable: LoadedState | None = None
+        #: Copies of its vectors, while the device still has that state.
+        self._resident: Tensors | None = None
+        #: A custom step's gradients belong to that state, but each request clears ``grad``.
+        self._gradients: Gradients = {}
+
+    def load_state(self, received: OptimizerInput, structure: bytes, vectors: Tensors) -> None:
+        """Takes a node's state, whose `vectors` it may update until `return_state`."""
+        names = self._vectors.names
+        #: The parameters that it updates.
+        self.names = (
+            names if received.parameters is None else [names[i] for i in received.parameters]
+        )
+        self._steps, self._state_vectors, self._is_new = received.steps, vectors, not structure
+        self._rate: float | None = None
+        is_known, self._structure = structure == self._structure, structure
+        # Only a state that is given back leaves something to reuse.
+        self._loaded = self._reusable if is_known else None
+        resident, gradients = self._resident if is_known else None, self._gradients
+        self._reusable, self._resident, self._gradients = None, None, {}
+        if self._loaded is not None:
+            self._loaded.point_at(vectors)
+        elif resident is not None and all(
+            have_same_memory(x, vectors[k]) for k, x in resident.items()
+        ):
+            for name, gradient in gradients.items():
+                self._source.parameters[name].grad = gradient
+        elif structure:
+            # The counters of a state on a device stay on the host, and outlive the request.
+            own = _cloned(vectors) if self._is_on_device else vectors
+            aligns = not self._source.is_stock
+            self._loaded = self._optimizers.state.load(json.loads(structure), own, aligns)
+
+    def step(self, gradients: Gradients, rates: StepRates) -> None:
+        """Updates the parameters of the optimizer. The optimizer may modify `gradients`."""
+        own = {name: gradients.get(name) for name in self.names}
+        if not own:
+            return
+        if self._source.is_stock and not self._is_new:
+            self._apply(own, rates)
+            return
+        if not self._source.is_stock:  # it may assign to the ``data`` of a cached view
+            own = {name: x if x is None else aligned(x.detach()) for name, x in own.items()}
+        # All nodes get the same random numbers, so that replicas stay equal.
+        self._seed(digest(self._source.field, rates.position, self._steps))
+        with self._confined(own):
+            self._apply(own, rates)
+
+    @contextlib.contextmanager
+    def scheduled(self, rates: StepRates) -> Iterator[OptimizerSet]:
+        """Yields the optimizers with the hyperparameters of one step."""
+        self._create_if_new()
+        groups = self._optimizers.groups
+        with overriding(groups, json.loads(rates.hyperparameters), rates.factor):
+            yield self._optimizers
+            if self._source.has_custom_step:
+                rate = plain_value(groups[self._source.reference_group].get("lr"))
+                self._rate = (
+                    rate if isinstance(rate, (int, float)) and math.isfinite(rate) else None
+                )
+        self._steps += 1
+
+    def read(self, name: str) -> Gradients:
+        """Returns one kind of state by parameter; None where it does not exist."""
+        entries_of = self._optimizers.state.entries_of
+        return {
+            key: None if self._is_new else entries_of(self._source.parameters[key]).get(name)
+            for key in self.names
+        }
+
+    def write(self, name: str, values: Tensors) -> None:
+        if absent := [k for k, x in self.read(name).items() if x is None and values[k].any()]:
+            self._initialize(name, absent)
+        for key, entry in self.read(name).items():
+            if entry is not None:
+                entry.copy_(values[key])
+
+    def return_state(self) -> tuple[OptimizerOutput, TensorLists]:
+        """Updates the input vectors, or else returns the tensors for the needed ones."""
+        result = OptimizerOutput(self._steps, applied_rate=self._rate)
+        if self._is_new or (self._loaded is not None and self._loaded.store(self._state_vectors)):
+            self._reusable = self._loaded
+            return result, {}
+        source, self._loaded = self._source, None
+        state, tensors = self._optimizers.state.save(
+            source.parameters if source.has_custom_step else set(self.names)
+        )
+        if (structure := json.dumps(state).encode()) != self._structure:
+            result.structure = self._structure = structure
+        if not self._is_on_device:
+            self._optimizers.state.clear()
+        needed = {
+            kind: Place(own[0].dtype, sum(map(torch.numel, own))) for kind, own in tensors.items()
+        }
+        if needed != {kind: Place(x.dtype, x.numel()) for kind, x in self._state_vectors.items()}:
+            result.needed_vectors = needed
+            return result, tensors
+        _store(tensors, self._state_vectors)
+        if self._is_on_device:
+            self._resident = _cloned(self._state_vectors)
+            if source.has_custom_step:
+                self._gradients = {name: x.grad for name, x in source.parameters.items()}
+        return result, {}
+
+    def _apply(self, gradients: Gradients, rates: StepRates) -> None:
+        try:
+            self._vectors.begin_update(gradients)
+            if rates.factor == 1 and rates.hyperparameters == "[]":  # nothing is scheduled
+                self._create_if_new()
+                self._optimizers.step(self._source.is_stock)
+                self._steps += 1
+            else:
+                with self.scheduled(rates) as optimizers:
+                    optimizers.step(self._source.is_stock)
+        finally:
+            self._vectors.end_update(gradients)
+
+    def _create_if_new(self) -> None:
+        if self._is_new:
+            self._optimizers, self._is_new = self._source.create(), False
+
+    def _initialize(self, name: str, keys: list[str]) -> None:
+        """Creates the state of parameters that have not been stepped, and destroys their values."""
+        kinds = {type(x).__name__ for x in self._optimizers.nested}
+        if (
+            not (self._source.is_stock and kinds <= {*_STARTS_AT_ZERO})
+            or self._source.has_custom_step
+        ):
+            raise TaskError(
+                f"cannot set the optimizer's '{name}' of '{keys[0]}' before its first step; take "
+                f"a step first, or use one of {', '.join(_STARTS_AT_ZERO)} without Task.step"
+            )
+        own: Gradients = dict.fromkeys(self.names)
+        for key in keys:
+            parameter = self._vectors.parameters[key]
+            if self._is_new or not self._optimizers.state.entries_of(parameter.tensor):
+                own[key] = parameter.value.zero_().clone()
+        try:
+            self._vectors.begin_update(own)
+            self._create_if_new()
+            self._optimizers.step()
+            for optimizer in self._optimizers.nested:
+                for tensor, state in optimizer.state.items():
+                    if tensor.grad is not None and "step" in state:
+                        state["step"] *= 0
+        finally:
+            self._vectors.end_update(own)
+
+    @contextlib.contextmanager
+    def _confined(self, own: Gradients) -> Iterator[None]:
+        """Keeps a user's optimizer from changing anything but the parameters in `own`."""
+        parameters = self._vectors.parameters
+        others = [(x, x.value.clone()) for name, x in parameters.items() if name not in own]
+        before = Fingerprints(self._untrained)
+        yield
+        for slot in before.changed():
+            raise CorruptModelError(
+                f"Task.{self._source.field} changed '{slot.name}', but may change only the "
+                "parameters that it trains; update that tensor in Task.step"
+            )
+        for parameter, value in others:
+            parameter.absorb()
+            parameter.value.copy_(value)
+            parameter.commit()
+
+
+class OptimizerPool:
+    """Takes the optimizer states of one request, and gives them back."""
+
+    def __init__(self, heap: Heap, make: Callable[[str], SharedOptimizer]) -> None:
+        """`make` creates an instance for one of `OPTIMIZER_FIELDS`."""
+        self._heap, self._make = heap, make
+        self._instances: dict[tuple[str, int], SharedOptimizer] = {}
+        self._in_use: list[SharedOptimizer] = []
+        #: See `OptimizerInput.structure`.
+        self._last_structure = b""
+        #: The states that wait for `store`.
+        self._outgrown: list[TensorLists] = []
+        self._has_loaded_vectors = False
+
+    def load_state(self, *inputs: OptimizerInput) -> list[SharedOptimizer]:
+        self._in_use, self._outgrown = [], []
+        for index, received in enumerate(inputs):
+            if received.structure is not None:
+                self._last_structure = received.structure
+            if received.vectors and not self._has_loaded_vectors:
+                self._has_loaded_vectors = True
+                linux.release_freed_memory()  # new optimizers had their state in this process
+            if (key := (received.field, index)) not in self._instances:
+                self._instances[key] = self._make(received.field)
+            self._instances[key].load_state(
+                received, self._last_structure, self._map(received.vectors)
+            )
+            self._in_use.append(self._instances[key])
+        return self._in_use
+
+    def return_state(self) -> list[OptimizerOutput]:
+        result = []
+        for optimizer in self._in_use:
+            returned, tensors = optimizer.return_state()
+            if returned.structure is not None:
+                self._last_structure = returned.structure
+            if returned.needed_vectors is not None:
+                self._outgrown.append(tensors)
+            result.append(returned)
+        return result
+
+    def store(self, places: Mapping[str, Place]) -> None:
+        """Writes the next state for which `return_state` has needed new vectors."""
+        for kind, tensors in self._outgrown.pop(0).items():
+            with torch.no_grad():
+                copy_all(views_like(self._heap.at(places[kind]), tensors), tensors)
+
+    def _map(self, places: Mapping[str, Place]) -> Tensors:
+        return {kind: self._heap.at(place) for kind, place in places.items()}
+
+
+def _cloned(vectors: Tensors) -> Tensors:
+    return {kind: vector.clone() for kind, vector in vectors.items()}
+
+
+def _store(tensors: TensorLists, vectors: Tensors) -> None:
+    """Writes each list of tensors to its vector, of which they may be views in any order."""
+    state_addresses = [addresses_of(vector) for vector in vectors.values()]
+    moves = []
+    for kind, own in tensors.items():
+        for part, tensor in zip(views_like(vectors[kind], own), own):
+            address = tensor.data_ptr() if tensor.is_cpu else 0
+            if address != part.data_ptr() or not tensor.is_contiguous():
+                may_be_overwritten = any(address in memory for memory in state_addresses)
+                moves.append((part, tensor.clone() if may_be_overwritten else tensor))
+    for part, tensor in moves:
+        part.copy_(tensor.detach())

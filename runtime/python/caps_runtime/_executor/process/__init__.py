@@ -1,0 +1,1 @@
+"""Starts executors and runs their main loop."""

@@ -1,0 +1,117 @@
+"""A program's request for an executor, as runtime/bridge/forked_executor.cpp sends it.
+
+`become_server` runs in a bare interpreter, so this module needs only the standard library.
+"""
+
+from __future__ import annotations
+
+import array
+import os
+import socket
+import sys
+from typing import NamedTuple, NoReturn
+
+from .. import linux
+
+_MAX_TEXT_BYTES = 256
+_MAX_DESCRIPTORS = 16
+
+
+class Launch(NamedTuple):
+    """Everything that determines the state of a fork server after its imports."""
+
+    command: list[bytes]
+    environment: dict[bytes, bytes]
+    #: The executor's code.
+    archive: bytes
+    #: The working directory if it affects which files are imported, else empty.
+    directory: bytes
+
+    @classmethod
+    def read(cls, archive_fd: int, launch_fd: int) -> Launch:
+        """The launch file separates by null bytes: directory, arguments, "", variables."""
+        directory, _, rest = _content(launch_fd).partition(b"\0")
+        command, variables = (x.split(b"\0") for x in rest.split(b"\0\0", 1))
+        environment = dict(x.partition(b"=")[::2] for x in variables)
+        paths = [command[0]]
+        for name in (b"PYTHONPATH", b"PYTHONHOME", b"LD_LIBRARY_PATH"):
+            if value := environment.get(name):
+                paths += value.split(b":")
+        is_absolute = all(map(os.path.isabs, paths))
+        return cls(command, environment, _content(archive_fd), b"" if is_absolute else directory)
+
+
+class ForkRequest(NamedTuple):
+    """The client's process id and the executor's role, followed by descriptors."""
+
+    client: int
+    role: str
+    archive_fd: int
+    launch_fd: int
+    directory_fd: int
+    #: The client's standard error.
+    output_fd: int
+    #: Takes the executor's process id, and later its wait status. Closing it refuses the request.
+    reports_fd: int
+    #: A pipe whose other end the client holds for as long as it wants the executor.
+    lifeline_fd: int
+    socket_fd: int
+    memory_fd: int
+
+    @classmethod
+    def peek(cls, requests: socket.socket) -> ForkRequest | None:
+        """Waits for a request and leaves it queued. Returns None once no client is left."""
+        descriptors = array.array("i")
+        space = socket.CMSG_SPACE(_MAX_DESCRIPTORS * descriptors.itemsize)
+        flags = socket.MSG_PEEK | socket.MSG_CMSG_CLOEXEC
+        text, ancillary, _, _ = requests.recvmsg(_MAX_TEXT_BYTES, space, flags)
+        if not text:
+            return None
+        descriptors.frombytes(ancillary[0][2])
+        client, role = text.decode().split()
+        return cls(int(client), role, *descriptors)
+
+    def dequeue(self, requests: socket.socket) -> None:
+        requests.recv(_MAX_TEXT_BYTES)
+        self.close()
+
+    def close(self, keep: tuple[int, ...] = ()) -> None:
+        for descriptor in set(self[2:]) - set(keep):
+            os.close(descriptor)
+
+    def launch(self) -> Launch:
+        return Launch.read(self.archive_fd, self.launch_fd)
+
+    def exec_server(self, requests: socket.socket) -> NoReturn:
+        """Replaces this process by a server that suits the request, which must still be queued."""
+        launch = self.launch()
+        self.adopt_files()
+        inherited = [self.archive_fd, self.launch_fd, requests.fileno()]
+        for descriptor in inherited:
+            os.set_inheritable(descriptor, True)
+        try:
+            arguments: list[bytes | str] = [*launch.command, *map(str, inherited)]
+            os.execvpe(arguments[0], arguments, launch.environment)
+        finally:
+            os._exit(1)  # the client then starts a server itself, and reports the error
+
+    def adopt_files(self) -> None:
+        """Takes the client's working directory, and prints to its standard error."""
+        linux.enter_directory(self.directory_fd)
+        redirect_output(self.output_fd)
+
+
+def redirect_output(descriptor: int) -> None:
+    os.dup2(descriptor, sys.stdout.fileno())
+    os.dup2(descriptor, sys.stderr.fileno())
+
+
+def _content(descriptor: int) -> bytes:
+    return os.pread(descriptor, os.fstat(descriptor).st_size, 0)
+
+
+def become_server(requests_fd: int) -> None:
+    """Waits for the first request, and becomes the fork server that it needs."""
+    requests = socket.socket(fileno=requests_fd)
+    if request := ForkRequest.peek(requests):
+        request.exec_server(requests)

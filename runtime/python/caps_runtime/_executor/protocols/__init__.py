@@ -1,0 +1,1 @@
+"""The executor of a protocol or compressor that is written in Python."""

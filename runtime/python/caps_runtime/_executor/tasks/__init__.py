@@ -1,0 +1,1 @@
+"""The executor of a task: its requests, gradients and local steps."""

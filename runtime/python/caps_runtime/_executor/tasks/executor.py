@@ -1,0 +1,641 @@
+"""The requests that the executor of a task answers."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import dataclasses
+import functools
+import time
+from collections.abc import Callable, Sequence
+from types import ModuleType
+from typing import Any, ClassVar
+from warnings import catch_warnings, simplefilter
+
+import numpy as np
+import torch
+
+from ...task import Task
+from .. import linux
+from ..data.datasets import (
+    UNINDEXED_STREAM,
+    PrivateSplit,
+    Split,
+    class_indices,
+    open_splits,
+    read_batch,
+    to_device,
+)
+from ..data.loader import Loader
+from ..data.overlap import OverlapCheck
+from ..data.prefetch import Request
+from ..data.streams import StreamSplit
+from ..errors import ProtocolError, TaskError, format_error
+from ..evaluation.evaluation_dry_run import EvaluationDryRun
+from ..evaluation.whole_set import WholeSetMetrics
+from ..model import checkpoint
+from ..model.inventory import take_inventory
+from ..model.objective import Objective, Scores, foreign_parameters
+from ..model.roles import ParameterUses, autograd_nodes, parameter_roles
+from ..model.vectors import ConstantGuard, PrivacyGuard, SharedVectors
+from ..optimization.optimizer_dry_run import OptimizerDryRun
+from ..optimization.optimizers import OPTIMIZER_FIELDS, TaskOptimizer
+from ..optimization.shared_optimizers import OptimizerPool, SharedOptimizer
+from ..transport import task_wire as wire
+from ..transport.channel import Channel, RequestHandler
+from ..transport.channel_wire import Done
+from ..transport.heap import Heap
+from ..user_code.generators import Generators
+from ..user_code.loading import load_task
+from ..user_code.reproducibility import digest, seed_generators, use_deterministic_kernels
+from . import loss_scaling
+from .functions import FunctionCall
+from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
+from .private_failures import PrivateClientTrainer
+from .training import Session, StepResult, Trainer
+
+
+class Executor(RequestHandler):
+    """Receives `load`, then `describe`, then the other requests in any order."""
+
+    records: ClassVar[ModuleType] = wire
+
+    def __init__(self, memory_fd: int, channel: Channel | None = None) -> None:
+        self._heap, self._channel = Heap(memory_fd), channel
+        self._optimizer_pool = OptimizerPool(self._heap, self._make_shared_optimizer)
+        self._session: Session | None = None
+        self._optimizers: dict[str, TaskOptimizer] = {}
+        self._splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
+        self._source_code: list[bytes] = []
+        self._warnings: list[str] = []
+        #: Parameters outside the model that the latest dry run used.
+        self._foreign: set[torch.nn.Parameter] = set()
+        #: From the first dry run; TorchScript fuses operations in later ones.
+        self._uses: ParameterUses | None = None
+        self._uses_float16 = False
+        #: The settings that the task has given to Opacus.
+        self._privacy: dict[str, float] | None = None
+        self._clipper: PerSampleClipper | None = None
+        #: The number of samples in the latest batch of the current request.
+        self._batch_size: int | None = None
+
+    def dispatch(self, method: str, request: Any) -> object:
+        self._batch_size = None
+        try:
+            return super().dispatch(method, request)
+        except (TaskError, ProtocolError):
+            raise
+        except Exception as error:
+            is_evaluation = method in ("evaluate", "try_evaluation", "whole_set_metrics")
+            if advice := self._single_sample_advice(is_evaluation):
+                raise TaskError(format_error(error) + advice) from None
+            raise
+
+    def load(self, request: wire.Load) -> None:
+        """Builds the model and the datasets."""
+        settings = self._settings = request.settings
+        seed_generators(settings.seed)
+        task = self._load_task()
+        self._objective = Objective(task, settings.autocast)
+        self._splits, warnings = open_splits(task, settings, self._objective.device)
+        self._shard_warnings = warnings["train"]
+        self._warnings += warnings["train"] + warnings["test"]
+        self._loader = Loader(task, self._splits["train"], settings)
+        self._warnings += self._objective.warnings()
+        self._task, self._model = task, self._objective.model
+        self._whole_set = WholeSetMetrics(self._objective)
+        use_deterministic_kernels(self._objective.device)
+
+    def describe(self, _: wire.Describe) -> wire.Description:
+        try:
+            batch = self._dry_run_batches()
+            self._prepare_model(batch)
+        except TaskError:
+            raise
+        except Exception as error:
+            reason = format_error(error) + self._single_sample_advice(is_evaluation=False)
+            raise TaskError(f"in a dry run before training: {reason}") from None
+        parameters = self._inventory.parameters
+        is_double = any(x.value.dtype == torch.float64 for x in parameters)
+        dtype = "float64" if is_double else self._settings.dtype
+        self._vectors = SharedVectors(self._heap, self._inventory, getattr(torch, dtype))
+        self._reset_guard()
+        self._trainer = (PrivateClientTrainer if self._settings.noises_uploads else Trainer)(
+            self._objective,
+            self._vectors,
+            self._training_batch,
+            lambda: self._guard.check(),
+            self._uses_float16,
+        )
+        optimizers = {k: self._try_optimizer(x, batch) for k, x in self._optimizers.items()}
+        self._check_overlap()
+        self._prepare_clipper()
+        if self._privacy_level() == "none":
+            self._reset_guard()
+        elif not self._inventory.state:  # the program refuses state
+            self._guard.check()  # these dry runs have used private samples too
+        result = self._description(optimizers)
+        linux.release_freed_memory()  # the dry runs have needed several copies of the model
+        return result
+
+    def store_model(self, request: wire.StoreModel) -> None:
+        self._vectors.copy_to(request.model)
+
+    def load_node(self, request: wire.LoadNode) -> wire.LoadedNode:
+        split = self._splits["train"]
+        assert isinstance(split, PrivateSplit)
+        content, warnings = split.node_digest(request.node, self._generators.seed)
+        return wire.LoadedNode(content, split.reader(request.node) is not None, warnings)
+
+    def batches(self, request: wire.Batches) -> wire.EpochBatches:
+        epoch = self._loader.epoch(request.node, np.array(request.shard, np.int64), request.epoch)
+        return wire.EpochBatches(epoch.samples.tolist(), epoch.ends.tolist())
+
+    def gradient(self, request: wire.Gradient) -> wire.ComputedGradient:
+        vectors, step, target = self._vectors, request.step, self._heap.at(request.result)
+        vectors.read(request.model)
+        if request.clip_norm and self._clipper is not None:
+            target.copy_(self._clipped_sum(self._clipper, step.batches[0], request.clip_norm))
+            result = StepResult([(Scores(torch.zeros(())), len(step.batches[0].samples))])
+        else:
+            result = (
+                self._custom_step(request)
+                if self._task.step is not None
+                else self._trainer.gradient(step)
+            )
+            vectors.store_gradients(result.gradients, target)
+        vectors.store()
+        returned = (
+            None if request.optimizer_state is None else self._optimizer_pool.return_state()[0]
+        )
+        return wire.ComputedGradient(result.report(), vectors.input_weights.has_changed(), returned)
+
+    def train(self, request: wire.Train) -> wire.TakenSteps:
+        deadline = time.monotonic() + request.seconds
+        if request.start is not None:
+            self._session = self._start_session(request.start)
+        assert self._session is not None
+        reports = []
+        for step in request.steps:
+            is_last = request.is_last and step is request.steps[-1]
+            reports.append(self._session.step(step, is_last))
+            if is_last:
+                self._session = None
+                self._vectors.store()
+                return wire.TakenSteps(reports, self._optimizer_pool.return_state())
+            if time.monotonic() >= deadline:
+                break
+        return wire.TakenSteps(reports, None)
+
+    def compute(self, request: wire.Compute) -> wire.FunctionValues | wire.UpdateNeeded:
+        def seed_all(protocol: Any) -> None:
+            batches = request.step.batches
+            protocol.generators.seed(batches[0].seed if batches else request.seed)
+            self._generators.seed(request.seed)
+
+        call = FunctionCall(self._start_session(request.start), request, self._ask_program)
+        result = call.run(seed_all)
+        result.optimizer_states = self._optimizer_pool.return_state()
+        return result
+
+    def optimizer_step(self, request: wire.OptimizerStep) -> wire.OptimizerOutput:
+        vectors = self._vectors
+        vectors.point_at(vectors.vector(request.weights))
+        vectors.clear_gradients()
+        (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
+        own = [vectors.parameters[name] for name in optimizer.names]
+        for parameter in own:
+            parameter.load()
+        stepped = [name for name, skip in zip(optimizer.names, request.skipped) if not skip]
+        optimizer.step({**vectors.load_gradients(request.gradient, stepped)}, request.rates)
+        for parameter in own:
+            parameter.store()
+        vectors.input_gradient.note_writes()
+        return self._optimizer_pool.return_state()[0]
+
+    def store_optimizer_state(self, request: wire.StoreOptimizerState) -> None:
+        self._optimizer_pool.store(request.vectors)
+
+    def read_optimizer_state(self, request: wire.ReadOptimizerState) -> None:
+        self._vectors.isolate()
+        state = self._optimizer_pool.load_state(request.optimizer_state)[0].read(request.name)
+        on_host = {name: x if x is None else x.cpu() for name, x in state.items()}
+        self._vectors.store_gradients(on_host, self._vectors.vector(request.values))
+
+    def write_optimizer_state(self, request: wire.WriteOptimizerState) -> wire.OptimizerOutput:
+        self._vectors.isolate()
+        (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
+        optimizer.write(request.name, self._vectors.load_gradients(request.values, optimizer.names))
+        return self._optimizer_pool.return_state()[0]
+
+    def optimizer_schedule(self, request: wire.OptimizerSchedule) -> wire.ScheduleTable:
+        self._vectors.isolate()
+        self._seed_step(0)
+        return self._optimizers[request.field].schedule(request.steps)
+
+    def evaluate(self, request: wire.Evaluate) -> wire.BatchScores:
+        if isinstance(self._splits[request.split], StreamSplit):
+            raise TaskError(UNINDEXED_STREAM)
+        self._vectors.read(request.model)
+        batch, count = self._evaluation_batch(request.split, self._settings.seed, request.samples)
+        return self._evaluation_scores(batch).report(count)
+
+    def evaluate_step(self, request: wire.EvaluateStep) -> wire.StepReport:
+        result = StepResult()
+        for description in request.step.batches:
+            self._vectors.read(request.model)
+            batch, count = self._training_batch(description)
+            result.scores.append((self._evaluation_scores(batch), count))
+        return result.report()
+
+    def whole_set_metrics(self, request: wire.WholeSetMetrics) -> wire.MetricValues:
+        self._vectors.read(request.model)
+        metrics = self._whole_set.compute(
+            self._evaluation_batch(request.split, self._settings.seed, samples)[0]
+            for samples in request.batches
+        )
+        self._guard.check()
+        return wire.MetricValues(metrics)
+
+    def try_evaluation(self, request: wire.TryEvaluation) -> wire.EvaluationFindings:
+        source = self._splits[request.split]
+        if isinstance(source, (StreamSplit, PrivateSplit)):  # these are never evaluated
+            return wire.EvaluationFindings({}, [])
+        self._vectors.read(request.model)
+        read = functools.partial(self._evaluation_batch, request.split)
+        dry_run = EvaluationDryRun(
+            self._objective, self._whole_set, read, source.size, request.batch_size
+        )
+        with catch_warnings():
+            simplefilter("ignore")  # such as that a class has no samples
+            result = wire.EvaluationFindings(dry_run.directions(), dry_run.warnings())
+            result.warnings += dry_run.unsaved_state_warnings(self._inventory.unsaved_state())
+        self._guard.check()
+        return result
+
+    def state_dict(self, request: wire.StateDict) -> wire.Checkpoint:
+        if self._privacy_level() != "none":
+            self._guard.check()  # a step that has raised an exception was not checked
+        self._vectors.read(request.model)
+        metadata, tensors = checkpoint.split_state_dict(self._model.state_dict(), self._extra_state)
+        metadata |= self._frozen.describe(tensors)
+        if not self._settings.saves_frozen:
+            metadata, tensors = self._frozen.omit(metadata, tensors)
+        result = wire.Checkpoint(metadata, [])
+        has_changed = self._vectors.input_weights.has_changed()  # in a hook of the model
+        for name, tensor in tensors.items():
+            start = None if has_changed else self._vectors.start_of(tensor)
+            value = tensor if start is None else None
+            result.tensors.append(wire.SavedTensor(name, list(tensor.shape), value, start or 0))
+        return result
+
+    def load_state_dict(self, request: wire.LoadStateDict) -> None:
+        checkpoint.check_constants(self._inventory.constants, request.tensors, request.origin)
+        self._vectors.edit(request.model)
+        entries = checkpoint.join_state_dict(request.metadata, request.tensors)
+        saved = checkpoint.SavedModel(request.metadata, entries, request.origin)
+        try:
+            saved.load(self._model)
+            saved.check_omitted(self._frozen.names)
+        finally:
+            self._reset_guard()
+        self._vectors.store()
+
+    def _start_session(self, start: wire.SessionStart) -> Session:
+        self._vectors.edit(start.model)
+        return Session(
+            self._trainer,
+            self._optimizer_pool.load_state(*start.optimizer_states),
+            self._heap,
+            start,
+        )
+
+    def _custom_step(self, request: wire.Gradient) -> StepResult:
+        step, rates = request.step, request.step.rates
+        if request.optimizer_state is None or rates is None:  # a dry run
+            create = self._optimizers["optimizer"].create
+            return self._trainer.custom_step(step, lambda: contextlib.nullcontext(create()))
+        (shared_optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
+        return self._trainer.custom_step(step, lambda: shared_optimizer.scheduled(rates))
+
+    def _evaluation_batch(self, split: str, seed: int, samples: Sequence[int]) -> tuple[Any, float]:
+        return self._batch(digest(seed, samples[0]), split, samples)
+
+    def _evaluation_scores(self, batch: Any) -> Scores:
+        try:
+            scores = self._objective.evaluation_scores(batch)
+        except RuntimeError as error:
+            if "does not require grad" not in str(error):
+                raise
+            raise TaskError(
+                f"{format_error(error)}\nEvaluation runs under torch.no_grad(); decorate a loss "
+                "that computes derivatives with @torch.enable_grad()"
+            ) from None
+        self._guard.check()
+        return scores
+
+    def _single_sample_advice(self, is_evaluation: bool) -> str:
+        """Returns a line to append to the task's exception if its batch had one sample."""
+        if self._batch_size != 1 or self._privacy_level() == "sample":  # DP-SGD splits batches
+            return ""
+        if is_evaluation:
+            remedy = "choose an evaluation.batch_size that leaves no such batch"
+        elif self._task.batch_sampler is not None:
+            remedy = "make Task.batch_sampler yield at least two indices per batch"
+        elif self._settings.batch_size == 1:
+            remedy = "increase training.batch_size"
+        else:
+            remedy = "give every node at least two samples"
+            if not self._settings.drop_last:
+                remedy = f"set training.drop_last = true, and {remedy}"
+        return (
+            "\nThe batch had one sample. If the model needs more, as with batch normalization or "
+            f"squeeze(), {remedy}"
+        )
+
+    def _make_shared_optimizer(self, field: str) -> SharedOptimizer:
+        untrained = self._inventory.state + self._inventory.constants
+        return SharedOptimizer(self._optimizers[field], self._vectors, untrained, self._seed_step)
+
+    def _ask_program(self, update: wire.UpdateNeeded) -> None:
+        assert self._channel is not None
+        self._channel.send(update)
+        self._channel.receive(Done)
+
+    def _load_task(self) -> Task:
+        def build() -> Task:
+            seed_generators(self._settings.seed)
+            task, self._source_code = load_task(self._settings)
+            return task
+
+        task = build()
+        if not is_prepared_by_opacus(task.model):
+            return task
+        task, self._privacy = unwrap_opacus(build)
+        if self._privacy is None and self._settings.privacy_level == "none":
+            raise TaskError(
+                "Task.model is prepared for Opacus, but not with one noise multiplier and "
+                "clipping norm, so training would NOT be differentially private; set [privacy]"
+            )
+        return task
+
+    def _privacy_level(self) -> str:
+        level = self._settings.privacy_level
+        return "sample" if level == "none" and self._privacy is not None else level
+
+    def _reset_guard(self) -> None:
+        if self._privacy_level() == "none":
+            self._guard: ConstantGuard | PrivacyGuard = ConstantGuard(self._inventory)
+        else:
+            self._guard = PrivacyGuard(self._inventory, self._model)
+
+    def _check_overlap(self) -> None:
+        if self._privacy_level() == "none":
+            return
+        train, test = self._splits["train"], getattr(self._splits.get("test"), "parts", ())
+        check = OverlapCheck(self._privacy_level() == "sample", self._generators.seed, test)
+        if isinstance(train, PrivateSplit):
+            train.overlap = check
+        self._warnings += check.add(dict(enumerate(train.parts)), self._shard_warnings)
+
+    def _clipped_sum(
+        self, clipper: PerSampleClipper, batch: wire.TrainingBatch, clip_norm: float
+    ) -> torch.Tensor:
+        def read(part: Sequence[int]) -> tuple[Any, float]:
+            seed = digest(batch.seed, part)
+            return self._training_batch(dataclasses.replace(batch, seed=seed, samples=list(part)))
+
+        total = clipper.clipped_sum(read, batch.samples, clip_norm)
+        self._guard.check()
+        return total
+
+    def _prepare_clipper(self) -> None:
+        if is_prepared_by_opacus(self._model):
+            raise TaskError(
+                "Task.optimizer prepares the model for Opacus; return the plain optimizer, and "
+                'set privacy.level = "sample"'
+            )
+        is_per_sample = self._privacy_level() == "sample"
+        # The program explains why it refuses the others.
+        if not is_per_sample or self._task.step is not None or self._inventory.state:
+            return
+        name = "test" if self._settings.node_sizes else "train"
+        if isinstance(self._splits[name], StreamSplit) or self._task.batch_sampler is not None:
+            return
+        if self._uses_float16:
+            raise TaskError('DP-SGD has no loss scaling for float16; use "bfloat16" or float32')
+
+        def read(samples: Sequence[int]) -> tuple[Any, float]:
+            return self._batch(0, name, list(samples))
+
+        self._clipper = PerSampleClipper(self._objective)
+        self._clipper.check(read, self._splits[name].size, self._generators.seed)
+
+    def _seed_step(self, seed: int) -> None:
+        self._generators.seed(digest(self._settings.seed, seed))
+
+    def _try_optimizer(
+        self, optimizer: TaskOptimizer, batch: Callable[[int], Any]
+    ) -> wire.OptimizerDescription:
+        """Returns the optimizer's description, and leaves the shared vectors unchanged."""
+        initial = self._vectors.weights
+
+        def reset() -> None:
+            self._vectors.isolate(initial)
+            self._vectors.load()
+
+        def custom_step(optimizers: Any, number: int) -> None:
+            self._objective.step_scores(batch(0), optimizers, number)
+
+        self._warnings += optimizer.warnings()
+        dry_run = OptimizerDryRun(optimizer, reset, self._seed_step, custom_step)
+        try:
+            description = dry_run.run(self._settings.splits_optimizer)
+            if self._settings.is_federated:
+                self._warnings += dry_run.restart_warnings()
+        except TaskError:
+            raise
+        except Exception as error:
+            raise TaskError(
+                f"in a dry run of Task.{optimizer.field}: {format_error(error)}"
+            ) from None
+        return description
+
+    def _training_batch(self, drawn: wire.TrainingBatch) -> tuple[Any, float]:
+        """Like `_batch`, for a batch that a node has drawn, or else for a dry run."""
+        seed, split, samples, node = drawn.seed, drawn.split, drawn.samples, drawn.node
+        if split != "train":
+            return self._batch(seed, split, samples)
+        if node < 0:
+            return self._batch(seed, split, self._loader.dry_run_samples(0) or samples)
+        expected = drawn.data_digest
+        if expected is not None and expected != self.load_node(wire.LoadNode(node)).digest:
+            raise TaskError(
+                f"Task.train({node}) gives other samples in each executor; seed its random "
+                "generators (the global ones are already seeded), and do not modify its data"
+            )
+        request = Request(node, tuple(samples), seed)
+        batch, self._batch_size = self._loader.read(request, drawn.upcoming, self._generators)
+        batch = self._on_device(batch)
+        return batch, self._objective.count(batch, self._batch_size)
+
+    def _batch(self, seed: int, split: str, samples: Sequence[int]) -> tuple[Any, float]:
+        """Seeds the generators, and returns a batch and its weight in means."""
+        if isinstance(source := self._splits[split], PrivateSplit):
+            source.prepare(samples, seed)
+        self._generators.seed(seed)
+        batch = self._read(split, samples)
+        return batch, self._objective.count(batch, len(samples))
+
+    def _read(self, split: str, samples: Sequence[int]) -> Any:
+        """Collates a batch, which the task may modify in place."""
+        source = self._splits[split]
+        batch = read_batch(self._task, source, samples)
+        is_stream = isinstance(source, StreamSplit)  # one index stands for a whole dry-run batch
+        self._batch_size = len(source.fetch(samples) if is_stream else samples)
+        return self._on_device(batch)
+
+    def _on_device(self, batch: Any) -> Any:
+        device = self._objective.device
+        return batch if device.type == "cpu" else to_device(batch, device)
+
+    def _dry_run_batches(self) -> Callable[[int], Any]:
+        """Finds the task's generators, and returns a function that copies dry-run batch 0 or 1."""
+
+        def read(index: int) -> Any:
+            name = "test" if self._settings.node_sizes else "train"
+            split, size = self._splits[name], self._settings.batch_size
+            assert not isinstance(split, PrivateSplit)
+            samples = (split.last_batch if index else split.first_batch)(size)
+            drawn = self._loader.dry_run_samples(index)
+            return self._read(name, drawn or samples)
+
+        def copy_of(index: int) -> Any:
+            batch = cached(index)
+            try:
+                return copy.deepcopy(batch)
+            except Exception:  # it holds an iterator, an open file or an autograd graph
+                self._generators.seed(self._settings.seed)
+                return read(index)
+
+        cached = functools.cache(read)
+        cached(0)  # may create generators
+        datasets = [part for x in self._splits.values() for part in x.parts]
+        self._generators = Generators([self._task, *datasets], self._objective.device)
+        return copy_of
+
+    def _prepare_model(self, batch: Callable[[int], Any]) -> None:
+        """Materializes lazy modules, loads the initial weights and takes the inventory."""
+        settings = self._settings
+        if _lazy_names(self._model):
+            self._objective.evaluation_scores(batch(0))
+        if names := _lazy_names(self._model):
+            raise TaskError(
+                f"'{names[0]}' is lazy and unused in eval mode; initialize it in the task"
+            )
+        if path := settings.init_from:
+            saved = checkpoint.SavedModel(*checkpoint.read_state_dict(path), path)
+            self._warnings += saved.load_initial(self._model)
+        for field in OPTIMIZER_FIELDS:
+            if getattr(self._task, field) is not None:
+                self._optimizers[field] = TaskOptimizer(self._task, field, self._model)
+        extra_state = checkpoint.extra_state(self._model.state_dict())
+        self._inventory = take_inventory(
+            self._objective, lambda i: self._dry_run_pass(batch(i)), self._privacy_level() != "none"
+        )
+        self._warnings += self._inventory.warnings
+        self._frozen = checkpoint.FrozenTensors(self._model, self._inventory.constants)
+        if path:
+            saved.check_omitted(self._frozen.names)
+        if self._uses_float16 and self._task.step is not None:
+            self._warnings.append(loss_scaling.UNSCALED_STEP)
+        self._warnings += self._optimizer_warnings()
+        # Extra state that the dry run could not restore belongs to the executor, not to a node.
+        restored = checkpoint.extra_state(self._model.state_dict())
+        self._extra_state = {name for name, x in extra_state.items() if restored.get(name) == x}
+        self._warnings += checkpoint.checkpoint_warnings(self._model, self._extra_state)
+
+    def _optimizer_warnings(self) -> list[str]:
+        task, device = self._task, self._objective.device
+        if task.step and any(x.value.dtype == torch.bfloat16 for x in self._inventory.parameters):
+            return [
+                "Task.step updates bfloat16 parameters without master weights, so small updates "
+                "round to zero; keep them in float32, and use torch.autocast in the step"
+            ]
+        if task.optimizer is None and device.type != "cpu":
+            return [
+                "[optimizer] steps outside the executor, so weights and gradients leave "
+                f'"{device.type}" in every step; with Task.optimizer, local steps stay there'
+            ]
+        return []
+
+    def _dry_run_pass(self, batch: Any) -> torch.Tensor:
+        self._generators.seed(self._settings.seed)
+        if self._task.step is None:
+            loss = self._objective.training_scores(batch).loss
+        else:
+            self._model.zero_grad(set_to_none=True)
+            loss = self._objective.step_scores(
+                batch, self._optimizers["optimizer"].create().value
+            ).loss
+        nodes = autograd_nodes(loss)
+        if self._uses is None:
+            self._uses = ParameterUses(nodes)
+            is_cast = self._settings.autocast == "float16"
+            self._uses_float16 = is_cast or loss_scaling.uses_float16(self._model, nodes)
+        # A parameter that is new in each pass, as in PEFT's DoRA, is only a temporary.
+        earlier, self._foreign = self._foreign, foreign_parameters(nodes, self._model)
+        if earlier & self._foreign:
+            self._warnings.append(
+                "the loss uses parameters outside Task.model, which are not trained; add them to "
+                "the model, or freeze them with requires_grad_(False)"
+            )
+        with self._objective.evaluating():  # an override of train() may modify weights
+            return loss.detach()
+
+    def _description(self, optimizers: dict[str, wire.OptimizerDescription]) -> wire.Description:
+        assert self._uses is not None  # a dry run has run
+        splits, parameters = self._describe_splits(), self._inventory.parameters
+        return wire.Description(
+            dtype=self._vectors.dtype,
+            parameters=[
+                wire.Parameter(slot.name, list(slot.shape), role, slot.aliases)
+                for slot, role in zip(
+                    parameters, parameter_roles(self._model, parameters, self._uses)
+                )
+            ],
+            buffers=self._inventory.describe_buffers(),
+            frozen=self._inventory.describe_frozen(),
+            train=splits["train"],
+            test=splits.get("test"),
+            loader=self._loader.describe(),
+            has_perplexity=bool(self._task.perplexity),
+            has_whole_set_metrics=bool(self._whole_set),
+            is_on_device=self._objective.device.type != "cpu",
+            has_custom_step=self._task.step is not None,
+            clips_per_sample=self._clipper is not None,
+            privacy=None if self._privacy is None else wire.OpacusSettings(**self._privacy),
+            optimizers=optimizers,
+            warnings=list(dict.fromkeys(self._warnings)),
+        )
+
+    def _describe_splits(self) -> dict[str, wire.SplitDescription]:
+        result = {}
+        for name, split in self._splits.items():
+            content, warnings = split.digest(self._generators.seed)
+            own = digest(split.size, split.node_sizes, content)
+            result[name] = wire.SplitDescription(split.size, own, split.node_sizes)
+            self._warnings += warnings
+        train = result["train"]
+        data: dict[str, Any] = {"size": train.size, "digest": train.digest}
+        if self._task.labels is not None:
+            data["train.labels"] = train.labels = class_indices(self._task.labels, train.size)
+        # Executors, hosts and resumed runs compare this digest, so it covers the whole task.
+        values = [x.value for x in self._inventory.parameters + self._inventory.constants]
+        train.digest = digest(data, self._source_code, values)
+        return result
+
+
+def _lazy_names(model: torch.nn.Module) -> list[str]:
+    tensors = [*model.named_parameters(), *model.named_buffers()]
+    return [name for name, x in tensors if torch.nn.parameter.is_lazy(x)]

@@ -1,0 +1,144 @@
+"""Runs the functions of ``node.compute`` in an executor of the task."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import json
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import torch
+
+from ...local_model import LocalModel, LocalOptimizer
+from ..errors import CorruptModelError, ProtocolError, TaskError
+from ..model.objective import Scores, checked_metrics, describe_value
+from ..protocols.declarations import load_protocol
+from ..protocols.node_link import as_tensor
+from ..protocols.protocol_executor import ProtocolInstance
+from ..transport.codec import decode
+from ..transport.protocol_wire import FunctionLocator
+from ..transport.task_wire import Compute, FunctionValues, UpdateNeeded
+from ..user_code.reproducibility import seed_generators
+from ..user_code.sources import SOURCES
+from .training import Session, StepResult, clip
+
+
+class FunctionCall:
+    """One call of a function with the model of a session."""
+
+    def __init__(
+        self, session: Session, request: Compute, ask_program: Callable[[UpdateNeeded], None]
+    ) -> None:
+        """`ask_program` sends its argument in place of the reply, and waits for the answer."""
+        self._session, self._request, self._ask_program = session, request, ask_program
+        self._step = dataclasses.replace(request.step, measures_norm=True)
+        self._trainer = session.trainer
+        #: Of the gradient in the last optimizer step.
+        self._norm: float | None = None
+
+    def run(self, seed: Callable[[ProtocolInstance], None]) -> FunctionValues:
+        """Returns the reply, except for its optimizer states."""
+        request, arguments = self._request, self._request.arguments
+        instance, function, takes_values = _find(request.locator)
+        objective, vectors = self._trainer.objective, self._trainer.vectors
+        seed(instance)
+        drawn = [self._trainer.read(x) for x in self._step.batches]
+        local = LocalModel(
+            id=request.node,
+            step=self._step.number,
+            model=objective.model,
+            optimizer=LocalOptimizer(self._update, self._clear, request.learning_rate),
+            loss=objective.loss,
+            batches=[batch for batch, _ in drawn],
+            device=objective.device,
+            task=objective.task,
+        )
+        values = {k: x.to(local.device) if x.dim() else x.item() for k, x in arguments.items()}
+        self._clear()
+        attributes = _attributes(objective.model)
+        with objective.preserved_modes(), torch.enable_grad():
+            returned = function(local, values) if takes_values else function(local)
+        instance.check_unchanged()
+        self._check_attributes(attributes)
+        self._trainer.check()
+        vectors.store()
+        return self._reply(function.__name__, returned, sum(x for _, x in drawn) if drawn else 1)
+
+    def _check_attributes(self, before: dict[str, str]) -> None:
+        """All nodes of an executor share the module's attributes, unless they are state."""
+        after = _attributes(self._trainer.objective.model)
+        changed = {name for name, _ in before.items() ^ after.items()}
+        for name in sorted(changed - self._trainer.vectors.buffers.names):
+            raise CorruptModelError(
+                f"the function changed '{name}' of the module, which is not kept per node; undo "
+                "that, return the value and keep it in node.state, or create it in the task and "
+                "list it in Task.state"
+            )
+
+    def _clear(self) -> None:
+        self._trainer.objective.model.zero_grad(set_to_none=True)
+
+    def _update(self) -> None:
+        trainer = self._trainer
+        if trainer.objective.task.step is not None:
+            raise ProtocolError("only Task.step may step its optimizers; use node.train")
+        if trainer.uses_float16:
+            raise ProtocolError("a function has no loss scaling for float16; use bfloat16")
+        trainer.vectors.absorb()
+        gradients = trainer.vectors.take_gradients()
+        missing = [x is None for x in gradients.values()]
+        if all(missing):
+            raise ProtocolError("no parameter has a gradient; call backward() before each step()")
+        self._norm = clip(gradients, self._step)
+        with torch.no_grad():
+            self._session.update(gradients, self._step.rates)
+        if not self._session.optimizers:
+            self._ask_program(UpdateNeeded(missing))
+            self._session.reload()
+
+    def _reply(self, name: str, returned: Any, count: float) -> FunctionValues:
+        if returned is not None and not isinstance(returned, Mapping):
+            raise TaskError(f"{name} returned {describe_value(returned)}, expected a dict or None")
+        values = {key: as_tensor(key, x) for key, x in (returned or {}).items()}
+        result = StepResult(norm=self._norm or 0)
+        if "loss" in values:
+            if values["loss"].dim() > 0:
+                raise TaskError(
+                    f"the 'loss' of {name} must be a number; take its mean, or rename it"
+                )
+            metrics = checked_metrics({k: x for k, x in values.items() if k == "accuracy"})
+            result.scores.append((Scores(values["loss"], metrics), count))
+        return FunctionValues(values, self._norm is not None, result.report(), optimizer_states=[])
+
+
+def _attributes(model: torch.nn.Module) -> dict[str, str]:
+    """Summarizes the public attributes, buffers and hooks by name."""
+    result = {}
+    for prefix, module in model.named_modules():
+        for name, x in (vars(module) | dict(module.named_buffers(recurse=False))).items():
+            path = f"{prefix}.{name}".lstrip(".")
+            if name in ("_forward_hooks", "_forward_pre_hooks", "_backward_hooks"):
+                result[path] = str(len(x))
+            elif not name.startswith("_"):
+                result[path] = repr(x if isinstance(x, (int, float, str)) else type(x))
+    return result
+
+
+@functools.cache
+def _find(locator: bytes) -> tuple[ProtocolInstance, Callable[..., Any], bool]:
+    """Returns the protocol, the method, and whether it takes values."""
+    found = decode(locator, FunctionLocator)
+    instance = _instantiate(found.entry_point, tuple(found.file_digests.items()), found.options)
+    function = getattr(instance.protocol, found.name)
+    return instance, function, instance.handlers.takes_event(found.name)
+
+
+@functools.cache
+def _instantiate(
+    entry_point: str, digests: tuple[tuple[str, str], ...], options: str
+) -> ProtocolInstance:
+    for path in [x for x, expected in digests if SOURCES.digest(x) != expected]:
+        raise TaskError(f"{path} has changed since it was loaded; do not edit it during a run")
+    seed_generators(0)
+    return ProtocolInstance(load_protocol(entry_point)[0], json.loads(options))

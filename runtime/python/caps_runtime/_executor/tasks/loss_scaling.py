@@ -1,0 +1,58 @@
+"""Loss scaling (Micikevicius et al. 2018), which keeps small gradients within float16's range.
+
+Unlike ``torch.amp.GradScaler``, it has no state and skips no step: the scale depends only on the
+weights and the batch, so any executor computes the same gradient.
+"""
+
+from __future__ import annotations
+
+import itertools
+from typing import Any
+
+import torch
+
+from ..devices import read_scalars
+from ..errors import TaskError
+from ..model.vectors import Gradients, SharedVectors
+
+#: Powers of two, which scale exactly. The first is GradScaler's initial scale.
+SCALES = tuple(2.0**exponent for exponent in range(16, -9, -3))
+
+UNSCALED_STEP = (
+    "Task.step computes in float16 without loss scaling, so small gradients may round to zero; "
+    "use bfloat16, or scale the loss by a constant and unscale the gradients in the step"
+)
+
+
+def uses_float16(model: torch.nn.Module, nodes: list[Any]) -> bool:
+    """Whether a model's parameters, or the autograd `nodes` of its loss, are in float16."""
+    # Nodes do not tell their dtypes in PyTorch 1.13.
+    gradients = (x for node in nodes for x in getattr(node, "_input_metadata", ()))
+    return any(x.dtype == torch.float16 for x in itertools.chain(model.parameters(), gradients))
+
+
+def scaled_backward(
+    loss: torch.Tensor, model: torch.nn.Module, vectors: SharedVectors
+) -> Gradients:
+    """Returns the unscaled gradient from the largest scale that does not overflow.
+
+    Only the backward pass is repeated. If no scale helps, the gradient is not finite, which the
+    program reports as divergence.
+    """
+    if any(x.grad is not None for x in model.parameters() if x.requires_grad):
+        raise TaskError(
+            "Task.loss calls backward(), which bypasses the loss scaling of float16; "
+            "return the sum of the losses instead"
+        )
+    scales = [x for x in SCALES if x <= torch.finfo(loss.dtype).max] if loss.isfinite() else [1.0]
+    state = vectors.buffers.copies()
+    for attempt, scale in enumerate(scales):
+        if attempt > 0:  # activation checkpointing updates buffers in each backward pass
+            vectors.clear_gradients()
+            vectors.buffers.assign(state)
+        loss.backward(torch.full_like(loss, scale), retain_graph=True)
+        gradients = vectors.take_gradients()
+        finite = [x.div_(scale).isfinite().all() for x in gradients.values() if x is not None]
+        if all(read_scalars(finite)):
+            break
+    return gradients

@@ -1,0 +1,223 @@
+"""Gradients and local steps. The other side is runtime/bridge/python_training.cpp.
+
+A step has the same bits whether the model stays here between steps, or goes back to its node.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+import torch
+
+from ..devices import read_scalars
+from ..errors import TaskError
+from ..model.objective import Objective, Scores
+from ..model.vectors import Gradients, SharedVectors
+from ..optimization.shared_optimizers import SharedOptimizer
+from ..transport.heap import Heap
+from ..transport.task_wire import (
+    Place,
+    SessionStart,
+    StepRates,
+    StepReport,
+    TrainingBatch,
+    TrainingStep,
+)
+from . import loss_scaling
+
+
+@dataclass
+class StepResult:
+    #: The means of each mini-batch, and their denominator.
+    scores: list[tuple[Scores, float]] = field(default_factory=list)
+    gradients: Gradients = field(default_factory=dict)
+    #: Of the shared parameters' gradient, if it is measured.
+    norm: float = 0
+
+    def report(self) -> StepReport:
+        batches = [scores.report(count) for scores, count in self.scores]
+        return StepReport(batches, self.norm, [x is None for x in self.gradients.values()])
+
+
+@dataclass(frozen=True)
+class Trainer:
+    """Computes one step of the model that `vectors` has loaded."""
+
+    objective: Objective
+    vectors: SharedVectors
+    #: Seeds the generators, and returns a batch and its weight in means.
+    read: Callable[[TrainingBatch], tuple[Any, float]]
+    #: Raises an error if the model has changed a constant.
+    check: Callable[[], None]
+    uses_float16: bool
+
+    def gradient(self, step: TrainingStep) -> StepResult:
+        """Returns the clipped mean of the mini-batches' gradients, weighted by their counts."""
+        result, total = StepResult(), 0.0
+        for index, description in enumerate(step.batches):
+            if index > 0:
+                self.vectors.clear_gradients()
+                self.vectors.buffers.round()
+            batch, count = self.read(description)
+            scores = self.objective.training_scores(batch)
+            gradients = self._backward(scores.loss, count)
+            result.scores.append((Scores(scores.loss.detach(), scores.metrics), count))
+            total += count
+            if index > 0:
+                gradients = _mix(result.gradients, gradients, count / total if count else 0)
+            result.gradients = gradients
+        result.norm = clip(result.gradients, step)
+        return result
+
+    def custom_step(self, step: TrainingStep, optimizers: Callable[[], Any]) -> StepResult:
+        """Runs ``Task.step``. The weights stay, and the gradient is the old minus the new ones.
+
+        `optimizers` returns a context that yields an `OptimizerSet`.
+        """
+        batch, count = self.read(step.batches[0])
+        old = {name: x.value.clone() for name, x in self.vectors.parameters.items()}
+        with optimizers() as own:
+            scores = self.objective.step_scores(batch, own.value, step.number)
+        self.check()
+        self.vectors.absorb()
+        changes: Gradients = {}
+        for name, parameter in self.vectors.parameters.items():
+            changes[name] = old[name] - parameter.value
+            parameter.restore(old.pop(name))
+        return StepResult([(scores, count)], changes, clip(changes, step))
+
+    def _backward(self, loss: torch.Tensor, count: float) -> Gradients:
+        if not loss.requires_grad:
+            raise TaskError("the loss has no gradient; is it detached from the model?")
+        if self.uses_float16:
+            gradients = loss_scaling.scaled_backward(loss, self.objective.model, self.vectors)
+        else:
+            loss.backward()
+            gradients = self.vectors.take_gradients()
+        self.check()
+        self.vectors.absorb()
+        for gradient in _present(gradients) if count == 0 else ():  # a mean of no terms is 0 / 0
+            gradient.nan_to_num_(0, 0, 0)
+        return gradients
+
+
+class Session:
+    """A node's model while it stays in this executor.
+
+    Without `optimizers`, the program applies a built-in one to the shared vectors after each step.
+    """
+
+    def __init__(
+        self,
+        trainer: Trainer,
+        optimizers: Sequence[SharedOptimizer],
+        heap: Heap,
+        start: SessionStart,
+    ) -> None:
+        self.trainer, self.optimizers, self._vectors = trainer, optimizers, trainer.vectors
+        self._mu, self._gradient_offset = start.mu, start.gradient
+        self._center, self._drift = self._split(heap, start.center), self._split(heap, start.drift)
+        self._frozen: dict[str, torch.Tensor] = {}
+
+    def step(self, step: TrainingStep, is_last: bool) -> StepReport:
+        vectors, rates = self._vectors, step.rates
+        has_custom_step = self.trainer.objective.task.step is not None
+        self.reload()
+        self._restore_frozen([vectors.names[index] for index in step.frozen])
+        vectors.clear_gradients(keeps_values=has_custom_step)
+        vectors.buffers.round()
+        if has_custom_step and rates is not None:
+            result = self.trainer.custom_step(step, lambda: self.optimizers[0].scheduled(rates))
+        else:
+            result = self.trainer.gradient(step)
+        report = result.report()
+        if is_last and self.optimizers:
+            self._store(result.gradients)
+        if has_custom_step:
+            self._subtract(zip(result.gradients, _present(result.gradients)))
+        else:
+            self.update(result.gradients, rates)
+        if self._drift and rates is not None:
+            self._subtract((name, x * rates.learning_rate) for name, x in self._drift.items())
+        return report
+
+    def update(self, gradients: Gradients, rates: StepRates | None) -> None:
+        """Steps the task's optimizers, or else prepares the program's step."""
+        parameters = self._vectors.parameters
+        for name, center in self._center.items():
+            pull, own = (parameters[name].value - center).mul_(self._mu), gradients[name]
+            if own is not None or pull.any():
+                gradients[name] = pull.add_(0 if own is None else own)
+        if rates is None:
+            self._store(gradients)
+            self._vectors.store_weights()
+            return
+        for optimizer in self.optimizers:
+            optimizer.step(gradients, rates)
+
+    def reload(self) -> None:
+        """Takes the weights from the program's step, if there was one."""
+        if not self.optimizers:
+            self._vectors.load_weights()
+
+    def _store(self, gradients: Gradients) -> None:
+        self._vectors.store_gradients(gradients, self._vectors.vector(self._gradient_offset))
+
+    def _restore_frozen(self, names: Sequence[str]) -> None:
+        """A node discards what a forward pass writes to these parameters."""
+        for name in names:
+            parameter = self._vectors.parameters[name]
+            if name not in self._frozen:
+                self._frozen[name] = parameter.value.clone()
+            elif not torch.equal(parameter.value, self._frozen[name]):
+                parameter.value.copy_(self._frozen[name])
+                parameter.commit()
+
+    def _subtract(self, changes: Iterable[tuple[str, torch.Tensor]]) -> None:
+        for name, change in changes:
+            self._vectors.parameters[name].value.sub_(change)
+            self._vectors.parameters[name].commit()
+
+    def _split(self, heap: Heap, place: Place | None) -> dict[str, torch.Tensor]:
+        """Splits a vector of the shared parameters, and moves it to their device."""
+        if place is None:
+            return {}
+        values = {x: self._vectors.parameters[x].value for x in self.optimizers[0].names}
+        parts = heap.at(place).split([x.numel() for x in values.values()])
+        return {k: part.view(x.shape).to(x.device) for (k, x), part in zip(values.items(), parts)}
+
+
+def clip(gradients: Gradients, step: TrainingStep) -> float:
+    """Clips in place as ``clip_grad_norm_`` does, and returns `StepResult.norm`."""
+    if not (step.max_grad_norm or step.measures_norm):
+        return 0
+    frozen, personal = set(step.frozen), set(step.personal)
+    trained = {i: x for i, x in enumerate(gradients.values()) if x is not None and i not in frozen}
+    if not trained:
+        return 0
+    norms = read_scalars(map(torch.linalg.vector_norm, trained.values()))
+    squares = {index: norm * norm for index, norm in zip(trained, norms)}
+    scale = step.max_grad_norm / (sum(squares.values()) ** 0.5 + 1e-6)
+    if step.max_grad_norm and scale < 1:
+        for gradient in trained.values():
+            gradient.mul_(scale)
+    else:
+        scale = 1
+    return scale * sum(x for index, x in squares.items() if index not in personal) ** 0.5
+
+
+def _present(gradients: Gradients) -> list[torch.Tensor]:
+    return [x for x in gradients.values() if x is not None]
+
+
+def _mix(mean: Gradients, added: Gradients, fraction: float) -> Gradients:
+    """Updates a running mean in place."""
+    for gradient in _present(mean):
+        gradient.mul_(1 - fraction)
+    for name, x in added.items():
+        if x is not None:
+            own = mean[name]
+            mean[name] = x.mul_(fraction) if own is None else own.add_(x, alpha=fraction)
+    return mean

@@ -1,0 +1,1 @@
+"""How messages and tensors pass between the program and an executor."""

@@ -1,0 +1,86 @@
+"""An executor's end of the socket to the program; the other end is `executor_channel`."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import io
+import os
+import socket
+import sys
+from types import ModuleType
+from typing import Any, ClassVar
+
+from .channel_wire import Done, LoadedSource
+from .codec import Parts, Record, decode, encode, name_of, name_of_message
+
+
+class Channel:
+    """Exchanges messages, each preceded by its 64-bit size."""
+
+    def __init__(self, connection: socket.socket) -> None:
+        # Unlike the files of `socket.makefile`, this one runs no Python code.
+        file = io.FileIO(connection.detach(), "r+")
+        self._stream = io.BufferedRWPair(file, file)
+        self._sources: list[LoadedSource] = []
+
+    def next_message(self) -> bytes:
+        """Returns an encoded message; empty at the end of the stream."""
+        try:
+            size = int.from_bytes(self._stream.read(8), sys.byteorder)
+            message = self._stream.read(size)
+        except ConnectionResetError:  # the program has closed it without reading everything
+            return b""
+        return message if len(message) == size else b""
+
+    def receive(self, expected: type[Record]) -> Record:
+        """Waits for a record in the middle of a request. Exits if the program has ended."""
+        if not (message := self.next_message()):
+            os._exit(0)
+        return decode(message, expected)
+
+    def send(self, record: object) -> None:
+        """Sends nothing if it raises `WireError`."""
+        parts = encode(record)
+        while self._sources:
+            self._write(encode(self._sources.pop(0)))
+        self._write(parts)
+        self._stream.flush()
+
+    def queue_source(self, path: str, content: bytes) -> None:
+        """Sends a source file ahead of the next message. Any thread may call this."""
+        self._sources.append(LoadedSource(path, content))
+
+    def _write(self, parts: Parts) -> None:
+        self._stream.write(sum(map(len, parts)).to_bytes(8, sys.byteorder))
+        self._stream.writelines(parts)
+
+
+class RequestHandler:
+    """An executor: it has one method per request, named like the request's C++ struct.
+
+    The method takes the request's record, and returns the reply's, or None for `Done`.
+    """
+
+    #: The module that declares the requests.
+    records: ClassVar[ModuleType]
+
+    def handle(self, message: bytes) -> object:
+        name = name_of_message(message)
+        reply = self.dispatch(name, decode(message, records_of(self.records)[name]))
+        return Done() if reply is None else reply
+
+    def dispatch(self, method: str, request: Any) -> object:
+        return getattr(self, method)(request)
+
+
+@functools.cache
+def records_of(module: ModuleType) -> dict[str, type]:
+    """Returns the records that a module declares, by the names of their C++ structs."""
+    return {
+        name_of(value): value
+        for value in vars(module).values()
+        if isinstance(value, type)
+        and dataclasses.is_dataclass(value)
+        and value.__module__ == module.__name__
+    }

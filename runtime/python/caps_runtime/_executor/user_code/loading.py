@@ -1,0 +1,175 @@
+"""Imports the code that ``task.python`` or ``protocol.python`` names."""
+
+from __future__ import annotations
+
+import functools
+import importlib
+import importlib.util
+import inspect
+import json
+import os
+import sys
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+import torch
+
+from ...task import Task
+from ..devices import prepare_devices
+from ..errors import TaskError
+from ..transport.task_wire import Settings
+from .sources import SOURCES, is_library_file, source_directory
+
+
+def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
+    """Returns the task and the source code of its own modules."""
+    source, _, name = settings.entry_point.rpartition(":")
+    if not source or not name:
+        raise TaskError(
+            'task.python: expected "file.py:function" or "module:function", '
+            f'found "{settings.entry_point}"'
+        )
+    prepare_devices(settings.executor_index)
+    module, root = import_source(source)
+    prepare_devices(settings.executor_index)  # the import may have added a backend
+    function = getattr(module, name, None)
+    if not callable(function):
+        raise TaskError(f"task.python: {source} has no function '{name}'")
+    if not may_be_entry_point(function):
+        raise TaskError(
+            f"task.python: {source}:{name} is a library function, expected one that returns a "
+            "caps_runtime.Task; an installed module that defines tasks must import caps_runtime"
+        )
+    task = function(**json.loads(settings.options))
+    _check(task, name)
+    return task, source_code(module, root)
+
+
+def import_source(source: str) -> tuple[ModuleType, str]:
+    """Imports "file.py" or "module", and returns it with the directory of its own imports."""
+    provide_package()
+    is_file = source.endswith(".py")
+    root = os.path.dirname(source) if is_file else os.getcwd()
+    SOURCES.enter(root)
+    return _import_file(source) if is_file else importlib.import_module(source), root
+
+
+def check_version(installed: int, embedded: int) -> None:
+    if installed != embedded:
+        raise TaskError(
+            f"the Python package caps_runtime has protocol version {installed}, but the program "
+            f"has version {embedded}; install both from the same release"
+        )
+
+
+def may_be_entry_point(function: Any) -> bool:
+    """Keeps a scenario, which may come from another host, from calling ``os.system`` and such."""
+    while isinstance(function := inspect.unwrap(function), functools.partial):
+        function = function.func
+    if not inspect.isroutine(function) and not inspect.isclass(function):
+        function = type(function)
+    try:
+        path = inspect.getfile(function)
+        file = Path(path).resolve(strict=not SOURCES.is_kept(path))
+    except (TypeError, OSError):  # built into the interpreter
+        return False
+    if any((x / "_executor/user_code/loading.py").exists() for x in list(file.parents)[:3]):
+        return False  # this package
+    return not is_library_file(str(file)) or b"caps_runtime" in (SOURCES.content(path) or b"")
+
+
+def is_package_installed() -> bool:
+    spec = importlib.util.find_spec("caps_runtime")
+    return spec is not None and spec.origin is not None
+
+
+def provide_package() -> None:
+    """Makes the classes of ``caps_runtime`` available if the package is not installed."""
+    if "caps_runtime" in sys.modules or is_package_installed():
+        return
+    package = sys.modules["caps_runtime"] = ModuleType("caps_runtime")
+    for name in [
+        "compressor",
+        "ddp",
+        "local_model",
+        "logged",
+        "messages",
+        "nodes",
+        "protocol",
+        "role_node",
+        "task",
+    ]:
+        module = importlib.import_module(f"...{name}", __package__)
+        sys.modules[f"caps_runtime.{name}"] = module
+        vars(package).update(x for x in vars(module).items() if not x[0].startswith("_"))
+
+
+def _import_file(path: str) -> ModuleType:
+    sys.argv = [path]
+    name = stem if (stem := Path(path).stem) not in sys.modules else "__task__"
+    spec = importlib.util.spec_from_file_location(name, path)
+    assert spec is not None  # the path ends in .py
+    module = sys.modules[name] = importlib.util.module_from_spec(spec)
+    vars(module)["__run_directory__"] = SOURCES.run_directory  # for the loader of a pickle
+    SOURCES.execute(path, module)
+    return module
+
+
+def _check(task: Any, function: str) -> None:
+    version = getattr(task, "protocol_version", None)
+    if version is None:
+        raise TaskError(f"{function} returned {type(task).__name__}, expected a caps_runtime.Task")
+    check_version(version, Task.protocol_version)
+    if not isinstance(task.model, torch.nn.Module):
+        raise TaskError(f"Task.model is {type(task.model).__name__}, expected a torch.nn.Module")
+    for field in ("loss", "predict", "collate", "count"):
+        value = getattr(task, field)
+        if value is not None and not callable(value):
+            raise TaskError(f"Task.{field} is {type(value).__name__}, expected a function")
+    _check_optimizer_fields(task)
+    if type(task.loss).__module__ == torch.nn.modules.loss.__name__:
+        raise TaskError(
+            "Task.loss is called as loss(model, batch); wrap the criterion, as in "
+            "lambda model, batch: criterion(model(batch[0]), batch[1])"
+        )
+
+
+def _check_optimizer_fields(task: Task) -> None:
+    signatures = {
+        "optimizer": "lambda model: torch.optim.AdamW(model.parameters())",
+        "scheduler": "lambda optimizer, steps: CosineAnnealingLR(optimizer, steps)",
+        "step": "lambda model, batch, optimizer: ...",
+    }
+    for field in ("optimizer", "scheduler", "outer_optimizer", "outer_scheduler", "step"):
+        if (value := getattr(task, field)) is None:
+            continue
+        example = signatures[field.removeprefix("outer_")]
+        is_class = isinstance(value, type)
+        if not callable(value) or (is_class and issubclass(value, torch.optim.Optimizer)):
+            found = f"the class {value.__name__}" if is_class else type(value).__name__
+            raise TaskError(f"Task.{field} is {found}, expected a function such as {example}")
+        needed = "outer_optimizer" if field.startswith("outer_") else "optimizer"
+        if getattr(task, needed) is None:
+            raise TaskError(f"Task.{field} needs Task.{needed}")
+    if (interval := task.scheduler_interval) not in ("step", "epoch", "percent"):
+        raise TaskError(
+            f'Task.scheduler_interval is {interval!r}, expected "step", "epoch" or "percent"'
+        )
+    applies_to_outer = interval == "percent" and task.outer_scheduler is not None
+    if interval != "step" and task.scheduler is None and not applies_to_outer:
+        raise TaskError("Task.scheduler_interval needs Task.scheduler")
+
+
+def source_code(module: ModuleType, root: str) -> list[bytes]:
+    """Reads a module and the modules that were imported from the directory `root`."""
+    root = source_directory(module, root)
+    files = [getattr(module, "__file__", None) or ""]
+    entries = os.listdir(root) if os.path.isdir(root) else []
+    local = {x.removesuffix(".py") for x in entries} - {"caps_runtime"} | SOURCES.packages
+    for name, other in sorted(sys.modules.items()):
+        package = name.partition(".")[0]
+        file = getattr(other, "__file__", None) if package in local else None
+        if file and file.startswith(os.path.join(root, package)):
+            files.append(file)
+    return [x for x in map(SOURCES.content, dict.fromkeys(files)) if x is not None]

@@ -1,0 +1,96 @@
+"""Seeds and digests, which make executors interchangeable."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import ctypes
+import dataclasses
+import hashlib
+import os
+import random
+from collections import UserDict
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+import numpy as np
+import torch
+
+from ..transport.tensors import is_storable, raw_bytes
+
+#: Every executor checks the data when it starts, so only a small dataset is read in full.
+MAX_READ_SAMPLES = 2048
+MAX_READ_BYTES = 32 << 20
+
+
+def seed_generators(seed: int, device: torch.device | None = None) -> None:
+    """Seeds the global generators of Python, NumPy and torch (for all devices by default)."""
+    random.seed(seed)
+    np.random.seed(seed % 2**32)
+    if device is not None and device.type == "cpu":
+        torch.default_generator.manual_seed(seed)  # much faster than torch.manual_seed
+    else:
+        torch.manual_seed(seed)
+
+
+def use_requested_blas_threads() -> None:
+    """Lifts OpenBLAS's limit of one thread per core, which would make rounding depend on them."""
+    if (count := int(os.environ.get("OPENBLAS_NUM_THREADS", 1))) > 1:
+        with contextlib.suppress(OSError):  # PyTorch uses another BLAS
+            ctypes.CDLL("libopenblas.so.0", os.RTLD_NOLOAD).openblas_set_num_threads(count)
+
+
+def use_deterministic_kernels(device: torch.device) -> None:
+    # The optimizing executor changes a scripted function's rounding after a few calls.
+    torch._C._set_graph_executor_optimize(False)
+    if device.type != "cpu":
+        torch.backends.cudnn.benchmark = False  # each executor would choose kernels by its timings
+        torch.use_deterministic_algorithms(True, warn_only=True)
+
+
+def digest(*values: Any) -> int:
+    """Returns a 64-bit hash of the tensors, images, numbers and strings in nested containers."""
+    result = hashlib.sha256()
+    for chunk in _chunks(values):
+        result.update(raw_bytes(chunk) if torch.is_tensor(chunk) else chunk.tobytes())
+    return int.from_bytes(result.digest()[:8], "little")
+
+
+def content_size(value: Any) -> int:
+    """Returns the number of bytes that `digest` hashes."""
+    return sum(
+        x.numel() * x.element_size() if torch.is_tensor(x) else x.nbytes for x in _chunks(value)
+    )
+
+
+def is_number_list(value: Any) -> bool:
+    return type(value) is list and set(map(type, value)) <= {int, float, bool}
+
+
+def copy_samples(value: Any) -> Any:
+    """Copies arrays and plain containers; ``deepcopy`` would copy all the storage of a view."""
+    if torch.is_tensor(value):
+        return value.clone()
+    if isinstance(value, np.ndarray) or is_number_list(value):
+        return copy.copy(value)
+    if type(value) in (list, tuple) or hasattr(type(value), "_make"):
+        return getattr(value, "_make", type(value))(map(copy_samples, value))
+    if isinstance(value, (dict, UserDict)):
+        value = copy.copy(value)
+        for key, item in list(value.items()):
+            value[key] = copy_samples(item)
+    return value
+
+
+def _chunks(value: Any) -> Iterator[memoryview | np.ndarray | torch.Tensor]:
+    if is_storable(value):
+        yield value
+    elif isinstance(value, (str, bytes, int, float, range)) or is_number_list(value):
+        yield memoryview(f"{value},".encode(errors="replace"))
+    elif isinstance(value, (list, tuple, Mapping)):
+        for item in value.items() if isinstance(value, Mapping) else value:
+            yield from _chunks(item)
+    elif hasattr(value, "__array_interface__") and not np.asarray(value).dtype.hasobject:
+        yield np.asarray(value)
+    elif dataclasses.is_dataclass(type(value)):
+        yield from _chunks([getattr(value, x.name, None) for x in dataclasses.fields(value)])

@@ -1,1 +1,0 @@
-"""Starts worker processes and runs their main loop."""

@@ -1,1 +1,0 @@
-"""The worker of a protocol or compressor that is written in Python."""

@@ -1,1 +1,0 @@
-"""The worker of a task: its requests, gradients and local steps."""

@@ -1,1 +1,0 @@
-"""How messages and tensors pass between the program and a worker."""

@@ -1,1 +1,0 @@
-"""Imports the user's code, and makes it behave the same in every worker."""

@@ -1,0 +1,222 @@
+"""A Python task whose model is on a device, in a program that computes on the CPU.
+
+CAPS_RUNTIME names the program. The device is CAPS_TEST_DEVICE if that is a GPU, and otherwise
+that of emulated_accelerator.py.
+"""
+
+import csv
+import importlib
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import device_task
+import pytest
+import torch
+from safetensors.torch import load_file
+from torch.testing import assert_close
+
+from caps_runtime import Task, _fork_server
+from caps_runtime._executor.errors import TaskError
+from caps_runtime._executor.model import inventory, objective
+from caps_runtime._executor.optimization import optimizers
+
+HERE = Path(__file__).resolve().parent
+IS_EMULATED = not os.environ.get("CAPS_TEST_DEVICE", "").startswith("cuda")
+DEVICE = importlib.import_module("emulated_accelerator").NAME if IS_EMULATED else "cuda"
+counts_bytes = pytest.mark.skipif(not IS_EMULATED, reason="only the emulated device counts bytes")
+
+NODES, BATCH = 2, 4
+BATCH_BYTES = BATCH * (4 * device_task.FEATURES + 8)
+#: BatchNorm's statistics and counter.
+BUFFER_BYTES = 2 * 4 * device_task.WIDTH + 8
+#: The gradient norms of four tensors.
+NORM_BYTES = 4 * 4
+SCENARIO = f"""
+nodes.count = {NODES}
+task.python = "entry.py:task"
+training.batch_size = {BATCH}
+"""
+
+
+def steps(count):
+    return [f"training.steps={count}", f"evaluation.every_steps={count}"]
+
+
+def rounds(name, local_steps=3):
+    length = steps(3 * local_steps) if name == "diloco" else ["training.rounds=3"]
+    return [f"protocol.name={name}", f"protocol.local_steps={local_steps}", *length]
+
+
+ALL_REDUCE = ["protocol.name=allreduce_sgd", *steps(8)]
+BUILT_IN = ["task.options.recipe=built_in", "optimizer={name='adamw', lr=0.01, eps=1e-4}"]
+CLIPPED = ["training.accumulation_steps=2", "training.max_grad_norm=0.5"]
+FUNCTIONS = [f"protocol.python={HERE}/device_task.py:Functions", *steps(8)]
+CASES = {
+    "all_reduce": [*ALL_REDUCE, *CLIPPED],
+    "outer_optimizer": [*rounds("diloco"), "task.options.recipe=outer"],
+    "bfloat16": [*rounds("diloco"), "task.options.dtype=bfloat16"],
+    "custom_step": ["protocol.name=dsgd", *steps(8), "task.options.recipe=custom"],
+    "custom_local_steps": [*rounds("diloco"), "task.options.recipe=custom"],
+    "fedprox": [*rounds("fedprox"), "model.tensors={'back.weight'='personal'}"],
+    "scaffold": rounds("scaffold"),
+    "functions": FUNCTIONS,
+    "built_in": [*FUNCTIONS, *BUILT_IN],
+}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def environment(tmp_path_factory):
+    """The fork server imports what each executor's first optimizer would, which takes seconds."""
+    folder = tmp_path_factory.mktemp("site")
+    (folder / "sitecustomize.py").write_text("import torch._dynamo" * IS_EMULATED)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("PYTHONPATH", f"{folder}:{HERE}", prepend=":")
+        patch.setenv("CAPS_PYTHON", sys.executable)
+        yield
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("task.toml").write_text(SCENARIO)
+    backend = "import emulated_accelerator\n" * IS_EMULATED
+    Path("entry.py").write_text(f"{backend}from device_task import task\n")
+
+
+def command(*arguments):
+    os.environ.pop("PYTEST_CURRENT_TEST", None)  # each new value would restart the fork server
+    with _fork_server.access() as server:
+        subprocess.run(
+            [os.environ["CAPS_RUNTIME"], *arguments],
+            env=os.environ | server.environment,
+            pass_fds=[server.descriptor],
+            check=True,
+        )
+
+
+class Run:
+    """Trains, and reads the results."""
+
+    def __init__(self, name, *settings, device=DEVICE, executors=1):
+        log = Path(f"{name}.log").resolve()
+        settings = [*settings, f"task.options.device={device}", f"task.options.log={log}"]
+        flags = [f"--out={name}", f"--threads={executors}", *(f"--set={x}" for x in settings)]
+        command("--scenario=task.toml", *flags)
+        self.requests = [json.loads(x) for x in log.read_text().splitlines()]
+        self.weights = {x.stem: load_file(x) for x in Path(name).glob("*.safetensors")}
+        with open(f"{name}/metrics.csv") as file:
+            self.metrics = [
+                {k: float(x) for k, x in row.items() if x and k.startswith(("train_", "test_"))}
+                for row in csv.DictReader(file)
+            ]
+        assert self.weights
+        assert any({"test_share_0", "test_first"} <= set(row) for row in self.metrics)
+
+    def copied(self, direction):
+        return sum(x[direction] for x in self.requests if x["method"] != "describe")
+
+    def assert_close(self, other, tolerance=0.0):
+        assert_close(self.weights, other.weights, rtol=tolerance, atol=tolerance)
+        assert_close(self.metrics, other.metrics, rtol=tolerance, atol=tolerance)
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_results_match_the_cpu(case):
+    tolerance = 0 if IS_EMULATED else 0.05 if case == "bfloat16" else 2e-3
+    expected = Run("cpu", *CASES[case], device="cpu")
+    Run("device", *CASES[case], executors=2).assert_close(expected, tolerance)
+
+
+@pytest.mark.parametrize("case", ["all_reduce", "bfloat16", "custom_step", "functions"])
+def test_executors_and_replay_change_no_bit(case):
+    settings = [*CASES[case], "task.options.dropout=0.3"]
+    one, two = Run("one", *settings), Run("two", *settings, "task.options.prefetch=1", executors=2)
+    two.assert_close(one)
+    used = {x["device"] for x in two.requests if x["method"] in ("gradient", "train")}
+    assert used == set(range(min(2, getattr(torch, DEVICE).device_count())))
+    command("replay", "two", "--verify", "--trust")
+
+
+def test_a_checkpoint_starts_a_run_on_a_named_device():
+    Run("first", *ALL_REDUCE)
+    settings = [*ALL_REDUCE, "model.init_from=first/0.safetensors"]
+    second = Run("second", *settings, device=f"{DEVICE}:0", executors=2)
+    second.assert_close(Run("cpu", *settings, device="cpu"), 0 if IS_EMULATED else 2e-3)
+    assert {x["device"] for x in second.requests} == {0}
+
+
+@counts_bytes
+@pytest.mark.parametrize("name", ["diloco", "fedavg"])
+def test_a_local_step_copies_only_its_batch_and_scalars(name):
+    totals = []
+    for local_steps in 4, 16:
+        run = Run(str(local_steps), *rounds(name, local_steps))
+        count = sum(x["steps"] for x in run.requests)
+        up, down = run.copied("up"), run.copied("down")
+        totals.append((up - count * BATCH_BYTES, down - count * NORM_BYTES))
+        print(f"bytes: {name}, k={local_steps}: {up} up, {down} down; model only: {totals[-1]}")
+    assert totals[0] == totals[1]
+
+
+@counts_bytes
+@pytest.mark.parametrize(
+    ("name", "recipe"), [("allreduce_sgd", "own"), ("dsgd", "own"), ("dsgd", "custom")]
+)
+def test_a_node_with_its_own_executor_uploads_one_vector_per_step(name, recipe):
+    """That vector is the mean of the gradients or of the weights."""
+    run = Run(
+        "out", f"protocol.name={name}", f"task.options.recipe={recipe}", *steps(12), executors=2
+    )
+    vector = sum(x.nbytes for x in device_task.Net(0).parameters() if x.requires_grad)
+    for device in range(NODES):
+        own = [x for x in run.requests if x["device"] == device]
+        starts = [i for i, x in enumerate(own) if x["method"] == "gradient"]
+        five_steps = own[starts[-7] : starts[-2]]
+        up, down = (sum(x[key] for x in five_steps) / 5 for key in ("up", "down"))
+        print(f"bytes: {name}, {recipe}: {up} up, {down} down per step; a vector has {vector}")
+        assert up <= vector + BATCH_BYTES + BUFFER_BYTES
+
+
+def test_tensors_do_not_mix():
+    values = torch.ones(2, device=DEVICE)
+    assert (values * torch.tensor(2.0)).tolist() == [2, 2]
+    for other in ["cpu", f"{DEVICE}:1"][: getattr(torch, DEVICE).device_count()]:
+        with pytest.raises(RuntimeError, match="same device"):
+            values + torch.ones(2, device=other)
+    with pytest.raises(TypeError, match="numpy"):
+        values.numpy()
+
+
+def test_state_outside_the_model_is_refused():
+    own = objective.Objective(Task(torch.nn.Linear(2, 2), [], device=DEVICE), "none")
+    calls = torch.zeros((), device=DEVICE)
+    with pytest.raises(TaskError, match="cannot be kept per node"):
+        inventory.take_inventory(own, lambda _: calls.add_(1).clone(), is_private=False)
+
+
+def task_optimizer(model):
+    task = Task(model, [], optimizer=device_task.adamw)
+    return optimizers.TaskOptimizer(task, "optimizer", model)
+
+
+def test_optimizer_state_moves_between_hosts_with_and_without_a_device():
+    saved = None
+    for device in "cpu", DEVICE, "cpu":
+        model = torch.nn.Linear(2, 2, bias=False).to(device)
+        own = task_optimizer(model).create()
+        if saved:
+            own.state.load(*saved)
+        model.weight.grad = torch.ones_like(model.weight)
+        own.step()
+        data, tensors = own.state.save(["weight"])
+        saved = json.loads(json.dumps(data)), {k: x.cpu().flatten() for k, (x,) in tensors.items()}
+        assert own.value.state[model.weight]["step"].is_cpu
+    assert_close(own.value.state[model.weight]["exp_avg"], torch.full((2, 2), 1 - 0.9**3))
+
+
+def test_an_optimizer_across_devices_is_refused():
+    with pytest.raises(TaskError, match="on one device"):
+        task_optimizer(torch.nn.Sequential(torch.nn.Linear(2, 2), torch.nn.Linear(2, 2).to(DEVICE)))
