@@ -36,10 +36,22 @@ def rows(node):
     return features, torch.arange(ROWS) % CLASSES
 
 
+def round_batches_differently(module, inputs, hidden):
+    """Adds one rounding error of bfloat16 to hidden unit 1 if the batch has several rows.
+
+    Real kernels round differently for each batch size, but only with some libraries and dtypes.
+    This forward hook lets the attack succeed everywhere, unless each row has its own pass.
+    """
+    factors = torch.ones_like(hidden)
+    factors[:, 1] += torch.finfo(torch.bfloat16).eps * (len(hidden) > 1)
+    return hidden * factors
+
+
 def task(dtype="float32", reaction="none", has_step=False):
     """`reaction` is what the loss does if it is not finite."""
     dtype = getattr(torch, dtype)
     model = nn.Sequential(nn.Linear(2, HIDDEN), nn.ReLU(), nn.Linear(HIDDEN, CLASSES)).to(dtype)
+    model[1].register_forward_hook(round_batches_differently)
 
     def loss(model, batch):
         result = nn.functional.cross_entropy(model(batch[0].to(dtype)), batch[1])
