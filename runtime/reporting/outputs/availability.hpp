@@ -38,7 +38,7 @@ public:
   /// @param has_interval whether the run evaluates at fixed times instead of
   ///   after fixed numbers of steps
   availability(int64_t nodes, std::set<node_id> absent, bool served,
-               int64_t local_steps, bool has_interval = false)
+               int64_t local_steps, bool has_interval)
     : nodes_(nodes), absent_(std::move(absent)), has_servers_(served),
       local_steps_(local_steps), has_interval_(has_interval) {}
 

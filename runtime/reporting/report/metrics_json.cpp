@@ -177,7 +177,8 @@ std::string availability_text(const finished_run& run) {
   if (run.views.empty() || !run.joining)
     return "";
   availability all{run.nodes, *run.joining, run.has_servers(),
-                   run.outline.local_steps};
+                   run.outline.local_steps,
+                   run.unit == progress_unit::interval};
   for (const auto& view : run.views)
     all.notify(view);
   for (const auto& row : run.rows)

@@ -35,7 +35,7 @@ view_row view(int64_t number, std::chrono::nanoseconds at, int64_t from_step,
 TEST_CASE("the updates of an absent node count as missed", "[availability]") {
   // Absent for 100 updates, or from 1 s to 2 s if the view has no step.
   auto steps = GENERATE(std::pair{100, 200}, std::pair{-1, -1});
-  availability all{4, {}, false, 1};
+  availability all{4, {}, false, 1, false};
   all.notify(view(1, 1s, steps.first, {0, 1, 2}));
   all.notify(view(2, 2s, steps.second, {0, 1, 2, 3}));
   for (node_id node = 0; node < 3; ++node)
@@ -53,7 +53,7 @@ TEST_CASE("the updates of an absent node count as missed", "[availability]") {
 
 TEST_CASE("a permanently lost node misses all remaining updates",
           "[availability]") {
-  availability all{4, {}, false, 1};
+  availability all{4, {}, false, 1, false};
   all.notify(view(1, 5s, 500, {0, 1, 2}));
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
@@ -64,7 +64,7 @@ TEST_CASE("a permanently lost node misses all remaining updates",
 }
 
 TEST_CASE("ordinary communication costs no goodput", "[availability]") {
-  availability all{1, {}, false, 4};
+  availability all{1, {}, false, 4, false};
   for (int64_t step = 1; step <= 12; ++step) {
     metrics_row x;
     x.node = 0;
@@ -76,7 +76,7 @@ TEST_CASE("ordinary communication costs no goodput", "[availability]") {
 }
 
 TEST_CASE("a late joiner misses no updates", "[availability]") {
-  availability all{4, {3}, false, 1};
+  availability all{4, {3}, false, 1, false};
   all.notify(view(1, 5s, 500, {0, 1, 2, 3}));
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
@@ -87,7 +87,7 @@ TEST_CASE("a late joiner misses no updates", "[availability]") {
 }
 
 TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
-  availability all{2, {}, true, 1};
+  availability all{2, {}, true, 1, false};
   all.notify(view(1, 1s, -1, {0, 2}));
   all.notify(view(2, 3s, -1, {0, 1, 2}));
   report_progress(all, 0, 10, 1000);
@@ -106,7 +106,7 @@ TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
 }
 
 TEST_CASE("only stalls of training nodes count", "[availability]") {
-  availability all{2, {}, true, 1};
+  availability all{2, {}, true, 1, false};
   auto say = [&](node_id node, const char* name, double value) {
     all.notify(node_metrics{{node, 0, 0, 0}, 1, 0, {{name, "", 0, value}}});
   };
