@@ -113,6 +113,7 @@ TEST_CASE("errors in a hosts file include their location", "[hosts_file]") {
                       && !contains(":2:8: /")); // location printed once
   check(listen + "[[host]]\nnodes = 1", "[[host]] requires a name");
   check(listen + "[[host]]\nname = \"a b\"", "invalid host name");
+  check(listen + "[[host]]\nname = \".a\"", "no leading '.'");
   check(listen + "[[host]]\nname = \"b\"\nnodes = -1",
         "hosts.toml:4:9: nodes: expected an integer");
   check(listen + "[[host]]\nname = \"b\"\n[[host]]\nname = \"b\"",

@@ -5,7 +5,6 @@
 #include <openssl/asn1.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
-#include <openssl/sha.h>
 #include <openssl/x509v3.h>
 
 #include <fmt/chrono.h>
@@ -251,13 +250,6 @@ std::string random_secret(size_t bytes) {
   if (RAND_bytes(result.data(), static_cast<int>(bytes)) != 1)
     throw_openssl("cannot get random bytes");
   return hexadecimal(result);
-}
-
-std::string sha256_of(std::string_view text) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> bytes{};
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-         bytes.data());
-  return hexadecimal(bytes);
 }
 
 } // namespace caps

@@ -72,7 +72,4 @@ openssl_ptr<EVP_PKEY> public_key_from(std::string_view pem,
 /// Returns cryptographically secure random bytes in hexadecimal.
 std::string random_secret(size_t bytes);
 
-/// SHA-256 in hexadecimal.
-std::string sha256_of(std::string_view text);
-
 } // namespace caps

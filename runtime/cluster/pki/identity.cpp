@@ -2,6 +2,7 @@
 
 #include "messages/base/atomic_file.hpp"
 #include "messages/base/errors.hpp"
+#include "messages/base/file_digest.hpp"
 #include "messages/base/files.hpp"
 #include "runtime/os/file_descriptors.hpp"
 
@@ -112,7 +113,7 @@ void check_certificate(const identity& own, const std::string& location) {
 
 /// Returns the file of a token. Only a hash of the secret is stored.
 fs::path token_file(const fs::path& folder, const std::string& secret) {
-  return folder / "tokens" / sha256_of(secret);
+  return folder / "tokens" / sha256_text(secret);
 }
 
 /// Deletes the unused tokens of a host; returns whether there were any.
@@ -176,9 +177,10 @@ void check_host_name(const std::string& name) {
   };
   if (name.empty() || name.size() > host_name_max || name.front() == '.'
       || !std::ranges::all_of(name, is_allowed))
-    throw input_error(fmt::format("invalid host name '{}': expected at most {} "
-                                  "letters, digits, '.', '-' or '_'",
-                                  name, host_name_max));
+    throw input_error(
+      fmt::format("invalid host name '{}': expected 1 to {} "
+                  "letters, digits, '.', '-' or '_', and no leading '.'",
+                  name, host_name_max));
 }
 
 void make_cluster(const fs::path& folder, const std::string& head_name) {

@@ -29,7 +29,7 @@ struct identity {
 };
 
 /// @throws input_error unless `name` consists of 1 to 64 letters, digits, '.',
-///   '-' or '_'
+///   '-' or '_', and does not start with '.'
 void check_host_name(const std::string& name);
 
 /// Creates a CA and the head's identity in a new or empty directory.

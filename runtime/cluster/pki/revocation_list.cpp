@@ -1,6 +1,7 @@
 #include "runtime/cluster/pki/revocation_list.hpp"
 
 #include "messages/base/atomic_file.hpp"
+#include "messages/base/file_digest.hpp"
 #include "messages/base/files.hpp"
 
 #include <fmt/format.h>
@@ -39,7 +40,7 @@ revocations_by_host parse_revocations(const std::string& text,
 }
 
 std::string key_fingerprint(EVP_PKEY* key) {
-  return key == nullptr ? "" : sha256_of(public_to_pem(key));
+  return key == nullptr ? "" : sha256_text(public_to_pem(key));
 }
 
 } // namespace
