@@ -92,6 +92,11 @@ tensor_file read_node_tensors(rerun_states& states, const run_plan& plan,
     return fields_of(owner.training(), {"optimizer.", "personal_optimizer."});
   if (kind == "snapshot")
     return fields_of(owner, {"protocol."});
+  if (kind != "protocol")
+    throw input_error(
+      fmt::format("unknown kind of tensors '{}'; expected weights, gradient, "
+                  "batch, optimizer, protocol or snapshot",
+                  kind));
   tensor_file result;
   for (const auto& field : own_protocol_state(owner)) {
     result.tensors.push_back({field.label(), field.value});

@@ -12,10 +12,11 @@ namespace caps {
 ///   "result", "place"}, with the new position and its event in `place`. A
 ///   number that JSON lacks is written as {"float": "inf"}.
 /// - {"tensors": kind, "node": id} reads a node's "weights", "gradient",
-///   "batch", "optimizer" or "protocol". The reply is {"size", "names",
-///   "metadata", "layouts"}, followed by `size` bytes of safetensors. `names`
-///   gives their order. `layouts` lists the names and shapes in the node's flat
-///   vectors of "shared" and "personal" parameters.
+///   "batch", "optimizer", "protocol" (the protocol's own state) or "snapshot"
+///   (all protocol fields that a snapshot saves). The reply is {"size",
+///   "names", "metadata", "layouts"}, followed by `size` bytes of safetensors.
+///   `names` gives their order. `layouts` lists the names and shapes in the
+///   node's flat vectors of "shared" and "personal" parameters.
 ///
 /// A failed request gets {"error", "exit_code"}, and the session continues.
 /// @pre the exact provider of `debugger` creates a `states_on_demand`

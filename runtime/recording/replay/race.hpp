@@ -38,6 +38,8 @@ struct race_window {
 /// @param plan the plan of the recorded run
 /// @throws error if the replay diverges, or with `exit_code::interrupted` if it
 ///   is canceled
+/// @pre `first_membership_change` finds none up to `window.until`, because
+///   nodes cannot be saved during a view change
 std::vector<race> find_races(recording_file& file, const run_plan& plan,
                              const race_window& window,
                              const run_settings& settings);
