@@ -184,6 +184,23 @@ std::vector<char*> environment_with(const std::vector<std::string>& overrides) {
   return result;
 }
 
+std::string shell_quote(std::string_view text) {
+  constexpr std::string_view harmless = "abcdefghijklmnopqrstuvwxyz"
+                                        "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                        "0123456789/._-+=,:@";
+  if (!text.empty()
+      && text.find_first_not_of(harmless) == std::string_view::npos)
+    return std::string{text};
+  std::string result = "'";
+  for (auto c : text) {
+    result += c;
+    if (c == '\'') // this ended the quotation: add an escaped quote and reopen
+      result += "\\''";
+  }
+  result += '\'';
+  return result;
+}
+
 std::string wait_status_text(int status) {
   if (WIFSIGNALED(status))
     return fmt::format("was killed by signal {}", WTERMSIG(status));

@@ -84,6 +84,10 @@ std::vector<char*> argument_vector(const std::vector<std::string>& arguments);
 /// @param overrides "NAME=value" entries, into which the result points
 std::vector<char*> environment_with(const std::vector<std::string>& overrides);
 
+/// Returns `text` as one word of a POSIX shell command, quoted only if needed.
+/// Use it for every path or setting in a command that is printed for the user.
+std::string shell_quote(std::string_view text);
+
 /// Describes a status from `waitpid`, such as "failed with exit code 1".
 std::string wait_status_text(int status);
 

@@ -1,20 +1,10 @@
 #include "runtime/cluster/hosts/ssh_launch.hpp"
 
+#include "runtime/os/subprocess.hpp"
+
 #include <fmt/format.h>
 
 namespace caps {
-
-namespace {
-
-/// Quotes a string as one shell word.
-std::string quoted(const std::string& text) {
-  std::string result = "'";
-  for (auto c : text)
-    result += c == '\'' ? std::string{"'\\''"} : std::string{c};
-  return result + "'";
-}
-
-} // namespace
 
 std::vector<std::string> ssh_command(const hosts_file& hosts,
                                      const host_entry& host) {
@@ -22,11 +12,11 @@ std::vector<std::string> ssh_command(const hosts_file& hosts,
   result.push_back(host.address.empty() ? host.name : host.address);
   auto remote_command
     = fmt::format("{} join {} --trust --once --token-file - --keep-identity",
-                  quoted(hosts.program), quoted(hosts.listen.text()));
+                  shell_quote(hosts.program), shell_quote(hosts.listen.text()));
   if (host.threads > 0)
     remote_command += fmt::format(" --threads {}", host.threads);
   if (!hosts.remote_identity.empty())
-    remote_command += " --identity " + quoted(hosts.remote_identity);
+    remote_command += " --identity " + shell_quote(hosts.remote_identity);
   result.push_back(remote_command);
   return result;
 }

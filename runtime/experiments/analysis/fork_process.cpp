@@ -4,6 +4,7 @@
 #include "runtime/cluster/control/child_process.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/subprocess.hpp"
 #include "runtime/recording/format/printable.hpp"
 
 #include <fmt/format.h>
@@ -86,7 +87,7 @@ fork_outcome run_fork_process(const std::filesystem::path& recording,
       std::string text = "canceled";
       if (fork_outcome::read_from(outcome_file.get()).has_run)
         text += fmt::format("; 'caps_runtime resume {}' continues the fork",
-                            request.out.string());
+                            shell_quote(request.out.string()));
       throw error(text, exit_code::interrupted);
     }
     output.relay();

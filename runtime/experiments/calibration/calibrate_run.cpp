@@ -5,6 +5,7 @@
 #include "runtime/experiments/calibration/host_cost_fit.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/subprocess.hpp"
 #include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
@@ -121,8 +122,8 @@ void write_scenario(scenario& scenario, const fs::path& file,
     file,
     fmt::format("# Virtual-clock scenario with [compute] and [network] "
                 "fitted to\n#   {}\n#\n#   caps_runtime --scenario {}\n{}",
-                printable(recording.string()), printable(file.string()),
-                to_toml(scenario)));
+                printable(recording.string()),
+                printable(shell_quote(file.string())), to_toml(scenario)));
 }
 
 void check_options(const calibrate_options& options) {

@@ -3,6 +3,7 @@
 #include "runtime/experiments/chaos/chaos.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/subprocess.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
@@ -19,13 +20,14 @@ namespace {
 /// Returns a command line that reproduces the failure.
 std::string command_of(const chaos_test_options& options,
                        const chaos_failure& failure) {
-  auto result = fmt::format(
-    "caps_runtime chaos {} --first-seed {} --runs 1 --faults {}",
-    options.scenario.string(), failure.seed, fmt::join(failure.faults, ","));
+  auto result
+    = fmt::format("caps_runtime chaos {} --first-seed {} --runs 1 --faults {}",
+                  shell_quote(options.scenario.string()), failure.seed,
+                  fmt::join(failure.faults, ","));
   for (const auto& setting : options.settings)
-    result += fmt::format(" --set '{}'", setting);
+    result += fmt::format(" --set {}", shell_quote(setting));
   for (const auto& plugin : options.plugins)
-    result += fmt::format(" --plugin {}", plugin.string());
+    result += fmt::format(" --plugin {}", shell_quote(plugin.string()));
   return result;
 }
 

@@ -8,6 +8,7 @@
 #include "runtime/experiments/conformance/isolated_run.hpp"
 #include "runtime/experiments/conformance/least_squares_problem.hpp"
 #include "runtime/experiments/conformance/option_checks.hpp"
+#include "runtime/os/subprocess.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/replay_check.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
@@ -178,7 +179,8 @@ private:
     run.processes = processes;
     auto command = fmt::format("caps_runtime --scenario {} --out {} --force "
                                "--threads {}",
-                               file.string(), run.out.string(), threads);
+                               shell_quote(file.string()),
+                               shell_quote(run.out.string()), threads);
     if (processes > 1)
       command += fmt::format(" --processes {}", processes);
     auto end
@@ -245,15 +247,17 @@ private:
       return;
     }
     fail("options", problem.text,
-         is_python ? "caps_runtime test-protocol " + options_.protocol
-                   : "caps_runtime list protocols " + options_.protocol
-                       + plugin_option());
+         is_python
+           ? "caps_runtime test-protocol " + shell_quote(options_.protocol)
+           : "caps_runtime list protocols " + shell_quote(options_.protocol)
+               + plugin_option());
   }
 
   /// Returns the `--plugin` option for commands that reproduce a failure.
   std::string plugin_option() const {
-    return registry_.plugins.empty() ? ""
-                                     : " --plugin " + registry_.plugins.back();
+    return registry_.plugins.empty()
+             ? ""
+             : " --plugin " + shell_quote(registry_.plugins.back());
   }
 
   /// Returns a TOML duration. `milliseconds` refers to the standard scenario,
@@ -339,7 +343,8 @@ private:
     }
     fail(check, "parameters or metrics differ",
          fmt::format("{} && {} && diff -rq {} {}", one.command, two.command,
-                     one.folder.string(), two.folder.string()));
+                     shell_quote(one.folder.string()),
+                     shell_quote(two.folder.string())));
   }
 
   /// Returns the number of rounds needed to send every parameter if each
@@ -451,7 +456,8 @@ private:
       pass(check, finding);
     else
       fail(check, finding,
-           "caps_runtime check --trust " + outcome.scenario.string() + " && "
+           "caps_runtime check --trust "
+             + shell_quote(outcome.scenario.string()) + " && "
              + outcome.command);
   }
 
@@ -487,7 +493,8 @@ private:
         fail(check, end.text,
              fmt::format("{} && caps_runtime replay {} --verify --resume-at "
                          "{}{}",
-                         outcome.command, path.string(), at, plugin_option()));
+                         outcome.command, shell_quote(path.string()), at,
+                         plugin_option()));
         return;
       }
     }
@@ -534,7 +541,8 @@ private:
       auto command = fmt::format(
         "{0} && caps_runtime fork {1} --at {2} --trust --out {3} --force && "
         "caps_runtime diff {1} {3}",
-        parent.command, parent.folder.string(), at, branch.out.string());
+        parent.command, shell_quote(parent.folder.string()), at,
+        shell_quote(branch.out.string()));
       auto end = run_isolated([&] { return fork_run(branch, trusting); },
                               options_.folder / "fork.stderr", options_.limit);
       if (!succeeded(check, {parent.scenario, branch.out, command, end}))

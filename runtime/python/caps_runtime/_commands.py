@@ -13,6 +13,7 @@ import argparse
 import io
 import logging
 import os
+import shlex
 import sys
 from collections.abc import Sequence
 from importlib import import_module
@@ -92,7 +93,7 @@ def _check_libraries(command: str) -> None:
         wanted = " ".join(missing).replace("dp_accounting", "'dp-accounting!=0.7.0'")
         raise RunError(
             f"{sys.executable} lacks {', '.join(missing)}; run "
-            f"`{sys.executable} -m pip install {wanted}`, {debian}"
+            f"`{shlex.quote(sys.executable)} -m pip install {wanted}`, {debian}"
             "or set CAPS_PYTHON to another interpreter"
         )
 

@@ -18,6 +18,15 @@ TEST_CASE("a subprocess gets its input and arguments verbatim",
         == "$(id); 'x'\n");
 }
 
+TEST_CASE("a shell reads a quoted text as one word", "[subprocess]") {
+  CHECK(shell_quote("runs/a-1.toml") == "runs/a-1.toml");
+  for (const char* word : {"", "a b", "p={name='dsgd'}", "$(id)\\\n\"*", "~"}) {
+    auto script = "printf '%s|' " + shell_quote(word) + " end";
+    CHECK(run_subprocess({"sh", "-c", script}, "dash", "")
+          == std::string{word} + "|end|");
+  }
+}
+
 TEST_CASE("a subprocess inherits no open files", "[subprocess]") {
   std::vector<unique_fd> files;
   for (int i = 0; i < 12; ++i)

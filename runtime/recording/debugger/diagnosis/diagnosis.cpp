@@ -1,5 +1,6 @@
 #include "runtime/recording/debugger/diagnosis/diagnosis.hpp"
 
+#include "runtime/os/subprocess.hpp"
 #include "runtime/recording/debugger/diagnosis/incidents.hpp"
 #include "runtime/recording/debugger/diagnosis/training_causes.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
@@ -11,7 +12,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <utility>
 
 namespace caps {
@@ -49,16 +49,10 @@ std::string finding_text(const diagnosis& run, const finding& found) {
 } // namespace
 
 std::string diagnosis::command(const std::string& name) const {
-  // Escape the path for the shell, and keep it from looking like an option.
+  // Keep the path from looking like an option.
   std::string path = recording.string().starts_with('-') ? "./" : "";
-  for (unsigned char c : recording.string()) {
-    if (c < 128 && std::isalnum(c) == 0
-        && std::string_view{"/._-+=,:@"}.find(static_cast<char>(c))
-             == std::string_view::npos)
-      path += '\\';
-    path += static_cast<char>(c);
-  }
-  return fmt::format("caps_runtime {} {}", name, path);
+  path += recording.string();
+  return fmt::format("caps_runtime {} {}", name, shell_quote(path));
 }
 
 std::string diagnosis::text() const {
