@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -111,32 +110,13 @@ private:
   bool has_only_peers_;
 };
 
-/// Maps a federated client's computation to the arrival of its upload.
-using upload_arrivals = std::map<uint32_t, uint32_t>;
-
-/// Takes the first message to a server or site that a computation caused,
-/// directly or through timers, as its upload.
-upload_arrivals find_upload_arrivals(const event_index& events,
-                                     const round_index& rounds) {
-  upload_arrivals result;
-  for (uint32_t i = 0; i < events.size(); ++i)
-    if (const auto& message = events[i];
-        message.has_route()
-        && rounds.is_aggregator(static_cast<size_t>(message.node)))
-      if (auto origin = events.trigger_of(message.cause, 0);
-          events.is_computation(events[origin]))
-        result.try_emplace(origin, i);
-  return result;
-}
-
 /// Splits the time of one node, given its events in order.
 class time_splitter {
 public:
   time_splitter(const event_index& events, const critical_path& path,
-                const round_index& rounds, const upload_arrivals& uploads,
-                uint32_t first, node_time& result)
-    : events_(events), path_(path), rounds_(rounds), uploads_(uploads),
-      result_(result), covered_(events[first].time) {}
+                const round_index& rounds, uint32_t first, node_time& result)
+    : events_(events), path_(path), rounds_(rounds), result_(result),
+      covered_(events[first].time) {}
 
   void add(uint32_t event, bool starts_offline) {
     const auto& current = events_[event];
@@ -189,12 +169,11 @@ private:
   /// Adds the time until `end` of a client that a round did not select. The
   /// client counts as unsampled only once its last upload has arrived.
   void sit_out_until(int64_t end) {
-    if (auto found = uploads_.find(last_computation_);
-        found != uploads_.end()) {
-      auto arrived_at = events_[found->second].time;
+    if (auto arrival = rounds_.upload_arrival(last_computation_)) {
+      auto arrived_at = events_[*arrival].time;
       if (arrived_at > end)
         return cover(end, result_.transfer);
-      path_.add(found->second, covered_, result_);
+      path_.add(*arrival, covered_, result_);
       covered_ = std::max(covered_, arrived_at);
     }
     cover(end, result_.unsampled);
@@ -208,7 +187,6 @@ private:
   const event_index& events_;
   const critical_path& path_;
   const round_index& rounds_;
-  const upload_arrivals& uploads_;
   node_time& result_;
   /// The time up to which `result_` is complete.
   int64_t covered_;
@@ -236,7 +214,6 @@ std::vector<node_time> node_times(recording_file& file,
   auto roles = recorded_roles(file);
   round_index rounds{file, events};
   rounds.follow();
-  auto uploads = find_upload_arrivals(events, rounds);
   auto late = offline_starts(file);
   std::vector<node_time> result;
   for (const auto& node : file.nodes()) {
@@ -244,8 +221,7 @@ std::vector<node_time> node_times(recording_file& file,
     result.push_back({node.name, node.id >= roles.training_nodes});
     if (own.empty())
       continue;
-    time_splitter splitter{events,  path,        rounds,
-                           uploads, own.front(), result.back()};
+    time_splitter splitter{events, path, rounds, own.front(), result.back()};
     auto last = own.front();
     for (auto event : own) {
       if (events.kinds()[events[event].kind] == event_kind::evaluation)

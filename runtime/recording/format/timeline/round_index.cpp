@@ -50,6 +50,12 @@ void round_index::add(uint32_t event) {
     round_ends_.push_back(current.time);
     wait_ends_.insert(event);
   }
+  if (is_aggregator(node) && current.has_route()
+      && !is_from_aggregator(current)) {
+    auto origin = events_.trigger_of(current.cause, 0);
+    if (events_.is_computation(events_[origin]))
+      upload_arrivals_.try_emplace(origin, event);
+  }
   // The recording does not mark the start of a round. Infer it from a message
   // that made a client compute, or that passed between two aggregators.
   if (is_aggregator(node)) {
@@ -72,6 +78,14 @@ bool round_index::has_round_between(size_t client, uint32_t since,
   const auto& dispatches = dispatches_.at(aggregator->second);
   auto next = dispatches.lower_bound(since);
   return next != dispatches.end() && events_[*next].time < until;
+}
+
+std::optional<uint32_t>
+round_index::upload_arrival(uint32_t computation) const {
+  auto found = upload_arrivals_.find(computation);
+  if (found == upload_arrivals_.end())
+    return std::nullopt;
+  return found->second;
 }
 
 size_t round_index::rounds_at(int64_t time) const {

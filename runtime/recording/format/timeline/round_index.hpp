@@ -42,6 +42,11 @@ public:
   /// `since`, and before the time `until`. False for other nodes.
   bool has_round_between(size_t client, uint32_t since, int64_t until) const;
 
+  /// Returns the event at which the result of a client's `computation` arrived:
+  /// the first message to an aggregator that the computation caused, directly
+  /// or through timers.
+  std::optional<uint32_t> upload_arrival(uint32_t computation) const;
+
   /// Returns the number of rounds that the server has completed at `time`.
   size_t rounds_at(int64_t time) const;
 
@@ -56,6 +61,8 @@ private:
   /// By aggregator: the events whose messages made clients compute.
   std::map<size_t, std::set<uint32_t>> dispatches_;
   std::set<uint32_t> wait_ends_;
+  /// By computation; see `upload_arrival`.
+  std::map<uint32_t, uint32_t> upload_arrivals_;
   /// The times at which the server's step count increased.
   std::vector<int64_t> round_ends_;
   int32_t server_step_ = 0;

@@ -18,17 +18,30 @@ void node_spans::add(int64_t end, uint32_t last, node_activity activity,
   last_ = last;
 }
 
+void node_spans::wait_for_upload(uint32_t limit) {
+  auto arrival = rounds_->upload_arrival(last_computation_);
+  if (!arrival || last_ != last_computation_)
+    return;
+  const auto& events = *events_;
+  auto last = std::min(*arrival, limit);
+  if (events[last].time > end_)
+    add(events[last].time, last, node_activity::waiting, events[*arrival].node);
+}
+
 void node_spans::wait_until(uint32_t event) {
   if (event <= last_)
     return;
   const auto& events = *events_;
   auto trigger = events.trigger_of(event, last_);
   const auto& message = events[trigger];
-  // A client that sat out a round was idle until its next request was sent.
+  // A client that sat out a round was idle from the arrival of its upload until
+  // its next request was sent.
   if (auto sent = events.begin_of(message);
       message.has_route() && message.cause > last_
-      && rounds_->has_round_between(node_, last_computation_, sent))
+      && rounds_->has_round_between(node_, last_computation_, sent)) {
+    wait_for_upload(message.cause);
     add(sent, message.cause, node_activity::idle);
+  }
   // Attribute the wait to the sender of the message that ended it.
   auto end = events[event].time;
   if (message.travels())
@@ -51,6 +64,7 @@ void node_spans::add_event(uint32_t event) {
   if (std::exchange(is_down_, false))
     add(current.time, event, node_activity::down);
   if (kind == event_kind::crash || kind == event_kind::down) {
+    wait_for_upload(event);
     add(current.time, event, node_activity::idle);
     is_down_ = true;
     last_crash_ = event;
@@ -90,6 +104,7 @@ void node_spans::follow() {
   // No computation follows the wait in a node's last step.
   if (!rounds_->server() && events[last_step_].travels())
     wait_until(last_step_);
+  wait_for_upload(static_cast<uint32_t>(events.size()));
   add(events.end(), static_cast<uint32_t>(events.size()),
       is_down_ ? node_activity::down : node_activity::idle);
   end_ = end;

@@ -18,6 +18,7 @@ enum class node_activity : uint8_t {
   computing,
   /// Waiting for the message that starts its next computation, or completes its
   /// last step, a server's update, or the round of a federated server or site.
+  /// A federated client also waits while its upload is under way.
   waiting,
   /// Crashed, stopped or lost with its process.
   down,
@@ -62,6 +63,10 @@ private:
 
   /// Appends the spans up to `event`, at which the node can continue.
   void wait_until(uint32_t event);
+
+  /// Appends the wait of a federated client for the arrival of its last upload,
+  /// but not beyond the event `limit`.
+  void wait_for_upload(uint32_t limit);
 
   /// Appends a span that ends with event `last` at time `end`.
   void add(int64_t end, uint32_t last, node_activity activity,

@@ -406,11 +406,12 @@ await test("shows unsampled clients as idle", async () => {
       ...["training.rounds=4", "link.latency=10ms"],
     ]),
   ]);
-  // In each round, 5 of 20 clients download for 10 ms and compute for 10 ms.
+  // In each round, 5 of 20 clients download, compute and upload for 10 ms each.
   for (let round = 0; round < 4; ++round)
     for (const [offset, expected] of [
       [5e6, [15, 0, 5]],
       [15e6, [15, 5, 0]],
+      [25e6, [15, 0, 5]],
     ]) {
       const time = 30e6 * round + offset;
       const clients = (await ask(from, "moment", { time })).nodes.slice(0, 20);
