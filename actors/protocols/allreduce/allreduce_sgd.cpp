@@ -1,5 +1,6 @@
 #include "actors/protocols/allreduce/allreduce_sgd.hpp"
 
+#include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 
 #include <string>
@@ -21,9 +22,7 @@ struct allreduce_sgd_protocol : ring_protocol {
                    "(uniform), or proportional to the size of its batch "
                    "(count), which is the number of samples or Task.count");
     ring_.weights_by_count = weighting == "count";
-    visitor.real("max_grad_norm", ring_.max_norm, non_negative(),
-                 "clip the averaged gradient to this L2 norm, as "
-                 "clip_grad_norm_ does with DDP; 0 disables clipping");
+    describe_max_grad_norm(visitor, ring_.max_norm);
     visitor.integer(
       "buckets", ring_.allreduce.buckets, {.min = 1, .max = 4096},
       "number of equal parts in which the gradient is all-reduced; each part "

@@ -47,4 +47,10 @@ double count_in(const named_values& values) {
   return count;
 }
 
+void describe_max_grad_norm(option_visitor& visitor, double& max_norm) {
+  visitor.real("max_grad_norm", max_norm, non_negative(),
+               "clip the averaged gradient to this L2 norm, as "
+               "clip_grad_norm_ does with DDP; 0 disables clipping");
+}
+
 } // namespace caps

@@ -1,9 +1,11 @@
 #pragma once
 
 #include "actors/protocols/core/named_values.hpp"
+#include "messages/base/options.hpp"
 #include "models/tensor/tensor_mask.hpp"
 
-// The fields that groups send along with a gradient.
+// The fields that groups send along with a gradient, and the option that clips
+// the averaged gradient.
 
 namespace caps {
 
@@ -28,5 +30,8 @@ tensor_mask missing_in(const named_values& values,
 /// Returns `count_field`.
 /// @throws error unless it is a finite number of at least 0
 double count_in(const named_values& values);
+
+/// Declares the key `max_grad_norm` of a protocol that averages gradients.
+void describe_max_grad_norm(option_visitor& visitor, double& max_norm);
 
 } // namespace caps

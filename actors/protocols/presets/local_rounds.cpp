@@ -36,11 +36,7 @@ public:
     } else {
       shared_.describe(visitor);
     }
-    visitor.real(
-      "consensus_step_size", consensus_step_size_, between(0, 1),
-      "step size gamma with which a node moves toward its neighbors when "
-      "messages are compressed; stronger compression needs a smaller value to "
-      "remain stable; 0 derives it from the compressor");
+    describe_consensus_step_size(visitor, consensus_step_size_);
     if (!gossips_compressed())
       visitor.mark_ineffective("consensus_step_size",
                                "no neighbors exchange compressed messages");

@@ -1,5 +1,6 @@
 #include "actors/protocols/server/sync_sgd.hpp"
 
+#include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/presets/gradient_worker.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "actors/protocols/presets/synchronous_roles.hpp"
@@ -17,9 +18,7 @@ public:
 
   void describe(option_visitor& visitor) override {
     serving.describe(visitor);
-    visitor.real("max_grad_norm", serving.max_grad_norm, non_negative(),
-                 "clip the averaged gradient to this L2 norm, as "
-                 "clip_grad_norm_ does with DDP; 0 disables clipping");
+    describe_max_grad_norm(visitor, serving.max_grad_norm);
     visitor.integer("backup_workers", backup_workers_, at_least(0),
                     "number of workers that a step does not wait for, to "
                     "tolerate stragglers; the server averages the gradients "

@@ -8,15 +8,19 @@
 
 namespace caps {
 
+void describe_consensus_step_size(option_visitor& visitor, double& step_size) {
+  visitor.real(
+    "consensus_step_size", step_size, between(0, 1),
+    "step size gamma with which a node moves toward its neighbors when "
+    "messages are compressed; stronger compression needs a smaller value to "
+    "remain stable; 0 derives it from the compressor");
+}
+
 void neighbor_compression::describe(option_visitor& visitor, bool is_mixed) {
   compressor.describe(visitor);
   if (!is_mixed)
     return;
-  visitor.real(
-    "consensus_step_size", consensus_step_size, between(0, 1),
-    "step size gamma with which a node moves toward its neighbors when "
-    "messages are compressed; stronger compression needs a smaller value to "
-    "remain stable; 0 derives it from the compressor");
+  describe_consensus_step_size(visitor, consensus_step_size);
   if (compressor.none())
     visitor.mark_ineffective("consensus_step_size", "there is no compressor");
 }

@@ -11,6 +11,9 @@
 
 namespace caps {
 
+/// Declares the key `consensus_step_size`.
+void describe_consensus_step_size(option_visitor& visitor, double& step_size);
+
 /// The keys `compressor`, its options, and `consensus_step_size`.
 struct neighbor_compression {
   compressor_choice compressor;
