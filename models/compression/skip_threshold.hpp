@@ -35,7 +35,7 @@ bool adjusts_at(const skip_threshold_options& options, int64_t step);
 /// increase, the threshold falls by `adjust_rate`, so that more is skipped.
 /// Otherwise it rises. As in CaPS-Learn, fewer than two metrics count as no
 /// increase, and NaN counts as an increase.
-/// @param metrics oldest first, such as validation accuracy per epoch
+/// @param metrics oldest first, such as the mean training loss per interval
 double next_threshold(const skip_threshold_options& options, double threshold,
                       std::span<const double> metrics);
 
