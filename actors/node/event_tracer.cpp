@@ -77,7 +77,7 @@ void event_tracer::add_function(std::optional<double> loss, double norm,
   event_->digest = checksum(std::as_bytes(std::span{digests}));
 }
 
-void event_tracer::attach_snapshot(model_snapshot snapshot,
+void event_tracer::attach_snapshot(parameter_snapshot snapshot,
                                    const flat_buffer& buffers) {
   snapshot.buffers = to_payload(buffers.read());
   event_->snapshot = std::move(snapshot);

@@ -107,7 +107,7 @@ public:
 
   /// Attaches the node's model to the event. The buffers are added to
   /// `snapshot` now, and the parameters when the event ends.
-  void attach_snapshot(model_snapshot snapshot, const flat_buffer& buffers);
+  void attach_snapshot(parameter_snapshot snapshot, const flat_buffer& buffers);
 
   /// Records a line of the log, or the node's error if `failure` is set.
   void note(bool failure, const std::string& text);
@@ -150,7 +150,7 @@ private:
     std::optional<double> norm;
     std::optional<uint64_t> digest;
     std::optional<uint64_t> state;
-    std::optional<model_snapshot> snapshot;
+    std::optional<parameter_snapshot> snapshot;
   };
 
   void begin_traced(const event_origin& origin, const caf::message& content,

@@ -92,11 +92,11 @@ struct snapshot_frequency {
   bool is_required = false;
 };
 
-/// The occasion of a `model_snapshot`.
+/// The occasion of a `parameter_snapshot`.
 enum class snapshot_reason : uint8_t { start, epoch, end };
 
 /// A node's parameters and buffers, for the recording.
-struct model_snapshot {
+struct parameter_snapshot {
   snapshot_reason reason = snapshot_reason::epoch;
   int64_t position = 0;
   /// Index of a periodic snapshot, from 1; 0 at the start and end.
@@ -126,7 +126,7 @@ struct event_end {
   /// Digest of the parameters, if they were replaced.
   std::optional<uint64_t> state;
   /// Set when a snapshot is due.
-  std::optional<model_snapshot> snapshot;
+  std::optional<parameter_snapshot> snapshot;
 };
 
 /// `saved_node::view` of a node that is offline, finished or not started.

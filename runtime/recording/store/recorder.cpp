@@ -31,7 +31,7 @@ namespace caps {
 
 namespace {
 
-size_t size_of(const model_snapshot& snapshot) {
+size_t size_of(const parameter_snapshot& snapshot) {
   return snapshot.weights.size_bytes() + snapshot.buffers.size_bytes();
 }
 
@@ -244,7 +244,7 @@ void recorder::end(const event_end& event) {
   size_t bytes = sizeof(full_event);
   if (event.snapshot) {
     bytes += size_of(*event.snapshot);
-    result.snapshot = std::make_unique<model_snapshot>(*event.snapshot);
+    result.snapshot = std::make_unique<parameter_snapshot>(*event.snapshot);
   }
   // Always store membership messages; a replay cannot regenerate them.
   auto is_kept = options_.level == recording_level::payloads
@@ -452,7 +452,7 @@ void recorder::write(const full_event& event) {
   }
 }
 
-void recorder::write(const event_row& row, const model_snapshot& snapshot) {
+void recorder::write(const event_row& row, const parameter_snapshot& snapshot) {
   budget_.use(writer_->bytes());
   if (!budget_.admit_snapshot(row.destination, row.node_step, snapshot.round,
                               snapshot.reason, size_of(snapshot)))

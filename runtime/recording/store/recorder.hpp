@@ -138,7 +138,7 @@ private:
   struct full_event {
     event_row row;
     /// Null for most events.
-    std::unique_ptr<model_snapshot> snapshot;
+    std::unique_ptr<parameter_snapshot> snapshot;
     caf::message content;
   };
 
@@ -175,7 +175,7 @@ private:
   void write_in_order(full_event& event);
   void write(const full_event& event);
   void write(const run_snapshot& snapshot);
-  void write(const event_row& row, const model_snapshot& snapshot);
+  void write(const event_row& row, const parameter_snapshot& snapshot);
   void give_up(const std::string& reason);
   void close(const run_end* end);
   /// Ends the recording before the first event that has not finished.

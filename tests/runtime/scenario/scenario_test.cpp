@@ -26,8 +26,8 @@ scenario scenario_of(const std::string& text,
   return read(text, settings).scenario;
 }
 
-std::string as_toml(scenario x) {
-  return to_toml(x);
+std::string as_toml(scenario scenario) {
+  return to_toml(scenario);
 }
 
 void refuse(const std::string& text, const std::string& expected,
@@ -39,14 +39,14 @@ void refuse(const std::string& text, const std::string& expected,
 } // namespace
 
 TEST_CASE("an empty scenario has the documented defaults", "[scenario]") {
-  auto x = scenario_of("");
-  CHECK(x.name.empty()); // load_scenario uses the file name
-  CHECK(x.seed == 1);
-  CHECK(x.nodes == 3);
-  CHECK(x.topology.name() == "ring");
-  CHECK(x.protocol.name() == "dsgd");
-  CHECK(x.model.name() == "lenet5");
-  CHECK(x.data.name() == "fashion_mnist");
+  auto scenario = scenario_of("");
+  CHECK(scenario.name.empty()); // load_scenario uses the file name
+  CHECK(scenario.seed == 1);
+  CHECK(scenario.nodes == 3);
+  CHECK(scenario.topology.name() == "ring");
+  CHECK(scenario.protocol.name() == "dsgd");
+  CHECK(scenario.model.name() == "lenet5");
+  CHECK(scenario.data.name() == "fashion_mnist");
 }
 
 TEST_CASE("a resolved scenario round-trips", "[scenario]") {
@@ -87,25 +87,26 @@ message_loss = 0.25
     auto once = as_toml(scenario_of(text));
     CHECK(as_toml(scenario_of(once)) == once);
   }
-  auto x = scenario_of(
+  auto scenario = scenario_of(
     "[[node]]\nid = 1\nslowdown = 2.5\n[link]\nmessage_loss = 0.5\n"
     "[[edge]]\nfrom = 0\nto = 1\nlatency = \"3ms\"\n");
-  REQUIRE(x.node_overrides.size() == 1);
-  CHECK(x.node_overrides[0].compute.slowdown == 2.5);
-  REQUIRE(x.link_overrides.size() == 1);
-  CHECK(x.link_overrides[0].link.latency == std::chrono::milliseconds{3});
+  REQUIRE(scenario.node_overrides.size() == 1);
+  CHECK(scenario.node_overrides[0].compute.slowdown == 2.5);
+  REQUIRE(scenario.link_overrides.size() == 1);
+  CHECK(scenario.link_overrides[0].link.latency
+        == std::chrono::milliseconds{3});
 }
 
 TEST_CASE("--set overrides the file, and the last override wins",
           "[scenario]") {
   auto text = "seed = 2\n[optimizer]\nlr = 0.5\n";
-  auto x
+  auto scenario
     = scenario_of(text, {"optimizer.lr=0.25", "seed=9", "optimizer.lr=0.125"});
-  CHECK(x.seed == 9);
+  CHECK(scenario.seed == 9);
   CHECK(read(text, {"seed=3"}).locations.location("seed") == "--set seed=3");
   CHECK(read(text).locations.location("seed") == "test.toml:1:8");
   CHECK(read(text).locations.location("optimizer.momentum") == "test.toml:2:1");
-  CHECK(to_toml(x).find("lr = 0.125") != std::string::npos);
+  CHECK(to_toml(scenario).find("lr = 0.125") != std::string::npos);
   // Bare words and arrays need no quotes.
   CHECK(scenario_of("", {"topology.kind=star"}).topology.name() == "star");
   CHECK(scenario_of("", {"topology.kind=edges", "topology.edges=[0, 1]"})
@@ -133,14 +134,14 @@ TEST_CASE("a scenario overrides the files that it includes", "[scenario]") {
   write("sub/top.toml", "include = \"middle.toml\"\nname = \"top\"\n"
                         "[protocol]\nname = \"dsgd\"\n");
   auto registry = built_in_components();
-  auto x = load_scenario(folder / "sub/top.toml", {}, registry);
-  CHECK(x.scenario.name == "top");
-  CHECK(x.scenario.seed == 4);
-  CHECK(x.scenario.protocol.name() == "dsgd");
-  auto text = to_toml(x.scenario);
+  auto loaded = load_scenario(folder / "sub/top.toml", {}, registry);
+  CHECK(loaded.scenario.name == "top");
+  CHECK(loaded.scenario.seed == 4);
+  CHECK(loaded.scenario.protocol.name() == "dsgd");
+  auto text = to_toml(loaded.scenario);
   CHECK_THAT(text, contains("lr = 2"));
   CHECK_THAT(text, contains("momentum = 0.5"));
-  CHECK_THAT(x.locations.location("optimizer.momentum"),
+  CHECK_THAT(loaded.locations.location("optimizer.momentum"),
              contains("base.toml:4:"));
   write("loop.toml", "include = \"loop.toml\"\n");
   CHECK_THROWS_WITH(load_scenario(folder / "loop.toml", {}, registry),

@@ -171,10 +171,10 @@ void add_node_differences(const scenario& run, setting_list& to) {
   };
   if (!run.shared_init)
     add("model.shared_init = false", "with the same initial weights",
-        replanned([](scenario& x) { x.shared_init = true; }));
+        replanned([](scenario& edited) { edited.shared_init = true; }));
   if (run.mode == "async" || run.mode == "overlap")
     add("communication.mode", "with communication.mode = auto",
-        replanned([](scenario& x) { x.mode = "auto"; }));
+        replanned([](scenario& edited) { edited.mode = "auto"; }));
   if (run.mixing != "metropolis_hastings"
       || std::ranges::any_of(run.link_overrides,
                              [](const auto& x) { return x.weight >= 0; }))
