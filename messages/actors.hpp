@@ -47,7 +47,7 @@ using coordinator_actor = caf::typed_actor<
 using evaluator_actor = caf::typed_actor<
   // Evaluates the parameters; reports a row per node once every node has
   // reached the epoch.
-  caf::reacts_to<node_snapshot>,
+  caf::reacts_to<evaluation_report>,
   // Computes the consensus distance once all nodes have reported the round.
   caf::reacts_to<node_report>,
   // Receives a node's snapshot marker.

@@ -43,7 +43,7 @@ struct node_metrics;
 struct edge_record;
 struct node_report;
 struct node_event;
-struct node_snapshot;
+struct evaluation_report;
 struct evaluation_due;
 struct evaluator_status;
 struct node_finished;

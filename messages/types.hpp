@@ -75,7 +75,7 @@ struct privacy_event {
 /// A node's model and training metrics, sent to the evaluator at each
 /// evaluation and when the node ends. It becomes a row of metrics.csv. Resuming
 /// a run uses a `run_snapshot` instead.
-struct node_snapshot {
+struct evaluation_report {
   message_stamp stamp;
   /// The completed epoch, step or interval, or the one in which the node ends.
   /// 0 before the first step; unique among a node's snapshots.
@@ -126,7 +126,8 @@ struct node_snapshot {
   bool needs_confirmation() const noexcept { return !final && has_model(); }
 };
 
-/// Asks a node for a `node_snapshot`, at a multiple of `evaluation.interval`.
+/// Asks a node for an `evaluation_report`, at a multiple of
+/// `evaluation.interval`.
 struct evaluation_due {
   /// The number of intervals that have passed.
   int64_t position = 0;
@@ -314,10 +315,11 @@ typename Inspector::result_type inspect(Inspector& f, privacy_event& message) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_snapshot& snapshot) {
+typename Inspector::result_type inspect(Inspector& f,
+                                        evaluation_report& snapshot) {
   return f(
-    caf::meta::type_name("node_snapshot"), snapshot.stamp, snapshot.position,
-    snapshot.final, snapshot.crashed, snapshot.time,
+    caf::meta::type_name("evaluation_report"), snapshot.stamp,
+    snapshot.position, snapshot.final, snapshot.crashed, snapshot.time,
     double_bits{snapshot.train_loss}, double_bits{snapshot.train_accuracy},
     double_bits{snapshot.learning_rate}, snapshot.bytes_sent,
     snapshot.messages_sent, snapshot.edges, snapshot.weights, snapshot.buffers,

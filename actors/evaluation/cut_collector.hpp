@@ -29,7 +29,7 @@ public:
   void attach(evaluator_parts& parts) { parts_ = &parts; }
 
   /// Adds a report. Those of one node arrive by ascending position.
-  virtual void add(node_snapshot snapshot) = 0;
+  virtual void add(evaluation_report report) = 0;
 
   /// Stops waiting for a node.
   virtual void set_offline(node_id node) = 0;

@@ -42,7 +42,7 @@ void evaluation_queue::on_exit() {
 
 caf::behavior evaluation_queue::make_behavior() {
   return {
-    [this](const node_snapshot& report) { add(report); },
+    [this](const evaluation_report& report) { add(report); },
     [this](const node_report& report) { add(report); },
     [this](evaluation_due cut) { request_cut(cut); },
     [this](const snapshot_marker& message) {
@@ -77,7 +77,7 @@ void evaluation_queue::when_handled(F f) {
       [f](const caf::error&) { f(); });
 }
 
-void evaluation_queue::add(const node_snapshot& report) {
+void evaluation_queue::add(const evaluation_report& report) {
   if (is_flushed_)
     return; // from an abandoned node
   if (report.final)
@@ -145,7 +145,7 @@ void evaluation_queue::request_cut(evaluation_due cut) {
       event_severity::warning});
 }
 
-void evaluation_queue::save(const node_snapshot& report) {
+void evaluation_queue::save(const evaluation_report& report) {
   if (!report.has_model())
     return;
   if (std::ranges::count(training_->servers, report.stamp.source,

@@ -41,7 +41,7 @@ public:
   void on_exit() override;
 
 private:
-  void add(const node_snapshot& report);
+  void add(const evaluation_report& report);
   void add(const node_report& report);
   /// Calls `f` once the evaluator has handled all messages forwarded so far.
   template <class F>
@@ -53,7 +53,7 @@ private:
   /// Asks all nodes for a cut by time, unless the evaluator is behind.
   void request_cut(evaluation_due cut);
   /// Reports a `last_model` for each model that `report` completes.
-  void save(const node_snapshot& report);
+  void save(const evaluation_report& report);
 
   std::shared_ptr<const training_config> training_;
   run_observer* observer_;
@@ -72,9 +72,9 @@ private:
   bool is_flushed_ = false;
   /// Final reports that are only part of a model, and wait for the other parts:
   /// the servers' parameter slices and the workers' private tensors.
-  std::map<node_id, node_snapshot> slices_;
-  std::vector<node_snapshot> private_parts_;
-  std::optional<node_snapshot> server_model_;
+  std::map<node_id, evaluation_report> slices_;
+  std::vector<evaluation_report> private_parts_;
+  std::optional<evaluation_report> server_model_;
 };
 
 } // namespace caps

@@ -40,18 +40,18 @@ cut_collector& evaluator_state::cuts() {
   return servers;
 }
 
-void evaluator_state::take(node_snapshot snapshot) {
-  if (!snapshot.privacy_events.empty())
-    parts.config.observer->notify(privacy_spent{
-      snapshot.stamp.source, snapshot.privacy_events, snapshot.final});
-  if (snapshot.is_budget_spent)
-    parts.stopping.note_spent_budget(snapshot.position);
+void evaluator_state::take(evaluation_report report) {
+  if (!report.privacy_events.empty())
+    parts.config.observer->notify(
+      privacy_spent{report.stamp.source, report.privacy_events, report.final});
+  if (report.is_budget_spent)
+    parts.stopping.note_spent_budget(report.position);
   if (parts.config.tracks_counter_resets) {
-    parts.restarts.add_earlier_traffic(snapshot);
-    if (!parts.restarts.claim_position(snapshot))
+    parts.restarts.add_earlier_traffic(report);
+    if (!parts.restarts.claim_position(report))
       return;
   }
-  cuts().add(std::move(snapshot));
+  cuts().add(std::move(report));
 }
 
 void evaluator_state::take(const node_offline& message) {
@@ -100,7 +100,7 @@ void receive_report(evaluator_pointer self, const T& message) {
     return;
   }
   state.take(message);
-  if constexpr (std::is_same_v<T, node_snapshot>) {
+  if constexpr (std::is_same_v<T, evaluation_report>) {
     if (message.final) {
       state.gate.leave(message.stamp.source);
       open_if_complete(state);
@@ -114,7 +114,7 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
                                          evaluator_config config) {
   self->state.start(std::move(config));
   return {
-    [self](const node_snapshot& message) { receive_report(self, message); },
+    [self](const evaluation_report& message) { receive_report(self, message); },
     [self](const node_report& message) { receive_report(self, message); },
     [self](const snapshot_marker& message) {
       self->state.gate.mark(message);

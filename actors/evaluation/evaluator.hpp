@@ -33,7 +33,7 @@ struct evaluator_state {
 
   cut_collector& cuts();
 
-  void take(node_snapshot snapshot);
+  void take(evaluation_report report);
   void take(const node_report& report) { peers.add_round(report); }
   void take(const node_offline& message);
   void flush();

@@ -25,12 +25,12 @@ metric_set to_metric_set(const evaluation& scores) {
   return result;
 }
 
-metrics_row model_scorer::score(const node_snapshot& snapshot) {
-  auto row = unscored_row(snapshot);
-  if (snapshot.weights.empty())
+metrics_row model_scorer::score(const evaluation_report& report) {
+  auto row = unscored_row(report);
+  if (report.weights.empty())
     return row;
-  auto weights = to_tensor(snapshot.weights).to(config_->options.device());
-  auto buffers = to_tensor(snapshot.buffers).to(config_->options.device());
+  auto weights = to_tensor(report.weights).to(config_->options.device());
+  auto buffers = to_tensor(report.buffers).to(config_->options.device());
   auto subject = fmt::format("node {} after step {}", row.node, row.step);
   const auto& result = config_->result;
   row.validation

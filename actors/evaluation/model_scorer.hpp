@@ -20,7 +20,7 @@ public:
   void attach(const evaluator_config& config) { config_ = &config; }
 
   /// Returns a node's row, with the metrics of its model if it has sent one.
-  metrics_row score(const node_snapshot& snapshot);
+  metrics_row score(const evaluation_report& report);
 
   /// Returns the metrics of a model; none if there are no samples.
   /// @param subject names the model in an error message

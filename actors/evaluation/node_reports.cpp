@@ -26,31 +26,31 @@ const edge_record* record_of(const std::vector<edge_record>& edges,
 
 } // namespace
 
-metrics_row unscored_row(const node_snapshot& snapshot) {
+metrics_row unscored_row(const evaluation_report& report) {
   metrics_row row;
-  row.node = snapshot.stamp.source;
-  row.position = snapshot.position;
-  row.step = snapshot.stamp.step;
-  row.time = to_seconds(std::chrono::nanoseconds{snapshot.time});
-  row.train.set(loss_metric, unless_nan(snapshot.train_loss));
-  row.train.set(accuracy_metric, unless_nan(snapshot.train_accuracy));
-  for (const auto& [name, mean] : snapshot.train_metrics)
+  row.node = report.stamp.source;
+  row.position = report.position;
+  row.step = report.stamp.step;
+  row.time = to_seconds(std::chrono::nanoseconds{report.time});
+  row.train.set(loss_metric, unless_nan(report.train_loss));
+  row.train.set(accuracy_metric, unless_nan(report.train_accuracy));
+  for (const auto& [name, mean] : report.train_metrics)
     if (name.starts_with(test_metric_prefix))
       row.test.set(name.substr(test_metric_prefix.size()), mean);
     else if (name.starts_with(validation_metric_prefix))
       row.validation.set(name.substr(validation_metric_prefix.size()), mean);
     else
       row.train.set(name, mean);
-  row.train_samples = snapshot.train_samples;
-  row.compute_time = std::chrono::nanoseconds{snapshot.compute_time};
-  row.batches = snapshot.batches;
-  row.learning_rate = unless_nan(snapshot.learning_rate);
-  row.bytes_sent = snapshot.bytes_sent;
-  row.messages_sent = snapshot.messages_sent;
-  row.crashed = snapshot.crashed;
-  if (!snapshot.privacy_events.empty())
+  row.train_samples = report.train_samples;
+  row.compute_time = std::chrono::nanoseconds{report.compute_time};
+  row.batches = report.batches;
+  row.learning_rate = unless_nan(report.learning_rate);
+  row.bytes_sent = report.bytes_sent;
+  row.messages_sent = report.messages_sent;
+  row.crashed = report.crashed;
+  if (!report.privacy_events.empty())
     row.privacy.set(privacy_steps_metric,
-                    static_cast<double>(snapshot.privacy_events[0].steps));
+                    static_cast<double>(report.privacy_events[0].steps));
   return row;
 }
 
@@ -67,7 +67,8 @@ edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
   return row;
 }
 
-node_snapshot join_slices(const std::map<node_id, node_snapshot>& reports) {
+evaluation_report
+join_slices(const std::map<node_id, evaluation_report>& reports) {
   auto whole = reports.begin()->second;
   if (reports.size() == 1)
     return whole;
@@ -80,7 +81,8 @@ node_snapshot join_slices(const std::map<node_id, node_snapshot>& reports) {
   return whole;
 }
 
-void add_server_model(node_snapshot& worker, const node_snapshot& server,
+void add_server_model(evaluation_report& worker,
+                      const evaluation_report& server,
                       const parameter_layout& layout) {
   auto averaged = layout.averaged_numel();
   auto common = to_tensor(server.buffers).cpu().slice(0, 0, averaged);

@@ -11,7 +11,7 @@
 namespace caps {
 
 /// Returns a row with the columns that need no evaluation.
-metrics_row unscored_row(const node_snapshot& snapshot);
+metrics_row unscored_row(const evaluation_report& report);
 
 /// Builds an edge's row from the sender's counters. The number of missed
 /// messages comes from `receiver`, which may be null.
@@ -20,11 +20,13 @@ edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
 
 /// Returns the first server's report, with the parameters of all servers.
 /// @param reports one report of each server
-node_snapshot join_slices(const std::map<node_id, node_snapshot>& reports);
+evaluation_report
+join_slices(const std::map<node_id, evaluation_report>& reports);
 
 /// Gives a worker that has reported only its private tensors the parameters
 /// and averaged buffers of the servers.
-void add_server_model(node_snapshot& worker, const node_snapshot& server,
+void add_server_model(evaluation_report& worker,
+                      const evaluation_report& server,
                       const parameter_layout& layout);
 
 } // namespace caps

@@ -56,49 +56,49 @@ void peer_cuts::load(std::map<node_id, vectors>& models) {
   }
 }
 
-void peer_cuts::add(node_snapshot snapshot) {
+void peer_cuts::add(evaluation_report report) {
   if (stopping().stopped_at())
     return;
-  auto id = snapshot.stamp.source;
-  auto has_model = !snapshot.weights.empty(); // neither crashed nor Byzantine
+  auto id = report.stamp.source;
+  auto has_model = !report.weights.empty(); // neither crashed nor Byzantine
   if (has_model) // final weights are saved before they are scored
-    notify(snapshot);
-  auto row = scorer().score(snapshot);
+    notify(report);
+  auto row = scorer().score(report);
   // A cut does not wait for offline nodes, so it may already be closed.
-  if (snapshot.position <= closed_position_) {
-    report_late(snapshot, row);
+  if (report.position <= closed_position_) {
+    report_late(report, row);
   } else {
-    auto& record = open_[snapshot.position];
+    auto& record = open_[report.position];
     record.rows[id] = row;
-    record.edges[id] = snapshot.edges;
-    if (auto step = static_cast<int64_t>(snapshot.stamp.version);
+    record.edges[id] = report.edges;
+    if (auto step = static_cast<int64_t>(report.stamp.version);
         has_model && step != row.step)
       record.model_steps[id] = step;
     if (has_model)
       record.parameters[id]
-        = keep(open_, snapshot.position, {snapshot.weights, snapshot.buffers});
+        = keep(open_, report.position, {report.weights, report.buffers});
   }
   // Keep a finished node's model, because it is part of all later cuts.
-  if (snapshot.final) {
-    auto& last = ended_[id] = {row, std::nullopt, snapshot.edges};
+  if (report.final) {
+    auto& last = ended_[id] = {row, std::nullopt, report.edges};
     // Exclude a node that has left from later averages.
     if (has_model && !offline_.contains(id))
-      last.last = {snapshot.weights, snapshot.buffers};
+      last.last = {report.weights, report.buffers};
   }
   if (has_model)
-    notify(snapshot_evaluated{snapshot, row});
-  count(snapshot);
+    notify(snapshot_evaluated{report, row});
+  count(report);
   close_complete_positions();
-  if (snapshot.final)
+  if (report.final)
     close_complete_rounds();
 }
 
-void peer_cuts::report_late(const node_snapshot& snapshot,
+void peer_cuts::report_late(const evaluation_report& report,
                             const metrics_row& row) {
   notify(row);
-  for (const auto& edge : snapshot.edges)
+  for (const auto& edge : report.edges)
     if (edge.messages_sent > 0)
-      notify(edge_row_of(snapshot.position, snapshot.stamp.source, edge,
+      notify(edge_row_of(report.position, report.stamp.source, edge,
                          restarts().edges_of(edge.peer)));
 }
 
@@ -143,10 +143,10 @@ void peer_cuts::close(int64_t position, position_record& record) {
   stop_if_due(position, record);
 }
 
-node_snapshot peer_cuts::final_snapshot(const position_record& record,
-                                        node_id id) {
+evaluation_report peer_cuts::final_snapshot(const position_record& record,
+                                            node_id id) {
   const auto& row = record.rows.at(id);
-  node_snapshot result;
+  evaluation_report result;
   result.stamp.source = id;
   result.stamp.step = row.step;
   result.stamp.version = static_cast<uint64_t>(
@@ -306,13 +306,13 @@ void peer_cuts::close_complete_rounds() {
 
 // -- offline nodes ------------------------------------------------------------
 
-void peer_cuts::count(const node_snapshot& snapshot) {
-  auto& last = reported_[snapshot.stamp.source];
-  if (offline_.erase(snapshot.stamp.source) == 0
+void peer_cuts::count(const evaluation_report& report) {
+  auto& last = reported_[report.stamp.source];
+  if (offline_.erase(report.stamp.source) == 0
       && --live_count_by_position_[last] == 0)
     live_count_by_position_.erase(last);
-  last = snapshot.position;
-  if (!snapshot.final)
+  last = report.position;
+  if (!report.final)
     ++live_count_by_position_[last];
 }
 

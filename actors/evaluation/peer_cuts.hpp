@@ -26,7 +26,7 @@ public:
   /// Adds parameters for the consensus distance of a communication round.
   void add_round(const node_report& report);
 
-  void add(node_snapshot snapshot) override;
+  void add(evaluation_report report) override;
   void set_offline(node_id node) override;
   void set_online(node_id node, int64_t position) override;
   void flush() override;
@@ -74,17 +74,17 @@ private:
   /// Reads back the models that `keep` has moved to disk.
   static void load(std::map<node_id, vectors>& models);
   /// Returns a node's model in a cut, as its final one.
-  static node_snapshot final_snapshot(const position_record& record,
-                                      node_id id);
+  static evaluation_report final_snapshot(const position_record& record,
+                                          node_id id);
   /// With evaluations by time, adds the final rows and models of the nodes that
   /// finished earlier, so that every cut covers all nodes.
   void repeat_final_rows(int64_t position, position_record& record) const;
   /// Whether training ends with this cut anyway, so that it cannot stop early.
   bool is_last(int64_t position) const;
   /// Advances the reporting node in `live_count_by_position_`.
-  void count(const node_snapshot& snapshot);
+  void count(const evaluation_report& report);
   /// Reports a node's result for a position that was closed without it.
-  void report_late(const node_snapshot& snapshot, const metrics_row& row);
+  void report_late(const evaluation_report& report, const metrics_row& row);
   /// Closes the positions that all live nodes have reached.
   void close_complete_positions();
   /// Reports a position. Nodes that finished earlier contribute their final

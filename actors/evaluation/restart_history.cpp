@@ -7,37 +7,37 @@
 
 namespace caps {
 
-void restart_history::add_earlier_traffic(node_snapshot& snapshot) {
-  if (auto earlier = sent_before_reset_.find(snapshot.stamp.source);
+void restart_history::add_earlier_traffic(evaluation_report& report) {
+  if (auto earlier = sent_before_reset_.find(report.stamp.source);
       earlier != sent_before_reset_.end()) {
-    snapshot.bytes_sent += earlier->second.bytes;
-    snapshot.messages_sent += earlier->second.messages;
+    report.bytes_sent += earlier->second.bytes;
+    report.messages_sent += earlier->second.messages;
     for (const auto& before : earlier->second.edges) {
       auto edge
-        = std::ranges::find(snapshot.edges, before.peer, &edge_record::peer);
-      if (edge == snapshot.edges.end()) {
-        snapshot.edges.push_back(before);
+        = std::ranges::find(report.edges, before.peer, &edge_record::peer);
+      if (edge == report.edges.end()) {
+        report.edges.push_back(before);
         continue;
       }
       edge->bytes_sent += before.bytes_sent;
       edge->messages_sent += before.messages_sent;
       edge->missed += before.missed;
     }
-    std::ranges::sort(snapshot.edges, {}, &edge_record::peer);
+    std::ranges::sort(report.edges, {}, &edge_record::peer);
   }
-  last_sent_[snapshot.stamp.source]
-    = {snapshot.bytes_sent, snapshot.messages_sent, snapshot.edges};
+  last_sent_[report.stamp.source]
+    = {report.bytes_sent, report.messages_sent, report.edges};
 }
 
-bool restart_history::claim_position(node_snapshot& snapshot) {
-  auto node = snapshot.stamp.source;
+bool restart_history::claim_position(evaluation_report& report) {
+  auto node = report.stamp.source;
   auto& last = last_positions_.try_emplace(node, -1).first->second;
-  if (snapshot.position <= last && sent_before_reset_.contains(node)) {
-    if (!snapshot.final)
+  if (report.position <= last && sent_before_reset_.contains(node)) {
+    if (!report.final)
       return false;
-    snapshot.position = last + 1;
+    report.position = last + 1;
   }
-  last = snapshot.position;
+  last = report.position;
   return true;
 }
 

@@ -19,12 +19,12 @@ public:
   /// Notes that the node's process was lost.
   void restart(node_id node) { sent_before_reset_[node] = last_sent_[node]; }
 
-  /// Adds the traffic of the node's earlier incarnations to `snapshot`.
-  void add_earlier_traffic(node_snapshot& snapshot);
+  /// Adds the traffic of the node's earlier incarnations to `report`.
+  void add_earlier_traffic(evaluation_report& report);
 
   /// Keeps the positions of a node's rows unique. Returns false for a report
   /// that repeats a position; a final one is moved to the next instead.
-  bool claim_position(node_snapshot& snapshot);
+  bool claim_position(evaluation_report& report);
 
   /// The node's latest edge counters; null before its first report.
   const std::vector<edge_record>* edges_of(node_id node) const;

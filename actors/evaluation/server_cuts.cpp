@@ -33,7 +33,7 @@ std::vector<edge_record> active_edges(const std::vector<edge_record>& now,
 /// Whether a client's report must wait for the server's to get its position. A
 /// client's final model belongs to the run's last round, and if the run ends at
 /// a time, only the server knows which round that is.
-bool needs_last_round(const node_snapshot& client,
+bool needs_last_round(const evaluation_report& client,
                       const evaluator_config& config) {
   return client.final && config.has_idle_nodes && config.times.has_duration()
          && !config.times.has_interval();
@@ -41,7 +41,7 @@ bool needs_last_round(const node_snapshot& client,
 
 /// Repeats a finished worker's report, without its training metrics. Its model
 /// still changes, because the shared part is that of the servers.
-node_snapshot for_next_cut(node_snapshot worker) {
+evaluation_report for_next_cut(evaluation_report worker) {
   ++worker.position;
   worker.train_loss = worker.train_accuracy
     = std::numeric_limits<double>::quiet_NaN();
@@ -56,8 +56,8 @@ constexpr auto final_slices_key = std::numeric_limits<int64_t>::max();
 
 } // namespace
 
-void server_cuts::add(node_snapshot snapshot) {
-  route(std::move(snapshot));
+void server_cuts::add(evaluation_report report) {
+  route(std::move(report));
   auto has_arrived = [&](const auto& worker) {
     return worker.second >= server_model_.position;
   };
@@ -66,104 +66,104 @@ void server_cuts::add(node_snapshot snapshot) {
     close(std::exchange(server_model_, {}));
 }
 
-void server_cuts::route(node_snapshot snapshot) {
+void server_cuts::route(evaluation_report report) {
   auto before
-    = std::exchange(edge_counters_[snapshot.stamp.source], snapshot.edges);
+    = std::exchange(edge_counters_[report.stamp.source], report.edges);
   auto first = config().servers.front().server;
-  auto is_server = config().is_server(snapshot.stamp.source);
+  auto is_server = config().is_server(report.stamp.source);
   // A report for a later position ends the wait for slower workers.
-  if (awaits_workers() && snapshot.position > server_model_.position)
+  if (awaits_workers() && report.position > server_model_.position)
     close(std::exchange(server_model_, {}));
   if (config().result.are_personal
-      && config().result.includes(snapshot.stamp.source)) {
+      && config().result.includes(report.stamp.source)) {
     if (stopping().stopped_at() && config().stopping.options.is_enabled())
       return; // `personal_models_` were the final ones
-    auto is_in_later_cuts = snapshot.final && config().times.has_interval();
-    reported_[snapshot.stamp.source] = is_in_later_cuts
-                                         ? std::numeric_limits<int64_t>::max()
-                                         : snapshot.position;
-    if (!snapshot.has_model())
-      personal_models_.erase(snapshot.stamp.source);
+    auto is_in_later_cuts = report.final && config().times.has_interval();
+    reported_[report.stamp.source] = is_in_later_cuts
+                                       ? std::numeric_limits<int64_t>::max()
+                                       : report.position;
+    if (!report.has_model())
+      personal_models_.erase(report.stamp.source);
   }
   // After an early stop, discard the progress beyond the deciding cut.
-  if (stopping().stopped_at() && snapshot.position > *stopping().stopped_at()) {
+  if (stopping().stopped_at() && report.position > *stopping().stopped_at()) {
     // Keep final personal models, which a client may send only when it stops.
-    if (is_server || !snapshot.final || !snapshot.has_model())
+    if (is_server || !report.final || !report.has_model())
       return;
-    snapshot.position = *stopping().stopped_at() + 1;
+    report.position = *stopping().stopped_at() + 1;
   }
   // Most clients are idle in a round. Write no rows for them or their edges.
   if (config().has_idle_nodes) {
-    snapshot.edges = active_edges(snapshot.edges, before);
-    auto was_idle = snapshot.edges.empty() && snapshot.train_samples == 0
-                    && !snapshot.crashed;
-    if (!is_server && was_idle && !snapshot.has_model())
+    report.edges = active_edges(report.edges, before);
+    auto was_idle
+      = report.edges.empty() && report.train_samples == 0 && !report.crashed;
+    if (!is_server && was_idle && !report.has_model())
       return;
   }
   // A worker's whole model can be scored now. Its private tensors alone must
   // wait for the servers' parameters.
-  if (!is_server && !snapshot.weights.empty()
-      && !needs_last_round(snapshot, config()))
-    return report_personal_model(snapshot);
-  if (!is_server && snapshot.has_model()) {
-    awaiting_server_[snapshot.stamp.source] = snapshot;
+  if (!is_server && !report.weights.empty()
+      && !needs_last_round(report, config()))
+    return report_personal_model(report);
+  if (!is_server && report.has_model()) {
+    awaiting_server_[report.stamp.source] = report;
     return complete_personal_models();
   }
   // A cut by time may find a restarted server that has no model yet.
-  if (config().times.has_interval() && !snapshot.has_model())
-    return report_rows(snapshot, unscored_row(snapshot));
-  if (is_server && !snapshot.crashed)
-    add_slice(snapshot);
-  if (snapshot.stamp.source != first || snapshot.crashed)
-    report_rows(snapshot, unscored_row(snapshot));
+  if (config().times.has_interval() && !report.has_model())
+    return report_rows(report, unscored_row(report));
+  if (is_server && !report.crashed)
+    add_slice(report);
+  if (report.stamp.source != first || report.crashed)
+    report_rows(report, unscored_row(report));
 }
 
-void server_cuts::report_personal_model(node_snapshot snapshot) {
-  auto report_time = snapshot.time;
-  if (snapshot.weights.empty())
-    add_server_model(snapshot, server_model_, config().model->layout());
-  notify(snapshot);
-  auto row = scorer().score(snapshot);
-  if (report_time < snapshot.time)
+void server_cuts::report_personal_model(evaluation_report report) {
+  auto report_time = report.time;
+  if (report.weights.empty())
+    add_server_model(report, server_model_, config().model->layout());
+  notify(report);
+  auto row = scorer().score(report);
+  if (report_time < report.time)
     row.report_time = to_seconds(std::chrono::nanoseconds{report_time});
-  report_rows(snapshot, row);
+  report_rows(report, row);
   if (config().stopping.options.is_enabled())
-    personal_models_[row.node] = {snapshot, row};
+    personal_models_[row.node] = {report, row};
   // An idle client's final model may be its best. Position 0 keeps it out of
   // the checkpoint of a round in which the client did not train.
-  if (config().has_idle_nodes && !config().times.has_interval()
-      && snapshot.final && snapshot.train_samples == 0)
-    snapshot.position = 0;
-  notify(snapshot_evaluated{snapshot, row});
+  if (config().has_idle_nodes && !config().times.has_interval() && report.final
+      && report.train_samples == 0)
+    report.position = 0;
+  notify(snapshot_evaluated{report, row});
 }
 
 void server_cuts::complete_personal_models() {
   if (server_model_.weights.empty())
     return;
   auto is_by_time = config().times.has_interval();
-  for (auto& [id, snapshot] : std::exchange(awaiting_server_, {})) {
+  for (auto& [id, report] : std::exchange(awaiting_server_, {})) {
     // Keep waiting if the report needs a later model of the servers.
     if (!server_model_.final
-        && ((snapshot.final && !is_by_time)
-            || snapshot.position > server_model_.position)) {
-      awaiting_server_[id] = std::move(snapshot);
+        && ((report.final && !is_by_time)
+            || report.position > server_model_.position)) {
+      awaiting_server_[id] = std::move(report);
       continue;
     }
-    if (is_by_time || needs_last_round(snapshot, config()))
-      snapshot.position = std::max(snapshot.position, server_model_.position);
+    if (is_by_time || needs_last_round(report, config()))
+      report.position = std::max(report.position, server_model_.position);
     // The worker has finished before the servers, so it is in the next cut too.
-    if (snapshot.final && !server_model_.final) {
-      awaiting_server_[id] = for_next_cut(snapshot);
-      snapshot.final = false;
+    if (report.final && !server_model_.final) {
+      awaiting_server_[id] = for_next_cut(report);
+      report.final = false;
     }
-    report_personal_model(snapshot);
+    report_personal_model(report);
   }
 }
 
-void server_cuts::add_slice(const node_snapshot& snapshot) {
-  auto position = snapshot.final ? final_slices_key : snapshot.position;
+void server_cuts::add_slice(const evaluation_report& report) {
+  auto position = report.final ? final_slices_key : report.position;
   auto& entry = slices_[position];
-  entry[snapshot.stamp.source] = snapshot;
+  entry[report.stamp.source] = report;
   if (entry.size() < config().servers.size())
     return;
   auto whole = join_slices(entry);
@@ -176,7 +176,7 @@ void server_cuts::add_slice(const node_snapshot& snapshot) {
     return;
   notify(whole);
   if (config().times.has_duration() && config().tracks_counter_resets)
-    fallback_ = whole.final ? node_snapshot{} : whole;
+    fallback_ = whole.final ? evaluation_report{} : whole;
   // Close the cut now, unless it has to wait for the workers' personal models.
   if (!config().result.are_personal || whole.position == 0
       || (stopping().is_budget_spent() && !whole.final
@@ -190,7 +190,7 @@ bool server_cuts::awaits_workers() const {
   return !server_model_.weights.empty() && !server_model_.final;
 }
 
-metrics_row server_cuts::score_beside_result(const node_snapshot& whole) {
+metrics_row server_cuts::score_beside_result(const evaluation_report& whole) {
   const auto& result = config().result;
   auto row = unscored_row(whole);
   if (!result.is_server_partial)
@@ -211,7 +211,7 @@ metrics_row server_cuts::score_beside_result(const node_snapshot& whole) {
   return row;
 }
 
-void server_cuts::close(node_snapshot whole) {
+void server_cuts::close(evaluation_report whole) {
   auto is_result = !config().result.are_personal;
   auto row = is_result ? scorer().score(whole) : score_beside_result(whole);
   notify(snapshot_evaluated{whole, is_result ? row : unscored_row(whole)});
@@ -256,12 +256,13 @@ void server_cuts::close(node_snapshot whole) {
   }
 }
 
-void server_cuts::report_rows(const node_snapshot& snapshot, metrics_row row) {
+void server_cuts::report_rows(const evaluation_report& report,
+                              metrics_row row) {
   row.consensus_distance = 0; // there is one parameter vector
   notify(row);
-  for (const auto& edge : snapshot.edges)
+  for (const auto& edge : report.edges)
     if (edge.messages_sent > 0)
-      notify(edge_row_of(snapshot.position, snapshot.stamp.source, edge,
+      notify(edge_row_of(report.position, report.stamp.source, edge,
                          &edge_counters_[edge.peer]));
 }
 
@@ -294,8 +295,8 @@ void server_cuts::flush() {
       report_rows(report, unscored_row(report));
   }
   slices_.clear();
-  for (const auto& [id, snapshot] : std::exchange(awaiting_server_, {}))
-    report_rows(snapshot, unscored_row(snapshot));
+  for (const auto& [id, report] : std::exchange(awaiting_server_, {}))
+    report_rows(report, unscored_row(report));
 }
 
 void server_cuts::visit_state(state_visitor& visitor,
@@ -303,14 +304,15 @@ void server_cuts::visit_state(state_visitor& visitor,
   auto visit_field = [&](const char* description, auto& value) {
     visit_serialized(system, visitor, description, value);
   };
-  visit_map(
-    visitor, "parts", slices_, [&](std::map<node_id, node_snapshot>& reports) {
-      visit_map(visitor, "servers", reports,
-                [&](node_snapshot& part) { visit_field("part", part); });
-    });
+  visit_map(visitor, "parts", slices_,
+            [&](std::map<node_id, evaluation_report>& reports) {
+              visit_map(
+                visitor, "servers", reports,
+                [&](evaluation_report& part) { visit_field("part", part); });
+            });
   visit_field("server_model", server_model_);
   visit_map(visitor, "awaiting_server", awaiting_server_,
-            [&](node_snapshot& report) { visit_field("report", report); });
+            [&](evaluation_report& report) { visit_field("report", report); });
   visit_map(visitor, "personal_models", personal_models_,
             [&](snapshot_evaluated& model) {
               visit_field("report", model.snapshot);

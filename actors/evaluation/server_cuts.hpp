@@ -19,7 +19,7 @@ namespace caps {
 ///   reached its position, or any node has passed it.
 class server_cuts final : public cut_collector {
 public:
-  void add(node_snapshot snapshot) override;
+  void add(evaluation_report report) override;
   void set_offline(node_id node) override;
   void set_online(node_id node, int64_t position) override;
   void flush() override;
@@ -30,29 +30,29 @@ public:
 private:
   /// Decides whether a report is a server's slice, a personal model or only a
   /// row, and passes it on.
-  void route(node_snapshot snapshot);
-  void add_slice(const node_snapshot& snapshot);
-  void report_personal_model(node_snapshot snapshot);
-  void report_rows(const node_snapshot& snapshot, metrics_row row);
+  void route(evaluation_report report);
+  void add_slice(const evaluation_report& report);
+  void report_personal_model(evaluation_report report);
+  void report_rows(const evaluation_report& report, metrics_row row);
   /// Reports the workers' models that have waited for `server_model_`.
   void complete_personal_models();
   /// Returns the row of the servers' model if that is not the result.
-  metrics_row score_beside_result(const node_snapshot& whole);
+  metrics_row score_beside_result(const evaluation_report& whole);
   /// Reports the servers' row, which ends a cut, and may stop the run.
-  void close(node_snapshot whole);
+  void close(evaluation_report whole);
   /// Whether `server_model_` waits for the workers' reports of its cut. The
   /// final model does not count, because it waits for `flush`.
   bool awaits_workers() const;
 
   /// Positions that some servers have not reached yet.
-  std::map<int64_t, std::map<node_id, node_snapshot>> slices_;
+  std::map<int64_t, std::map<node_id, evaluation_report>> slices_;
   /// If the workers hold the result: the servers' latest model while its row
   /// waits for theirs, and the reports of workers that wait for that model.
-  node_snapshot server_model_;
-  std::map<node_id, node_snapshot> awaiting_server_;
+  evaluation_report server_model_;
+  std::map<node_id, evaluation_report> awaiting_server_;
   /// The model to save if `training.duration` ends while a server is down: the
   /// latest one that was evaluated. Not part of run snapshots.
-  node_snapshot fallback_;
+  evaluation_report fallback_;
   /// With [stopping]: each worker's latest personal model, and its scores.
   std::map<node_id, snapshot_evaluated> personal_models_;
   /// The last position of each holder of a personal model.

@@ -32,21 +32,22 @@ void batch_metrics::add_computation(std::chrono::nanoseconds time,
   batches_ += batches;
 }
 
-void batch_metrics::move_to(node_snapshot& snapshot, const data_shape& shape) {
+void batch_metrics::move_to(evaluation_report& report,
+                            const data_shape& shape) {
   constexpr auto unknown = std::numeric_limits<double>::quiet_NaN();
-  snapshot.train_samples = samples_;
-  snapshot.compute_time = compute_time_.count();
-  snapshot.batches = batches_;
-  snapshot.train_loss = samples_ > 0 ? loss_ / weight_ : unknown;
-  snapshot.train_accuracy
+  report.train_samples = samples_;
+  report.compute_time = compute_time_.count();
+  report.batches = batches_;
+  report.train_loss = samples_ > 0 ? loss_ / weight_ : unknown;
+  report.train_accuracy
     = shape.classes == 0 || samples_ == 0
         ? unknown
         : static_cast<double>(correct_) / static_cast<double>(samples_);
   for (const auto& [name, sum] : metric_sums_)
-    snapshot.train_metrics.push_back({name, sum / metric_samples_[name]});
+    report.train_metrics.push_back({name, sum / metric_samples_[name]});
   if (shape.has_perplexity && samples_ > 0)
-    snapshot.train_metrics.push_back(
-      {perplexity_metric, std::exp(snapshot.train_loss)});
+    report.train_metrics.push_back(
+      {perplexity_metric, std::exp(report.train_loss)});
   *this = {};
 }
 

@@ -25,9 +25,9 @@ public:
   /// trained on.
   void add_computation(std::chrono::nanoseconds time, int64_t batches);
 
-  /// Writes the means to `snapshot` and resets the accumulator. Loss and
+  /// Writes the means to `report` and resets the accumulator. Loss and
   /// accuracy are NaN if they are undefined.
-  void move_to(node_snapshot& snapshot, const data_shape& shape);
+  void move_to(evaluation_report& report, const data_shape& shape);
 
   void visit_state(state_visitor& visitor);
 

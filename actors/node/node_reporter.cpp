@@ -76,7 +76,7 @@ bool node_reporter::reports_own_model() const {
          && !training_.is_reset();
 }
 
-void node_reporter::add_model(trigger when, node_snapshot& snapshot) {
+void node_reporter::add_model(trigger when, evaluation_report& snapshot) {
   // A worker or client may report only its private tensors. In final and timed
   // reports, the evaluator combines those with the servers' parameters.
   auto uses_server_model = snapshot.final || when == trigger::interval;
@@ -127,7 +127,7 @@ reported_model node_reporter::select_model(trigger when) {
   return models_.own_model();
 }
 
-void node_reporter::add_privacy_steps(node_snapshot& snapshot,
+void node_reporter::add_privacy_steps(evaluation_report& snapshot,
                                       privacy_budget& privacy) {
   try {
     snapshot.privacy_events = privacy.events();
@@ -174,7 +174,7 @@ bool node_reporter::joins_cut(int64_t position) const {
 void node_reporter::send_results(trigger when, batch_metrics& batches,
                                  privacy_budget* privacy) {
   const auto& links = messenger_.links();
-  node_snapshot snapshot;
+  evaluation_report snapshot;
   snapshot.stamp = next_stamp();
   auto was_idle = training_.units_begun() <= reported_;
   snapshot.position = reported_ = next_position(when);

@@ -96,18 +96,18 @@ message_stamp release_policy::release(message_stamp stamp) const {
   return {.source = stamp.source, .step = has_data_ ? 0 : stamp.step};
 }
 
-node_snapshot release_policy::release(node_snapshot report) const {
+evaluation_report release_policy::release(evaluation_report report) const {
   if (!mode_)
     return report;
   // Copy the allowed fields to an empty report, so that a new field is withheld
   // by default.
-  node_snapshot result;
+  evaluation_report result;
   result.train_loss = result.train_accuracy = result.learning_rate
     = std::numeric_limits<double>::quiet_NaN();
   auto keep = [&](auto... fields) {
     ((result.*fields = std::move(report.*fields)), ...);
   };
-  using all = node_snapshot;
+  using all = evaluation_report;
   result.stamp = release(report.stamp);
   if (!has_data_) // the step of a server's model
     result.stamp.version = report.stamp.version;

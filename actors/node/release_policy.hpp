@@ -63,7 +63,7 @@ public:
 
   message_stamp release(message_stamp stamp) const;
 
-  node_snapshot release(node_snapshot report) const;
+  evaluation_report release(evaluation_report report) const;
 
   std::vector<metric_value> release(std::vector<metric_value> metrics) const;
 

@@ -47,7 +47,7 @@ struct metrics_row {
   /// Number of samples that `train` averages over; 0 in results of versions
   /// that did not record it.
   int64_t train_samples = 0;
-  /// See `node_snapshot`. These two are not in metrics.csv.
+  /// See `evaluation_report`. These two are not in metrics.csv.
   std::chrono::nanoseconds compute_time{0};
   int64_t batches = 0;
   /// `epsilon_metric` and `privacy_steps_metric`, in a private run.
@@ -179,17 +179,17 @@ struct node_failure {
 
 /// A snapshot has been evaluated. Not replayed on resume.
 struct snapshot_evaluated {
-  node_snapshot snapshot;
+  evaluation_report snapshot;
   /// Lacks the cross-node columns. The complete row follows as its own event
   /// once the other nodes have reported.
   metrics_row row;
 };
 
 /// A node's last model, ahead of pending evaluations, so that it can be saved.
-/// The same model follows as a `node_snapshot`, unless one of those evaluations
-/// stops the run early.
+/// The same model follows as an `evaluation_report`, unless one of those
+/// evaluations stops the run early.
 struct last_model {
-  node_snapshot snapshot;
+  evaluation_report snapshot;
 };
 
 /// The time for which training was suspended until the evaluator had caught up;
@@ -223,7 +223,7 @@ struct stopping_report {
 /// A node's privacy steps so far, also after the results of the run are final.
 struct privacy_spent {
   node_id node = no_node;
-  /// See `node_snapshot::privacy_events`.
+  /// See `evaluation_report::privacy_events`.
   std::vector<privacy_event> events;
   /// Whether the node takes no more.
   bool is_final = false;
@@ -239,7 +239,7 @@ typename Inspector::result_type inspect(Inspector& f, privacy_spent& x) {
 /// server.
 using run_event
   = std::variant<run_started, run_resumed, step_progress, node_done, node_loss,
-                 node_failure, node_event, node_metrics, node_snapshot,
+                 node_failure, node_event, node_metrics, evaluation_report,
                  snapshot_evaluated, metrics_row, edge_row, round_row, view_row,
                  link_report, stopping_report, privacy_spent, last_model,
                  evaluation_wait, run_end>;

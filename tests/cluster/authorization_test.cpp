@@ -44,7 +44,7 @@ TEST_CASE("a process may send only as itself or its nodes", "[authorization]") {
   CHECK(at_head(1, to_hub, process_connected{1}) == "");
   CHECK(at_head(1, to_coordinator, from_node<progress>(3)) == "");
   CHECK(at_head(1, to_coordinator, from_node<node_failed>(1)) == "");
-  CHECK(at_head(1, to_evaluator, from_node<node_snapshot>(3)) == "");
+  CHECK(at_head(1, to_evaluator, from_node<evaluation_report>(3)) == "");
   CHECK(at_head(1, to_evaluator, from_node<node_offline>(3)) == "");
   CHECK(at_head(1, to_membership, from_node<view_bound>(3)) == "");
   CHECK(at_head(1, to_membership, from_node<node_joined>(1)) == "");

@@ -197,7 +197,8 @@ inline auto fields(const node_event& x) {
   return std::tuple{fields(stamp), time, text, severity};
 }
 
-inline node_snapshot sample(of<node_snapshot>, const sample_actors& actors) {
+inline evaluation_report sample(of<evaluation_report>,
+                                const sample_actors& actors) {
   return {sample(of<message_stamp>{}, actors),
           3,
           true,
@@ -219,7 +220,7 @@ inline node_snapshot sample(of<node_snapshot>, const sample_actors& actors) {
           true};
 }
 
-inline auto fields(const node_snapshot& x) {
+inline auto fields(const evaluation_report& x) {
   const auto& [stamp, epoch, final, crashed, time, train_loss, train_accuracy,
                learning_rate, bytes_sent, messages_sent, edges, weights,
                buffers, train_samples, train_metrics, compute_time, batches,

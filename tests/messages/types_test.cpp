@@ -98,11 +98,11 @@ TEST_CASE_METHOD(types_fixture, "doubles are serialized bit-exactly",
   auto value = GENERATE(limits::quiet_NaN(), limits::infinity(),
                         -limits::infinity(), -0.0, limits::denorm_min(),
                         limits::max(), limits::min(), 1.0 / 3);
-  auto x = sample(of<caps::node_snapshot>{}, actors);
+  auto x = sample(of<caps::evaluation_report>{}, actors);
   x.train_loss = value;
   x.train_accuracy = -value;
   x.learning_rate = value;
-  caps::node_snapshot y;
+  caps::evaluation_report y;
   REQUIRE_FALSE(read(write(x), y));
   auto bits = [](double z) { return std::bit_cast<uint64_t>(z); };
   CHECK(bits(y.train_loss) == bits(x.train_loss));

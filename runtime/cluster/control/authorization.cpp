@@ -74,7 +74,7 @@ std::pair<const char*, std::optional<node_id>>
 receiver_and_claimed_source(node_id receiver, const caf::message& message) {
   if (receiver == to_evaluator)
     return {"evaluator",
-            claimed_source_of<node_snapshot, node_report, snapshot_marker,
+            claimed_source_of<evaluation_report, node_report, snapshot_marker,
                               node_offline, node_online>(message)};
   if (receiver == to_membership)
     return {"membership",

@@ -65,7 +65,7 @@ void observation_log::notify(const run_event& event) {
       observations_.emplace_back(content);
   };
   // Only final snapshots are needed after a resume.
-  auto snapshot = std::get_if<node_snapshot>(&event);
+  auto snapshot = std::get_if<evaluation_report>(&event);
   if (!stopped_ && (snapshot == nullptr || snapshot->final))
     std::visit(buffer, event);
   next_.notify(event);

@@ -37,7 +37,7 @@ private:
   /// The buffered event types. Run snapshots store the index: only append.
   using observation
     = std::variant<metrics_row, edge_row, round_row, node_event, node_metrics,
-                   node_snapshot, node_loss, view_row, privacy_spent>;
+                   evaluation_report, node_loss, view_row, privacy_spent>;
 
   run_observer& next_;
   std::vector<observation> observations_;

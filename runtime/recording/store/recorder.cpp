@@ -255,8 +255,8 @@ void recorder::end(const event_end& event) {
   }
   std::unique_lock lock{mutex_};
   if (event.snapshot)
-    cadence_.count_node_snapshot(event.snapshot->reason,
-                                 size_of(*event.snapshot));
+    cadence_.count_parameter_snapshot(event.snapshot->reason,
+                                      size_of(*event.snapshot));
   cadence_.count_message(event.origin.bytes);
   if (reserve_queue_space(lock, bytes))
     queue_.emplace_back(std::in_place_type<full_event>, std::move(result));

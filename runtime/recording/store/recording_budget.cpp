@@ -57,8 +57,8 @@ void run_snapshot_policy::resume_from(const copied_prefix& prefix) {
   next_state_bytes_ = prefix.last_state_bytes;
 }
 
-void run_snapshot_policy::count_node_snapshot(snapshot_reason reason,
-                                              size_t bytes) {
+void run_snapshot_policy::count_parameter_snapshot(snapshot_reason reason,
+                                                   size_t bytes) {
   if (reason == snapshot_reason::start)
     next_state_bytes_ += assumed_vectors_per_node * bytes;
   else

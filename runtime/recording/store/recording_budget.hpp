@@ -91,7 +91,7 @@ public:
 
   void count_message(size_t bytes) { message_bytes_ += bytes; }
 
-  void count_node_snapshot(snapshot_reason reason, size_t bytes);
+  void count_parameter_snapshot(snapshot_reason reason, size_t bytes);
 
   /// @param bytes 0 for an abandoned snapshot
   void count_run_snapshot(size_t bytes);

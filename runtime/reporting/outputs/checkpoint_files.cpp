@@ -60,7 +60,7 @@ int64_t number_in(const std::map<std::string, std::string>& entries,
 } // namespace
 
 void write_weights(const std::filesystem::path& folder, const task& model,
-                   const node_snapshot& snapshot,
+                   const evaluation_report& snapshot,
                    std::map<std::string, std::string> more,
                    fsync_mode sync_mode) {
   auto contents = model.state_dict(to_tensor(snapshot.weights).cpu(),
@@ -85,7 +85,7 @@ void add_weights_files(observers& all, const std::filesystem::path& folder,
     bool has_stopped_early = false;
   };
   auto saved = std::make_shared<saved_models>();
-  auto write = [=](const node_snapshot& snapshot) {
+  auto write = [=](const evaluation_report& snapshot) {
     write_weights(folder, *model, snapshot, run_metadata, fsync_mode::later);
   };
   // Save each node's last model as soon as it arrives. The final snapshot,
@@ -101,7 +101,7 @@ void add_weights_files(observers& all, const std::filesystem::path& folder,
     [=](const stopping_report& report) {
       saved->has_stopped_early = !report.reason.empty();
     },
-    [=](const node_snapshot& snapshot) {
+    [=](const evaluation_report& snapshot) {
       if (snapshot.final
           && (saved->nodes.erase(snapshot.stamp.source) == 0
               || saved->has_stopped_early))
@@ -135,7 +135,7 @@ void checkpoint_files::notify(const run_event& event) {
       if (!earlier_.empty())
         steps_[progress.node] = progress.step;
     },
-    [&](const node_snapshot& snapshot) {
+    [&](const evaluation_report& snapshot) {
       if (!earlier_.empty() && snapshot.final)
         ended_.insert(snapshot.stamp.source);
     },
@@ -205,7 +205,7 @@ bool checkpoint_files::is_due(int64_t position) const {
          && position / options_.every > before / options_.every;
 }
 
-void checkpoint_files::save(const node_snapshot& snapshot,
+void checkpoint_files::save(const evaluation_report& snapshot,
                             const metrics_row& row) {
   // Workers keep no parameters of their own.
   if (snapshot.weights.empty())
@@ -250,7 +250,7 @@ void checkpoint_files::create_folder(const fs::path& folder) const {
 }
 
 void checkpoint_files::write(const fs::path& folder,
-                             const node_snapshot& snapshot,
+                             const evaluation_report& snapshot,
                              metadata more) const {
   create_folder(folder);
   if (snapshot.final)

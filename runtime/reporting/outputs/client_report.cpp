@@ -21,7 +21,7 @@ namespace caps {
 namespace {
 
 metric_set evaluate_client(const client_report_config& config,
-                           const node_snapshot& model,
+                           const evaluation_report& model,
                            std::span<const int64_t> samples) {
   auto weights = to_tensor(model.weights).to(config.device);
   auto buffers = to_tensor(model.buffers).to(config.device);
@@ -73,13 +73,13 @@ private:
 } // namespace
 
 void client_report::notify(const run_event& event) {
-  match(event, [&](const node_snapshot& snapshot) {
+  match(event, [&](const evaluation_report& snapshot) {
     if (snapshot.final)
       models_[snapshot.stamp.source] = snapshot;
   });
 }
 
-const node_snapshot* client_report::model_of(size_t client) const {
+const evaluation_report* client_report::model_of(size_t client) const {
   if (!config_.server && client >= config_.shard_sizes.size())
     return nullptr;
   auto i = models_.find(config_.server.value_or(static_cast<node_id>(client)));

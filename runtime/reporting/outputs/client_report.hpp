@@ -59,12 +59,12 @@ public:
 
 private:
   /// Returns null if the client has no final model.
-  const node_snapshot* model_of(size_t client) const;
+  const evaluation_report* model_of(size_t client) const;
 
   metric_names names() const;
 
   client_report_config config_;
-  std::map<node_id, node_snapshot> models_;
+  std::map<node_id, evaluation_report> models_;
   /// By client; empty without a model or test samples.
   std::vector<metric_set> results_;
 };

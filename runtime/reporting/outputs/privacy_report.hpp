@@ -45,7 +45,7 @@ public:
 
 private:
   /// The noisy steps of one node, grouped by noise and sampling rate. The first
-  /// entry has this run's settings. See `node_snapshot::privacy_events`.
+  /// entry has this run's settings. See `evaluation_report::privacy_events`.
   using history = std::vector<privacy_event>;
 
   void add(privacy_spent report);

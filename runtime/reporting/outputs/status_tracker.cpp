@@ -184,7 +184,7 @@ void status_tracker::notify(const run_event& event) {
       lost_.insert(loss.report.stamp.source);
       record(event_severity::degraded, loss.report.text);
     },
-    [&](const node_snapshot& snapshot) {
+    [&](const evaluation_report& snapshot) {
       if (snapshot.final) {
         finished_.insert(snapshot.stamp.source);
         model_step_ = std::max(snapshot.stamp.version, model_step_.value_or(0));

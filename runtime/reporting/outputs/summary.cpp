@@ -171,7 +171,7 @@ void summary::notify(const run_event& event) {
     [&](const run_resumed&) { steps_before_ = steps(); },
     [&](const step_progress& x) { count_steps(x.node, x.step); },
     [&](const metrics_row& x) { add_row(x); },
-    [&](const node_snapshot& snapshot) {
+    [&](const evaluation_report& snapshot) {
       if (snapshot.final && run_.result.includes(snapshot.stamp.source))
         result_nodes_.insert(snapshot.stamp.source);
     },

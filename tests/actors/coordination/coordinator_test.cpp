@@ -35,7 +35,7 @@ private:
     match(
       event, [&](const step_progress& x) { counted[x.node] = x.step; },
       [&](const metrics_row& x) { measured[x.node] = x.step; },
-      [&](const node_snapshot& x) { kept[x.stamp.source] = x.stamp.step; },
+      [&](const evaluation_report& x) { kept[x.stamp.source] = x.stamp.step; },
       [&](const run_end& x) { end = x; });
   }
 };
@@ -88,7 +88,7 @@ public:
 
   /// Sends the final snapshot and `node_finished` on behalf of `node`.
   void finish(node_id node, int64_t steps) {
-    node_snapshot x;
+    evaluation_report x;
     x.stamp = {node, steps, 1, 0};
     x.position = 1;
     x.final = true;

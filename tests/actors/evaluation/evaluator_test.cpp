@@ -29,8 +29,8 @@ private:
 
 /// Returns the snapshot of a node that sends its peer one 100-byte message per
 /// epoch.
-node_snapshot periodic(node_id node, int64_t position) {
-  node_snapshot x;
+evaluation_report periodic(node_id node, int64_t position) {
+  evaluation_report x;
   x.stamp.source = node;
   x.position = position;
   x.messages_sent = static_cast<uint64_t>(position);

@@ -28,7 +28,7 @@ public:
   void notify(const run_event& event) override {
     match(
       event,
-      [&](const node_snapshot& x) {
+      [&](const evaluation_report& x) {
         weights[x.stamp.source] = to_tensor(x.weights).clone();
         steps[x.stamp.source] = x.stamp.step;
       },

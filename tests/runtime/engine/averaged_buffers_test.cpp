@@ -45,7 +45,7 @@ run_plan plan_with(const words& settings) {
 /// The final state of a run.
 struct result final : run_observer {
   void notify(const run_event& event) override {
-    match(event, [&](const node_snapshot& x) {
+    match(event, [&](const evaluation_report& x) {
       if (!x.final)
         return;
       weights.push_back(to_tensor(x.weights).clone());

@@ -53,7 +53,7 @@ public:
   void notify(const run_event& event) override {
     match(
       event, [&](const node_metrics& x) { metrics[x.stamp.source] = x; },
-      [&](const node_snapshot& x) {
+      [&](const evaluation_report& x) {
         if (x.final)
           weights[x.stamp.source] = to_tensor(x.weights).clone();
       },

@@ -113,7 +113,7 @@ private:
         log += x.text + '\n';
         severity = std::max(severity, x.severity);
       },
-      [&](const node_snapshot& x) {
+      [&](const evaluation_report& x) {
         if (x.final)
           weights_[x.stamp.source] = to_tensor(x.weights).clone();
       });

@@ -26,7 +26,7 @@ TEST_CASE("an interrupted run always evaluates the weights that it saves",
           interrupted = true;
       },
       [&](const metrics_row& x) { measured[x.node] = x.step; },
-      [&](const node_snapshot& x) { kept[x.stamp.source] = x.stamp.step; }};
+      [&](const evaluation_report& x) { kept[x.stamp.source] = x.stamp.step; }};
     run_settings settings;
     settings.interrupted = &interrupted;
     INFO(steps);

@@ -34,7 +34,7 @@ public:
   void notify(const run_event& event) override {
     match(
       event, [&](const view_row& x) { views.push_back(x); },
-      [&](const node_snapshot& x) {
+      [&](const evaluation_report& x) {
         if (x.final)
           steps[x.stamp.source] = x.stamp.step;
         last = std::max(last, std::chrono::nanoseconds{x.time});

@@ -44,7 +44,7 @@ TEST_CASE("the log replays results and only final snapshots",
   event_types seen;
   observation_log log{seen};
   notify_each_type(log, run_event{});
-  node_snapshot last;
+  evaluation_report last;
   last.final = true;
   log.notify(last);
   seen.indices.clear();
@@ -53,7 +53,7 @@ TEST_CASE("the log replays results and only final snapshots",
   notify_each_type(
     expected,
     std::variant<node_loss, node_event, node_metrics, metrics_row, edge_row,
-                 round_row, view_row, privacy_spent, node_snapshot>{});
+                 round_row, view_row, privacy_spent, evaluation_report>{});
   CHECK(seen.indices == expected.indices);
 }
 

@@ -58,7 +58,7 @@ public:
       event, [&](const metrics_row& x) { rows.push_back(x); },
       [&](const node_event& x) { events.push_back(x.text); },
       [&](const node_metrics& x) { metrics[x.stamp.source] = x; },
-      [&](const node_snapshot& x) {
+      [&](const evaluation_report& x) {
         weights = to_tensor(x.weights).clone();
         versions.push_back(x.stamp.step);
       });

@@ -32,7 +32,7 @@ struct final_model {
 final_model train(const list& settings) {
   auto plan = small_plan(settings);
   final_model result;
-  lambda_observer collect{[&](const node_snapshot& x) {
+  lambda_observer collect{[&](const evaluation_report& x) {
     if (!x.final)
       return;
     result.weights = to_tensor(x.weights).clone();

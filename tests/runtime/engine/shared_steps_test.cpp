@@ -37,7 +37,7 @@ public:
   void notify(const run_event& event) override {
     match(
       event, [&](const metrics_row& x) { steps[x.node] = x.step; },
-      [&](const node_snapshot& x) {
+      [&](const evaluation_report& x) {
         weights[x.position] = to_tensor(x.weights).clone();
       },
       [&](const run_end& x) { end = x; });

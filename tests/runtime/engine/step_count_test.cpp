@@ -31,7 +31,9 @@ struct step_results final : run_observer {
   void notify(const run_event& event) override {
     match(
       event,
-      [&](const node_snapshot& x) { weights = to_tensor(x.weights).clone(); },
+      [&](const evaluation_report& x) {
+        weights = to_tensor(x.weights).clone();
+      },
       [&](const metrics_row& x) {
         positions[x.node].push_back(x.position);
         last[x.node] = x;

@@ -49,7 +49,7 @@ public:
       event, [&](const metrics_row& x) { rows.push_back(x); },
       [&](const edge_row& x) { missed[{x.from, x.to}] = x.missed; },
       [&](const node_event& x) { events.push_back(x.text); },
-      [&](const node_snapshot& x) {
+      [&](const evaluation_report& x) {
         if (x.final)
           weights[x.stamp.source] = to_tensor(x.weights).clone();
       });

@@ -89,7 +89,7 @@ recorded_run record_as(const std::filesystem::path& file, const run_plan& plan,
       services.events = recording;
   }
   // Collect the results that recording must not affect.
-  all.subscribe([&](const node_snapshot& x) {
+  all.subscribe([&](const evaluation_report& x) {
     if (!x.final)
       return;
     auto& bytes = result.weights[x.stamp.source];

@@ -272,7 +272,7 @@ run_plan plan_of(const reference& x, int64_t steps,
 std::vector<std::vector<vector>> trajectory_of(const run_plan& plan,
                                                size_t threads) {
   std::vector<std::vector<vector>> steps;
-  lambda_observer recorder{[&](const node_snapshot& x) {
+  lambda_observer recorder{[&](const evaluation_report& x) {
     auto step = static_cast<size_t>(x.stamp.step);
     if (steps.size() < step)
       steps.resize(step, std::vector<vector>(plan.nodes.size()));
