@@ -134,6 +134,7 @@ caps_sources(models GROUP nets
   tensor/parameter_slices.cpp
   tensor/parameter_vector.cpp
   tensor/random_state.cpp
+  tensor/range_copy.cpp
   tensor/state_inspector.cpp
   tensor/state_values.cpp
   tensor/tensor_mask.cpp

@@ -3,6 +3,7 @@
 #include "messages/base/checksums.hpp"
 #include "messages/base/errors.hpp"
 #include "models/io/weights.hpp"
+#include "models/tensor/range_copy.hpp"
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/empty_like.h>
@@ -11,7 +12,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstring>
 #include <filesystem>
 #include <tuple>
 #include <utility>
@@ -44,12 +44,12 @@ public:
 
   void scatter(const at::Tensor& part, const at::Tensor& whole) const {
     for (const auto& piece : ranges_)
-      copy(part, piece.part, whole, piece.whole, piece.numel);
+      copy_range(part, piece.part, whole, piece.whole, piece.numel);
   }
 
   void gather(const at::Tensor& whole, const at::Tensor& part) const {
     for (const auto& piece : ranges_)
-      copy(whole, piece.whole, part, piece.part, piece.numel);
+      copy_range(whole, piece.whole, part, piece.part, piece.numel);
   }
 
 private:
@@ -58,27 +58,6 @@ private:
     int64_t part;
     int64_t numel;
   };
-
-  static void copy(const at::Tensor& source, int64_t from,
-                   const at::Tensor& target, int64_t to, int64_t numel) {
-    if (numel == 0 || (source.is_same(target) && from == to))
-      return;
-    auto is_plain = [&](const at::Tensor& vector, int64_t first) {
-      return vector.is_cpu() && vector.is_contiguous()
-             && vector.dtype() == target.dtype()
-             && first + numel <= vector.numel();
-    };
-    if (!is_plain(source, from) || !is_plain(target, to)) {
-      target.narrow(0, to, numel).copy_(source.narrow(0, from, numel));
-      return;
-    }
-    // Ranges are often short: each BatchNorm layer has two. Copying their bytes
-    // directly costs less than creating tensor views.
-    auto size = target.element_size();
-    std::memcpy(static_cast<std::byte*>(target.data_ptr()) + to * size,
-                static_cast<std::byte*>(source.data_ptr()) + from * size,
-                static_cast<size_t>(numel * size));
-  }
 
   std::vector<range> ranges_;
 };

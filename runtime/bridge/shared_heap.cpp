@@ -1,6 +1,7 @@
 #include "runtime/bridge/shared_heap.hpp"
 
 #include "messages/base/errors.hpp"
+#include "models/tensor/range_copy.hpp"
 
 #include <ATen/ops/from_blob.h>
 #include <c10/core/CPUAllocator.h>
@@ -165,16 +166,11 @@ shared_vector shared_heap::output(const at::Tensor& vector,
 void shared_heap::copy(const at::Tensor& target, const at::Tensor& source) {
   if (source.numel() == 0 || target.is_same(source))
     return;
+  if (source.numel() != target.numel())
+    throw error(fmt::format("cannot copy {} elements to a vector of {}",
+                            source.numel(), target.numel()));
   std::atomic_ref{* copied_bytes_} += target.nbytes();
-  auto is_plain = [&](const at::Tensor& tensor) {
-    return tensor.is_cpu() && tensor.is_contiguous()
-           && tensor.dtype() == target.dtype()
-           && tensor.numel() == target.numel();
-  };
-  if (is_plain(source) && is_plain(target)) // faster than LibTorch's loop
-    std::memmove(target.data_ptr(), source.data_ptr(), target.nbytes());
-  else
-    target.copy_(source);
+  copy_range(source, 0, target, 0, source.numel());
 }
 
 void shared_heap::trim() {
