@@ -4,12 +4,8 @@
 #include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/state_values.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <cinttypes>
 #include <cmath>
-#include <cstdio>
 #include <map>
 #include <sstream>
 #include <utility>
@@ -172,12 +168,13 @@ void python_optimizer::write_state(const std::string& name,
 void python_optimizer::visit_state(state_visitor& visitor) {
   optimizer::visit_state(visitor);
   visit_value(visitor, "applied_rate", applied_rate_);
+  visitor.integer("steps", steps_);
+  visitor.bytes("structure", structure_);
   std::string names;
   for (const auto& [name, vector] : vectors_)
     names += name + '\n';
-  visit_structure(visitor);
   visitor.bytes("names", names);
-  if (dynamic_cast<state_reader*>(&visitor) != nullptr) {
+  if (is_state_reader(visitor)) {
     vectors_.clear();
     std::istringstream lines{names};
     for (std::string name; std::getline(lines, name);)
@@ -188,25 +185,6 @@ void python_optimizer::visit_state(state_visitor& visitor) {
     if (!vector.defined() || vector.dim() != 1)
       throw input_error("snapshot field '" + name + "' is not a vector");
   }
-}
-
-/// Snapshots have the steps and the structure in one JSON object. It is split
-/// as text, because Python's JSON may contain NaN.
-void python_optimizer::visit_structure(state_visitor& visitor) {
-  std::string text;
-  if (!structure_.empty())
-    text = fmt::format(R"({{"steps": {}, "state": {}}})", steps_, structure_);
-  visitor.bytes("structure", text);
-  steps_ = 0;
-  structure_.clear();
-  if (text.empty())
-    return;
-  auto start = 0;
-  std::sscanf(text.c_str(), R"({"steps": %18)" SCNd64 R"(, "state": %n)",
-              &steps_, &start);
-  if (start == 0 || !text.ends_with('}'))
-    throw input_error("the saved optimizer state is corrupt");
-  structure_.assign(text.begin() + start, text.end() - 1);
 }
 
 namespace {

@@ -72,7 +72,6 @@ private:
                          const at::Tensor& values) const;
   void step_in(python_executor& executor, const at::Tensor& weights,
                const at::Tensor& gradient, const at::Tensor& next);
-  void visit_structure(state_visitor& visitor);
 
   std::shared_ptr<const optimizer_recipe> recipe_;
   std::shared_ptr<const parameter_layout> layout_;

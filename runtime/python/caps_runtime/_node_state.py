@@ -93,7 +93,7 @@ def _take_task_optimizers(fields: Tensors) -> dict[str, Any]:
             continue
         own = {name: fields.pop(prefix + name) for name in _under(prefix, fields)}
         text = own["structure"].numpy().tobytes()
-        state = state_by_name(json.loads(text)["state"], _under("state.", own)) if text else {}
+        state = state_by_name(json.loads(text), _under("state.", own)) if text else {}
         result[prefix.removesuffix(".")] = state
     return result
 
