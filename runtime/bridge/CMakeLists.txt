@@ -34,7 +34,7 @@ caps_sources(engine GROUP tasks
   executor_channel.cpp
   executor_pool.cpp)
 
-# The program embeds the executor's code, so the two always match and tasks and
+# The runtime embeds the executor's code, so the two always match and tasks and
 # protocols run without the Python package.
 set(package ${PROJECT_SOURCE_DIR}/runtime/python/caps_runtime)
 set(embed ${PROJECT_SOURCE_DIR}/cmake/caps_embed_executor.cmake)
@@ -48,7 +48,8 @@ set(executor_files
   model/__init__.py model/adapters.py model/buffers.py model/checkpoint.py
   model/inventory.py model/kept_views.py model/objective.py model/roles.py
   model/slots.py model/vectors.py
-  optimization/__init__.py optimization/loaded_state.py optimization/shared_optimizers.py
+  optimization/__init__.py optimization/loaded_state.py
+  optimization/shared_optimizers.py
   optimization/optimizer_state.py optimization/optimizer_dry_run.py
   optimization/optimizers.py optimization/schedulers.py
   process/__init__.py process/fork_request.py process/fork_server.py

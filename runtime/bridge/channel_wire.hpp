@@ -13,15 +13,18 @@ using binary_data = std::string;
 /// The records that all kinds of Python executors use; see wire_codec.hpp.
 namespace caps::channel_wire {
 
-/// The first message to an executor, which has no reply.
+/// The first message to an executor; it has no reply. It passes the user's
+/// source files as an earlier run saved them, so that a replay or a resumed run
+/// executes the same code.
 struct kept_sources {
-  /// The contents of the files that a run has kept, by path.
+  /// The contents of the saved files, by path.
   std::map<std::string, binary_data> files{};
   /// The directory of that run.
   std::string run{};
 };
 
-/// A file that the executor has loaded. It may precede any of its messages.
+/// Reports a source file that the executor has loaded, so that the run can save
+/// it. An executor may send this record before any other message.
 struct loaded_source {
   std::string path{};
   binary_data content{};
@@ -30,7 +33,7 @@ struct loaded_source {
 /// The reply to a request without a result.
 struct done {};
 
-/// Replaces any message of the executor.
+/// Reports a Python exception. An executor may send it in place of any message.
 struct failure {
   std::string text{};
   /// Whether the executor has become unusable.

@@ -77,6 +77,8 @@ wire_reader executor_channel::next_message() {
     uint64_t size = 0;
     std::memcpy(&size, receive(sizeof size).data(), sizeof size);
     wire_reader received{receive(size)};
+    // Failures and reports of source files can arrive at any time, so they are
+    // handled here for all callers.
     if (received.holds<channel_wire::failure>()) {
       auto [text, is_fatal] = received.as<channel_wire::failure>();
       if (is_fatal)
@@ -107,8 +109,8 @@ void executor_channel::send_frame(std::string& frame) {
 
 std::string_view executor_channel::receive(size_t size) {
   if (unread_.size() < size) {
-    // Most messages take one system call. A large one keeps its memory only
-    // until the next.
+    // Read ahead, so that the size and the content of most messages take one
+    // system call. Replacing the buffer frees the memory of a large message.
     constexpr size_t capacity_min = 4096;
     std::string buffer(std::max(size, capacity_min), '\0');
     auto filled = unread_.copy(buffer.data(), unread_.size());
@@ -129,7 +131,8 @@ std::string_view executor_channel::receive(size_t size) {
 }
 
 void executor_channel::await(short events) {
-  // Counting intervals excludes the time for which this process is suspended.
+  // Count poll intervals instead of reading a clock, so that a suspension of
+  // this process, such as by Ctrl-Z, does not cause a timeout.
   constexpr std::chrono::milliseconds interval{100};
   pollfd watched{socket_.get(), events, 0};
   for (auto waited = interval; ::poll(&watched, 1, interval.count()) <= 0;

@@ -30,24 +30,26 @@ public:
   using executor_lost_error::executor_lost_error;
 };
 
-/// Calls `attempt` again, with a warning, whenever it throws
+/// Calls `attempt`, and repeats the call with a warning whenever it throws
 /// `executor_exit_error`. A repeated attempt must start a new executor.
-/// Timeouts and exceptions of Python code are not repeated.
+/// Timeouts and exceptions of Python code are not retried.
 /// @throws executor_lost_error if four attempts have lost their executor
 void retry_on_executor_exit(const std::function<void()>& attempt);
 
 /// The kind of user code that an executor runs.
 enum class executor_role : uint8_t { task, protocol, program };
 
-/// Owns a `forked_executor` and the socket to it, on which each message
-/// follows its 64-bit size. Not thread-safe.
+/// The connection to one Python executor, which is a subprocess that runs the
+/// user's task, protocol or launched program.
+///
+/// The channel owns the process and a socket to it. Each message on the socket
+/// is a 64-bit size followed by a record (see wire_codec.hpp). Not thread-safe.
 class executor_channel {
 public:
-  /// @param memory a file that the executor gets as shared memory, or a program
-  ///   as its standard output
-  /// @param sources provides the kept files, and receives those that the
-  /// executor
-  ///   loads
+  /// @param memory a file descriptor: the shared memory of a task or a
+  ///   protocol, or the standard output of a launched program
+  /// @param sources provides the source files that an earlier run saved, and
+  ///   receives the files that the executor loads
   /// @param timeout for importing PyTorch; zero for none
   /// @throws input_error if the interpreter cannot be started
   /// @throws executor_lost_error after `timeout`
@@ -70,7 +72,8 @@ public:
     return next_message().as<typename Request::reply>();
   }
 
-  /// The first half of `call`, for an executor that sends several messages.
+  /// Sends a record without waiting for a reply. Use it with `next_message` if
+  /// the executor answers with several messages.
   template <class Record>
   void post(const Record& record, std::chrono::nanoseconds timeout) {
     std::string frame(sizeof(uint64_t), '\0');
@@ -79,7 +82,8 @@ public:
     send_frame(frame);
   }
 
-  /// The second half. The result is valid until the next message is received.
+  /// Waits for the executor's next message, and throws like `call`. The result
+  /// is valid until another message is received.
   wire_reader next_message();
 
   /// Ends the executor at once.

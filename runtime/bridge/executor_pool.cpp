@@ -15,9 +15,9 @@ python_executor_pool::python_executor_pool(
 }
 
 python_executor_pool::~python_executor_pool() {
-  for (auto& x : slots_)
-    if (x.executor != nullptr)
-      x.executor->close(); // all exit in parallel
+  for (auto& entry : slots_)
+    if (entry.executor != nullptr)
+      entry.executor->close(); // all exit in parallel
 }
 
 void python_executor_pool::reserve(size_t count) {
@@ -105,10 +105,13 @@ python_executor_pool::start_executor(size_t index) const {
 python_executor_pool::slot*
 python_executor_pool::find_free(std::optional<int64_t> affinity) {
   auto count = std::min(slots_.size(), limit_);
+  // A job with an affinity waits for its own slot, even if others are free.
   if (affinity) {
     auto home = homes_.emplace(*affinity, homes_.size() % count).first->second;
     return slots_[home].is_busy ? nullptr : &slots_[home];
   }
+  // Starting an executor is slow. So prefer a free slot whose executor is
+  // running, then any free slot, and only then add a slot.
   slot* result = nullptr;
   for (size_t i = 0; i < count; ++i)
     if (!slots_[i].is_busy
@@ -132,9 +135,9 @@ python_executor_pool::acquire(const std::string& kind,
   return *result;
 }
 
-void python_executor_pool::release(slot& x) {
+void python_executor_pool::release(slot& taken) {
   std::lock_guard lock{mutex_};
-  x.is_busy = false;
+  taken.is_busy = false;
   released_.notify_all();
 }
 

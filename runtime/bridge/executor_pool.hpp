@@ -15,12 +15,13 @@
 
 namespace caps {
 
-/// Assigns interchangeable Python executors to threads, and starts them as
-/// needed. Thread-safe.
+/// The executors of one Python task. A thread takes an executor from the pool
+/// for each job, such as a gradient or an evaluation. Any executor can run any
+/// job, and the pool starts executors as needed. Thread-safe.
 class python_executor_pool {
 public:
-  /// @param first an executor started with `config`, which all others must
-  /// match
+  /// @param first an executor started with `config`. All later executors must
+  ///   describe the same model and data.
   python_executor_pool(python_executor_config config,
                        std::unique_ptr<python_executor> first);
 
@@ -30,9 +31,9 @@ public:
   /// limit.
   void reserve(size_t count);
 
-  /// Calls `job` with exclusive use of an executor, under
-  /// `retry_on_executor_exit`. A `job` that loses its executor must leave its
-  /// inputs as they were.
+  /// Calls `job` with exclusive use of an executor. If the executor exits, the
+  /// job is repeated with a new one (see `retry_on_executor_exit`), so an
+  /// interrupted job must leave its inputs unchanged.
   ///
   /// Once a job has ended with `executor_lost_error`, later jobs of the same
   /// `kind` fail at once instead of hanging in turn. Other kinds get a new
@@ -48,13 +49,15 @@ public:
     run(kind, std::nullopt, job);
   }
 
-  /// Returns the affinity that keeps a node's model and optimizer state on one
-  /// device. There is none on the CPU, or once nodes outnumber the executors.
+  /// Returns the affinity for a node's jobs, which keeps its model and
+  /// optimizer state on one GPU. Returns `nullopt` if the task runs on the CPU,
+  /// or once there are more nodes than executors.
   /// @param vectors the node's weights and gradient, for the other overload
   std::optional<int64_t> device_affinity(int64_t node, at::TensorList vectors);
 
-  /// For an optimizer, which does not know its node: finds the node whose last
-  /// job had one of these vectors. A wrong match costs only transfers.
+  /// The overload for optimizers, which do not know their node. It finds the
+  /// node whose last job used one of `vectors`. A wrong match costs extra
+  /// transfers, but does not change results.
   std::optional<int64_t> device_affinity(at::TensorList vectors);
 
 private:
@@ -70,7 +73,7 @@ private:
   /// Returns a slot that a job can take now, or null. Needs the lock.
   slot* find_free(std::optional<int64_t> affinity);
   slot& acquire(const std::string& kind, std::optional<int64_t> affinity);
-  void release(slot& x);
+  void release(slot& taken);
 
   python_executor_config config_;
   size_t description_hash_;
@@ -79,12 +82,12 @@ private:
   std::condition_variable released_;
   /// Only grows, so references stay valid.
   std::deque<slot> slots_;
-  /// The slot of each affinity, assigned in turn.
+  /// The slot of each affinity, assigned round-robin.
   std::map<int64_t, size_t> homes_;
   /// The addresses of the vectors of each node's last job on a device.
   std::map<int64_t, std::set<const void*>> node_vectors_;
   size_t limit_ = std::numeric_limits<size_t>::max();
-  /// By kind of job.
+  /// For each kind of job that has lost its executor for good, the error.
   std::map<std::string, executor_lost_error> losses_;
 };
 

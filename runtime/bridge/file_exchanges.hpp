@@ -10,8 +10,9 @@
 
 namespace caps {
 
-/// Finds the files that one node of a program writes and another reads. Such
-/// an exchange bypasses the simulated network.
+/// Detects files that one node of a launched program writes and another node
+/// reads. The run warns about them, because such data bypasses the simulated
+/// network.
 class file_exchanges {
 public:
   /// Returns the Unix time of construction in seconds. No node can have written
@@ -20,15 +21,16 @@ public:
     return std::chrono::duration<double>(start_.time_since_epoch()).count();
   }
 
-  /// Returns the source lines that read another node's file, for the files in
-  /// `report`. Readers and writers may report in any order.
+  /// Adds the files that `node` has used. Returns the program's source lines at
+  /// which one of these files is read by a node other than its writer. Readers
+  /// and writers may report in any order.
   std::set<std::string> add(node_id node,
                             const program_wire::file_report& report);
 
 private:
   struct file_users {
     std::set<node_id> writers;
-    /// With the source line of each.
+    /// The source line at which each node read the file.
     std::map<node_id, std::string> readers;
   };
 

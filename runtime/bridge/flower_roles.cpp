@@ -1,3 +1,7 @@
+// The protocol "flower", which runs an unmodified Flower app. The server node
+// runs the ServerApp, and each client node calls the ClientApp. Their messages
+// cross the simulated network.
+
 #include "runtime/bridge/program_command.hpp"
 #include "runtime/bridge/program_role.hpp"
 
@@ -111,6 +115,7 @@ private:
   std::vector<std::unique_ptr<executor_channel>> idle_;
 };
 
+/// The options of the protocol, and the factory of its roles.
 class flower final : public program_factory,
                      public std::enable_shared_from_this<flower> {
 public:
@@ -191,7 +196,8 @@ private:
   std::shared_ptr<flower_simulation> simulation_;
 };
 
-/// Handles the server's messages one at a time, and keeps the client's state.
+/// One simulated Flower client. It passes the server's messages to the
+/// ClientApp one at a time, and keeps the client's state between them.
 class flower_client final : public dynamic_role {
 public:
   /// `app` and `simulation` must outlive the role.
@@ -214,15 +220,17 @@ public:
 private:
   struct queued_request {
     event request;
-    /// The least that it costs. The call overlaps with the simulation for this
-    /// long, which lets several clients compute in parallel.
+    /// The minimum simulated cost of the request, in steps. The simulation can
+    /// advance this far without the ClientApp's result, which lets several
+    /// clients compute in parallel.
     double steps_min = 0;
   };
 
   /// Starts the next request that has not expired, if any.
   void call_app() {
-    std::erase_if(queue_, [this](const queued_request& x) {
-      return x.request.values.scalar("expires") <= to_seconds(node().now());
+    std::erase_if(queue_, [this](const queued_request& queued) {
+      return queued.request.values.scalar("expires")
+             <= to_seconds(node().now());
     });
     if (queue_.empty())
       return;
@@ -230,6 +238,7 @@ private:
     auto time = node().speed().measure ? timer_.measured(0)
                                        : timer_.modeled(steps_min, 0);
     node().begin_round(static_cast<int64_t>(request.version));
+    // If the script has started another simulation, the client starts afresh.
     if (std::exchange(state_simulation_, simulation_.number)
         != simulation_.number)
       state_.clear();
@@ -247,6 +256,8 @@ private:
            "called");
   }
 
+  /// Lets the remaining simulated time of the call pass. Its full cost is known
+  /// only now that the ClientApp has returned.
   void charge_rest() {
     const auto& work = result_->work;
     auto steps = work.steps - queue_.front().steps_min;
@@ -280,7 +291,7 @@ private:
   std::deque<queued_request> queue_;
   /// Flower's serialized `Context.state`, once a call has succeeded.
   std::vector<at::Tensor> state_;
-  /// The number of the simulation that it belongs to.
+  /// The number of the simulation that `state_` belongs to.
   int64_t state_simulation_ = 0;
   std::shared_ptr<program_wire::client_result> result_;
 };

@@ -57,7 +57,8 @@ std::vector<std::string> fork_server_environment() {
           fmt::format("{}=", python_fork_server::variable)};
 }
 
-/// Tells a server how it must have been started to serve this process; see
+/// Returns a file with the directory, command and environment that an executor
+/// of this process needs. A running server compares them with its own; see
 /// `Launch` in _executor/process/fork_request.py.
 unique_fd make_launch_file() {
   std::error_code unknown;
@@ -152,6 +153,8 @@ forked_executor::forked_executor(const forked_executor_options& options) {
 forked_executor::~forked_executor() {
   if (pid_ < 0 || wait({}))
     return;
+  // Send SIGTERM first, on which the executor prints its stack. If that does
+  // not end it, closing the lifeline kills its process group.
   ::kill(-pid_, SIGTERM);
   if (wait(termination_grace))
     return;
@@ -161,6 +164,8 @@ forked_executor::~forked_executor() {
 
 bool forked_executor::request(const python_fork_server& server,
                               const forked_executor_options& options) {
+  // This scope closes our copies of the remote ends. Otherwise `reports_` would
+  // stay open after the server has refused the request or exited.
   {
     auto [here, remote]
       = make_socket_pair(SOCK_SEQPACKET, "connect to a Python executor");
@@ -175,7 +180,8 @@ bool forked_executor::request(const python_fork_server& server,
                    options.socket, options.memory}))
       return false;
   }
-  // Counting intervals excludes the time for which this process is suspended.
+  // Count poll intervals instead of reading a clock, so that a suspension of
+  // this process does not cause a timeout.
   constexpr std::chrono::milliseconds interval{100};
   for (auto waited = interval; !becomes_readable(reports_.get(), interval);
        waited += interval)

@@ -12,8 +12,8 @@ namespace caps {
 
 struct python_fork_server;
 
-/// What a new executor gets, apart from the environment, working directory,
-/// standard error and limits of this process.
+/// The settings of a new executor. It also inherits the environment, working
+/// directory, standard error and resource limits of this process.
 struct forked_executor_options {
   /// "task", "protocol" or "program".
   std::string role;
@@ -25,13 +25,16 @@ struct forked_executor_options {
   std::chrono::nanoseconds timeout{0};
 };
 
-/// A process that runs `caps_runtime._executor` in `CAPS_PYTHON`, or else in
-/// `python3`. It has its own process group, which the kernel kills when this
+/// Owns the process of one Python executor, for `executor_channel`. Importing
+/// PyTorch is slow, so executors are forked from a server that has already
+/// imported it. The interpreter is `CAPS_PYTHON`, or else `python3`.
+///
+/// The executor has its own process group, which the kernel kills when this
 /// object is destroyed or this process dies. Not thread-safe.
 class forked_executor {
 public:
-  /// Asks the `python_fork_server` for an executor, and starts a server first
-  /// if none answers. If that one exits too, the executor counts as ended.
+  /// Asks the `python_fork_server` for an executor, and starts a new server if
+  /// none answers. If the new server fails too, `wait` reports the reason.
   /// @throws input_error if the interpreter cannot be started
   explicit forked_executor(const forked_executor_options& options);
 

@@ -12,8 +12,8 @@ namespace caps {
 
 namespace {
 
-protocol_wire::place describe_copy(const at::Tensor& x, size_t offset) {
-  return {x.scalar_type(), x.sizes().vec(), offset};
+protocol_wire::place describe_copy(const at::Tensor& host, size_t offset) {
+  return {host.scalar_type(), host.sizes().vec(), offset};
 }
 
 std::string field_label(std::string_view table, std::string_view name) {
@@ -46,7 +46,7 @@ std::vector<std::string> method_call::bind(const std::string& label,
     const auto& name = entry.field.name;
     bind(
       field_label(label, name), [&state, &name] { return state[name]; },
-      [&state, &name](const at::Tensor& x) { state.set(name, x); },
+      [&state, &name](const at::Tensor& next) { state.set(name, next); },
       entry.field.start == initial::empty);
     names.push_back(name);
   }
@@ -79,6 +79,7 @@ named_values method_call::run(executor_channel& channel, shared_arena& arena,
                               read_labels& reads) {
   using clock = std::chrono::steady_clock;
   arena_ = &arena;
+  // The first entry of the log is the call itself. A retry already has it.
   if (log_.empty()) {
     log_.emplace_back();
     request_.prefetched = prefetch_values(reads);
@@ -92,6 +93,9 @@ named_values method_call::run(executor_channel& channel, shared_arena& arena,
     channel.post(record, timeout);
     return channel.next_message();
   };
+  // Answer requests until the method returns. A new request is executed and
+  // logged. In a retry, a request that is already in the log gets the logged
+  // answer, provided that the method has asked the same as before.
   auto reply = send_next(request_);
   for (clock::duration spent{0};
        sent < log_.size() || !reply.holds<protocol_wire::returned>();) {
@@ -103,12 +107,13 @@ named_values method_call::run(executor_channel& channel, shared_arena& arena,
     } else if (log_[sent].request_hash != hash) {
       throw executor_lost_error(
         "its Python executor ended, and the method behaves differently in a "
-        "new "
-        "one; make it depend only on its arguments and on seeded generators");
+        "new one; make it depend only on its arguments and on seeded "
+        "generators");
     }
     reply = send_next(log_[sent].answer);
-    // Ends a loop that keeps making requests. The cap on each term excludes the
-    // time for which this process is suspended.
+    // The channel's timeout applies to one message, and would not stop a method
+    // that makes requests forever. Each request counts for at most a second, so
+    // that a suspension of this process does not use up the limit.
     spent += std::min<clock::duration>(clock::now() - start,
                                        std::chrono::seconds{1});
     if (timeout.count() > 0 && spent > timeout)
@@ -124,6 +129,7 @@ named_values method_call::run(executor_channel& channel, shared_arena& arena,
 protocol_wire::answer method_call::answer(const wire_reader& request,
                                           const read_labels& reads) {
   protocol_wire::answer result;
+  // An error becomes a refusal, which Python raises at the user's source line.
   try {
     if (request.holds<protocol_wire::get_value>()) {
       auto wanted = request.as<protocol_wire::get_value>();
@@ -145,6 +151,7 @@ protocol_wire::answer method_call::answer(const wire_reader& request,
 }
 
 method_call::outcome method_call::execute(const wire_reader& request) {
+  // The operation must see what Python has modified in place so far.
   write_back();
   if (request.holds<protocol_wire::set_value>()) {
     auto [label, value] = request.as<protocol_wire::set_value>();
@@ -188,9 +195,9 @@ method_call::prefetch_values(const read_labels& reads) {
 }
 
 protocol_wire::place method_call::share_value(const std::string& label) {
-  for (const auto& x : arena_copies_)
-    if (x.label == label && is_current(x))
-      return describe_copy(x.host, x.offset);
+  for (const auto& copy : arena_copies_)
+    if (copy.label == label && is_current(copy))
+      return describe_copy(copy.host, copy.offset);
   auto value = available(bindings_.at(label).get(), label);
   auto host = value.cpu().contiguous();
   arena_copies_.push_back({label, value, host, free_});
@@ -243,45 +250,47 @@ method_call::values(const std::vector<protocol_wire::named_place>& sources) {
 
 // -- changes in place ---------------------------------------------------------
 
-bool method_call::is_current(const arena_copy& x) const {
-  // The copy shares the tensor, so the node never updates it in place.
-  return bindings_.at(x.label).get().is_same(x.original);
+bool method_call::is_current(const arena_copy& copy) const {
+  // `original` holds a reference to the tensor, so the node replaces the tensor
+  // instead of updating it in place. Comparing identities is thus enough.
+  return bindings_.at(copy.label).get().is_same(copy.original);
 }
 
 bool method_call::is_writable(const std::string& label) const {
   return mode_ == access::read_write && bindings_.at(label).set != nullptr;
 }
 
-bool method_call::was_modified(const arena_copy& x) {
-  auto size = x.host.nbytes();
+bool method_call::was_modified(const arena_copy& copy) {
+  auto size = copy.host.nbytes();
   return size > 0
-         && std::memcmp(arena_->at(x.offset, size), x.host.data_ptr(), size)
+         && std::memcmp(arena_->at(copy.offset, size), copy.host.data_ptr(),
+                        size)
               != 0;
 }
 
 void method_call::write_back() {
-  for (auto& x : arena_copies_) {
-    if (!is_writable(x.label) || !is_current(x) || !was_modified(x))
+  for (auto& copy : arena_copies_) {
+    if (!is_writable(copy.label) || !is_current(copy) || !was_modified(copy))
       continue;
-    assign(x.label,
-           copy_from_arena(x.host.scalar_type(), x.host.sizes(), x.offset));
-    x.original = bindings_.at(x.label).get();
-    x.host = x.original.cpu();
+    assign(copy.label, copy_from_arena(copy.host.scalar_type(),
+                                       copy.host.sizes(), copy.offset));
+    copy.original = bindings_.at(copy.label).get();
+    copy.host = copy.original.cpu();
   }
 }
 
 void method_call::check_arena_copies() {
-  for (const auto& x : arena_copies_) {
-    auto is_written_back = is_writable(x.label) && is_current(x);
-    if (is_written_back || !was_modified(x))
+  for (const auto& copy : arena_copies_) {
+    auto is_written_back = is_writable(copy.label) && is_current(copy);
+    if (is_written_back || !was_modified(copy))
       continue;
-    if (!is_writable(x.label))
-      refuse_change(x.label);
+    if (!is_writable(copy.label))
+      refuse_change(copy.label);
     throw error(fmt::format(
       "an earlier value of {0} was modified in place after {0} had been "
       "replaced, which does not change the node; read {0} again, or compute a "
       "new tensor",
-      x.label));
+      copy.label));
   }
 }
 

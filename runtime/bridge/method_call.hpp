@@ -16,18 +16,21 @@
 
 namespace caps {
 
-/// One call of a Python protocol's method. It serves the method's requests for
-/// the values and functions of its node; the other end is `NodeLink` in
+/// One call of a method of a Python protocol. The node lives in this process,
+/// so the running method sends requests to read the node's tensors and to
+/// perform operations. The caller makes these available with `bind` and
+/// `define`, and `run` answers the requests. The Python side is `NodeLink` in
 /// _executor/protocols/node_link.py.
 ///
 /// Python gets a copy of a value when it first reads it, so it cannot corrupt a
-/// tensor that other nodes share. A change of that copy is assigned to the node
-/// before the next function runs, or is an error if the value is read-only.
+/// tensor that other nodes share. If Python modifies the copy in place, the
+/// change is assigned to the node before the next operation and at the end of
+/// the call. Modifying a read-only value is an error.
 ///
-/// A method changes its node while it runs, so a call that has lost its
-/// executor cannot simply start over. The call therefore logs what it sends. A
-/// new executor receives the logged answers, and the node is involved again
-/// only from the first new request.
+/// If the executor crashes, the method may already have changed the node, and
+/// those operations must not be performed twice. The call therefore logs its
+/// answers. A new executor runs the method from the start, and is answered from
+/// the log until it makes its first new request.
 class method_call {
 public:
   enum class access : uint8_t { read_only, read_write };
@@ -50,21 +53,24 @@ public:
     request_.arguments.push_back(std::move(next));
   }
 
-  /// Offers a value, which is read-only without `set`.
+  /// Lets the method read a tensor through `get`, and assign it through `set`.
+  /// Without `set`, the tensor is read-only.
   /// @param label its Python expression, which errors quote
   /// @param takes_any_shape whether a new value may differ in dtype and shape
   void bind(std::string label, getter get, setter set = {},
             bool takes_any_shape = false);
 
-  /// Offer each field as `label['name']`, and return the names. The argument
-  /// must outlive the call.
+  /// These overloads bind each field as `label['name']`, and return the names.
+  /// `state` or `message` must outlive the call.
   std::vector<std::string> bind(const std::string& label, state_table& state);
   std::vector<std::string> bind(const std::string& label,
                                 const named_values& message);
 
-  /// Offers an operation that leaves the node unchanged, in place of an earlier
-  /// definition. `perform` takes its record. It returns its `result` or the
-  /// only field of that, a tensor for a `place`, or nothing.
+  /// Lets the method perform an operation that leaves the node unchanged. A
+  /// later definition of the same operation replaces an earlier one.
+  /// @param perform takes the `Operation` record, and returns an
+  ///   `Operation::result` or the only field of that record. It returns a
+  ///   tensor if the result is a `place`, and void if the result is `nothing`.
   template <class Operation, class Function>
   void define_query(Function perform) {
     operations_.push_back(
@@ -74,14 +80,16 @@ public:
        }});
   }
 
-  /// Offers any operation, unless the call is read-only.
+  /// Like `define_query`, for an operation that may change the node. Has no
+  /// effect if the call is read-only.
   template <class Operation, class Function>
   void define(Function perform) {
     if (mode_ == access::read_write)
       define_query<Operation>(std::move(perform));
   }
 
-  /// Return arguments of the current operation, which outlive the call.
+  /// These functions convert arguments of the current operation to tensors,
+  /// which remain valid after the call.
   at::Tensor tensor(const protocol_wire::place& source);
   std::vector<at::Tensor>
   tensors(const std::vector<protocol_wire::place>& sources);
@@ -93,8 +101,9 @@ public:
   /// Calls the method, and returns its result.
   /// Throws like `executor_channel::call`, or `error` for a refused change.
   /// After `executor_exit_error`, it may be called again with a new executor.
-  /// @param reads those of the method's previous call, and then of this one.
-  ///   Sending their values unasked saves round trips.
+  /// @param reads the labels that the method read in its previous call. Their
+  ///   values are sent in advance, which saves round trips. On return, `reads`
+  ///   holds the labels of this call.
   named_values run(executor_channel& channel, shared_arena& arena,
                    std::chrono::nanoseconds timeout, read_labels& reads);
 
@@ -146,7 +155,8 @@ private:
   protocol_wire::answer answer(const wire_reader& request,
                                const read_labels& reads);
   outcome execute(const wire_reader& request);
-  /// Shares what the previous call has read after as many operations.
+  /// Sends in advance the values that the previous call read at this point,
+  /// that is, after the same number of operations.
   std::map<std::string, protocol_wire::place>
   prefetch_values(const read_labels& reads);
   protocol_wire::place share_value(const std::string& label);
@@ -157,9 +167,9 @@ private:
   void assign(const std::string& label, const at::Tensor& value);
 
   /// Whether the node still holds the value.
-  bool is_current(const arena_copy& x) const;
+  bool is_current(const arena_copy& copy) const;
   bool is_writable(const std::string& label) const;
-  bool was_modified(const arena_copy& x);
+  bool was_modified(const arena_copy& copy);
   /// Assigns the copies that Python has modified in place.
   void write_back();
   /// @throws error if Python has modified a copy that cannot be written back

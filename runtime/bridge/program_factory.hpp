@@ -18,7 +18,8 @@
 
 namespace caps {
 
-/// The options that all kinds of programs have.
+/// Base class of the protocols of `caps_runtime launch`. It declares their
+/// common options, starts their executors, and collects their warnings.
 class program_factory : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override;
@@ -50,7 +51,8 @@ public:
                       const program_wire::file_report& report) const;
 
 protected:
-  /// Returns a copy in which the state that nodes share is new.
+  /// Returns a copy with the same options, but with a new instance of any state
+  /// that the nodes of one run share.
   virtual std::shared_ptr<program_factory> fresh_copy() const = 0;
 
   /// @throws input_error unless this is the result of `for_execution`

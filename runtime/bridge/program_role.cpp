@@ -123,6 +123,8 @@ void program_role::end_wait_if_done() {
         return completed_.contains(id);
       }))
     return end_wait();
+  // Drop completed operations from the back, so that `waits` names one that is
+  // still pending. Keep at least one for `attribute_wait`.
   while (pending.size() > 1 && completed_.contains(pending.back()))
     pending.pop_back();
   if (pending.empty() || completed_.contains(pending.back()))
@@ -131,7 +133,8 @@ void program_role::end_wait_if_done() {
 
 void program_role::attribute_wait() {
   const auto& awaited = blocked_->operations;
-  // A wait without a call is a sleep, which operations only interrupt.
+  // Count only time lost to communication: not a sleep, which has no call text,
+  // and not a wait while another thread computes.
   if (awaited.empty() || blocked_->text.empty() || !work_.empty())
     return;
   // If several threads wait, the operation that lets one continue counts.

@@ -13,12 +13,13 @@
 
 namespace caps {
 
-/// A node that runs blocking Python code in a process of its own.
+/// The role of a node that runs a launched program in an executor of its own: a
+/// rank of a `torch.distributed` script, or a Flower server.
 ///
-/// The process writes commands, which the node executes in order and in
-/// simulated time; program_wire.hpp lists them. It blocks only in a
-/// "wait", so the processes of several nodes compute in parallel. A subclass
-/// implements the operations that it starts and waits for.
+/// The executor sends commands (see program_wire.hpp), which the node executes
+/// in order and in simulated time. Only the command "wait" blocks the program,
+/// so the programs of several nodes compute in parallel. A subclass implements
+/// the communication operations, such as an all-reduce.
 class program_role : public dynamic_role {
 public:
   /// @param options must outlive the role
@@ -37,7 +38,7 @@ protected:
   /// Returns a node that a pending operation waits for; `no_node` for any.
   virtual node_id awaited_node(int64_t /*operation*/) const { return no_node; }
 
-  /// The program has waited for an operation while its device was idle.
+  /// Called after the program has waited for an operation with an idle device.
   virtual void count_wait(int64_t /*operation*/, duration /*time*/) {}
 
   virtual std::vector<node_id> absent_clients() const { return {}; }
@@ -52,7 +53,8 @@ private:
     /// The program's call and its source line.
     std::string text;
     duration since{0};
-    /// Whether the first completed operation ends it, instead of the last.
+    /// Whether one completed operation ends the wait. Otherwise, all must
+    /// complete.
     bool is_for_any = false;
     /// The timer of its time limit, if any.
     std::optional<wait_id> timer{};
@@ -77,13 +79,15 @@ private:
   void end_work();
   void end_wait_if_done();
   void end_wait();
+  /// Passes the duration of the wait that is ending to `count_wait`.
   void attribute_wait();
 
   const program_factory& options_;
   std::string name_;
   std::unique_ptr<executor_channel> process_;
   program_timer timer_;
-  /// The threads share one device, which is busy with the first entry.
+  /// The program's threads share one simulated device, so their computations
+  /// queue here. The first entry is in progress.
   std::deque<queued_work> work_;
   std::optional<blocked_call> blocked_;
   std::map<int64_t, program_wire::operation_result> completed_;

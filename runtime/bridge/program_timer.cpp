@@ -15,7 +15,8 @@ program_timer::duration program_timer::modeled(double steps, double flops) {
 }
 
 program_timer::duration program_timer::time_of_steps(double steps) {
-  // Integers keep the thirds of many steps from drifting.
+  // Work often comes in thirds of a step. Count it in integer ticks, so that
+  // rounding errors do not add up over many steps.
   constexpr int64_t ticks_per_step = 3'000'000;
   duration result{0};
   auto time_of = [this](int64_t ticks) {
@@ -24,6 +25,7 @@ program_timer::duration program_timer::time_of_steps(double steps) {
   };
   auto exact = steps * ticks_per_step + remainder_;
   remainder_ = exact - std::round(exact);
+  // Use up the ticks of the current step before drawing the next step's time.
   for (int64_t ticks = std::llround(exact); ticks > 0;) {
     if (ticks_left_ == 0) {
       step_time_ = node_.speed().draw_step_time(node_.stream(), count_++);

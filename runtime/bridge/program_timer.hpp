@@ -18,9 +18,10 @@ public:
   explicit program_timer(node_context& node)
     : node_(node), recorded_(node.speed().trace_times) {}
 
-  /// Returns the time of the node's next work. A device with a peak rate
-  /// charges its `flops`. Any other charges its `steps`, which may be a
-  /// fraction; each whole step has its own draw from the compute model.
+  /// Returns the simulated time of the node's next computation. With
+  /// `compute.peak_tflops`, the time follows from `flops`. Otherwise it follows
+  /// from `steps`, which may be a fraction, and the time of each whole step is
+  /// drawn from the compute model.
   duration modeled(double steps, double flops);
 
   /// Returns the time of the node's next computation, which took `seconds` of

@@ -74,7 +74,8 @@ struct transfer {
   std::string slot{};
 };
 
-/// See _launch/schedules.py.
+/// The sends and receives that make up one rank's part in a call, in order; see
+/// _launch/schedules.py.
 struct schedule {
   std::vector<transfer> transfers{};
 };
@@ -144,10 +145,11 @@ struct workload {
   double cpu_seconds = 0;
 };
 
-/// Lets the time of some work pass.
+/// Advances the node's simulated time by the duration of `work`.
 struct compute {
   workload work{};
-  /// Makes it an operation, so that later commands do not wait for it.
+  /// If set, the work runs as an operation with this id, and later commands do
+  /// not wait for it.
   std::optional<int64_t> id{};
 };
 
@@ -170,7 +172,8 @@ struct wait {
   /// The program's call and its source line.
   std::string call{};
   std::optional<double> seconds{};
-  /// Whether the first completed operation ends it, instead of the last.
+  /// Whether one completed operation ends the wait. Otherwise, all must
+  /// complete.
   bool is_for_any = false;
 };
 
@@ -189,7 +192,7 @@ struct file_report {
 };
 
 struct end_node {
-  /// The final report covers these too.
+  /// Steps for which no `count_step` was sent, to include in the final report.
   int64_t uncounted_steps = 0;
   std::vector<std::string> warnings{};
   file_report files{};

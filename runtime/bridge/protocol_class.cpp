@@ -81,13 +81,14 @@ parameter_shapes(const parameter_layout* layout) {
   return result;
 }
 
-/// Draws nothing from the node's stream, because the runtime may repeat a call
-/// of `message`, for example after it has restored a snapshot.
+/// Returns the seed of Python's random generators for one call. The seed is not
+/// drawn from the node's stream, because it must be the same if the runtime
+/// repeats a call of `message`, for example after restoring a snapshot.
 uint64_t seed_of_call(const method_call& call, const node_context& node,
                       std::initializer_list<int64_t> position) {
   auto seed = derive_seed(node.shared_seed("python"), node.id(), call.method());
-  for (auto x : position)
-    seed = derive_seed(seed, x, "position");
+  for (auto coordinate : position)
+    seed = derive_seed(seed, coordinate, "position");
   return seed;
 }
 

@@ -19,8 +19,10 @@ namespace caps {
 void require_digest(const python_protocol_source& source,
                     const std::string& actual, std::string_view key);
 
-/// A Python protocol or compressor class with the options of one scenario.
-/// Calls are thread-safe.
+/// The C++ handle of a user's Python protocol or compressor class, configured
+/// with the options of one scenario. Factories read the class's declarations
+/// from it, and nodes call the class's methods through it. Calls are
+/// thread-safe.
 class protocol_class {
 public:
   protocol_class(std::shared_ptr<protocol_executor> executor,
@@ -28,7 +30,7 @@ public:
 
   const std::string& name() const noexcept { return name_; }
 
-  /// What does not depend on options; see `protocol_executor::description`.
+  /// The declarations that do not depend on the values of options.
   const protocol_wire::class_description& description() const {
     return executor_->description();
   }
@@ -37,7 +39,7 @@ public:
   /// @throws input_error if the class refuses them or is invalid
   void describe(option_visitor& visitor);
 
-  /// The same without the keys of `python_protocol_source`.
+  /// Like `describe`, but omits the keys of `python_protocol_source`.
   void describe_options(option_visitor& visitor);
 
   /// Returns a copy with the current values of the options.
@@ -110,15 +112,16 @@ private:
   std::shared_ptr<protocol_executor> executor_;
   python_protocol_source source_;
   std::string name_;
-  /// With their current values.
+  /// The class's options, with their current values.
   std::vector<protocol_wire::option> options_;
   /// The options of `instance_`, as a JSON object.
   std::string configuration_;
   protocol_wire::instance_description instance_;
-  /// Once the executor is lost, other nodes fail at once instead of in turn.
+  /// Set once the executor is lost for good. Other nodes then fail at once,
+  /// instead of each waiting for a timeout.
   mutable std::optional<executor_lost_error> loss_;
-  /// By peer, since labels name its neighbors, and by method; see
-  /// `method_call::run`.
+  /// The labels that each method last read; see `method_call::run`. Each peer
+  /// has its own entries, because labels contain the ids of its neighbors.
   mutable std::map<std::pair<node_id, std::string>, method_call::read_labels>
     reads_;
   mutable std::mutex mutex_;

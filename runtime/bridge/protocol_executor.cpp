@@ -70,6 +70,7 @@ void protocol_executor::use(
   std::lock_guard lock{mutex_};
   abandon_if_inherited();
   retry_on_executor_exit([&] {
+    // A replacement loads the class again, and must find the same code.
     if (process_ == nullptr && start() != encoded_description_) {
       process_.reset();
       throw input_error(

@@ -11,15 +11,17 @@
 namespace caps {
 
 /// The Python process that runs one protocol class for all nodes and runs of
-/// this process. It holds no state, so it is replaced if it was lost, or was
-/// inherited through `fork`. Thread-safe; calls are serialized.
+/// this process. The nodes' state stays in C++, so the executor can be replaced
+/// at any time. That happens after a crash, and in a forked process, which must
+/// not use its parent's executor. Thread-safe; calls run one at a time.
 class protocol_executor {
 public:
   using duration = std::chrono::nanoseconds;
 
-  /// Returns the executor of "file.py:Class" or "module:Class". Its files
-  /// become part of `source_files::being_parsed`. The first use of a file's
-  /// content starts it. Throws like `executor_channel::call`.
+  /// Returns the executor of "file.py:Class" or "module:Class". Executors are
+  /// cached, so a new one starts only for a new entry point or changed file
+  /// contents. The files that it has loaded are added to
+  /// `source_files::being_parsed`. Throws like `executor_channel::call`.
   static std::shared_ptr<protocol_executor> of(const std::string& entry_point,
                                                duration timeout);
 
@@ -47,7 +49,8 @@ private:
     executor_channel channel;
   };
 
-  /// Returns the encoded description.
+  /// Starts the process and loads the class. Returns the encoded
+  /// `class_description`.
   std::string start();
   void abandon_if_inherited() noexcept;
 

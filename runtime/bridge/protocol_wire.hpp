@@ -11,9 +11,10 @@
 #include <variant>
 #include <vector>
 
-/// The records between this program and the executor of a Python protocol or
-/// compressor; see wire_codec.hpp. A request of the program names its `reply`,
-/// and an operation of the executor its `result`.
+/// The records that the runtime exchanges with the executor of a Python
+/// protocol or compressor; see wire_codec.hpp. A request goes from the runtime
+/// to the executor, and declares the type of its answer as `reply`. An
+/// operation goes the other way, and declares that type as `result`.
 namespace caps::protocol_wire {
 
 // -- the class and its declarations -------------------------------------------
@@ -54,13 +55,13 @@ struct handler {
   bool is_remote = false;
 };
 
-/// What does not depend on options.
+/// The declarations of a class that do not depend on the values of options.
 struct class_description {
   /// "peer", "federated", "compressor", or the group of a `Protocol`.
   std::string kind{};
   /// The SHA-256 of its code.
   std::string digest{};
-  /// By path, of the files that were loaded from disk.
+  /// The digest of each file that was loaded from disk, by path.
   std::map<std::string, std::string> file_digests{};
   std::vector<option> options{};
   std::vector<handler> handlers{};
@@ -115,7 +116,8 @@ struct field_size {
   std::string rule{};
 };
 
-/// This and the traits are class attributes, which protocol.py documents.
+/// The fields of this record and of the traits below are attributes of the
+/// Python class. protocol.py documents them.
 struct capabilities {
   std::optional<bool> elastic_membership{};
   std::optional<bool> client_privacy{};
@@ -176,7 +178,7 @@ struct compressor_traits {
   bool fixed_size = false;
 };
 
-/// What may depend on options.
+/// The declarations of a class that may depend on the values of options.
 struct instance_description {
   std::variant<peer_traits, federated_traits, role_traits, compressor_traits>
     traits{};
@@ -230,8 +232,9 @@ struct named_place {
   place value{};
 };
 
-/// The arguments have the attributes of the classes in nodes.py, role_node.py
-/// and messages.py. Of a state or a message, they list only the names.
+/// The following records hold the attributes of the classes in nodes.py,
+/// role_node.py and messages.py. For a state or a message, they list only the
+/// names of the fields. Python fetches the tensors with `get_value`.
 struct common_node {
   node_id id = 0;
   double learning_rate = 0;
@@ -291,7 +294,7 @@ struct progress {
   double learning_rate = 0;
   bool is_finished = false;
   bool is_computing = false;
-  /// In seconds, unless it is secret.
+  /// In seconds. Unset if client-level privacy hides the time.
   std::optional<double> now{};
 };
 
@@ -329,7 +332,7 @@ struct event {
   std::optional<int64_t> correct{};
 };
 
-/// Of the uncompressed vector.
+/// The size and dtype of the uncompressed vector.
 struct compressor_input {
   int64_t numel = 0;
   at::ScalarType dtype{};
@@ -422,8 +425,8 @@ struct round_options {
 
 struct returned {
   std::vector<named_place> values{};
-  /// The labels that the method has read before its first operation, and after
-  /// each. `get_value` does not count as one.
+  /// Entry i lists the labels of the values that the method read after i
+  /// operations. `get_value` does not count as an operation.
   std::vector<std::vector<std::string>> reads{};
 };
 
@@ -461,7 +464,8 @@ struct answer {
 struct get_value {
   using result = place;
   std::string label{};
-  /// The executor may already have stored arguments of its next operation.
+  /// The offset of the arena's unused part. The executor may have advanced it
+  /// by storing arguments of its next operation.
   size_t free = 0;
 };
 

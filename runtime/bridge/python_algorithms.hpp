@@ -18,7 +18,7 @@ make_python_peer(std::unique_ptr<protocol_class> code);
 std::unique_ptr<protocol_factory>
 make_python_federated(std::unique_ptr<protocol_class> code);
 
-/// Implements the functions that both interfaces have.
+/// The common base of Python's `peer_algorithm` and `federated_algorithm`.
 template <class Algorithm>
 class python_algorithm : public python_capabilities<Algorithm> {
 public:
@@ -43,17 +43,18 @@ protected:
   std::unique_ptr<protocol_class> code_;
 };
 
-/// Offers the members of `Node` in nodes.py, and returns its attributes.
+/// Makes the tensors and operations of `Node` in nodes.py available to `call`,
+/// and returns the node's plain attributes.
 template <class Node>
 protocol_wire::common_node bind_node(method_call& call, Node& node) {
   call.bind(
     "node.weights", [&] { return node.weights(); },
-    [&](const at::Tensor& x) { node.set_weights(x); });
+    [&](const at::Tensor& next) { node.set_weights(next); });
   call.bind(
     "node.buffers",
     [&] { return node.context().parameters().buffers().read(); },
-    [&](const at::Tensor& x) {
-      node.context().parameters().buffers().adopt(x);
+    [&](const at::Tensor& next) {
+      node.context().parameters().buffers().adopt(next);
     });
   call.define<protocol_wire::optimizer_step>([&](const auto& request) {
     node.optimizer_step(call.tensor(request.direction));
@@ -76,7 +77,7 @@ inline void bind_gradient(method_call& call, node_context& node) {
   auto& gradient = node.parameters().gradient();
   call.bind(
     "node.gradient", [&] { return gradient.read(); },
-    [&](const at::Tensor& x) { gradient.adopt(x); });
+    [&](const at::Tensor& next) { gradient.adopt(next); });
 }
 
 } // namespace caps

@@ -6,7 +6,8 @@
 
 namespace caps {
 
-/// Gives a factory the capabilities that every Python protocol can declare.
+/// Overrides the capabilities of a protocol factory with those that a Python
+/// class declares. An undeclared capability keeps the default of `Factory`.
 template <class Factory>
 class python_capabilities : public Factory {
 public:

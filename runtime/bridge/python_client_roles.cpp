@@ -25,7 +25,9 @@ python_role::setup setup_of(tier position, const federated_options& options) {
   return result;
 }
 
-/// A client has a `client_model`, the server a `client_group`, and a site both.
+/// The role of every node of such a protocol. A client has a `client_model` to
+/// answer rounds, and the server has a `client_group` to start them. A site
+/// stands between the two, and has both.
 class python_tier_role final : public python_role {
 public:
   python_tier_role(node_context& node, const role_class& code,
@@ -68,6 +70,8 @@ private:
   void offer_group(method_call& call, const event& cause) override {
     if (clients_)
       offer_clients(call);
+    // The remaining operations answer the current round, so only the handlers
+    // of that round's request get them.
     if (!model_ || !cause.request || cause.request.from != round_request_.from
         || cause.request.number != round_request_.number)
       return;

@@ -24,23 +24,26 @@ at::Tensor call_codec(const protocol_class& code, const char* method,
                     [&] { return code.invoke(call, seed, true)["result"]; });
 }
 
-/// Equal on all hosts that have the same code and options.
+/// Returns the id by which a receiver finds the decoder of a message. It is
+/// equal on all hosts that have the same code and options.
 uint64_t format_of(const protocol_class& code) {
   return derive_seed(
     0, 0, code.description().digest + code.name() + code.configuration());
 }
 
+/// Compresses vectors by calling the user's Python class.
 class class_compressor final : public compressor {
 public:
   explicit class_compressor(std::shared_ptr<const protocol_class> code)
     : code_(std::move(code)), format_(format_of(*code_)) {}
 
-  compressed_vector compress(const at::Tensor& x,
+  compressed_vector compress(const at::Tensor& vector,
                              random_stream& stream) const override {
     return {.kind = compression_kind::external,
-            .numel = x.numel(),
-            .values = call_codec(*code_, "compress", host_vector(x), x.numel(),
-                                 x.scalar_type(), stream.next()),
+            .numel = vector.numel(),
+            .values
+            = call_codec(*code_, "compress", host_vector(vector),
+                         vector.numel(), vector.scalar_type(), stream.next()),
             .seed = format_};
   }
 
@@ -75,6 +78,7 @@ public:
                  "expected SHA-256 of its code; empty: accept any");
     require_digest(source_, code_->description().digest, "compressor_digest");
     code_->describe_options(visitor);
+    // Register the decoder, which receivers look up by the format's id.
     configured_ = code_->clone();
     auto decode
       = [code = configured_](const auto& bytes, int64_t numel, auto type) {

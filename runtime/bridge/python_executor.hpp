@@ -25,7 +25,8 @@ struct python_executor_config {
   std::chrono::nanoseconds timeout{0};
 };
 
-/// Weights [P] and buffers [B] that a request can name.
+/// A model's weights [P] and buffers [B] in the shared heap, where a request
+/// can refer to them by offset.
 struct heap_model {
   shared_vector weights;
   shared_vector buffers;
@@ -39,7 +40,9 @@ inline task_wire::place wire_place(const shared_vector& vector) {
   return {vector.tensor.scalar_type(), vector.tensor.numel(), vector.offset};
 }
 
-/// A Python process with a loaded task. Not thread-safe.
+/// One executor that has loaded the user's task. This class sends it requests,
+/// and places their vectors in the shared heap. Not thread-safe; threads get
+/// exclusive use of an executor from `python_executor_pool`.
 class python_executor {
 public:
   /// Starts the process and waits until it has loaded the task. Throws like
@@ -50,7 +53,7 @@ public:
     return description_;
   }
 
-  /// Is equal for executors that have the same description.
+  /// A hash of `description`, to check that all executors built the same task.
   size_t description_hash() const noexcept { return description_hash_; }
 
   // -- requests ---------------------------------------------------------------
@@ -63,7 +66,7 @@ public:
       channel_.post(request, time_limit(batches));
       return channel_.next_message().as<Reply>();
     } catch (const executor_exit_error&) {
-      channel_.kill(); // what is left of it must not write to freed vectors
+      channel_.kill(); // its child processes must not write to freed vectors
       throw;
     } catch (...) {
       last_structure.reset();
@@ -77,21 +80,23 @@ public:
   /// Tells the process to exit, without waiting.
   void close() noexcept { channel_.close(); }
 
-  /// What an unset `optimizer_input::structure` stands for, if that is known.
+  /// The optimizer structure that this executor last received or returned, if
+  /// known. A request omits `optimizer_input::structure` if it is the same.
   std::optional<std::string> last_structure;
 
-  // -- their arguments --------------------------------------------------------
+  // -- arguments of requests --------------------------------------------------
 
   shared_heap& heap() const noexcept { return *heap_; }
 
-  /// Of the weights, gradients and buffers in requests.
+  /// The dtype of the weights, gradients and buffers in requests.
   at::ScalarType dtype() const noexcept { return description_.dtype; }
 
   /// Returns a vector [P] with undefined contents.
   shared_vector new_vector() const { return heap_->empty(numel_, dtype()); }
 
-  /// Returns a node's model with read-only weights and a copy of its buffers,
-  /// which may be undefined if there are none.
+  /// Places a node's model in the heap. The weights are copied only if
+  /// necessary, so the executor must not change them. The buffers are always
+  /// copied. `buffers` may be undefined if the model has none.
   heap_model share(const at::Tensor& weights, const at::Tensor& buffers) const;
 
   /// Like `share`, but the executor may also update the weights.

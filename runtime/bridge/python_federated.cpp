@@ -45,7 +45,8 @@ void add_server_argument(method_call& call, federated_server& server) {
   call.add_argument(std::move(argument));
 }
 
-/// Methods that the class does not override run in C++.
+/// Runs a `caps_runtime.FederatedProtocol`. Methods that the Python class does
+/// not override run in C++.
 class python_federated final : public python_algorithm<federated_algorithm> {
 public:
   using python_algorithm::python_algorithm;

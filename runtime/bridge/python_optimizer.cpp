@@ -27,7 +27,8 @@ struct optimizer_recipe {
   std::vector<double> factors{1};
   std::vector<std::string> hyperparameters{"[]"};
 
-  /// The schedule stays at its last position.
+  /// Returns the index into both tables. Positions past the end use the last
+  /// entry.
   size_t index(int64_t position) const noexcept {
     return std::min(static_cast<size_t>(position), factors.size() - 1);
   }
@@ -57,7 +58,8 @@ void python_optimizer::import_state(python_executor& executor,
                                     exported_state exported,
                                     task_wire::optimizer_output returned) {
   if (returned.needed_vectors) {
-    // The executor still reads the input vectors.
+    // The state needs other vectors, as it does after the first step. Keep the
+    // old ones alive until the executor has copied the state out of them.
     auto outgrown = std::exchange(exported.vectors, {});
     for (auto& [name, place] : *returned.needed_vectors) {
       auto vector = executor.heap().empty(place.numel, place.dtype);
@@ -108,10 +110,13 @@ void python_optimizer::step_in(python_executor& executor,
   auto& heap = executor.heap();
   auto direction = as_whole(executor, gradient);
   auto skipped = skipped_tensors(*layout_, gradient);
+  // The executor updates a vector of the whole model in place. Using `next` as
+  // that vector saves a copy, unless that would overwrite the gradient.
   auto target = executor.is_whole(*layout_) && !next.is_alias_of(gradient)
                   ? heap.output(next, executor.dtype())
                   : executor.new_vector();
-  // A step in place may fail halfway.
+  // If the step overwrites `weights` and fails halfway, a retry needs the
+  // original values.
   auto backup = target.tensor.is_alias_of(weights)
                   ? heap.copy_of(weights, executor.dtype()).tensor
                   : at::Tensor{};
@@ -131,6 +136,7 @@ void python_optimizer::step_in(python_executor& executor,
 }
 
 void python_optimizer::count_step(int64_t element_size) const {
+  // A step reads the gradient, and reads and writes the weights and the state.
   auto bytes = static_cast<double>(layout_->numel() * element_size);
   count_memory_traffic(std::round((3 + 2 * recipe_->state_vectors) * bytes));
 }
@@ -170,6 +176,7 @@ void python_optimizer::visit_state(state_visitor& visitor) {
   visit_value(visitor, "applied_rate", applied_rate_);
   visitor.integer("steps", steps_);
   visitor.bytes("structure", structure_);
+  // The vectors depend on the user's optimizer, so their names are saved too.
   std::string names;
   for (const auto& [name, vector] : vectors_)
     names += name + '\n';
@@ -205,7 +212,9 @@ private:
   std::shared_ptr<const optimizer_recipe> recipe_;
 };
 
-/// Has an executor run the scheduler, if there is one, through all its steps.
+/// Returns the optimizer with its learning rate schedule. An executor runs the
+/// task's scheduler, if any, through all `length` positions once, and training
+/// then looks the values up.
 scheduled_optimizer tabulate_schedule(const optimizer_recipe& unscheduled,
                                       std::optional<schedule_unit> unit,
                                       int64_t length) {

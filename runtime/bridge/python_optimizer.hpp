@@ -14,9 +14,9 @@
 
 namespace caps {
 
-/// Calls a job with exclusive use of an executor, as
-/// `python_executor_pool::run`. `vectors` of a node, if any, select the
-/// executor whose device has its state.
+/// Calls `job` with exclusive use of an executor, like
+/// `python_executor_pool::run`. `vectors` may hold a node's weights or
+/// gradient, to select the executor whose GPU already has that node's state.
 using executor_runner = std::function<void(
   at::TensorList vectors, const std::function<void(python_executor&)>& job)>;
 
@@ -24,30 +24,34 @@ using executor_runner = std::function<void(
 task_optimizers python_optimizers(const task_wire::description& description,
                                   const executor_runner& run);
 
-/// A copy of an optimizer's state, which an executor updates. The original
-/// stays, in case the executor is lost.
+/// A copy of an optimizer's state in the shared heap, which an executor
+/// updates. The original is kept, so that the request can be repeated if the
+/// executor crashes.
 struct exported_state {
   task_wire::optimizer_input optimizer_state;
-  /// Own the memory of the input vectors.
+  /// Keeps the memory that `optimizer_state.vectors` refers to alive.
   std::map<std::string, at::Tensor> vectors{};
 };
 
 struct optimizer_recipe;
 
-/// A node's state of a task's optimizer.
+/// One node's instance of a task's torch.optim optimizer. It holds the state,
+/// such as Adam's moments, and passes it to an executor for each step.
 class python_optimizer final : public optimizer {
 public:
   python_optimizer(std::shared_ptr<const optimizer_recipe> recipe,
                    std::shared_ptr<const parameter_layout> layout);
 
-  /// The state must be part of the executor's next request.
+  /// Copies the state to the shared heap. The caller must send the result in
+  /// the executor's next request, because this updates `last_structure`.
   exported_state export_state(python_executor& executor) const;
 
   /// Returns the settings of the next step.
   task_wire::step_rates rates() const;
 
-  /// Adopts the updated state. It may need a further request, and changes
-  /// nothing if that fails.
+  /// Adopts the state that the executor has updated. If the state no longer
+  /// fits the exported vectors, fetching it takes another request. This object
+  /// is unchanged if that request fails.
   void import_state(python_executor& executor, exported_state exported,
                     task_wire::optimizer_output returned);
 

@@ -33,8 +33,8 @@ peer_traits parse_peer_traits(const protocol_class& code) {
           .zero_sum_sign = declared.zero_sum_sign};
 }
 
-std::string message_label(const peer_neighbor& x) {
-  return fmt::format("neighbor({}).message", x.id);
+std::string message_label(const peer_neighbor& peer) {
+  return fmt::format("neighbor({}).message", peer.id);
 }
 
 /// Offers the members of `Neighbor` in nodes.py, and returns its attributes.
@@ -92,6 +92,7 @@ void add_peer_argument(method_call& call, peer_node& node) {
   call.add_argument(std::move(argument));
 }
 
+/// Runs a `caps_runtime.PeerProtocol`. Each function is one `method_call`.
 class python_peer final : public python_algorithm<peer_algorithm> {
 public:
   using python_algorithm::python_algorithm;
@@ -112,6 +113,7 @@ public:
     method_call call{"message", access::read_only, node.weights().device()};
     add_peer_argument(call, const_cast<peer_node&>(node)); // only read
     call.add_argument(bind_neighbor(call, to));
+    // A message that is the same for all neighbors needs the same seed for all.
     auto is_shared
       = code_->traits<protocol_wire::peer_traits>().same_message_to_all;
     return code_->message(call, node.context(),

@@ -26,7 +26,7 @@ void offer_collective(method_call& call, auto& group) {
   });
 }
 
-/// The functions that both factories have.
+/// The common base of the factories for "neighbors" and "ring".
 class python_peer_factory : public python_capabilities<protocol_factory> {
 public:
   explicit python_peer_factory(role_class code)
@@ -54,7 +54,8 @@ protected:
   role_class code_;
 };
 
-/// A view may have reset the codec, so only a run without changes is judged.
+/// Warns, once per run, that no message was compressed. A new membership view
+/// may reset the codec, so the warning is omitted after a view change.
 void warn_of_unused_codec(node_context& node, std::string_view operations) {
   if (node.id() == 0 && node.view().value_or(0) == 0)
     node.degrade(fmt::format(
@@ -179,7 +180,9 @@ private:
 
 // -- ring ---------------------------------------------------------------------
 
-/// The compressor may be meant only for `compressed_messages`.
+/// Returns the options for the ring's averages. They are compressed only if the
+/// class is `compressible`, since it may want the compressor only for its
+/// `compressed_messages`.
 ring_options options_of_averages(const role_class& code, ring_options options) {
   if (!code.traits().compressible)
     options.compression = ring_options{}.compression;

@@ -32,6 +32,7 @@ components with_python_protocol(components components,
     throw input_error("the class is a compressor; set protocol.compressor = "
                       "\"python\" and name it in protocol.compressor_class");
   python_protocol_source defaults{source.entry_point, digest};
+  // Copy the registry, because the caller's components still share it.
   components.protocols
     = std::make_shared<registry<protocol_factory>>(*components.protocols);
   components.protocols->add(

@@ -99,6 +99,7 @@ void python_role::declare_messages() {
     else
       on(name, function);
   }
+  // Kinds of messages without a handler, as for `collect`, are declared too.
   for (const auto& kind : code_.traits().messages)
     if (std::ranges::none_of(code_.handlers(), [&](const auto& handler) {
           return handler.is_remote && handler.name == kind.first;
@@ -147,6 +148,8 @@ void python_role::run(const std::string& handler, const event& cause) {
   call_python(handler, cause, method_call::access::read_write);
   require_progress(step_before,
                    node().parameters().weights().version() != version);
+  // Run the handlers that were deferred meanwhile. Each of them enters this
+  // function again, so only the outermost call empties the queue.
   if (std::exchange(is_draining_, true))
     return;
   while (!deferred_.empty()) {
@@ -197,7 +200,7 @@ named_values python_role::call_python(const std::string& method,
   return {};
 }
 
-/// Offers the functions that need the members of this class.
+/// Defines the operations on per-neighbor state, optimizers and aggregation.
 void python_role::offer_state(method_call& call) {
   call.define_query<protocol_wire::state_of>([&](const auto& request) {
     node_id peer = request.neighbor;
@@ -327,7 +330,10 @@ void python_role::cancel_watches() {
     cancel(watch);
 }
 
-/// An idle node finishes with its last neighbor.
+/// Decides what happens to a node that has no pending operation. If no message
+/// can wake the node, the protocol has a bug. If a neighbor has finished and
+/// none is available, the node finishes too. Otherwise it waits, and checks its
+/// neighbors after the communication timeout.
 void python_role::handle_idleness() {
   if (setup_.is_passive || is_finished() || !is_idle() || awaits_group())
     return;

@@ -16,12 +16,13 @@
 
 namespace caps {
 
-/// The role of every node of a `caps_runtime.Protocol`. Each handler is one
-/// `method_call`, during which Python starts operations; the other end is
-/// `RoleNode` in role_node.py. A subclass adds a group.
+/// Runs the handlers of a `caps_runtime.Protocol` on one node. Each handler is
+/// one `method_call`, during which Python starts operations; the Python side is
+/// `RoleNode` in role_node.py. Subclasses add the operations of a group, such
+/// as the ring.
 ///
-/// It also turns the mistakes that would keep a run from ending into errors: a
-/// node with nothing pending, and handlers that never count a step.
+/// The role also reports two mistakes that would keep a run from ending: a node
+/// that has no pending operation, and handlers that never count a step.
 class python_role : public dynamic_role {
 public:
   /// What the class declares for this kind of node.
@@ -67,11 +68,12 @@ protected:
   /// @pre the class has that handler
   named_values query(const std::string& method, const event& cause);
 
-  /// Offers the functions of the node's group, and may replace those of the
-  /// role. `cause` is the argument of the handler.
+  /// Defines the operations of the node's group in `call`. They may replace
+  /// operations of the role. `cause` is the argument of the handler.
   virtual void offer_group(method_call& call, const event& cause) = 0;
 
-  /// Precedes each handler. Returns false if the group runs it instead.
+  /// Called before each handler. Returns false to skip the handler, because the
+  /// group will call it itself.
   virtual bool prepare(const std::string& /*handler*/, const event&) {
     return true;
   }
@@ -83,7 +85,7 @@ protected:
   virtual bool can_be_woken() const;
 
 private:
-  /// Runs a method of the class, after the one that is running.
+  /// Runs a handler of the class, or defers it if another one is running.
   void run(const std::string& handler, const event& cause);
   void declare_state(const std::string& attribute);
   void declare_messages();
@@ -113,10 +115,11 @@ private:
   /// Since the last step: handlers run, and those that changed the parameters.
   int64_t handlers_in_step_ = 0;
   int64_t updates_in_step_ = 0;
-  /// The waits that watch over an idle period.
+  /// The timer or the waits that detect whether an idle node is stuck; see
+  /// `handle_idleness`.
   std::vector<wait_id> watches_;
-  /// The executor runs one method at a time, so handlers that an operation
-  /// reaches synchronously wait here until the end of the event.
+  /// Handlers that an operation triggered while a method was running. The
+  /// executor runs one method at a time, so they wait until it has returned.
   std::deque<std::pair<std::string, event>> deferred_;
   bool is_in_call_ = false;
   bool is_draining_ = false;

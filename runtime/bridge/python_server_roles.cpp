@@ -11,6 +11,7 @@ namespace caps {
 
 namespace {
 
+/// A worker, which pulls parameters from the servers and pushes updates.
 class python_worker_role final : public python_role {
 public:
   python_worker_role(node_context& node, const role_class& code,
@@ -78,6 +79,7 @@ private:
   bool is_merging_ = false;
 };
 
+/// A parameter server, which handles the workers' pushes to its slice.
 class python_parameter_server_role final : public python_role {
 public:
   python_parameter_server_role(node_context& node, const role_class& code,

@@ -21,6 +21,7 @@ namespace caps {
 
 namespace {
 
+/// Implements `task` by sending requests to a pool of executors.
 class python_task final : public task {
 public:
   python_task(task_description description, python_executor_config config,
@@ -55,6 +56,7 @@ public:
       = query(weights, buffers,
               task_wire::evaluate{.split = remote_split(data),
                                   .samples = {samples.begin(), samples.end()}});
+    // Convert the means to sums, which the caller can add up over batches.
     evaluation_sum result;
     result.count = means.count;
     result.loss = means.loss * means.count;
@@ -89,6 +91,7 @@ public:
     auto host = weights.to(describe().start.weights.options());
     auto reply = query(host, buffers, task_wire::state_dict{});
     tensor_file result{{}, std::move(reply.metadata)};
+    // Entries without a value are views of the weights, which saves a copy.
     for (const auto& [name, shape, value, start] : reply.tensors)
       result.tensors.push_back(
         {name,
@@ -242,6 +245,7 @@ python_executor_config task_executor_config(const scenario& scenario) {
 } // namespace
 
 loaded_task start_python_task(const scenario& scenario) {
+  // The first executor describes the task and provides the initial model.
   auto config = task_executor_config(scenario);
   std::unique_ptr<python_executor> first;
   heap_model start;
@@ -258,6 +262,7 @@ loaded_task start_python_task(const scenario& scenario) {
     description, std::bind_front(&python_task::run_optimizer, model));
   if (const auto& own = description.privacy)
     result.privacy = {own->noise_multiplier, own->clip_norm};
+  // The samples stay in Python, so the datasets hold only their metadata.
   remote_dataset::requests requests;
   requests.batches = std::bind_front(&python_task::batches, model);
   if (!scenario.node_sizes.empty())
@@ -271,6 +276,7 @@ loaded_task start_python_task(const scenario& scenario) {
   if (description.test)
     data.test = std::make_shared<remote_dataset>(description, "test",
                                                  scenario.task.python);
+  // If the run will evaluate, find errors in that code before training.
   if (data.test != nullptr || scenario.validation > 0 || scenario.folds > 0
       || scenario.client_holdout > 0)
     model->try_evaluation(data.test != nullptr ? "test" : "train",
@@ -278,6 +284,7 @@ loaded_task start_python_task(const scenario& scenario) {
   data.node_sizes = description.train.node_sizes;
   if (!description.test)
     return result;
+  // If each node has its own test set, record the owner of each test sample.
   for (int64_t size : description.test->node_sizes) {
     auto& [ids, train, test] = data.clients;
     test.insert(test.end(), static_cast<size_t>(size), std::ssize(ids));

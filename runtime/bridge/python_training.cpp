@@ -19,8 +19,8 @@ namespace {
 /// clock can follow or cancel them. A round trip takes about 1% of it.
 constexpr double step_report_seconds = 0.05;
 
-/// Where a node's batches come from. Finding out may need an executor, so
-/// construct it before taking one.
+/// Describes where a node's batches come from. The constructor may itself take
+/// an executor from the pool, so do not call it from within a job.
 struct batch_origin {
   batch_origin(const dataset* data, int64_t node) {
     if (data == nullptr)
@@ -74,7 +74,8 @@ task_wire::training_step describe_step(const python_executor& executor,
   return result;
 }
 
-/// The result's `missing` is for the whole model.
+/// Converts an executor's report, and combines the scores of its batches. The
+/// result's `missing` has one flag per parameter of the whole model.
 step_record read_step(task_wire::step_report report) {
   step_record result{.missing = std::move(report.missing), .norm = report.norm};
   for (auto is_first = true; auto& scores : report.batches) {
@@ -92,8 +93,9 @@ step_record read_step(task_wire::step_report report) {
   return result;
 }
 
-/// Updates `tensors`, and the optimizer of a custom step, once no request is
-/// left that could fail.
+/// Computes one step's gradient in `executor`. The node's weights, buffers and
+/// optimizer change only after the last request has succeeded, so the pool can
+/// repeat this function if the executor crashes.
 task_wire::step_report gradient_in(python_executor& executor,
                                    gradient_tensors& tensors,
                                    const step_request& request,
@@ -130,8 +132,9 @@ task_wire::step_report gradient_in(python_executor& executor,
   return std::move(reply.report);
 }
 
-/// Has an executor train a copy of a node's model, which replaces the original
-/// at the end.
+/// Runs a node's consecutive local steps in one executor. The executor trains a
+/// copy of the model, which replaces the original at the end. A crash of the
+/// executor thus leaves the node's model intact.
 class python_session final : public training_session {
 public:
   python_session(python_executor& executor, const task_description& model,
@@ -141,7 +144,7 @@ public:
       origin_(origin), parts_(request.optimizers()) {
     for (const auto& part : parts_)
       if (auto* own = dynamic_cast<python_optimizer*>(part.rule))
-        exported_.push_back(own);
+        task_optimizers_.push_back(own);
   }
 
   std::vector<step_record> steps(std::span<const session_step> planned,
@@ -150,8 +153,10 @@ public:
     if (!copy_.weights.tensor.defined())
       message.start = start();
     auto begin = std::chrono::steady_clock::now();
-    // A built-in optimizer steps here, between the requests.
-    for (const auto& step : exported_.empty() ? planned.first(1) : planned) {
+    // A task's optimizer takes many steps per request. A built-in optimizer
+    // runs in this process, so each request can compute only one gradient.
+    for (const auto& step :
+         task_optimizers_.empty() ? planned.first(1) : planned) {
       set_rate(step);
       message.steps.push_back(describe(step.request));
     }
@@ -178,6 +183,7 @@ public:
                          function.arguments, request_.node, seed,
                          parts_.front().rule->learning_rate()},
       batches);
+    // The function pauses whenever it needs a step of a built-in optimizer.
     while (auto* update = std::get_if<task_wire::update_needed>(&reply)) {
       update_in_shared_memory(update->missing);
       reply = executor_.call<channel_wire::done, decltype(reply)>({}, batches);
@@ -191,6 +197,8 @@ public:
   }
 
 private:
+  /// Places the model, the optimizers' state and the correction terms in the
+  /// shared heap, for the session's first request.
   task_wire::session_start start() {
     auto& heap = executor_.heap();
     copy_ = executor_.copy_of(tensors_.weights, tensors_.buffers);
@@ -199,7 +207,7 @@ private:
                   : executor_.new_vector();
     auto share
       = [&](const at::Tensor& term) -> std::optional<task_wire::place> {
-      if (!term.defined() || exported_.empty())
+      if (!term.defined() || task_optimizers_.empty())
         return std::nullopt;
       return wire_place(
         terms_.emplace_back(heap.input(term, term.scalar_type())));
@@ -210,7 +218,7 @@ private:
                                     .center = share(center),
                                     .mu = mu,
                                     .drift = share(drift)};
-    for (const auto* own : exported_)
+    for (const auto* own : task_optimizers_)
       result.optimizer_states.push_back(
         states_.emplace_back(own->export_state(executor_)).optimizer_state);
     return result;
@@ -218,13 +226,14 @@ private:
 
   /// Takes the model and the optimizers' state back.
   void finish(std::vector<task_wire::optimizer_output> optimizer_states) {
-    for (size_t i = 0; i < exported_.size(); ++i)
-      exported_[i]->import_state(executor_, std::move(states_[i]),
-                                 std::move(optimizer_states.at(i)));
+    for (size_t i = 0; i < task_optimizers_.size(); ++i)
+      task_optimizers_[i]->import_state(executor_, std::move(states_[i]),
+                                        std::move(optimizer_states.at(i)));
     if (tensors_.gradient.defined())
       executor_.heap().copy(tensors_.gradient, gradient_.tensor);
     executor_.heap().copy(tensors_.buffers, copy_.buffers.tensor);
-    // After a step, the comparison ends within the first few bytes.
+    // Replace the node's weights only if they have changed. The comparison is
+    // cheap after a step, because it ends at the first difference.
     const auto& weights = copy_.weights.tensor;
     auto before = tensors_.weights.to(weights.options()).contiguous();
     if (std::memcmp(weights.data_ptr(), before.data_ptr(), weights.nbytes())
@@ -241,13 +250,14 @@ private:
 
   task_wire::training_step describe(const step_request& request) const {
     return describe_step(executor_, request, origin_, request_.unshared,
-                         exported_.empty() ? nullptr : exported_.front());
+                         task_optimizers_.empty() ? nullptr
+                                                  : task_optimizers_.front());
   }
 
   step_record complete_step(task_wire::step_report report) {
     auto result = read_step(std::move(report));
     memory_traffic_scope counted{&result.memory_traffic};
-    if (exported_.empty())
+    if (task_optimizers_.empty())
       update_in_shared_memory(result.missing);
     else
       count_update_in_executor();
@@ -269,6 +279,7 @@ private:
     return result;
   }
 
+  /// Steps the built-in optimizers on the copy that the executor trains.
   void update_in_shared_memory(const tensor_mask& missing) {
     auto terms = request_.correction;
     auto like = tensors_.weights.options();
@@ -290,7 +301,7 @@ private:
       count_memory_traffic(
         static_cast<double>(3 * size * parts_.front().layout->numel()));
     else
-      for (const auto* own : exported_)
+      for (const auto* own : task_optimizers_)
         own->count_step(size);
   }
 
@@ -301,7 +312,7 @@ private:
   const batch_origin& origin_;
   std::vector<optimizer_part> parts_;
   /// The same optimizers if they are the task's own; otherwise empty.
-  std::vector<python_optimizer*> exported_;
+  std::vector<python_optimizer*> task_optimizers_;
   // The memory that the executor uses, from `start` on.
   heap_model copy_;
   shared_vector gradient_;

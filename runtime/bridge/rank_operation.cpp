@@ -31,6 +31,9 @@ bool rank_operation::advance(const transport& messages) {
 
 bool rank_operation::advance_ring(const transport& messages) {
   awaited_ = ring_->position().predecessor;
+  // Each iteration sends one chunk to the successor and receives one from the
+  // predecessor. Once this rank's chunk is fully reduced, the all-gather
+  // begins. Sending clears `chunk_`, so a later call does not send it again.
   for (;;) {
     if (ring_->has_sum())
       ring_->gather(chunk_);

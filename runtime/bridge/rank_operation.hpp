@@ -42,7 +42,7 @@ public:
   /// The process group of a collective; unset for a send or a receive.
   std::optional<int64_t> group() const noexcept { return group_; }
 
-  /// The sender of the message that `advance` has missed.
+  /// The node whose message the last call of `advance` was waiting for.
   node_id awaited() const noexcept { return awaited_; }
 
   /// Continues as far as messages have arrived. Returns whether it is complete.

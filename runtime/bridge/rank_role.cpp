@@ -14,7 +14,8 @@ namespace caps {
 
 namespace {
 
-/// Compares the collectives of all ranks, outside the simulated network.
+/// Checks that all ranks of a group call the same collectives in the same
+/// order. The ranks share this object, so the check causes no traffic.
 class collective_check {
 public:
   /// @throws error if another rank has made a different call at this position
@@ -65,7 +66,8 @@ public:
   }
 
 private:
-  /// A connection delivers in order, also if the links of the scenario do not.
+  /// Numbers the messages to and from one rank, to deliver them in order even
+  /// if the simulated links reorder them.
   struct connection {
     uint64_t sent = 0;
     int64_t delivered = 0;
@@ -87,6 +89,8 @@ private:
     advance();
   }
 
+  /// Warns if `compute.step_time` stands for different amounts of work on
+  /// different ranks.
   void compare_step(double flops) {
     constexpr double ratio_max = 1.15;
     if (checks_.step_flops == 0)
@@ -144,9 +148,10 @@ private:
     auto queue = arrived_.find(key);
     if (queue == arrived_.end())
       return {};
-    auto first = std::ranges::find_if(queue->second, [from](const auto& x) {
-      return from == no_node || x.from == from;
-    });
+    auto first
+      = std::ranges::find_if(queue->second, [from](const auto& arrival) {
+          return from == no_node || arrival.from == from;
+        });
     if (first == queue->second.end())
       return {};
     auto result = std::move(*first);
@@ -156,21 +161,26 @@ private:
     return result;
   }
 
+  /// Advances the operations in the order of the program's calls. An unfinished
+  /// collective blocks the later collectives of its process group.
   void advance() {
     std::set<int64_t> busy_groups;
     for (auto i = operations_.begin(); i != operations_.end();) {
-      auto& x = i->second;
-      auto is_queued = x.group() && busy_groups.contains(*x.group());
+      auto& operation = i->second;
+      auto is_queued
+        = operation.group() && busy_groups.contains(*operation.group());
       if (!is_queued
-          && x.advance(
-            {[&](node_id to, const at::Tensor& data) { transmit(x, to, data); },
-             [&](node_id from) { return take(x.key(), from); }})) {
-        complete_operation(i->first, x.take_result());
+          && operation.advance(
+            {[&](node_id to, const at::Tensor& data) {
+               transmit(operation, to, data);
+             },
+             [&](node_id from) { return take(operation.key(), from); }})) {
+        complete_operation(i->first, operation.take_result());
         i = operations_.erase(i);
         continue;
       }
-      if (x.group())
-        busy_groups.insert(*x.group());
+      if (operation.group())
+        busy_groups.insert(*operation.group());
       ++i;
     }
   }
@@ -185,6 +195,8 @@ private:
   std::map<int64_t, std::list<rank_operation::incoming>> arrived_;
 };
 
+/// The protocol that runs an unmodified `torch.distributed` script, with one
+/// rank per node.
 class torch_distributed final : public program_factory {
 public:
   void describe(option_visitor& visitor) override {

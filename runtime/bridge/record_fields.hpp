@@ -1,3 +1,6 @@
+// Iterates over the fields of a plain struct, so that wire_codec.hpp can encode
+// a record without a handwritten list of its fields.
+
 #pragma once
 
 #include <cstddef>

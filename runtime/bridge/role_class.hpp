@@ -76,11 +76,12 @@ public:
 private:
   std::unique_ptr<protocol_class> code_;
   std::vector<declared_optimizer> optimizers_;
-  /// The trait from which they have their defaults.
+  /// The declarations from which `optimizers_` was built. `describe` rebuilds
+  /// the optimizers only if these change, which keeps the options already set.
   std::vector<protocol_wire::optimizer> optimizer_declarations_;
 };
 
-/// Return the factory of a class by its attribute `group`.
+/// These functions return the factory for each value of the attribute `group`.
 std::unique_ptr<protocol_factory> make_python_neighbors(role_class code);
 std::unique_ptr<protocol_factory> make_python_ring(role_class code);
 std::unique_ptr<protocol_factory> make_python_servers(role_class code);

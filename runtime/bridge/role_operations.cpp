@@ -10,13 +10,16 @@ namespace caps {
 
 namespace {
 
-/// The duration of a round would reveal the secret sample of clients.
+/// Whether to hide the clock from the protocol. With client-level privacy, the
+/// duration of a round would reveal the secret sample of clients.
 bool withholds_time(node_context& node) {
   return node.privacy() != nullptr
          && node.privacy()->config().mode == privacy_mode::server;
 }
 
-/// A membership view may have removed a neighbor; otherwise it is a mistake.
+/// Returns whether the node can send to `peer`. With membership views, a
+/// neighbor may have left. Without them, an unreachable peer is a bug in the
+/// protocol, and this function throws.
 bool reaches(const dynamic_role& owner, node_id peer) {
   if (!owner.peers().is_reachable(peer) && !owner.node().view())
     throw error(fmt::format("node {} is not a neighbor of node {}", peer,
@@ -140,7 +143,8 @@ void offer_messages(method_call& call, dynamic_role& owner) {
     [&](const auto& request) { owner.cancel(request.wait); });
 }
 
-/// A client's role replaces this definition during its round.
+/// Defines an operation that always fails. During a round, a client's role
+/// replaces this definition with the real one.
 template <class Operation>
 void refuse_outside_round(method_call& call) {
   call.define<Operation>([](const Operation&) -> typename Operation::result {

@@ -1,3 +1,6 @@
+// The operations that every node of a `caps_runtime.Protocol` has, such as
+// `node.train` and `node.send`. `python_role` defines them in each call.
+
 #pragma once
 
 #include "actors/protocols/core/dynamic_role.hpp"

@@ -23,6 +23,8 @@ shared_arena::~shared_arena() {
 std::byte* shared_arena::at(size_t offset, size_t size) {
   // At least one byte, so that the address is never null.
   if (auto end = offset + size + 1; end > size_) {
+    // Map twice the need, so that remapping is rare. The executor may already
+    // have made the file larger, so take care not to shrink it.
     auto requested = static_cast<off_t>(2 * end);
     auto* address = MAP_FAILED;
     if (::lseek(file(), 0, SEEK_END) >= requested

@@ -23,7 +23,8 @@ namespace caps {
 
 namespace {
 
-/// That of LibTorch's own allocator. BLAS may round by alignment.
+/// The alignment of LibTorch's own allocator. With another alignment, BLAS
+/// might round differently.
 constexpr size_t heap_alignment = 64;
 /// A multiple of every page size.
 constexpr size_t heap_segment_unit = 1 << 20;
@@ -32,14 +33,17 @@ size_t next_multiple(size_t value, size_t unit) {
   return (value + unit - 1) / unit * unit;
 }
 
-/// There are eight sizes per power of two, so that an optimizer's state whose
-/// size varies still finds free blocks. Untouched pages take no memory.
+/// Rounds up to one of eight sizes per power of two, so that an optimizer's
+/// state of varying size can reuse free blocks. The padding is cheap, because
+/// untouched pages take no memory.
 size_t heap_block_size(size_t bytes) {
   return next_multiple(std::max<size_t>(bytes, 1),
                        std::max(heap_alignment, std::bit_floor(bytes) / 8));
 }
 
-/// LibTorch's CPU allocator, once there has been a `shared_allocation`.
+/// Replaces LibTorch's CPU allocator from the first `shared_allocation` on. It
+/// takes the registered sizes from their heaps, and passes all other sizes to
+/// the standard allocator.
 class heap_router final : public c10::Allocator {
 public:
   /// Never destroyed, because tensors point to their allocator.
@@ -207,7 +211,8 @@ std::byte* shared_heap::take_block(size_t bytes) {
 }
 
 void shared_heap::add_segment(size_t block_bytes) {
-  // The sizes of the free blocks may never be needed again.
+  // Before growing, release the pages of the free blocks, because their sizes
+  // may never be requested again.
   for (const auto& [size, blocks] : free_)
     for (auto* block : blocks)
       discard_shared_pages(block, size);

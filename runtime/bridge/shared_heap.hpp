@@ -43,15 +43,17 @@ public:
   /// Returns a new vector with the values of `source`.
   shared_vector copy_of(const at::Tensor& source, at::ScalarType dtype);
 
-  /// Returns `vector` itself if it is here and has this dtype, or else a copy.
+  /// Returns a vector that an executor can read: `vector` itself if it is in
+  /// this heap and has this dtype, or else a copy.
   shared_vector input(const at::Tensor& vector, at::ScalarType dtype);
 
-  /// Like `input`, but without the values. Once an executor has written them,
-  /// `copy` the result to `vector`.
+  /// Returns a vector that an executor can write: like `input`, but no values
+  /// are copied. Afterwards, `copy` the result to `vector`.
   shared_vector output(const at::Tensor& vector, at::ScalarType dtype);
 
-  /// Copies between tensors of any dtype and device, unless they are the same.
-  /// The first 64 bits of the file count the bytes, for tests and profiles.
+  /// Copies between vectors of equal length and of any dtype and device. Does
+  /// nothing if both are the same tensor. The first 64 bits of the file count
+  /// the copied bytes, for tests and profiles.
   void copy(const at::Tensor& target, const at::Tensor& source);
 
   /// Gives the pages of large free blocks back to the system.
@@ -78,13 +80,15 @@ private:
   /// The part of the last segment that has never been allocated.
   std::byte* unused_ = nullptr;
   size_t unused_bytes_ = 0;
-  /// By size. The last of a list is the most likely to be in a cache.
+  /// The free blocks, by size. The most recently freed block is reused first,
+  /// because it is the most likely to be in a CPU cache.
   std::map<size_t, std::vector<std::byte*>> free_;
 };
 
-/// While this object exists, LibTorch allocates all CPU tensors of one size in
-/// a heap. The weights and gradients of nodes thus get there, whichever
-/// protocol or operator creates them.
+/// While this object exists, LibTorch allocates every CPU tensor of exactly
+/// `bytes` bytes in `heap`. With the size of the model, this puts the nodes'
+/// weights and gradients in shared memory, whichever code creates them, so
+/// requests need not copy them.
 class shared_allocation {
 public:
   shared_allocation(std::shared_ptr<shared_heap> heap, size_t bytes);

@@ -11,10 +11,13 @@
 
 /// The requests to the executor of a task, and its replies; see wire_codec.hpp.
 ///
-/// Vectors are named by their offsets in the `shared_heap`, in bytes. An
-/// executor changes only those that a request calls written or updated, and
-/// keeps none after it, so any executor can repeat a request. Parameters are
-/// named by their indices in `description::parameters`.
+/// A request refers to a vector by its byte offset in the `shared_heap`, and to
+/// a parameter by its index in `description::parameters`. P and B are the
+/// numbers of elements of all parameters and of all buffers.
+///
+/// The executor changes only the vectors that are marked "written" (an output)
+/// or "updated" (an input and output). It keeps no vector after the request, so
+/// any other executor can repeat the request.
 namespace caps::task_wire {
 
 // -- startup ------------------------------------------------------------------
@@ -110,9 +113,10 @@ struct opacus_settings {
   double clip_norm = 0;
 };
 
-/// All executors of a task must give the same one.
+/// The model, data and optimizers that an executor has built. All executors of
+/// a task must return the same description.
 struct description {
-  /// Of the weights, gradients and buffers.
+  /// The dtype of the weights, gradients and buffers.
   at::ScalarType dtype = at::kFloat;
   std::vector<parameter> parameters{};
   std::vector<buffer> buffers{};
@@ -131,7 +135,8 @@ struct description {
   std::vector<std::string> warnings{};
 };
 
-/// The second request: makes dry runs. The model keeps its initial values.
+/// The second request: checks the task with dry runs, and describes it. The
+/// model keeps its initial values.
 struct describe {
   using reply = description;
 };
@@ -209,7 +214,7 @@ struct load_state_dict {
 
 // -- optimizers ---------------------------------------------------------------
 
-/// A vector whose type is not that of the weights.
+/// A vector in the heap whose dtype or length may differ from the weights'.
 struct place {
   at::ScalarType dtype = at::kFloat;
   int64_t numel = 0;
@@ -218,31 +223,34 @@ struct place {
 
 /// A node's optimizer state, for one request or session.
 struct optimizer_input {
-  /// The field of `Task`.
+  /// The field of `Task`: "optimizer" or "outer_optimizer".
   std::string field{};
-  /// Those that this optimizer updates; unset for all.
+  /// The parameters that this optimizer updates; unset for all.
   std::optional<std::vector<int64_t>> parameters{};
   /// The steps that it has taken.
   int64_t steps = 0;
-  /// JSON that only executors interpret; empty before the first step. Unset if
-  /// it is the last one that this executor has received or returned.
+  /// The state apart from its tensors' values, as JSON that only executors
+  /// interpret. It is empty before the first step, and unset if it equals the
+  /// last structure that this executor has received or returned.
   std::optional<binary_data> structure{};
   /// Updated. The state's tensors, concatenated by kind, such as "exp_avg.F32".
   std::map<std::string, place> vectors{};
 };
 
+/// How a request or session has changed an `optimizer_input`.
 struct optimizer_output {
   int64_t steps = 0;
-  /// Unset if it is that of the input.
+  /// Unset if the structure has not changed.
   std::optional<binary_data> structure{};
-  /// Set if the state no longer fits the input vectors: those that it needs,
-  /// without offsets. `store_optimizer_state` must follow.
+  /// If the state no longer fits the input vectors, the dtypes and sizes that
+  /// it needs. The runtime must allocate them and send `store_optimizer_state`.
   std::optional<std::map<std::string, place>> needed_vectors{};
   /// See `optimizer::applied_rate`.
   std::optional<double> applied_rate{};
 };
 
-/// Writes the next state that has `needed_vectors`.
+/// Writes an optimizer's state to the vectors that `needed_vectors` asked for.
+/// Several such states are stored in the order of their outputs.
 struct store_optimizer_state {
   using reply = channel_wire::done;
   std::map<std::string, place> vectors{};
@@ -250,7 +258,7 @@ struct store_optimizer_state {
 
 /// The settings of one optimizer step.
 struct step_rates {
-  /// In the schedule.
+  /// The position in the learning rate schedule.
   int64_t position = 0;
   /// Multiplies all learning rates.
   double factor = 1;
@@ -291,7 +299,7 @@ struct write_optimizer_state {
 
 /// What a scheduler does at each position.
 struct schedule_table {
-  /// On `optimizer_description::rate`.
+  /// The factors by which to multiply `optimizer_description::rate`.
   std::vector<double> factors{};
   /// JSON that only executors interpret.
   std::vector<std::string> hyperparameters{};
@@ -320,7 +328,8 @@ struct training_batch {
   std::string split{};
   std::vector<int64_t> samples{};
   std::vector<later_batch> upcoming{};
-  /// Of a private dataset, which each executor builds itself.
+  /// The expected digest of a private dataset, which each executor builds
+  /// itself.
   std::optional<uint64_t> data_digest{};
 };
 
@@ -333,13 +342,13 @@ struct training_step {
   /// The parameters with these policies.
   std::vector<int64_t> personal{};
   std::vector<int64_t> frozen{};
-  /// Set if the step has an optimizer state.
+  /// Set if the task's own optimizer takes part in the step.
   std::optional<step_rates> rates{};
 };
 
 /// The means over a batch.
 struct batch_scores {
-  /// Their denominator.
+  /// The denominator of the means, such as the number of samples.
   double count = 0;
   double loss = 0;
   std::map<std::string, double> metrics{};
@@ -347,7 +356,7 @@ struct batch_scores {
 
 struct step_report {
   std::vector<batch_scores> batches{};
-  /// Of the shared parameters' gradient, if it is measured.
+  /// The norm of the shared parameters' gradient, if it is measured.
   double norm = 0;
   /// For each parameter, whether it has no gradient.
   std::vector<bool> missing{};
@@ -379,9 +388,10 @@ struct gradient {
 struct session_start {
   /// Updated.
   model_vectors model{};
-  /// Written by the last step, and before each update by this program; [P].
+  /// Written by the last step, and before each step of a built-in optimizer;
+  /// [P].
   int64_t gradient = 0;
-  /// Empty if this program steps a built-in optimizer.
+  /// Empty if the runtime steps a built-in optimizer.
   std::vector<optimizer_input> optimizer_states{};
   /// As in `step_correction`.
   std::optional<place> center{};
@@ -413,7 +423,8 @@ struct function_values {
   std::vector<optimizer_output> optimizer_states{};
 };
 
-/// Asks for a step of a built-in optimizer. After `done`, the function resumes.
+/// Asks the runtime to step its built-in optimizer. The function continues when
+/// the runtime answers with `done`.
 struct update_needed {
   std::vector<bool> missing{};
 };

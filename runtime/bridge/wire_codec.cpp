@@ -126,6 +126,7 @@ void wire_reader::read(at::ScalarType& dtype) {
 void wire_reader::read(at::Tensor& tensor) {
   auto dtype = next<at::ScalarType>();
   auto shape = next<std::vector<int64_t>>();
+  // Check the size against the message before allocating the tensor.
   size_t size = c10::elementSize(dtype);
   for (auto extent : shape)
     if (extent < 0 || __builtin_mul_overflow(size, extent, &size))

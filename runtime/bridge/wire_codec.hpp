@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-/// Encodes the messages between this program and its Python executors.
+/// Encodes the messages between the runtime and its Python executors.
 ///
 /// A message is a *record*: a plain struct in a header `*_wire.hpp`, and a
 /// dataclass with the same fields in _executor/transport/`*_wire.py`. The test
