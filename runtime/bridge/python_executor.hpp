@@ -84,6 +84,10 @@ public:
   /// known. A request omits `optimizer_input::structure` if it is the same.
   std::optional<std::string> last_structure;
 
+  /// By the optimizer's field of `Task`: the sizes and dtypes of the vectors
+  /// that the state of a new optimizer last needed in this executor.
+  std::map<std::string, std::map<std::string, task_wire::place>> needed_vectors;
+
   // -- arguments of requests --------------------------------------------------
 
   shared_heap& heap() const noexcept { return *heap_; }

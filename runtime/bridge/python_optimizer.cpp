@@ -49,6 +49,14 @@ exported_state python_optimizer::export_state(python_executor& executor) const {
     result.optimizer_state.vectors[name] = wire_place(copy);
     result.vectors[name] = std::move(copy.tensor);
   }
+  // Federated clients start a new optimizer in every round. Offering the
+  // vectors that the previous one needed saves the request to store its state.
+  if (structure_.empty() && executor.is_whole(*layout_))
+    for (const auto& [name, size] : executor.needed_vectors[recipe_->field]) {
+      auto vector = executor.heap().empty(size.numel, size.dtype);
+      result.optimizer_state.vectors[name] = wire_place(vector);
+      result.vectors[name] = std::move(vector.tensor);
+    }
   if (executor.last_structure != structure_)
     result.optimizer_state.structure = executor.last_structure = structure_;
   return result;
@@ -67,11 +75,15 @@ void python_optimizer::import_state(python_executor& executor,
       exported.vectors[name] = std::move(vector.tensor);
     }
     executor.call(task_wire::store_optimizer_state{*returned.needed_vectors});
+    if (structure_.empty())
+      executor.needed_vectors[recipe_->field] = *returned.needed_vectors;
   }
   vectors_ = std::move(exported.vectors);
   steps_ = returned.steps;
   if (returned.structure)
     executor.last_structure = structure_ = std::move(*returned.structure);
+  if (structure_.empty()) // no step has filled the offered vectors
+    vectors_.clear();
   if (returned.applied_rate)
     applied_rate_ = returned.applied_rate;
 }

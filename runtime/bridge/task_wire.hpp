@@ -234,6 +234,7 @@ struct optimizer_input {
   /// last structure that this executor has received or returned.
   std::optional<binary_data> structure{};
   /// Updated. The state's tensors, concatenated by kind, such as "exp_avg.F32".
+  /// Before the first step, these are only room for the state, without values.
   std::map<std::string, place> vectors{};
 };
 

@@ -34,7 +34,7 @@ def make_current(device: torch.device) -> None:
 def read_scalars(scalars: Iterable[torch.Tensor]) -> list[Any]:
     """Like ``item`` for each, but waits for a device only once."""
     values = list(scalars)
-    if values and not values[0].is_cpu and len({x.device for x in values}) == 1:
+    if len({x.device for x in values}) == 1:
         return torch.stack(values).tolist()
     return [x.item() for x in values]
 

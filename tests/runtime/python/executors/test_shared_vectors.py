@@ -21,8 +21,8 @@ COSTS = {
     "dsgd": (["training.steps=10"], 2, 3),
     "async_sgd": (["training.steps=10"], 2, 3),
     "local_sgd": ([ROUNDS, "training.steps=50"], 1, 3),
-    # A new optimizer clones the gradient, and needs a request to store its state.
-    "fedavg": ([ROUNDS, "training.rounds=10"], 2, 4),
+    # A new optimizer clones the gradient, and its state is copied to the node.
+    "fedavg": ([ROUNDS, "training.rounds=10"], 1, 4),
 }
 
 

@@ -230,7 +230,7 @@ class OptimizerPool:
         for index, received in enumerate(inputs):
             if received.structure is not None:
                 self._last_structure = received.structure
-            if received.vectors and not self._has_loaded_vectors:
+            if self._last_structure and received.vectors and not self._has_loaded_vectors:
                 self._has_loaded_vectors = True
                 linux.release_freed_memory()  # new optimizers had their state in this process
             if (key := (received.field, index)) not in self._instances:

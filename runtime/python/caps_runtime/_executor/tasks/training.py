@@ -197,7 +197,7 @@ def clip(gradients: Gradients, step: TrainingStep) -> float:
     trained = {i: x for i, x in enumerate(gradients.values()) if x is not None and i not in frozen}
     if not trained:
         return 0
-    norms = read_scalars(map(torch.linalg.vector_norm, trained.values()))
+    norms = _norms(list(trained.values()))
     squares = {index: norm * norm for index, norm in zip(trained, norms)}
     scale = step.max_grad_norm / (sum(squares.values()) ** 0.5 + 1e-6)
     if step.max_grad_norm and scale < 1:
@@ -206,6 +206,12 @@ def clip(gradients: Gradients, step: TrainingStep) -> float:
     else:
         scale = 1
     return scale * sum(x for index, x in squares.items() if index not in personal) ** 0.5
+
+
+def _norms(tensors: list[torch.Tensor]) -> list[float]:
+    if all(tensor.is_cpu for tensor in tensors):  # the same kernels, in one call
+        return [norm.item() for norm in torch._foreach_norm(tensors)]
+    return read_scalars(map(torch.linalg.vector_norm, tensors))
 
 
 def _present(gradients: Gradients) -> list[torch.Tensor]:
