@@ -1,4 +1,4 @@
-"""Error reports for the user."""
+"""The executor's exceptions, and their formatting as error messages for the user."""
 
 import os
 import traceback

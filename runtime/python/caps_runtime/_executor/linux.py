@@ -18,7 +18,8 @@ import sys
 
 _PR_SET_PDEATHSIG = 1
 _MADV_POPULATE_READ = 22
-#: Top bytes of entries in /proc/PID/pagemap: neither present nor swapped, or a page of the file.
+#: The top bytes of those entries of /proc/PID/pagemap whose page has no private copy: it is neither
+#: present nor swapped, or it still belongs to the file.
 _UNCOPIED_PAGES = bytes(flags for flags in range(256) if flags < 0x40 or flags & 0x20)
 
 
@@ -151,7 +152,7 @@ def release_freed_memory() -> None:
 
 
 def _exec_tied(parent: str, *command: str) -> None:
-    # Python ignores these signals, which the program would inherit.
+    # Python ignores these signals, which the runtime would inherit.
     for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(ignored, signal.SIG_DFL)
     die_with_parent(int(parent), signal.SIGTERM)

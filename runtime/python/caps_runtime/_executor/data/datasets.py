@@ -1,4 +1,8 @@
-"""The datasets of a task."""
+"""Opens a task's training and test sets, and reads their samples by index.
+
+Each of the two is a split. A `Split` is an ordinary map-style dataset, a `PrivateSplit` is built
+only where its node runs, and a `StreamSplit` is iterable.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +63,8 @@ def open_splits(
     if task.test is not None:
         parts, first = _parts("test", task.test, settings.nodes)
         splits["test"] = Split("test", parts, first is not None, settings.nodes)
-        # A random test set may also overlap the node's training set, unless that can be compared.
+        # A randomly selected test set could also overlap the node's training set. That can be ruled
+        # out only by comparing with a training set that is not itself random.
         others = fixed_train + parts[1:] if fixed_train else []
         warnings["test"] = first.warnings(others=others) if first else []
     return splits, warnings
@@ -101,7 +106,7 @@ class Split:
             raise TaskError(f"Task.{name} has no samples")
 
     def reader(self, node: int) -> None:
-        """No node reads a stream."""
+        """Returns None, because only a stream has a reader."""
 
     def dataset_of(self, indices: Sequence[int] | np.ndarray) -> tuple[Any, int]:
         """Returns the user's dataset that has all ascending `indices`, and its first index.
@@ -152,6 +157,8 @@ class Split:
             seed(value)
             return digest([digest(x) for x in self._read(indices)])
 
+        # Read a few samples twice with the same seed, because a hash of data that does not repeat
+        # would be useless.
         probes = np.linspace(0, self.size - 1, min(self.size, _PROBE_SAMPLES), dtype=int).tolist()
         first = digest_of(probes, 0)
         seed(1)  # exposes random in-place changes, which the same seed would only repeat
@@ -162,6 +169,8 @@ class Split:
                 "on the number of executors; clone a stored sample before modifying it, and use "
                 "the global generators of torch, NumPy or random"
             ]
+        # Hash a small dataset in full. For a large one, hash the arrays that store its samples,
+        # which avoids running the transforms.
         if self.size <= MAX_READ_SAMPLES and total_bytes <= MAX_READ_BYTES:
             return digest_of(range(self.size), 0), []
         stored = [_stored_values(x) for x in {id(x): x for x in _sources(self._dataset)}.values()]
@@ -178,9 +187,13 @@ class Split:
 
 
 class PrivateSplit:
-    """``Task.train`` with ``data.node_sizes``: a node's dataset is built on its first use."""
+    """``Task.train`` with ``data.node_sizes``: a node's dataset is built on its first use.
 
-    #: None are searched for generators at startup; see `prepare`.
+    An executor thus opens only the data of the nodes that it serves, and the samples need not exist
+    on other hosts.
+    """
+
+    #: Empty, because no dataset exists at startup. `prepare` seeds their generators instead.
     parts = ()
 
     def __init__(self, task: Task, settings: Settings, device: torch.device) -> None:
@@ -230,7 +243,7 @@ class PrivateSplit:
         return batches[0] if len(batches) == 1 else [x for batch in batches for x in batch]
 
     def digest(self, _: Callable[[int], None]) -> tuple[None, list[str]]:
-        """No samples are shared between hosts; see `node_digest`."""
+        """Returns no hash, because hosts have no samples in common; see `node_digest`."""
         return None, []
 
     def node_digest(self, node: int, seed: Callable[[int], None]) -> tuple[int, list[str]]:
@@ -338,9 +351,9 @@ def _stored_values(dataset: Any) -> list[Any]:
     # Private attributes may be caches, and strings may be paths that differ between hosts.
     public = [x for name, x in getattr(dataset, "__dict__", {}).items() if name[0] != "_"]
     arrays = [
-        x
-        for x in public
-        if torch.is_tensor(x) or (isinstance(x, np.ndarray) and x.dtype.kind in "biufc")
+        value
+        for value in public
+        if torch.is_tensor(value) or (isinstance(value, np.ndarray) and value.dtype.kind in "biufc")
     ]
     if not len(dataset) <= content_size(arrays) <= _MAX_ARRAY_BYTES:
         return []
@@ -359,10 +372,21 @@ def read_batch(task: Task, split: Any, indices: Sequence[int]) -> Any:
     return collate(task, split.fetch(indices))
 
 
-def _is_plain_tensor(x: Any) -> bool:
-    """Stacking rows keeps an unusual memory format, which decides how kernels round."""
-    is_dense = type(x) is torch.Tensor and is_storable(x) and x.is_cpu and not x.requires_grad
-    return is_dense and x.stride() == tuple(x.shape[i + 1 :].numel() for i in range(x.dim()))
+def _is_plain_tensor(tensor: Any) -> bool:
+    """Whether `Split.gather` can index this tensor and get the same batch as a DataLoader.
+
+    The tensor must be row-major. A DataLoader would keep another memory format, such as
+    channels-last, and the format affects how kernels round.
+    """
+    is_dense = (
+        type(tensor) is torch.Tensor
+        and is_storable(tensor)
+        and tensor.is_cpu
+        and not tensor.requires_grad
+    )
+    return is_dense and tensor.stride() == tuple(
+        tensor.shape[i + 1 :].numel() for i in range(tensor.dim())
+    )
 
 
 def class_indices(labels: Any, size: int) -> torch.Tensor:

@@ -23,7 +23,10 @@ _SAMPLED_STREAM = "Task.train is a stream, which cannot have a sampler; shuffle 
 
 
 class Loader:
-    """The training data of all nodes. What it caches never changes a result."""
+    """Reads the training batches of all nodes, with the task's samplers and prefetching.
+
+    Open streams and prefetched batches are only caches, so any executor returns the same batch.
+    """
 
     def __init__(
         self, task: Task, split: Split | PrivateSplit | StreamSplit, settings: Settings
@@ -46,14 +49,17 @@ class Loader:
         )
 
     def dry_run_samples(self, index: int) -> list[int] | None:
-        """Returns dry-run batch 0 or 1 if `collate` may accept only those of a batch sampler."""
+        """Returns the samples of dry-run batch 0 or 1 from the batch sampler, or None without one.
+
+        ``Task.collate`` may accept only batches that the sampler has formed.
+        """
         if self._task.batch_sampler is None or not isinstance(self._split, Split):
             return None
         epoch = self.epoch(0, np.arange(len(self._split.parts[0])), 0)
         return np.split(epoch.samples, epoch.ends[:-1])[index % len(epoch.ends)].tolist()
 
     def epoch(self, node: int, shard: np.ndarray, number: int) -> Epoch:
-        """Returns a node's batches in one epoch. That of a stream is its position."""
+        """Returns a node's batches in one epoch. For a stream, each batch is just its position."""
         if reader := self._split.reader(node):
             if self._samplers is not None:
                 raise TaskError(_SAMPLED_STREAM)
@@ -73,7 +79,11 @@ class Loader:
     def read(
         self, request: Request, upcoming: Sequence[LaterBatch], generators: Generators
     ) -> tuple[Any, int]:
-        """Returns a batch and its size, and leaves the generators as reading it here would."""
+        """Returns a batch and its size.
+
+        The generators end in the same state with and without prefetching, so the model's dropout
+        does not depend on ``Task.prefetch``.
+        """
         if not self._task.prefetch:
             return self._read(request, generators)
         is_stream = self._split.reader(request.node) is not None

@@ -1,4 +1,8 @@
-"""Finds training samples that would enter a privacy mechanism more than once."""
+"""Finds training samples that would enter a privacy mechanism more than once.
+
+Differential privacy bounds the influence of each sample. The reported epsilon would be too small
+for a sample that two nodes have, or that DP-SGD finds twice in one dataset.
+"""
 
 from __future__ import annotations
 
@@ -34,8 +38,9 @@ _OVERLAPPING_WINDOWS = (
 class OverlapCheck:
     """Compares the nodes' datasets with each other and with the test set, as they are built.
 
-    A sample has several keys: its index in a dataset, that in all copies of the dataset, and its
-    address in memory. Samples with a common key are the same. Equal values alone prove nothing.
+    Two different samples may have equal values, so the check compares where samples come from. A
+    sample has up to three kinds of keys: its index in a dataset object, its index in any dataset of
+    the same content, and its address in memory. Samples that share a key are the same.
     """
 
     def __init__(
@@ -63,6 +68,7 @@ class OverlapCheck:
         keys = np.concatenate([self._known, *added.values()])
         owners = np.concatenate([self._owners, *(np.full_like(x, i) for i, x in added.items())])
         warnings = [_IN_TEST_SET] if np.isin(keys[len(self._known) :], self._test).any() else []
+        # Sorting puts equal keys next to each other.
         order = np.argsort(keys, kind="stable")
         keys, owners = keys[order], owners[order]
         is_repeated = keys[:-1] == keys[1:]
@@ -128,17 +134,17 @@ def _leaves(dataset: Any, indices: np.ndarray | None = None) -> Iterator[tuple[A
 
 
 def _is_view(dataset: Any) -> bool:
-    """A subclass that keeps the length, such as one with a transform, has the same samples."""
+    """Whether this is a Subset or ConcatDataset, or a subclass that inherits its ``__len__``."""
     return getattr(type(dataset), "__len__", None) in (Subset.__len__, ConcatDataset.__len__)
 
 
 def _addresses(dataset: Any, indices: np.ndarray) -> Sequence[int]:
     """Returns a key for each sample that is a view of stored arrays."""
     if type(dataset) is TensorDataset:
-        x = dataset.tensors[0]
-        if not (is_storable(x) and x.numel() and x.stride(0)):
+        rows = dataset.tensors[0]
+        if not (is_storable(rows) and rows.numel() and rows.stride(0)):
             return []
-        return x.data_ptr() + indices * x.stride(0) * x.element_size()
+        return rows.data_ptr() + indices * rows.stride(0) * rows.element_size()
     result = []
     with contextlib.suppress(Exception):  # reported by the step that needs the sample
         for index in indices[:_MAX_LOCATED_SAMPLES].tolist():

@@ -26,9 +26,9 @@ import torch
 from .. import linux
 from ..errors import TaskError, format_error
 
-#: Limit on the batches in flight, unless one node alone announces more.
+#: The most batches that may be pending, unless a single node asks for more.
 _MAX_PENDING = 64
-#: The batches of a node that has missed this many requests, such as an idle client, make room.
+#: After this many requests for other nodes, a node counts as idle, and its batches are dropped.
 _IDLE_REQUESTS = 4 * _MAX_PENDING
 
 
@@ -41,7 +41,10 @@ class Request(NamedTuple):
 
 
 class Prefetcher:
-    """Calls `read`, a pure function of a request, in `processes` child processes."""
+    """Reads batches ahead in child processes, like the workers of a DataLoader.
+
+    Each of the `processes` children calls `read`, whose result must depend only on the request.
+    """
 
     def __init__(self, read: Callable[[Request], Any], processes: int) -> None:
         classes = _classes()
@@ -49,7 +52,7 @@ class Prefetcher:
         self._turns = itertools.cycle(self._loaders)
         #: The process that holds each node's open stream.
         self._homes: dict[int, _LoaderProcess] = {}
-        #: By node, from least to most recently served: when that was, and its batches.
+        #: For each node, the value of `_served` at its last request, and its pending batches.
         self._pending: dict[int, tuple[int, dict[Request, tuple[_LoaderProcess, int]]]] = {}
         self._served = 0
         atexit.register(self.close)
@@ -61,13 +64,15 @@ class Prefetcher:
         _, own = self._pending.pop(node, (0, {}))
         for stale in own.keys() - wanted:
             _LoaderProcess.discard(*own.pop(stale))
+        # A stream is read in order, so all its batches go to one process.
         if is_stream and node not in self._homes:
             self._homes[node] = next(self._turns)
+        # Submit as many batches as the limit allows, but always the one that is needed now.
         room = max(_MAX_PENDING, len(wanted)) - self._make_room()
-        for x in wanted[: max(1, room)]:
-            if x not in own:
+        for batch in wanted[: max(1, room)]:
+            if batch not in own:
                 loader = self._homes.get(node) or next(self._turns)
-                own[x] = loader, loader.submit(x)
+                own[batch] = loader, loader.submit(batch)
         loader, ticket = own.pop(request)
         if own:
             self._pending[node] = self._served, own
@@ -140,7 +145,7 @@ class _LoaderProcess:
             os.waitpid(self._pid, 0)
 
     def _exit(self) -> NoReturn:
-        """Ends the executor, which the program replaces to repeat the request."""
+        """Ends the executor, which the runtime replaces to repeat the request."""
         sys.exit("a prefetching process has ended")
 
 
@@ -184,6 +189,7 @@ def _serve(
         linux.die_with_parent(parent, signal.SIGKILL)
         torch.set_num_threads(1)  # the parent's thread pool does not exist here
         linux.reopen_files()  # the parent's dry runs may have opened the data
+        # A thread sends the answers, so that reading continues while the pipe is full.
         answers: queue.SimpleQueue[bytes] = queue.SimpleQueue()
         threading.Thread(target=_send_all, args=(connection, answers), daemon=True).start()
         while True:
@@ -199,7 +205,7 @@ def _send_all(connection: Connection, answers: queue.SimpleQueue[bytes]) -> None
 
 
 def _answer(read: Callable[[Request], Any], request: Request, classes: dict[int, type]) -> bytes:
-    """Returns an error and a value. An error counts only if its batch is used."""
+    """Returns a pickled pair (error, batch). The error is raised only if the batch is used."""
     try:
         value = read(request)
     except Exception as error:

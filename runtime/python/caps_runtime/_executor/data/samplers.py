@@ -19,7 +19,8 @@ from ..transport.task_wire import Settings
 from ..user_code.generators import Generators
 from ..user_code.reproducibility import digest
 
-#: A sampler is taken to be endless beyond this many passes over its dataset, or its length.
+#: A sampler counts as endless once it has exceeded its own length, this many passes over its
+#: dataset, and `_MIN_LIMIT` samples.
 _MAX_REPEATS = 100
 _MIN_LIMIT = 1_000_000
 _MAX_LIMIT = 1 << 28
@@ -34,9 +35,10 @@ class Epoch:
 
 
 class Samplers:
-    """Each node's sampler. An epoch is a pure function of the node, its shard and its number.
+    """Runs one sampler per node, to decide which samples form each batch of an epoch.
 
-    A sampler may keep state between epochs, so a new one is run through all earlier epochs.
+    The result depends only on the node, its shard and the epoch's number. A sampler may keep state
+    between epochs, so an executor that starts late first runs it through all earlier epochs.
     """
 
     def __init__(self, task: Task, settings: Settings, kept_epochs: int) -> None:
@@ -58,6 +60,7 @@ class Samplers:
         """Returns positions in `indices`, which select the node's shard of `dataset`."""
         key = digest(indices)
         shard, coming, recent = self._open.pop(node, (None, iter(()), collections.deque()))
+        # A sampler cannot go back, so start over for a new shard or an epoch that is too old.
         if shard != key or number < recent[0][0]:
             subset = Subset(dataset, indices.tolist())
             self._check_reproducible(node, subset)
@@ -99,7 +102,7 @@ class Samplers:
             yield result
 
     def _seed(self, dataset: Any, seed: int) -> None:
-        """Includes the dataset's generators, because a sampler may read samples."""
+        """Seeds the global generators and the dataset's own, since a sampler may read samples."""
         if id(dataset) not in self._dataset_generators:
             self._dataset_generators[id(dataset)] = Generators([dataset], torch.device("cpu"))
         self._dataset_generators[id(dataset)].seed(seed)
@@ -150,7 +153,7 @@ class Samplers:
 
 
 def _length(sampler: Any) -> int:
-    """Returns 0 if it is unknown or too large to be real."""
+    """Returns the sampler's length, or 0 if it is unknown or implausibly large."""
     try:
         length = len(sampler)
     except (TypeError, NotImplementedError, OverflowError):

@@ -1,4 +1,8 @@
-"""Warns if the datasets from ``Task.train(node)`` or ``Task.test(node)`` are no partition.
+"""Warns if the datasets from ``Task.train(node)`` or ``Task.test(node)`` overlap.
+
+A typical mistake is to call ``random_split`` in that function and to return the node's part. Each
+call shuffles differently, so the parts overlap and miss samples. The checks compare probes, which
+are lists of the hashes of samples.
 
 Only a part of a large dataset is read, so the absence of a warning is no proof.
 """
@@ -47,7 +51,7 @@ def overlap_warnings(parts: Sequence[Any]) -> list[str]:
 
 
 class NodeDataset:
-    """A node's dataset, which the task's function may have chosen at random."""
+    """Builds one node's dataset, and detects whether its samples were selected at random."""
 
     def __init__(self, name: str, build: Callable[[], Any]) -> None:
         """Calls `build`, with the generators as they are."""
@@ -101,7 +105,10 @@ class NodeDataset:
 
 
 def _is_own_source(first: Any, second: Any, others: Sequence[Any]) -> bool:
-    """Whether two selections of a node have one source, which `others` have no samples of."""
+    """Whether two builds of a node's dataset select from data that none of `others` uses.
+
+    Such a random selection is harmless, because it cannot overlap another node's samples.
+    """
     if not (others := others[:_MAX_NODES]):
         return False
     foreign = {x for other in others for x in _probe(other, len(others))}
@@ -144,6 +151,8 @@ def _are_selections(first: Any, second: Any) -> bool:
 
 def _share_samples(probes: Sequence[list[int]]) -> bool:
     """Whether datasets have more samples in common than the duplicates within each explain."""
+    # A sample that repeats within one dataset is no evidence, and shows how often samples are equal
+    # by chance.
     repeated = {x for probe in probes for x, count in Counter(probe).items() if count > 1}
     others = [x for probe in probes for x in probe if x not in repeated]
     by_chance = (len(probes) - 1) * (len(repeated) + 1)
@@ -151,7 +160,7 @@ def _share_samples(probes: Sequence[list[int]]) -> bool:
 
 
 def _probe(dataset: Any, parts: int = 1) -> list[int]:
-    """Returns the digests of samples, up to one of `parts` shares of the limits for startup."""
+    """Returns the hashes of some samples, reading at most 1 / `parts` of the startup limits."""
     if isinstance(dataset, Stream):
         return dataset.prefix(parts).digests
     result, size = [], 0

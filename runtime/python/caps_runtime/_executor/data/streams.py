@@ -1,7 +1,9 @@
-"""Iterable datasets. A batch is a pure function of the node and its position in the stream.
+"""Reads training batches from iterable datasets, which are called streams here.
 
-A reader that is new or ahead of that position starts over and skips the batches before it.
-``state_dict`` would be faster, but it is not exact: Hugging Face's omits the shuffle buffer.
+A batch depends only on the node and on its position in the stream, so any executor can read it. A
+reader that is new, or already past that position, starts from the beginning and skips the earlier
+batches. Restoring the dataset's ``state_dict`` would be faster, but is not exact: Hugging Face's
+omits the shuffle buffer.
 """
 
 from __future__ import annotations
@@ -120,7 +122,7 @@ class Stream:
                     break
 
     def prefix(self, parts: int = 1) -> Prefix:
-        """Reads the first pass, up to one of `parts` shares of the limits for startup."""
+        """Hashes the first samples, reading at most 1 / `parts` of the startup limits."""
         digests: list[int] = []
         size, is_complete = 0, True
         with self._generators.preserved():
@@ -221,7 +223,9 @@ class StreamReader:
 
 
 class StreamSplit:
-    """``Task.train`` as one stream, which the nodes take samples from in turn, or one per node.
+    """``Task.train`` if it is iterable.
+
+    Either each node has its own stream, or the nodes take samples from one stream in turn.
 
     Has the interface of `Split`, with one placeholder sample for each node.
     """

@@ -13,7 +13,7 @@ _ELEMENTS_PER_UPDATE = 2**22
 
 
 class Accumulator:
-    """A copy of a metric that receives the whole set at once, or else large parts of fixed size.
+    """Feeds a copy of a metric with the whole set at once, or else with large parts of fixed size.
 
     The result of torchmetrics depends on how samples are grouped: for each update, it decides
     whether the predictions are logits or probabilities, or infers the range of images.
@@ -38,6 +38,7 @@ class Accumulator:
             self._flush()
             self._update(predictions, targets)
             return
+        # Collect rows for as long as they can be concatenated.
         pair = torch.atleast_1d(predictions.clone(), targets.clone())
         if self._pending and any(
             a.shape[1:] != b.shape[1:] for a, b in zip(pair, self._pending[0])
@@ -86,5 +87,10 @@ def _have_same_rows(a: Any, b: Any) -> bool:
     return are_tensors and len(torch.atleast_1d(a)) == len(torch.atleast_1d(b))
 
 
-def _has_real_values(x: Any) -> bool:
-    return torch.is_tensor(x) and x.is_floating_point() and x.numel() > 0 and not x.isnan().any()
+def _has_real_values(values: Any) -> bool:
+    return (
+        torch.is_tensor(values)
+        and values.is_floating_point()
+        and values.numel() > 0
+        and not values.isnan().any()
+    )

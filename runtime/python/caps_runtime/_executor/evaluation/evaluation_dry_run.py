@@ -18,7 +18,10 @@ _MAX_BATCHES = 2
 
 
 class EvaluationDryRun:
-    """Ignores errors: a metric may be undefined for few samples, and evaluations report the rest.
+    """Finds the directions of the metrics, and warns about scores that would mislead.
+
+    Exceptions are ignored, because a metric may be undefined for so few samples. A real error shows
+    in the first evaluation.
 
     Args:
         read: Maps a seed and sample indices to a batch and its weight in means.

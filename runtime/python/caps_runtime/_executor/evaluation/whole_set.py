@@ -62,6 +62,8 @@ class WholeSetMetrics:
             for name, metric in metrics.items()
             if is_accumulator(metric)
         }
+        # A torchmetrics object takes the predictions as they come. A plain function needs all of
+        # them at once, so they are collected on the CPU.
         has_functions = len(accumulators) < len(metrics)
         predictions, targets = [], []
         for prediction, target in pairs:
@@ -166,7 +168,10 @@ def _concatenate(parts: list[Any]) -> np.ndarray | list[Any]:
 
 
 def _scalars(name: str, value: Any) -> Iterator[tuple[str, Any]]:
-    """The entries of a dictionary keep their names, and those of a vector are numbered."""
+    """Flattens the result of a metric into named numbers.
+
+    The entries of a dictionary keep their names, and those of a vector are numbered.
+    """
     if isinstance(value, Mapping):
         for key, entry in value.items():
             yield from _scalars(key, entry)

@@ -34,7 +34,7 @@ class Adapter:
         return self.name in key.split(".")
 
     def has_peft_keys(self, given: Mapping[str, Any]) -> bool:
-        """PEFT removes the adapter's name from the keys that it saves."""
+        """Whether PEFT has saved `given`, in which case its keys lack the adapter's name."""
         return not any(map(self.owns, given))
 
     def load(self, given: Mapping[str, Any], path: str) -> list[str]:
@@ -42,8 +42,8 @@ class Adapter:
         import peft
 
         trained = {name: x for name, x in self.model.named_parameters() if x.requires_grad}
-        for x in trained.values():
-            x.data.fill_(math.nan)  # reveals what PEFT does not load
+        for parameter in trained.values():
+            parameter.data.fill_(math.nan)  # reveals what PEFT does not load
         try:
             result = peft.set_peft_model_state_dict(self.root, dict(given), self.name)
             known = peft.get_peft_model_state_dict(

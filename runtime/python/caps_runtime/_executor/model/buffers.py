@@ -14,7 +14,7 @@ from .slots import Slot, total_numel
 
 
 class Buffers:
-    """The values of a model, other than its weights, of which each node has its own.
+    """Loads and stores a node's non-trainable values, which `Inventory.state` lists.
 
     Most are *plain*: tensors that the model updates in place, and that the vector's dtype holds
     exactly. These are copied in one call, and need no work between steps.
@@ -25,7 +25,7 @@ class Buffers:
         self.numel = total_numel(slots)
         self._slots, self._dtype = slots, dtype
         self._splitter = Splitter([slot.shape for slot in slots])
-        #: By the index of the slot.
+        #: The plain tensors, by the index of their slot.
         self._plain = {i: slot.tensor() for i, slot in enumerate(slots) if _is_plain(slot, dtype)}
         self._others = [i for i in range(len(slots)) if i not in self._plain]
         self._largest_integer = 2 / torch.finfo(dtype).eps
@@ -42,6 +42,7 @@ class Buffers:
         copy_all([views[i] for i in self._plain], list(self._plain.values()))
         for i in self._others:
             views[i].copy_(values[i])
+        # Integers are stored as floats. Look for an inexact one only if some value is that large.
         if np.abs(vector.numpy()).max() < self._largest_integer:
             return
         for slot, view, value in zip(self._slots, views, values):
@@ -62,7 +63,10 @@ class Buffers:
             self._slots[i].assign(values[i])
 
     def round(self) -> None:
-        """Has the effect of a trip to the node and back."""
+        """Rounds the values to the vector's dtype, as `store` followed by `load` would.
+
+        Results thus do not depend on whether the model stays in the executor between steps.
+        """
         self._find_replaced()
         slots = [self._slots[i] for i in self._others]
         values = [_checked_value(slot).to(self._dtype, copy=True) for slot in slots]
@@ -77,6 +81,7 @@ class Buffers:
         ]
 
     def _find_replaced(self) -> None:
+        """Stops treating a tensor as plain once the model has replaced it."""
         for index in [i for i in self._plain if not self._slots[i].is_in_place()]:
             del self._plain[index]
             self._others.append(index)

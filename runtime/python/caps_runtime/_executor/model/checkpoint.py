@@ -1,4 +1,4 @@
-"""Conversion between a model and its state dictionary."""
+"""Saves and loads a model's checkpoints, including those that omit its frozen tensors."""
 
 from __future__ import annotations
 
@@ -86,11 +86,11 @@ class FrozenTensors:
         return {_OUTSIDE_ADAPTER: json.dumps(names)}
 
     def omit(self, metadata: dict[str, str], tensors: Tensors) -> tuple[dict[str, str], Tensors]:
-        """Replaces them by their digest. A PEFT adapter stays whole."""
+        """Replaces the frozen tensors by their digest, except for those of a PEFT adapter."""
         adapter = self._adapter
         kept = {
-            name: x
-            for name, x in tensors.items()
+            name: tensor
+            for name, tensor in tensors.items()
             if name not in self.names or (adapter and adapter.owns(name))
         }
         self._digest = self._digest or _digest_of(_omitted(self._model, kept))
@@ -110,7 +110,7 @@ class SavedModel:
     def load(self, model: torch.nn.Module) -> None:
         """Loads the file into `model`, which keeps its values of omitted, untrained tensors."""
         omitted = _omitted(model, self._given)
-        if _FROZEN_PARAMETERS in self._metadata:  # the program checks what this file omits
+        if _FROZEN_PARAMETERS in self._metadata:  # the runtime checks what this file omits
             load_state_dict(model, omitted | dict(self._given), self._origin)
             return
         self._omitted = {name: x for name, x in omitted.items() if not x.requires_grad}
@@ -152,9 +152,9 @@ def _omitted(model: torch.nn.Module, given: Mapping[str, Any]) -> Tensors:
     own = {name: x for name, x in model.state_dict(keep_vars=True).items() if is_storable(x)}
     present = {_identity(x) for name, x in own.items() if name in given}
     return {
-        name: x
-        for name, x in own.items()
-        if _identity(x) not in present and not name.endswith("num_batches_tracked")
+        name: tensor
+        for name, tensor in own.items()
+        if _identity(tensor) not in present and not name.endswith("num_batches_tracked")
     }
 
 
@@ -163,7 +163,11 @@ def _digest_of(tensors: Tensors) -> str:
 
 
 def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: str) -> None:
-    """Loads strictly, except for entries that safetensors files commonly lack."""
+    """Loads `given` into the model, and raises `TaskError` if they do not match.
+
+    Safetensors files commonly lack some entries, which may therefore be missing: further names of a
+    tied tensor, ``num_batches_tracked``, and values that are not dense tensors.
+    """
     own = model.state_dict(keep_vars=True)
     source: dict[Hashable, str] = {}  # for each tensor of the model, its first name in the file
     for name in (x for x in own if is_storable(own[x]) and torch.is_tensor(given.get(x))):
@@ -173,6 +177,7 @@ def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: st
                 f"{origin} has different values for '{first}' and '{name}', which the model ties; "
                 "remove one of them, or untie them in the model"
             )
+    # Fill in the tied names. Remove other missing tensors, so that PyTorch reports them.
     for name, value in list(own.items()):
         if not is_storable(value) or name.endswith("num_batches_tracked"):
             continue
@@ -190,7 +195,7 @@ def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: st
 
 
 def _identity(tensor: torch.Tensor) -> tuple:
-    """Is equal for tied tensors, including those that only share their ``data``."""
+    """Returns a key that is equal for tied tensors, even if they share only their ``data``."""
     return tensor.data_ptr() or id(tensor), tensor.shape, tensor.stride()
 
 

@@ -30,7 +30,7 @@ _MAX_STATISTIC_ELEMENTS = 1 << 16
 
 @dataclass
 class Inventory:
-    """A model's values by owner."""
+    """A model's values, divided into those that each node owns and those that all nodes share."""
 
     #: Trainable parameters; they form a node's weight vector.
     parameters: list[Slot]
@@ -47,15 +47,15 @@ class Inventory:
     local: set[Slot] = field(default_factory=set)
 
     def unsaved_state(self) -> list[Slot]:
-        """Lists the numbers in `state` that the state dictionary lacks, also as extra state."""
+        """Lists the non-boolean `state` that checkpoints omit, even from their extra state."""
         suffix = "_extra_state"
         owners = tuple(x[: -len(suffix)] for x in self.persistent if x.endswith(suffix))
         return [
-            x
-            for x in self.state
-            if x.name not in self.persistent
-            and not x.name.startswith(owners)
-            and x.tensor().dtype != torch.bool
+            slot
+            for slot in self.state
+            if slot.name not in self.persistent
+            and not slot.name.startswith(owners)
+            and slot.tensor().dtype != torch.bool
         ]
 
     def describe_buffers(self) -> list[Buffer]:
@@ -70,10 +70,10 @@ class Inventory:
 
 
 def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: bool) -> Inventory:
-    """Classifies the values of a model and leaves them unchanged.
+    """Classifies the values of a model by dry runs, and leaves them unchanged.
 
-    A private run cannot have state, so every value that the dry run leaves alone must stay
-    constant.
+    A buffer that looks like a statistic counts as state even if no dry run changes it. With
+    `is_private` it counts as a constant instead, because differential privacy allows no state.
     """
     model = objective.model
     parameters = parameter_slots(model)
@@ -96,6 +96,7 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
     dry_run.changed.update(_named(registered + attributes, objective.task.state))
     warnings = dry_run.run(checked_pass, objective)
     queues = dry_run.find_queues(checked_pass)
+    # A view of a parameter changes with the weights, so it is neither state nor a constant.
     views = _views_of(trainable, registered + attributes)
     registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
     aliased = {*views.values(), *viewed_parameters(trainable)}
@@ -106,7 +107,8 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
         likely = slot.name in shapes and _resembles_statistic(slot, slot.module in counting)
         is_state = (likely and not is_private) or slot in dry_run.changed
         (result.state if is_state else result.constants).append(slot)
-    # It may also schedule a setting of a submodule, such as a dropout rate.
+    # Such a module may also change a setting of a submodule later, such as a dropout rate. Listing
+    # the setting as a constant makes `ConstantGuard` detect that.
     nested = {x for module in counting for x in module.modules()}
     for slot in filter(Slot.has_original_shape, attributes):
         is_setting = slot.module in nested and isinstance(slot.value, (bool, float))
@@ -117,6 +119,7 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
         ):
             result.constants.append(slot)
     result.state += flag_slots(model, counting)
+    # By default, nodes average only finite floats that are in checkpoints and are not queues.
     result.local = {
         x for x in result.state if not x.is_averageable() or x.name not in shapes or x in queues
     }
@@ -139,6 +142,7 @@ class _DryRun:
         """Fills `changed`, and returns warnings."""
         task = objective.task
         roots = [("model", objective.model), ("loss", task.loss), ("step", task.step)]
+        # Any buffer or frozen parameter that a pass writes to is state.
         first = self._perturbed(dry_run_pass)
         reachable = reachable_values(roots)
         self._keep_written(self._registered)
@@ -150,11 +154,14 @@ class _DryRun:
         self.changed.update(
             x for x, y in after_second.items() if not have_same_bits(y, after_first[x])
         )
+        # If all state was found, restoring it reproduces the first loss, whatever ran in between.
         last = self._after_another_node(dry_run_pass)
         if not _is_same_loss(first, last, objective):
             # Not a cache after all, but, for example, a flag for data-dependent initialization.
             self._keep_written(self._attributes)
             last = self._after_another_node(dry_run_pass)
+        # What remains has changed where nodes cannot have their own copy. That is an error if it
+        # affects the loss, and otherwise a warning.
         hidden -= {f"model.{x.name}" for x in [*self.changed, *self._trainable]}
         if hidden:  # values that follow from a node's state are back at their first value
             hidden &= changed_paths(reachable, reachable_values(roots))
@@ -171,8 +178,7 @@ class _DryRun:
             return []
         return [
             f"'{min(hidden)}' changes in every forward pass, but all nodes of an executor share "
-            f"it; "
-            f"if it affects the results, {advice}"
+            f"it; if it affects the results, {advice}"
         ]
 
     def find_queues(self, dry_run_pass: DryRunPass) -> set[Slot]:
@@ -182,9 +188,11 @@ class _DryRun:
         """
         counting = {x.module for x in self.changed if not x.tensor().is_floating_point()}
         slots = [
-            x
-            for x in self.changed
-            if x.module in counting and not isinstance(x.module, _NormBase) and x.is_averageable()
+            slot
+            for slot in self.changed
+            if slot.module in counting
+            and not isinstance(slot.module, _NormBase)
+            and slot.is_averageable()
         ]
         if not slots:
             return set()
@@ -271,11 +279,11 @@ def _resembles_statistic(slot: Slot, has_changing_sibling: bool) -> bool:
 
 
 def _check_trainable(model: torch.nn.Module, trainable: list[Slot]) -> None:
-    for name, x in model.named_parameters():
-        if x.requires_grad and not is_storable(x):
+    for name, parameter in model.named_parameters():
+        if parameter.requires_grad and not is_storable(parameter):
             raise TaskError(
-                f"the parameter '{name}' is {x.dtype} with layout {x.layout}; only dense real "
-                "parameters can be trained (see torch.view_as_complex)"
+                f"the parameter '{name}' is {parameter.dtype} with layout {parameter.layout}; "
+                "only dense real parameters can be trained (see torch.view_as_complex)"
             )
     if not trainable:
         raise TaskError("the model has no parameters with requires_grad = True")

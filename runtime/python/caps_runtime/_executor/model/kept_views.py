@@ -24,7 +24,8 @@ import torch
 from ..transport.heap import Splitter, addresses_of
 from .slots import Slot
 
-#: A view that each forward pass replaces is gone after fewer moves than this.
+#: A view that survives this many moves counts as kept for good. A view that each forward pass
+#: replaces is gone sooner.
 _MOVES_OF_A_LASTING_VIEW = 4
 
 
@@ -78,7 +79,7 @@ class WeightViews:
 @dataclass
 class _KeptView:
     tensor: weakref.ref[torch.Tensor]
-    #: Keeps the memory alive, because a NumPy array has only its address.
+    #: The memory that the view first had. A NumPy array still points there, so it must stay alive.
     origin: WeightViews
     moves: int = 0
 
@@ -105,9 +106,11 @@ class KeptViews:
             )
 
     def _is_lasting_array(self, kept: _KeptView) -> bool:
-        """Whether a NumPy array, whose address cannot be moved, is the holder of this view.
+        """Whether a long-lived view is held by a NumPy array, which cannot be moved.
 
-        The garbage collector knows all holders except arrays and the views of a base tensor.
+        The garbage collector sees every reference to a tensor, except from an array or from a
+        tensor whose base it is. A view without a visible holder or a derived view thus belongs to
+        an array. The search is slow, so it runs only once per view.
         """
         if kept.moves != _MOVES_OF_A_LASTING_VIEW or (view := kept.tensor()) is None:
             return False
@@ -116,7 +119,7 @@ class KeptViews:
 
 
 def _move(kept: _KeptView, old: WeightViews, new: WeightViews) -> bool:
-    """Returns False if the view is gone, or the user has pointed it elsewhere."""
+    """Points a view at `new`. Returns False if it is gone, or the user has pointed it elsewhere."""
     view = kept.tensor()
     if view is None or view.data_ptr() not in addresses_of(old.vector):
         return False

@@ -29,7 +29,7 @@ class Scores:
     metrics: dict[str, float] = field(default_factory=dict)
 
     def report(self, count: float) -> BatchScores:
-        """A mean of no terms is 0 instead of NaN."""
+        """Returns the scores for the runtime. If `count` is 0, they are 0 instead of NaN."""
         if not count:
             return BatchScores(0, 0, dict.fromkeys(self.metrics, 0))
         return BatchScores(count, self.loss.item(), self.metrics)
@@ -60,8 +60,8 @@ class Objective:
         # A module that overrides train() to stay in eval mode leaves no doubt.
         self._doubtful = [
             name
-            for name, x in self.model.named_modules()
-            if x in self._in_eval and x.training and _may_be_in_eval_by_accident(x)
+            for name, module in self.model.named_modules()
+            if module in self._in_eval and module.training and _may_be_in_eval_by_accident(module)
         ]
         self._train()
 
@@ -167,12 +167,12 @@ def describe_value(value: Any) -> str:
 
 def _require_float16_autocast(device: torch.device) -> None:
     """Where it is unsupported, some versions of PyTorch only warn and compute in float32."""
-    x = torch.ones(1, 1, dtype=torch.float32, device=device)
+    one = torch.ones(1, 1, dtype=torch.float32, device=device)
     is_supported = False
     with warnings.catch_warnings(), contextlib.suppress(RuntimeError):
         warnings.simplefilter("ignore")
         with torch.autocast(device.type, torch.float16):
-            is_supported = (x @ x).dtype == torch.float16
+            is_supported = (one @ one).dtype == torch.float16
     if not is_supported:
         raise TaskError(
             f"task.autocast: PyTorch {torch.__version__} has no float16 autocast for the device "
@@ -183,17 +183,20 @@ def _require_float16_autocast(device: torch.device) -> None:
 def _kept_in_eval(model: torch.nn.Module) -> set[torch.nn.Module]:
     """Returns the modules in eval mode, except those that ``from_pretrained`` has left in it."""
     loaded = [model]
-    for x in model.modules():
-        if hasattr(x, "save_pretrained") and _is_trainable(x):
+    for module in model.modules():
+        if hasattr(module, "save_pretrained") and _is_trainable(module):
             # With prompt tuning, the base of a PEFT model has no trainable parameter.
-            base_of = getattr(type(x), "get_base_model", None)
-            loaded += [x, base_of(x)] if base_of else [x]
+            base_of = getattr(type(module), "get_base_model", None)
+            loaded += [module, base_of(module)] if base_of else [module]
     released = {x for root in loaded if not root.training for x in root.modules()}
     return {x for x in model.modules() if not x.training} - released
 
 
 def _may_be_in_eval_by_accident(module: torch.nn.Module) -> bool:
-    """Single layers and frozen networks are commonly put in eval mode on purpose."""
+    """Whether to warn that this module is in eval mode.
+
+    Single layers and frozen networks are commonly put in eval mode on purpose.
+    """
     is_network = next(module.children(), None) is not None
     return hasattr(module, "save_pretrained") or (is_network and _is_trainable(module))
 
@@ -228,14 +231,14 @@ def _classification_loss(model: torch.nn.Module, batch: Any) -> tuple[torch.Tens
 
 
 def _count_labels(target: torch.Tensor) -> int:
-    """``cross_entropy`` ignores the label -100."""
+    """Counts the labels that are not negative; ``cross_entropy`` ignores the label -100."""
     if _is_short(target):
         return len([label for label in target.tolist() if label >= 0])
     return int((target >= 0).sum())
 
 
 def _is_short(labels: torch.Tensor) -> bool:
-    """Whether Python counts them in less time than it takes to call PyTorch's operators."""
+    """Whether the labels are so few that a Python loop is faster than PyTorch's operators."""
     return labels.is_cpu and labels.dim() == 1 and labels.numel() <= 256
 
 

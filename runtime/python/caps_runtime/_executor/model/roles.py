@@ -1,4 +1,6 @@
-"""Derives each parameter's role; see `parameter_role` in models/tensor/parameter_layout.hpp.
+"""Classifies each parameter by its role, such as matrix, embedding, bias or output layer.
+
+See `parameter_role` in models/tensor/parameter_layout.hpp for the roles.
 
 The owning module decides if it is a standard layer. The autograd graph of a dry run shows how
 other modules use their parameters, and which layers compute the output.
@@ -39,7 +41,7 @@ def autograd_nodes(loss: torch.Tensor) -> list[Any]:
 
 
 def _second_operands(nodes: list[Any]) -> set[Any]:
-    """Returns the nodes whose next product has them in its second operand."""
+    """Returns the autograd nodes that feed the second operand of a product, as W does in x @ W."""
     result = set()
     for node in reversed(nodes):
         if _suggested_role(node) in _PRODUCTS:
@@ -78,12 +80,13 @@ class ParameterUses:
         self._combined: dict[Any, set[torch.Tensor]] = collections.defaultdict(set)
         #: The parameters that each layer multiplies with.
         self._factors: dict[Any, set[torch.Tensor]] = {}
+        # Walk from the inputs to the loss to find the layers, and then back to find the last ones.
         second_operands = _second_operands(nodes)
         layers = {x: self._visit(x, x in second_operands) for x in nodes}
         following: dict[Any, int] = collections.Counter()  # layers on the longest path to the loss
         for node in reversed(nodes):
-            for x, _ in node.next_functions:
-                following[x] = max(following[x], following[node] + layers[node])
+            for operand, _ in node.next_functions:
+                following[operand] = max(following[operand], following[node] + layers[node])
         self.outputs = {x.variable for x in nodes if hasattr(x, "variable") and following[x] == 1}
         self.hides_output = any(layers[x] > 1 and following[x] == 0 for x in nodes)
         fewest = min((following[x] for x in self._factors), default=0)
@@ -98,6 +101,7 @@ class ParameterUses:
         name, inputs = node.name(), _operands(node)
         weights = set().union(*(self._weights.get(x, ()) for x in inputs))
         is_custom = isinstance(node, torch.autograd.function.BackwardCFunction)
+        # The graph does not show what is within these operations, so estimate their layers.
         if "Checkpoint" in name:
             return 2
         if (is_custom and len(inputs) > 1) or "DifferentiableGraph" in name:
@@ -110,12 +114,13 @@ class ParameterUses:
         # The second operand of a product is taken for the weight.
         others = [x for i, x in enumerate(inputs) if not (is_product and i == 1)]
         combined = set().union(*(self._combined[x] for x in others))
+        # An operation on weights alone, such as a transpose, gives another weight.
         if (role == "other" or combines) and all(x in self._weights for x in inputs):
             self._weights[node] = weights
             self._combined[node] = weights if combines else combined
             return 0
-        for x in weights:
-            self.roles[x].add("embedding" if x in combined else role)
+        for weight in weights:
+            self.roles[weight].add("embedding" if weight in combined else role)
         if (
             is_product
             and is_second_operand
@@ -145,6 +150,7 @@ def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUs
             result.append(roles[0])
     if has_output or "output" in result:
         return result
+    # The graph has shown no output layer, so fall back on weaker evidence.
     layers = [i for i, x in enumerate(result) if x in ("matrix", "convolution")]
     if uses.hides_output:
         outputs = layers[-1:]  # the graph cannot tell, so take the last in definition order

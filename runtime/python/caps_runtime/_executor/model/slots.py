@@ -17,7 +17,10 @@ _MAX_ENTRIES = 16
 
 
 class Slot:
-    """A named tensor or number in a module. The module may modify or replace it."""
+    """A place in a module that holds a tensor or a number: a parameter, buffer or attribute.
+
+    The slot looks its value up each time, so it stays valid if the module replaces the value.
+    """
 
     def __init__(self, prefix: str, module: torch.nn.Module, table: Any, key: str | int) -> None:
         self.name = f"{prefix}.{key}" if prefix else str(key)
@@ -98,10 +101,10 @@ class Slot:
 
 
 class Fingerprints:
-    """Finds the slots that are written after its construction."""
+    """Remembers a summary of each slot's value, to find out later which slots were written."""
 
     def __init__(self, slots: Sequence[Slot]) -> None:
-        # Most slots are settings of layers, for which the identity of the number settles it.
+        # Most slots are numeric settings of layers. Comparing them by identity is the fastest.
         self._numbers: dict[Slot, Any] = {}
         self._tensors: dict[Slot, Any] = {}
         for slot in slots:
@@ -155,14 +158,14 @@ def flag_slots(model: torch.nn.Module, roots: set[torch.nn.Module]) -> list[Slot
     """Lists ``training`` of the modules within `roots`, and ``requires_grad`` where it is set."""
     modules = {x for root in roots for x in root.modules()}
     modes = [
-        Slot(name, x, _Properties(x), "training")
-        for name, x in model.named_modules()
-        if x in modules
+        Slot(name, module, _Properties(module), "training")
+        for name, module in model.named_modules()
+        if module in modules
     ]
     return modes + [
-        Slot(x.name, x.module, _Properties(x.value), "requires_grad")
-        for x in parameter_slots(model)
-        if x.module in modules and x.value.requires_grad
+        Slot(slot.name, slot.module, _Properties(slot.value), "requires_grad")
+        for slot in parameter_slots(model)
+        if slot.module in modules and slot.value.requires_grad
     ]
 
 

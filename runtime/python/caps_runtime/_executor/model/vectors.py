@@ -1,4 +1,9 @@
-"""Connects a model to the flat vectors that the executor shares with the program."""
+"""Connects a model to the flat vectors that the executor shares with the runtime.
+
+An executor has one model, but serves many nodes. Where possible, it switches nodes without a copy,
+by making the parameters views of the node's weights in shared memory. P is the number of trainable
+elements, and B the number of elements of the buffers.
+"""
 
 from __future__ import annotations
 
@@ -57,11 +62,11 @@ class SharedVectors:
         self.store()
 
     def vector(self, offset: int) -> torch.Tensor:
-        """Returns a writable vector [P] of the program."""
+        """Returns a writable vector [P] of the runtime."""
         return self._heap.vector(self.dtype, self._numel, offset)
 
     def read(self, model: ModelVectors) -> None:
-        """Loads a model whose weights must stay as they are in the program."""
+        """Loads a model whose weights must stay as they are in the runtime."""
         self.point_at(self.input_weights.open(model.weights))
         self._buffer_vector = self._buffers_of(model)
         self.load()
@@ -94,7 +99,7 @@ class SharedVectors:
             parameter.load()
 
     def clear_gradients(self, keeps_values: bool = False) -> None:
-        """Also undoes a freezing of parameters."""
+        """Makes all parameters trainable again, and clears ``grad`` unless `keeps_values`."""
         for parameter in self.parameters.values():
             if not keeps_values:
                 parameter.tensor.grad = None
@@ -128,7 +133,7 @@ class SharedVectors:
         return None
 
     def take_gradients(self) -> Gradients:
-        """Removes the gradients from the model. Each can be modified on its own."""
+        """Takes the gradients out of the model, as dense tensors that do not alias each other."""
         result, storages, size = {}, set(), self.weights.element_size()
         for name, parameter in self.parameters.items():
             gradient, parameter.tensor.grad = parameter.tensor.grad, None
@@ -214,6 +219,7 @@ class SharedParameter:
             self.commit()
 
     def absorb(self) -> None:
+        """Takes over values that the user's code has assigned with ``parameter.data = ...``."""
         own = self.tensor
         if self._slot.value is not own or own.shape != self._slot.shape:
             raise TaskError(
@@ -240,9 +246,11 @@ class SharedParameter:
 
 
 class CopiedParameter(SharedParameter):
-    """A parameter whose dtype, strides or aliases rule out a view.
+    """A parameter that keeps its own memory, so the node's weights are copied in and out.
 
-    It has a master in the dtype of the vectors, which on the CPU is the node's memory itself.
+    This is needed if its dtype or strides differ from the vector's, or if another tensor is a view
+    of it. The master weights hold the exact values in the vector's dtype, as in mixed-precision
+    training. On the CPU, they are the node's memory itself.
     """
 
     def __init__(self, slot: Slot, weights: torch.Tensor) -> None:
@@ -290,7 +298,11 @@ class CopiedParameter(SharedParameter):
 
 
 class DeviceParameter(CopiedParameter):
-    """A parameter on an accelerator. Copies on the host tell which transfers are needless."""
+    """A parameter on an accelerator.
+
+    It keeps CPU copies of the weights and the gradient that were last transferred. If a request
+    brings the same values, they are already on the device, and the transfer is skipped.
+    """
 
     def __init__(self, slot: Slot, weights: torch.Tensor) -> None:
         super().__init__(slot, weights)
@@ -372,11 +384,11 @@ class PrivacyGuard:
 
     def check(self) -> None:
         changed = [
-            x.name
-            for x, old in self._values.items()
-            if not x.has_original_shape()
-            or (x.is_parameter and x.value.requires_grad)
-            or not torch.equal(_bits(x), old)
+            slot.name
+            for slot, old in self._values.items()
+            if not slot.has_original_shape()
+            or (slot.is_parameter and slot.value.requires_grad)
+            or not torch.equal(_bits(slot), old)
         ]
         changed += sorted(name for name, _ in self._entries.items() ^ self._saved_entries().items())
         if changed:
@@ -393,7 +405,7 @@ class PrivacyGuard:
 
 
 def _bits(slot: Slot) -> torch.Tensor:
-    """Unlike the values, their bits compare equal for NaN."""
+    """Returns the slot's bits as integers, so that a NaN compares equal to itself."""
     value = slot.tensor()
     integers = {1: torch.uint8, 2: torch.int16, 4: torch.int32, 8: torch.int64}
     return value.view(integers[value.element_size()])

@@ -13,7 +13,7 @@ from ..transport.heap import Splitter
 
 
 class LoadedState:
-    """The objects that decoding a state has given to optimizers.
+    """The Python objects of a decoded optimizer state, kept for reuse in the next request.
 
     Most steps change only the values in tensors. The state then needs no encoding, and the same
     objects can be pointed at the vectors of the next node.
@@ -22,7 +22,11 @@ class LoadedState:
     def __init__(
         self, containers: Sequence[Any], parts: Mapping[str, Sequence[tuple[torch.Tensor, bool]]]
     ) -> None:
-        """Takes all mutable containers, and each vector's tensors with whether they view it."""
+        """Remembers the objects, so that `store` can tell whether a step has replaced any.
+
+        `containers` are all mutable containers of the state. `parts` lists the tensors of each
+        vector, each with a flag that is True for a view of the vector and False for a copy.
+        """
         self._containers = [*containers, *(x.values() for x in containers if isinstance(x, dict))]
         self._sizes = list(map(len, self._containers))
         self._items = list(itertools.chain(*self._containers))
@@ -45,7 +49,10 @@ class LoadedState:
         self._addresses = self._current_addresses()
 
     def store(self, vectors: Mapping[str, torch.Tensor]) -> bool:
-        """Completes the loaded vectors. Returns False instead if the structure may have changed."""
+        """Writes the tensors that are copies back to `vectors`.
+
+        Returns False and writes nothing if the structure of the state may have changed.
+        """
         if not (
             self._sizes == list(map(len, self._containers))
             and all(map(operator.is_, self._items, itertools.chain(*self._containers)))

@@ -14,7 +14,8 @@ from ..transport.task_wire import OptimizerDescription
 from .optimizers import OptimizerSet, TaskOptimizer
 
 _STEPS = 3
-#: Relative to the distance travelled. Rounding may depend on the alignment of tensors in memory.
+#: Allowed difference between two runs, relative to how far the weights have moved. It is not zero,
+#: because rounding may depend on the alignment of tensors in memory.
 _TOLERANCE = 1e-3
 #: Scales gradients beyond any threshold for clipping, and reverses normalized updates.
 _LARGE_FACTOR = -1e8
@@ -80,6 +81,7 @@ class OptimizerDryRun:
         return result
 
     def _refuse_hidden_state(self) -> None:
+        """Raises `TaskError` if saving and restoring the state between steps changes the result."""
         self._train(_STEPS)
         expected = [x.detach().clone() for x in self._trainable]
         self._reset()
@@ -101,11 +103,12 @@ class OptimizerDryRun:
             factors = dict.fromkeys(tensors, factor)
             self._train(_STEPS, factors)
             return not all(
-                x in factors or torch.allclose(x, value, rtol=0, atol=0, equal_nan=True)
-                for x, value in expected.items()
+                tensor in factors or torch.allclose(tensor, value, rtol=0, atol=0, equal_nan=True)
+                for tensor, value in expected.items()
             )
 
-        # The indices of any two tensors differ in some bit.
+        # Perturb about half of the tensors at a time, selected by one bit of their index. Any two
+        # indices differ in some bit, so a logarithmic number of runs separates every pair.
         count = len(self._trainable)
         for bit, value in itertools.product(range((count - 1).bit_length()), (0, 1)):
             tensors = [x for i, x in enumerate(self._trainable) if (i >> bit) & 1 == value]
@@ -115,7 +118,8 @@ class OptimizerDryRun:
                 is_coupled = affects_others(tensors, -2)
             if is_coupled:
                 return True
-        # The last tensors lose their gradients, so that the others get the same random numbers.
+        # Also try missing gradients. Drop those of the last tensors, so that the others still get
+        # the same random numbers.
         return affects_others(self._trainable[(count + 1) // 2 :], None)
 
     def _train(
@@ -125,29 +129,31 @@ class OptimizerDryRun:
         moves_state: bool = False,
         flips_gradients: bool = False,
     ) -> OptimizerSet:
-        """`factors` scale the gradients of some tensors; None removes one.
+        """Takes `steps` steps from the initial weights, and returns the optimizers.
 
-        `flips_gradients` reverses and doubles those that the previous step left.
+        `factors` scales the gradients of some tensors, and a factor of None removes the gradient.
+        `moves_state` passes the state to new optimizers between steps. `flips_gradients` multiplies
+        the gradients that the previous step left by -2.
         """
         self._reset()
-        for x in () if self._optimizer.has_custom_step else self._trainable:
-            if x.element_size() < 4:  # an optimizer steps the master weights
-                x.data = x.data.float()
+        for parameter in () if self._optimizer.has_custom_step else self._trainable:
+            if parameter.element_size() < 4:  # an optimizer steps the master weights
+                parameter.data = parameter.data.float()
         self._seed(0)
         optimizers = self._optimizer.create()
         for step in range(steps):
             if moves_state and step > 0:
                 optimizers = self._copy(optimizers)
-            for x in self._trainable if flips_gradients else ():
-                x.grad = None if x.grad is None else -2 * x.grad
+            for parameter in self._trainable if flips_gradients else ():
+                parameter.grad = None if parameter.grad is None else -2 * parameter.grad
             self._seed(step)
             if self._optimizer.has_custom_step:
                 self._custom_step(optimizers.value, step)
                 continue
-            for x in self._trainable:
-                gradient = torch.randn_like(x) + 1  # a trend, so that adaptive rates grow
-                factor = factors.get(x, 1)
-                x.grad = None if factor is None else gradient.mul_(factor)
+            for parameter in self._trainable:
+                gradient = torch.randn_like(parameter) + 1  # a trend, so that adaptive rates grow
+                factor = factors.get(parameter, 1)
+                parameter.grad = None if factor is None else gradient.mul_(factor)
             self._seed(_STEPS + step)
             optimizers.step()
         return optimizers
@@ -164,9 +170,9 @@ class OptimizerDryRun:
         return result
 
 
-def _master_bytes(x: torch.Tensor) -> int:
+def _master_bytes(tensor: torch.Tensor) -> int:
     """The size if half precision becomes float32, as it does for weights."""
-    return x.numel() * max(x.element_size(), 4 if x.is_floating_point() else 1)
+    return tensor.numel() * max(tensor.element_size(), 4 if tensor.is_floating_point() else 1)
 
 
 def _distance(a: Sequence[torch.Tensor], b: Sequence[torch.Tensor]) -> float:

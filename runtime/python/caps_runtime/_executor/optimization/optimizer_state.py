@@ -32,12 +32,14 @@ def nested_optimizers(value: Any) -> list[Optimizer]:
     """Lists the optimizers in a list, tuple or dictionary, and those that they wrap."""
     result, pending = [], [value]
     while pending:
-        x = pending.pop(0)
-        if isinstance(x, Optimizer) and x not in result:
-            result.append(x)
-            pending += [y for name, y in vars(x).items() if name not in ("state", "param_groups")]
-        elif isinstance(x, (list, tuple, Mapping)):
-            items = x.values() if isinstance(x, Mapping) else x
+        candidate = pending.pop(0)
+        if isinstance(candidate, Optimizer) and candidate not in result:
+            result.append(candidate)
+            pending += [
+                y for name, y in vars(candidate).items() if name not in ("state", "param_groups")
+            ]
+        elif isinstance(candidate, (list, tuple, Mapping)):
+            items = candidate.values() if isinstance(candidate, Mapping) else candidate
             pending += [y for y in items if isinstance(y, Optimizer)]
     return result
 
@@ -70,7 +72,7 @@ class OptimizerState:
         self._names = {id(x): name for name, x in parameters.items()}
         self._device = next((x.device for x in parameters.values() if x.requires_grad), _CPU)
         self._tables = [vars(x) for x in optimizers] + parameter_groups(optimizers)
-        #: The keys of each table that belong to the state that was last here.
+        #: The keys of each table that the last saved or loaded state had; `load` removes them.
         self._keys: list[Collection[str]] = [() for _ in self._tables]
 
     def save(self, names: Collection[str]) -> tuple[Any, TensorLists]:
@@ -100,9 +102,11 @@ class OptimizerState:
     def load(
         self, data: Any, vectors: Mapping[str, torch.Tensor], aligns: bool = False
     ) -> LoadedState | None:
-        """The inverse of `save`. The tensors are views of `vectors`, or else `aligned` copies.
+        """Restores a state from the results of `save`.
 
-        Returns None unless another state with the same `data` could replace it without decoding.
+        On the CPU, contiguous tensors become views of `vectors`, or with `aligns`, copies if they
+        are misaligned. Returns a `LoadedState` if the decoded objects can be reused for another
+        node's state with the same `data`, and otherwise None.
         """
         decoder = _Decoder(
             self._parameters, self._classes, vectors, aligns, self._device, "is_from_device" in data
@@ -135,14 +139,14 @@ class OptimizerState:
         """Returns a parameter's state that has one value per element, such as "exp_avg"."""
         tables = (x.get(parameter) for x in self._states())
         return {
-            name: x
+            name: entry
             for table in tables
             if isinstance(table, dict)
-            for name, x in table.items()
+            for name, entry in table.items()
             if type(name) is str
             and name != "step"
-            and torch.is_tensor(x)
-            and x.shape == parameter.shape
+            and torch.is_tensor(entry)
+            and entry.shape == parameter.shape
         }
 
     def _states(self) -> Iterator[dict[Any, Any]]:
@@ -205,53 +209,62 @@ class _Encoder:
             count = len(self._tensors)
             with contextlib.suppress(_UnsupportedError, RecursionError):
                 result[key] = self.encode(value, key)
+            # If the value was not plain data, forget the tensors that were found in it.
             while key not in result and len(self._tensors) > count:
                 self._tensors.popitem()
         return result
 
-    def encode(self, x: Any, label: str = "tensor") -> Any:
-        """`label` is the innermost string key, which names the kind of a tensor."""
-        kind = type(x)
-        if x is None or kind in (str, bool, float):
-            return x
-        if id(x) in self._names:
-            return ["parameter", self._names[id(x)]]
-        if kind in (torch.Tensor, torch.nn.Parameter) and is_storable(x):
-            return self._tensor(x, label)
+    def encode(self, value: Any, label: str = "tensor") -> Any:
+        """Returns the JSON data for a value, and collects its tensors.
+
+        `label` is the innermost string key, which names the kind of a tensor.
+        """
+        kind = type(value)
+        if value is None or kind in (str, bool, float):
+            return value
+        if id(value) in self._names:
+            return ["parameter", self._names[id(value)]]
+        if kind in (torch.Tensor, torch.nn.Parameter) and is_storable(value):
+            return self._tensor(value, label)
         if kind is int:  # addresses differ between executors
-            return ["id", self._names[x]] if x in self._names else x
+            return ["id", self._names[value]] if value in self._names else value
         if kind in _SEQUENCES.values():
-            return ["sequence", kind.__name__, [self.encode(y, label) for y in x]]
+            return ["sequence", kind.__name__, [self.encode(y, label) for y in value]]
         if kind is collections.deque:
-            return ["deque", x.maxlen, [self.encode(y, label) for y in x]]
+            return ["deque", value.maxlen, [self.encode(y, label) for y in value]]
         if kind in _DICTIONARIES.values():
-            return ["dictionary", kind.__name__, self._items(x, label)]
-        if kind is collections.defaultdict and x.default_factory in _DEFAULTS.values():
-            return ["defaultdict", x.default_factory.__name__, self._items(x, label)]
-        if isinstance(x, (np.ndarray, np.generic)) and x.dtype.kind in "bif":
-            tensor = torch.from_numpy(np.array(x))
-            return ["numpy", isinstance(x, np.generic), self._tensor(tensor, label)]
+            return ["dictionary", kind.__name__, self._items(value, label)]
+        if kind is collections.defaultdict and value.default_factory in _DEFAULTS.values():
+            return ["defaultdict", value.default_factory.__name__, self._items(value, label)]
+        if isinstance(value, (np.ndarray, np.generic)) and value.dtype.kind in "bif":
+            tensor = torch.from_numpy(np.array(value))
+            return ["numpy", isinstance(value, np.generic), self._tensor(tensor, label)]
         if kind is torch.Generator:
-            return ["generator", x.device.type == "cpu", self._tensor(x.get_state(), label)]
-        if self._classes is None or callable(x) or not hasattr(x, "__dict__") or torch.is_tensor(x):
+            return ["generator", value.device.type == "cpu", self._tensor(value.get_state(), label)]
+        if (
+            self._classes is None
+            or callable(value)
+            or not hasattr(value, "__dict__")
+            or torch.is_tensor(value)
+        ):
             raise _UnsupportedError(kind.__name__)
         self._classes[kind.__qualname__] = kind
-        return ["object", kind.__qualname__, self._items(vars(x), label)]
+        return ["object", kind.__qualname__, self._items(vars(value), label)]
 
     def _items(self, table: Mapping[Any, Any], label: str) -> list[Any]:
         return [
-            [self.encode(key), self.encode(x, key if type(key) is str else label)]
-            for key, x in table.items()
+            [self.encode(key), self.encode(value, key if type(key) is str else label)]
+            for key, value in table.items()
         ]
 
-    def _tensor(self, x: torch.Tensor, label: str) -> list[Any]:
-        if id(x) in self._tensors:
-            return ["alias", self._tensors[id(x)][0]]
-        kind = f"{label if label.isidentifier() else 'tensor'}.{DTYPE_NAMES[x.dtype]}"
-        self._tensors[id(x)] = len(self._tensors), kind, x
+    def _tensor(self, tensor: torch.Tensor, label: str) -> list[Any]:
+        if id(tensor) in self._tensors:
+            return ["alias", self._tensors[id(tensor)][0]]
+        kind = f"{label if label.isidentifier() else 'tensor'}.{DTYPE_NAMES[tensor.dtype]}"
+        self._tensors[id(tensor)] = len(self._tensors), kind, tensor
         # The memory format decides which kernels run, and thus the rounding.
-        strides = None if x.is_contiguous() or 0 in x.stride() else x.stride()
-        return ["tensor", kind, x.shape, strides, x.is_cpu]
+        strides = None if tensor.is_contiguous() or 0 in tensor.stride() else tensor.stride()
+        return ["tensor", kind, tensor.shape, strides, tensor.is_cpu]
 
 
 class _Decoder:
@@ -275,11 +288,11 @@ class _Decoder:
         self.parts: dict[str, list[tuple[torch.Tensor, bool]]] = collections.defaultdict(list)
         self.has_opaque_values = False
 
-    def decode(self, x: Any) -> Any:
-        if type(x) is not list:
-            return x
-        result = getattr(self, f"_decode_{x[0]}")(*x[1:])
-        self.has_opaque_values |= x[0] in ("numpy", "generator", "object")
+    def decode(self, encoded: Any) -> Any:
+        if type(encoded) is not list:
+            return encoded
+        result = getattr(self, f"_decode_{encoded[0]}")(*encoded[1:])
+        self.has_opaque_values |= encoded[0] in ("numpy", "generator", "object")
         if isinstance(result, (dict, list, collections.deque)):
             self.containers.append(result)
         return result
@@ -345,7 +358,11 @@ class _Decoder:
 
 
 class _PlainDecoder(_Decoder):
-    """Replaces parameters by their names, objects by their attributes, generators by state."""
+    """Decodes a state for inspection, without the task's code.
+
+    A parameter becomes its name, an object a dictionary of its attributes, and a generator its
+    state.
+    """
 
     def _decode_parameter(self, name: str) -> Any:
         return name

@@ -50,11 +50,11 @@ class OptimizerSet:
         module = sys.modules[torch.optim.Optimizer.__module__]
         hooks = [getattr(module, f"_global_optimizer_{x}_hooks", ()) for x in ("pre", "post")]
         return not any(hooks) and all(
-            type(x).__module__.startswith("torch.optim")
-            and "step" not in vars(x)
-            and not getattr(x, "_optimizer_step_pre_hooks", ())
-            and not getattr(x, "_optimizer_step_post_hooks", ())
-            for x in self.nested
+            type(optimizer).__module__.startswith("torch.optim")
+            and "step" not in vars(optimizer)
+            and not getattr(optimizer, "_optimizer_step_pre_hooks", ())
+            and not getattr(optimizer, "_optimizer_step_post_hooks", ())
+            for optimizer in self.nested
         )
 
     def step(self, is_stock: bool = False) -> None:
@@ -64,9 +64,9 @@ class OptimizerSet:
         next to the update of a small model. With `is_stock` there are no hooks, so this skips it.
         """
         for group in self._sparse_groups:
-            for x in group["params"]:
-                if x.grad is not None:
-                    x.grad = x.grad.to_sparse(1)  # the rows that were looked up
+            for parameter in group["params"]:
+                if parameter.grad is not None:
+                    parameter.grad = parameter.grad.to_sparse(1)  # the rows that were looked up
         for optimizer in self.members:
             step: Any = type(optimizer).step
             if is_stock and _is_hook_wrapper(step):
@@ -77,13 +77,19 @@ class OptimizerSet:
 
 @functools.cache
 def _is_hook_wrapper(step: Any) -> bool:
-    """Other wrappers inherit the mark "hooked", so this also checks where the code is from."""
+    """Whether `step` is the wrapper with which PyTorch runs an optimizer's hooks.
+
+    Other wrappers inherit its attribute "hooked", so this also checks the source file.
+    """
     module = torch.optim.Optimizer.__init__.__code__.co_filename
     return hasattr(step, "hooked") and inspect.isfunction(step) and inspect.getfile(step) == module
 
 
 class TaskOptimizer:
-    """``Task.optimizer`` or ``Task.outer_optimizer``, with its scheduler."""
+    """``Task.optimizer`` or ``Task.outer_optimizer``, with its scheduler.
+
+    This class checks and describes the user's optimizer, and creates instances of it.
+    """
 
     def __init__(self, task: Task, field: str, model: torch.nn.Module) -> None:
         self.field = field
@@ -112,8 +118,8 @@ class TaskOptimizer:
         result = OptimizerSet(
             self._make(self._model), self.parameters, self._classes, self.has_custom_step
         )
-        for x in paused:
-            x.requires_grad_(False)
+        for parameter in paused:
+            parameter.requires_grad_(False)
         return result
 
     def describe(
@@ -142,8 +148,8 @@ class TaskOptimizer:
         return [
             f"'{name}' requires a gradient, but is in no parameter group of Task.{self.field}, "
             "so it is not trained; add it, or freeze it with requires_grad_(False)"
-            for name, x in self.parameters.items()
-            if x.requires_grad and x not in held
+            for name, parameter in self.parameters.items()
+            if parameter.requires_grad and parameter not in held
         ][:1]
 
     def schedule(self, steps: int) -> ScheduleTable:
@@ -155,9 +161,11 @@ class TaskOptimizer:
         rows = tabulate(self._make_scheduler, optimizers.value, steps, self._scheduler_field)
         rates = [next((x[2] for x in row if x[:2] == (index, "lr")), unchanged) for row in rows]
         factors = [1.0 if x is None else x / base_rate for x in rates]
-        for step, x in enumerate(factors):
-            if not abs(x) < float("inf"):
-                raise TaskError(f"Task.{self._scheduler_field} sets the rate {x} in step {step}")
+        for step, factor in enumerate(factors):
+            if not abs(factor) < float("inf"):
+                raise TaskError(
+                    f"Task.{self._scheduler_field} sets the rate {factor} in step {step}"
+                )
         return ScheduleTable(
             factors=factors,
             hyperparameters=[json.dumps(row) for row in rows],
@@ -182,16 +190,16 @@ class TaskOptimizer:
 
     def _check(self, optimizers: OptimizerSet) -> None:
         field = f"Task.{self.field}"
-        for x in optimizers.members or [optimizers.value]:
-            name = type(x).__name__
-            if not isinstance(x, torch.optim.Optimizer):
+        for member in optimizers.members or [optimizers.value]:
+            name = type(member).__name__
+            if not isinstance(member, torch.optim.Optimizer):
                 raise TaskError(f"{field} returned {name}, expected a torch.optim.Optimizer")
-            if (arguments := required_arguments(x.step)) and not self.has_custom_step:
+            if (arguments := required_arguments(member.step)) and not self.has_custom_step:
                 raise TaskError(
                     f"{field}: {name}.step needs the argument '{arguments[0]}', but a protocol "
                     "passes only a gradient; use another optimizer, or call it in Task.step"
                 )
-            if callable(getattr(x, "eval", None)):
+            if callable(getattr(member, "eval", None)):
                 raise TaskError(
                     f"{field}: {name} changes the weights for evaluation in its eval(), which is "
                     "not supported; use another optimizer"

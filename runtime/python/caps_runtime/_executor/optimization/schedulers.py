@@ -30,9 +30,9 @@ def tabulate(
     """
     groups = parameter_groups(nested_optimizers(optimizer))
     initial = [
-        (index, key, plain_value(x))
+        (index, key, plain_value(value))
         for index, group in enumerate(groups)
-        for key, x in group.items()
+        for key, value in group.items()
         if key != "params"
     ]
     result = []
@@ -65,6 +65,8 @@ def overriding(
     for (index, key), value in changes.items():
         groups[index][key] = _like(before[index, key], value)
     yield
+    # Undo the overrides, so that they do not become part of the node's state. Values that the
+    # optimizer itself has changed are kept.
     for (index, key), value in changes.items():
         group = groups[index]
         if plain_value(group[key]) == value:
@@ -73,20 +75,20 @@ def overriding(
             group[key] = group[key] / rate_factor
 
 
-def plain_value(x: Any) -> Any:
+def plain_value(value: Any) -> Any:
     """Converts tensors, NumPy values and tuples to Python's numbers and lists."""
-    if isinstance(x, (list, tuple)):
-        return [plain_value(y) for y in x]
-    return x.tolist() if hasattr(x, "tolist") else x
+    if isinstance(value, (list, tuple)):
+        return [plain_value(y) for y in value]
+    return value.tolist() if hasattr(value, "tolist") else value
 
 
 def required_arguments(method: Callable[..., Any]) -> list[str]:
     return [
-        x.name
-        for x in inspect.signature(method).parameters.values()
-        if x.default is x.empty
-        and x.kind not in (x.VAR_POSITIONAL, x.VAR_KEYWORD)
-        and x.name != "self"  # a scheduler rebinds its optimizer's step as a plain function
+        parameter.name
+        for parameter in inspect.signature(method).parameters.values()
+        if parameter.default is parameter.empty
+        and parameter.kind not in (parameter.VAR_POSITIONAL, parameter.VAR_KEYWORD)
+        and parameter.name != "self"  # a scheduler rebinds its optimizer's step as a plain function
     ]
 
 
@@ -101,17 +103,19 @@ def _checked_schedulers(value: Any, groups: list[dict[str, Any]], field: str) ->
     if isinstance(value, Mapping):
         value = list(value.values())
     schedulers = list(value) if isinstance(value, (list, tuple)) else [value]
-    for x in schedulers:
-        name = type(x).__name__
-        if isinstance(x, torch.optim.Optimizer) or not callable(getattr(x, "step", None)):
+    for scheduler in schedulers:
+        name = type(scheduler).__name__
+        if isinstance(scheduler, torch.optim.Optimizer) or not callable(
+            getattr(scheduler, "step", None)
+        ):
             raise TaskError(f"Task.{field} returned {name}, expected a learning rate scheduler")
-        if arguments := required_arguments(x.step):
+        if arguments := required_arguments(scheduler.step):
             raise TaskError(
                 f"Task.{field}: {name}.step needs the argument '{arguments[0]}', but nodes follow "
                 "a schedule that depends on the step alone; use one such as CosineAnnealingLR or "
                 "LambdaLR"
             )
-        own = parameter_groups(nested_optimizers(getattr(x, "optimizer", None)))
+        own = parameter_groups(nested_optimizers(getattr(scheduler, "optimizer", None)))
         if not {*map(id, own)} <= {*map(id, groups)}:
             raise TaskError(f"Task.{field} must create the {name} for the optimizer that it gets")
     return schedulers

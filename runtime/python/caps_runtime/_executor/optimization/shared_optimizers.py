@@ -30,7 +30,10 @@ _STARTS_AT_ZERO = ("Adadelta", "Adagrad", "Adam", "AdamW", "Muon", "RAdam", "RMS
 
 
 class SharedOptimizer:
-    """One instance of a task's optimizer, which holds the state of whichever node is served."""
+    """One instance of a task's optimizer, which all nodes of an executor use in turn.
+
+    A request calls `load_state` with a node's state, takes steps, and ends with `return_state`.
+    """
 
     def __init__(
         self,
@@ -42,11 +45,11 @@ class SharedOptimizer:
         self._source, self._vectors, self._untrained, self._seed = source, vectors, untrained, seed
         self._optimizers = source.create()
         self._is_on_device = not any(x.is_cpu for x in source.trainable)
-        #: Of the state that was last here; empty for none.
+        #: The JSON structure of the most recent state; empty for none.
         self._structure = b""
-        #: Its objects, if they can serve the next request.
+        #: The decoded objects of that state, if the next request can reuse them.
         self._reusable: LoadedState | None = None
-        #: Copies of its vectors, while the device still has that state.
+        #: CPU copies of that state's vectors, for as long as the device still has the state.
         self._resident: Tensors | None = None
         #: A custom step's gradients belong to that state, but each request clears ``grad``.
         self._gradients: Gradients = {}
@@ -61,10 +64,12 @@ class SharedOptimizer:
         self._steps, self._state_vectors, self._is_new = received.steps, vectors, not structure
         self._rate: float | None = None
         is_known, self._structure = structure == self._structure, structure
-        # Only a state that is given back leaves something to reuse.
+        # Clear the caches until `return_state`, so that a failed request leaves nothing to reuse.
         self._loaded = self._reusable if is_known else None
         resident, gradients = self._resident if is_known else None, self._gradients
         self._reusable, self._resident, self._gradients = None, None, {}
+        # Take the cheapest way: point the decoded objects at the new vectors, keep a state that is
+        # already on the device, or else decode the state.
         if self._loaded is not None:
             self._loaded.point_at(vectors)
         elif resident is not None and all(
@@ -123,8 +128,13 @@ class SharedOptimizer:
                 entry.copy_(values[key])
 
     def return_state(self) -> tuple[OptimizerOutput, TensorLists]:
-        """Updates the input vectors, or else returns the tensors for the needed ones."""
+        """Writes the state back to the node's vectors, and describes how it has changed.
+
+        If the state no longer fits those vectors, the second result holds its tensors, which
+        `OptimizerPool.store` writes once the runtime has allocated new vectors.
+        """
         result = OptimizerOutput(self._steps, applied_rate=self._rate)
+        # Most steps change only the values of tensors, so nothing needs to be encoded.
         if self._is_new or (self._loaded is not None and self._loaded.store(self._state_vectors)):
             self._reusable = self._loaded
             return result, {}
@@ -167,7 +177,10 @@ class SharedOptimizer:
             self._optimizers, self._is_new = self._source.create(), False
 
     def _initialize(self, name: str, keys: list[str]) -> None:
-        """Creates the state of parameters that have not been stepped, and destroys their values."""
+        """Creates the state of parameters that have not been stepped, by a step on zeros.
+
+        This overwrites the parameters, so call `SharedVectors.isolate` first.
+        """
         kinds = {type(x).__name__ for x in self._optimizers.nested}
         if (
             not (self._source.is_stock and kinds <= {*_STARTS_AT_ZERO})
@@ -212,7 +225,10 @@ class SharedOptimizer:
 
 
 class OptimizerPool:
-    """Takes the optimizer states of one request, and gives them back."""
+    """Provides a `SharedOptimizer` for each optimizer state in a request.
+
+    A request has two states if the node has both shared and personal parameters.
+    """
 
     def __init__(self, heap: Heap, make: Callable[[str], SharedOptimizer]) -> None:
         """`make` creates an instance for one of `OPTIMIZER_FIELDS`."""
@@ -268,6 +284,7 @@ def _cloned(vectors: Tensors) -> Tensors:
 
 def _store(tensors: TensorLists, vectors: Tensors) -> None:
     """Writes each list of tensors to its vector, of which they may be views in any order."""
+    # Clone the tensors that lie elsewhere in the vectors first, because a write could destroy them.
     state_addresses = [addresses_of(vector) for vector in vectors.values()]
     moves = []
     for kind, own in tensors.items():

@@ -1,4 +1,4 @@
-"""A program's request for an executor, as runtime/bridge/forked_executor.cpp sends it.
+"""The runtime's request for a new executor, as runtime/bridge/forked_executor.cpp sends it.
 
 `become_server` runs in a bare interpreter, so this module needs only the standard library.
 """

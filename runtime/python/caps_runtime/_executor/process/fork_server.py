@@ -1,6 +1,6 @@
 """Imports PyTorch once, and forks executors from that state.
 
-    owner: the program, or the Python process that starts it
+    owner: the runtime, or the Python process that starts it
       fork server          imports no user code and computes nothing, so forking is safe
         supervisor         one per executor; reports how it ended, which only a parent can
           executor         in a process group of its own
@@ -48,6 +48,7 @@ def main(archive_fd: int, launch_fd: int, socket_fd: int) -> None:
     libraries = _Libraries()
     with socket.socket(fileno=socket_fd) as requests:
         request = _fork_supervisors(requests, launch, libraries)
+    # From here on, this is the supervisor, and after the next call, the executor.
     _fork_executor(request)
     request.adopt_files()
     linux.adopt_limits(request.client)
@@ -136,6 +137,7 @@ def _fork_supervisors(
         redirect_output(null.fileno())
     _reap_children_automatically()
     is_new = True  # a file that changes all the time must not cause endless restarts
+    # The request stays queued until the fork, so that a restarted server still finds it.
     while request := ForkRequest.peek(requests):
         if request.launch() != launch or (not is_new and libraries.have_changed()):
             request.exec_server(requests)
@@ -163,7 +165,10 @@ def _fork_executor(request: ForkRequest) -> None:
 
 
 def _supervise(executor: int, request: ForkRequest) -> NoReturn:
-    """The client sends nothing to the executor before the first report."""
+    """Reports the executor's process id to the client, and later its wait status.
+
+    The client sends nothing to the executor before the first report.
+    """
     try:
         request.close(keep=(request.reports_fd, request.lifeline_fd))
         os.setpgid(executor, executor)

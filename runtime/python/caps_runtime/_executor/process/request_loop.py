@@ -18,7 +18,7 @@ from ..user_code.sources import SOURCES
 def answer_requests(
     socket_fd: int, role: str, make_executor: Callable[[Channel], RequestHandler]
 ) -> None:
-    """Calls one method of an executor per request until the program closes the socket.
+    """Calls one method of an executor per request until the runtime closes the socket.
 
     `role` is "task", "protocol" or "program". An error of `make_executor` answers the first
     request.

@@ -23,7 +23,7 @@ _DTYPES = list(DTYPES.values())
 
 
 class Input:
-    """A vector or its bytes, with the vector's length and dtype."""
+    """The argument of `Codec`: a vector or its compressed bytes, and its length and dtype."""
 
     def __init__(self, link: NodeLink, vector: wire.CompressorInput) -> None:
         self.tensor: torch.Tensor = link.get("the compressor's input")
@@ -54,14 +54,20 @@ def pack(parts: Mapping[str, Any]) -> torch.Tensor:
         raise ProtocolError(f"it must return a dict of tensors and numbers, not {found}")
     pieces = []
     for name, value in parts.items():
-        x = torch.tensor(value) if type(value) is int else as_tensor(name, value)
+        tensor = torch.tensor(value) if type(value) is int else as_tensor(name, value)
         text = name.encode()
         if len(text) > 255:
             raise ProtocolError(f"the name of the part '{name}' is longer than 255 bytes")
-        header = struct.pack(f"<3B{x.dim()}I", len(text), _DTYPES.index(x.dtype), x.dim(), *x.shape)
+        header = struct.pack(
+            f"<3B{tensor.dim()}I",
+            len(text),
+            _DTYPES.index(tensor.dtype),
+            tensor.dim(),
+            *tensor.shape,
+        )
         pieces.append(torch.tensor(list(header + text), dtype=torch.uint8))
-        if x.numel() > 0:
-            flat = x.cpu().reshape(-1).clone(memory_format=torch.contiguous_format)
+        if tensor.numel() > 0:
+            flat = tensor.cpu().reshape(-1).clone(memory_format=torch.contiguous_format)
             pieces.append(flat.view(torch.uint8))
     return torch.cat(pieces)
 
@@ -85,6 +91,6 @@ def unpack(packed: torch.Tensor) -> dict[str, Any]:
         shape = struct.unpack(f"<{dimensions}I", take(4 * dimensions))
         name, dtype = take(length).decode(), _DTYPES[index]
         data = take(math.prod(shape) * torch._utils._element_size(dtype))
-        x = torch.frombuffer(data, dtype=dtype) if data else torch.empty(0, dtype=dtype)
-        parts[name] = x.reshape(shape) if shape else x.item()
+        tensor = torch.frombuffer(data, dtype=dtype) if data else torch.empty(0, dtype=dtype)
+        parts[name] = tensor.reshape(shape) if shape else tensor.item()
     return parts

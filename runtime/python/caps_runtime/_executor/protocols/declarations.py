@@ -18,7 +18,7 @@ from ..user_code.loading import check_version, import_source, source_code
 from ..user_code.sources import SOURCES
 from .handlers import CALLBACKS, describe_handlers, is_name
 
-#: The program's own base classes. A protocol may derive from those of the installed package.
+#: The runtime's own base classes. A protocol may derive from those of the installed package.
 _BASES = {
     x._kind: x
     for x in (
@@ -28,14 +28,14 @@ _BASES = {
         compressor.Compressor,
     )
 }
-#: By the keys of `_BASES`.
+#: The record of traits for each key of `_BASES`.
 _TRAITS = {
     "peer": wire.PeerTraits,
     "federated": wire.FederatedTraits,
     "protocol": wire.RoleTraits,
     "compressor": wire.CompressorTraits,
 }
-#: By `kind_of`.
+#: The methods that a class must define, by the result of `kind_of`.
 _REQUIRED_METHODS = {
     "peer": ("message", "update"),
     "compressor": ("compress", "decompress"),
@@ -82,6 +82,7 @@ def load_protocol(entry_point: str) -> tuple[type, list[bytes]]:
     for method in _REQUIRED_METHODS.get(kind_of(cls), ()):
         if method not in own_attributes(cls):
             raise TaskError(f"{name} must define the method '{method}'")
+    # Refuse members that the runtime would silently ignore.
     _check_spelling(cls)
     if cls._kind == "compressor" and "error_feedback" in own_attributes(cls):
         raise TaskError(f"{name}.error_feedback has no effect; it is a key of [protocol]")
@@ -115,10 +116,10 @@ def own_attributes(cls: type[Any]) -> dict[str, Any]:
 
 def describe_options(cls: type[Any]) -> list[wire.Option]:
     result = []
-    for name, x in own_attributes(cls).items():
-        if _is_option(x):
-            _check_option(name, x)
-            result.append(wire.Option(name, x.doc, _domain(x)))
+    for name, member in own_attributes(cls).items():
+        if _is_option(member):
+            _check_option(name, member)
+            result.append(wire.Option(name, member.doc, _domain(member)))
     return result
 
 
@@ -146,6 +147,7 @@ def describe_instance(instance: Any) -> wire.InstanceDescription:
     sizes += _implied_sizes(instance)
     if not 0 < (fraction := result.get("retained_fraction", 1)) <= 1:
         raise TaskError(f"'retained_fraction' must be above 0 and at most 1, not {fraction}")
+    # Remove the entries that have fields of their own. The remaining ones are the traits.
     result.pop("protocol_version")
     capabilities = [result.pop(field.name, None) for field in dataclasses.fields(wire.Capabilities)]
     return wire.InstanceDescription(
@@ -190,6 +192,7 @@ def _implied_sizes(instance: Any) -> Iterator[tuple[str, str]]:
 
 def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
     """Describes what only a `Protocol` declares, and leaves the rest in `values`."""
+    # Optimizers are declared among the state, but the runtime needs them separately.
     optimizers = []
     for attribute in ("state", "server_state", "site_state"):
         if not isinstance(fields := values[attribute], Mapping):
@@ -226,10 +229,14 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
     return {"optimizers": optimizers, "messages": messages, "compressed_messages": compressed}
 
 
-def _optimizer(attribute: str, name: Any, x: Any) -> wire.Optimizer:
-    if not (is_name(name) and _is_finite(x.lr) and _is_finite(x.momentum)):
-        raise TaskError(f"optimizer {name!r} needs a plain name and finite numbers, but is {x!r}")
-    return wire.Optimizer(attribute, name, name, x.lr, x.momentum, bool(x.nesterov))
+def _optimizer(attribute: str, name: Any, declared: Any) -> wire.Optimizer:
+    if not (is_name(name) and _is_finite(declared.lr) and _is_finite(declared.momentum)):
+        raise TaskError(
+            f"optimizer {name!r} needs a plain name and finite numbers, but is {declared!r}"
+        )
+    return wire.Optimizer(
+        attribute, name, name, declared.lr, declared.momentum, bool(declared.nesterov)
+    )
 
 
 def _assign_keys(optimizers: list[wire.Optimizer], options: list[str]) -> None:
@@ -271,14 +278,15 @@ def _field(kind: str, name: str, field: Any) -> wire.MessageField:
     return wire.MessageField(name, shape, field.dtype, bool(field.bounded), bool(field.optional))
 
 
-def _check_layout(what: str, x: Any, *symbols: str) -> None:
+def _check_layout(what: str, declared: Any, *symbols: str) -> None:
     """Checks the shape and dtype of a declaration."""
-    if not isinstance(x.shape, (list, tuple)) or not all(
-        extent in symbols or (type(extent) is int and 0 <= extent < 2**48) for extent in x.shape
+    if not isinstance(declared.shape, (list, tuple)) or not all(
+        extent in symbols or (type(extent) is int and 0 <= extent < 2**48)
+        for extent in declared.shape
     ):
-        raise TaskError(f"{what}: the shape must be a tuple of extents, not {x.shape!r}")
-    if x.dtype is not None and x.dtype not in list(DTYPE_NAMES):
-        raise TaskError(f"{what}: the dtype must be a real torch.dtype, not {x.dtype!r}")
+        raise TaskError(f"{what}: the shape must be a tuple of extents, not {declared.shape!r}")
+    if declared.dtype is not None and declared.dtype not in list(DTYPE_NAMES):
+        raise TaskError(f"{what}: the dtype must be a real torch.dtype, not {declared.dtype!r}")
 
 
 def _is_option(value: Any) -> bool:
@@ -290,7 +298,7 @@ def _is_finite(value: Any) -> bool:
 
 
 def _check_spelling(cls: type[Any]) -> None:
-    """A misspelled trait would be ignored."""
+    """Refuses an attribute that looks like a misspelled trait, which would be ignored."""
     known = _traits_of(_BASES[cls._kind])
     for name, value in own_attributes(cls).items():
         if name in known or name.startswith("_") or callable(value) or _is_option(value):
@@ -299,22 +307,26 @@ def _check_spelling(cls: type[Any]) -> None:
             raise TaskError(f"{cls.__name__}.{name} has no effect; did you mean '{close[0]}'?")
 
 
-def _check_option(name: str, x: Any) -> None:
-    is_number = _is_finite(x.default)
-    bounds = [y for y in (x.min, x.max) if y is not None]
-    if not (name.isascii() and isinstance(x.doc, str)):
+def _check_option(name: str, option: Any) -> None:
+    is_number = _is_finite(option.default)
+    bounds = [y for y in (option.min, option.max) if y is not None]
+    if not (name.isascii() and isinstance(option.doc, str)):
         problem = "its name must be ASCII and its description a string"
-    elif not is_number and type(x.default) not in (bool, str):
-        problem = f"the default must be a bool, finite number or string, not {x.default!r}"
+    elif not is_number and type(option.default) not in (bool, str):
+        problem = f"the default must be a bool, finite number or string, not {option.default!r}"
     elif bounds and not (is_number and all(map(_is_finite, bounds))):
         problem = "min and max must be finite numbers, and apply only to numbers"
-    elif type(x.default) is int and any(type(y) is not int for y in bounds):
-        problem = f"an integer needs integer bounds; for a real number, write {x.default}.0"
-    elif x.choices and (x.default not in x.choices or {*map(type, x.choices)} != {str}):
+    elif type(option.default) is int and any(type(y) is not int for y in bounds):
+        problem = f"an integer needs integer bounds; for a real number, write {option.default}.0"
+    elif option.choices and (
+        option.default not in option.choices or {*map(type, option.choices)} != {str}
+    ):
         problem = "choices must be strings that include the default"
-    elif x.path and (x.default != "" or x.choices):
+    elif option.path and (option.default != "" or option.choices):
         problem = 'a path must have the default "" and no choices'
-    elif (x.min is not None and x.default < x.min) or (x.max is not None and x.default > x.max):
+    elif (option.min is not None and option.default < option.min) or (
+        option.max is not None and option.default > option.max
+    ):
         problem = "the default is out of range"
     else:
         return
@@ -322,6 +334,7 @@ def _check_option(name: str, x: Any) -> None:
 
 
 def _trait(name: str, value: Any, default: Any) -> Any:
+    """Returns `value` if it is valid for this trait. `default` determines the expected type."""
     choices = _CHOICES.get(name, ())
     if isinstance(default, tuple):
         expected = f"a list of one or more of {choices}"
@@ -353,28 +366,28 @@ def _state(attribute: str, fields: Any) -> list[wire.StateField]:
             f'{{"momentum": caps_runtime.State("zeros")}}, but is {fields!r}'
         )
     result = []
-    for name, x in fields.items():
-        is_named = isinstance(x.initial, str) and x.initial in _INITIAL_VALUES
-        if not is_named and not _is_finite(x.initial):
+    for name, declared in fields.items():
+        is_named = isinstance(declared.initial, str) and declared.initial in _INITIAL_VALUES
+        if not is_named and not _is_finite(declared.initial):
             raise TaskError(
                 f'state \'{name}\' must start as "zeros", "weights", "buffers", "empty" or a '
-                f"finite number, not {x.initial!r}"
+                f"finite number, not {declared.initial!r}"
             )
-        _check_layout(f"state '{name}'", x)
-        if is_named and x.shape:
+        _check_layout(f"state '{name}'", declared)
+        if is_named and declared.shape:
             raise TaskError(f"state '{name}' has a shape, so it must start as a number, such as 0")
-        if not is_named and x.dtype and not x.shape:
+        if not is_named and declared.dtype and not declared.shape:
             raise TaskError(f"state '{name}' is a scalar, which is a float; give it a shape")
         result.append(
             wire.StateField(
                 name=name,
-                initial=x.initial if is_named else "",
-                value=0 if is_named else x.initial,
-                per_neighbor=bool(x.per_neighbor),
-                reset_on_view_change=bool(x.reset_on_view_change),
-                copied_on_join=x.copied_on_join,
-                shape=list(x.shape),
-                dtype=x.dtype,
+                initial=declared.initial if is_named else "",
+                value=0 if is_named else declared.initial,
+                per_neighbor=bool(declared.per_neighbor),
+                reset_on_view_change=bool(declared.reset_on_view_change),
+                copied_on_join=declared.copied_on_join,
+                shape=list(declared.shape),
+                dtype=declared.dtype,
             )
         )
     return result

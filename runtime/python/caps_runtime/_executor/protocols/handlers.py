@@ -10,7 +10,7 @@ from typing import Any
 from ..errors import ProtocolError, TaskError
 from ..transport import protocol_wire as wire
 
-#: The handlers that the runtime calls, by the groups in which it does.
+#: The handlers that the runtime calls, each with the groups in which it does; None for all.
 CALLBACKS = {
     **dict.fromkeys(("start", "enter_view", "lose", "regain", "neighbor_finished"), None),
     "start_server": ("servers", "clients"),
@@ -19,7 +19,7 @@ CALLBACKS = {
     "receive_push": ("servers",),
     "workers_changed": ("servers",),
 }
-#: They take a `NodeSetting`.
+#: These methods have the arity of a handler, but take a `NodeSetting` before the run.
 _NOT_HANDLERS = ("validate", "cost")
 
 
@@ -54,7 +54,7 @@ def is_name(name: Any) -> bool:
 
 
 class Handlers:
-    """What a `RoleNode` needs to know about its protocol."""
+    """Translates the methods that a protocol passes to `RoleNode` into names for the runtime."""
 
     def __init__(
         self, instance: Any, handlers: list[wire.Handler], traits: wire.RoleTraits

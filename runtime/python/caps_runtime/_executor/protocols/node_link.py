@@ -1,4 +1,4 @@
-"""Gives a protocol's method access to its node; the other end is `method_call` in the program."""
+"""Gives a protocol's method access to its node; the other end is `method_call` in the runtime."""
 
 from __future__ import annotations
 
@@ -21,21 +21,22 @@ _ALIGNMENT = 64
 class NodeLink:
     """Reads and writes a node's values during one call of a method.
 
-    The program copies a value to the arena when it is first read. It finds changes in place by
-    comparing that copy, before each request that could observe them.
+    A value is named by a label, such as "node.weights". The runtime copies it to the shared arena
+    when the method first reads it. To detect changes in place, the runtime compares that copy with
+    the original before each operation and at the end of the call.
     """
 
     def __init__(self, channel: Channel, arena: Arena, request: wire.CallMethod) -> None:
         self._channel, self._arena = channel, arena
         #: The offset of the arena's unused part.
         self._free = request.free
-        #: The places of values that the program sent in advance, until the next `call`.
+        #: The places of values that the runtime sent in advance, until the next `call`.
         self._prefetched = request.prefetched
         #: The labels that were read before the first `call`, and after each.
         self._reads: list[list[str]] = [[]]
         #: The values that were read since the node last changed, by label.
         self._current: dict[str, Any] = {}
-        #: The arena offsets of the program's tensors, by address.
+        #: The arena offsets of the runtime's tensors, by address.
         self._offsets: dict[int, int] = {}
         #: The tensors that were read, by address, with their labels.
         self._read: dict[int, list[tuple[torch.Tensor, str]]] = {}
@@ -56,6 +57,7 @@ class NodeLink:
 
     def set(self, label: str, value: Any) -> None:
         self.call(wire.SetValue(label, self.put(label, value)))
+        # The node has stored a copy, so `finish` reports a later change of the original.
         if torch.is_tensor(value) and value.data_ptr() not in self._read and value.dim() > 0:
             version = 0 if value.is_inference() else value._version
             self._assigned = [x for x in self._assigned if x[2] != label]
@@ -74,7 +76,7 @@ class NodeLink:
         return place
 
     def put_all(self, values: Any, what: str = "a message") -> list[wire.NamedPlace]:
-        """The same for tensors and numbers by name."""
+        """Like `put`, for a dictionary of tensors and numbers."""
         if not isinstance(values, (dict, Mapping)):
             raise ProtocolError(f"{what} must be a dict, not {type(values).__name__}")
         return [wire.NamedPlace(name, self.put(name, value)) for name, value in values.items()]
@@ -82,6 +84,7 @@ class NodeLink:
     def call(self, operation: wire.Operation[wire.Result]) -> wire.Result:
         """Has the node perform an operation. Raises `ProtocolError` if it refuses."""
         self._check_storage()
+        # The operation may change any value of the node.
         self._current.clear()
         self._prefetched.clear()
         self._reads.append([])

@@ -37,7 +37,10 @@ _ARGUMENTS: dict[type, Callable[[NodeLink, Any], Any]] = {
 
 
 class ProtocolExecutor(RequestHandler):
-    """Receives `load`, then the other requests in any order."""
+    """Runs the methods of one protocol or compressor class for all nodes.
+
+    The first request is `load`. The others follow in any order.
+    """
 
     records: ClassVar[ModuleType] = wire
 
@@ -98,16 +101,20 @@ class ProtocolExecutor(RequestHandler):
 
 
 class ProtocolInstance:
-    """A protocol object with one set of options."""
+    """A protocol object with one set of options.
+
+    All nodes share the object, so it must not change after ``__init__``.
+    """
 
     def __init__(self, cls: Any, options: dict[str, Any]) -> None:
         seed_generators(0)
+        # Set the options before ``__init__`` runs, so that it can read them.
         self.protocol = cls.__new__(cls)
         vars(self.protocol).update(options)
         self.protocol.__init__()
         vars(self.protocol)["_frozen"] = True
         self.description = declarations.describe_instance(self.protocol)
-        #: The object whose methods the program calls.
+        #: The object whose methods the runtime calls.
         self.target = self.protocol
         if cls._kind == "compressor":
             self.target = compression.Codec(self.protocol)
@@ -126,7 +133,7 @@ class ProtocolInstance:
             )
 
     def make_arguments(self, link: NodeLink, records: Sequence[object]) -> list[Any]:
-        """A neighbor that the node also lists is the same object."""
+        """Builds a method's arguments. A neighbor is the same object as in the node's own list."""
         result: list[Any] = []
         for record in records:
             if isinstance(record, wire.RoleNode):

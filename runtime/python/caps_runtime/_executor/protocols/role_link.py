@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class RoleLink:
-    """The `NodeLink` of a `RoleNode`, with the progress that its operations change."""
+    """Wraps the `NodeLink` of a `RoleNode`, and caches the node's progress between operations."""
 
     def __init__(self, link: NodeLink, handlers: Handlers, node: wire.RoleNode) -> None:
         self.link, self.handlers = link, handlers

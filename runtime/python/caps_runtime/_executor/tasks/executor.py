@@ -1,4 +1,4 @@
-"""The requests that the executor of a task answers."""
+"""The executor of a task, which computes gradients, steps and evaluations for any node."""
 
 from __future__ import annotations
 
@@ -56,7 +56,11 @@ from .training import Session, StepResult, Trainer
 
 
 class Executor(RequestHandler):
-    """Receives `load`, then `describe`, then the other requests in any order."""
+    """Holds the user's model and data, and has one method for each request of the runtime.
+
+    The first requests are `load` and `describe`. The others follow in any order.
+    runtime/bridge/task_wire.hpp documents them.
+    """
 
     records: ClassVar[ModuleType] = wire
 
@@ -107,6 +111,7 @@ class Executor(RequestHandler):
         use_deterministic_kernels(self._objective.device)
 
     def describe(self, _: wire.Describe) -> wire.Description:
+        """Checks the task with dry runs, and returns what the runtime needs to plan the run."""
         try:
             batch = self._dry_run_batches()
             self._prepare_model(batch)
@@ -115,6 +120,7 @@ class Executor(RequestHandler):
         except Exception as error:
             reason = format_error(error) + self._single_sample_advice(is_evaluation=False)
             raise TaskError(f"in a dry run before training: {reason}") from None
+        # Now that each node's values are known, they can be laid out in flat vectors.
         parameters = self._inventory.parameters
         is_double = any(x.value.dtype == torch.float64 for x in parameters)
         dtype = "float64" if is_double else self._settings.dtype
@@ -130,9 +136,10 @@ class Executor(RequestHandler):
         optimizers = {k: self._try_optimizer(x, batch) for k, x in self._optimizers.items()}
         self._check_overlap()
         self._prepare_clipper()
+        # Accept the constants as the dry runs have left them, except in a private run.
         if self._privacy_level() == "none":
             self._reset_guard()
-        elif not self._inventory.state:  # the program refuses state
+        elif not self._inventory.state:  # the runtime refuses state
             self._guard.check()  # these dry runs have used private samples too
         result = self._description(optimizers)
         linux.release_freed_memory()  # the dry runs have needed several copies of the model
@@ -152,6 +159,7 @@ class Executor(RequestHandler):
         return wire.EpochBatches(epoch.samples.tolist(), epoch.ends.tolist())
 
     def gradient(self, request: wire.Gradient) -> wire.ComputedGradient:
+        """Computes a step's gradient, or for DP-SGD, the sum of clipped per-sample gradients."""
         vectors, step, target = self._vectors, request.step, self._heap.at(request.result)
         vectors.read(request.model)
         if request.clip_norm and self._clipper is not None:
@@ -171,6 +179,7 @@ class Executor(RequestHandler):
         return wire.ComputedGradient(result.report(), vectors.input_weights.has_changed(), returned)
 
     def train(self, request: wire.Train) -> wire.TakenSteps:
+        """Takes local steps until the time is up. The next request continues the session."""
         deadline = time.monotonic() + request.seconds
         if request.start is not None:
             self._session = self._start_session(request.start)
@@ -188,6 +197,8 @@ class Executor(RequestHandler):
         return wire.TakenSteps(reports, None)
 
     def compute(self, request: wire.Compute) -> wire.FunctionValues | wire.UpdateNeeded:
+        """Runs a function that a protocol has passed to ``node.compute``."""
+
         def seed_all(protocol: Any) -> None:
             batches = request.step.batches
             protocol.generators.seed(batches[0].seed if batches else request.seed)
@@ -199,6 +210,7 @@ class Executor(RequestHandler):
         return result
 
     def optimizer_step(self, request: wire.OptimizerStep) -> wire.OptimizerOutput:
+        """Applies the task's optimizer to a gradient that the protocol provides."""
         vectors = self._vectors
         vectors.point_at(vectors.vector(request.weights))
         vectors.clear_gradients()
@@ -281,6 +293,7 @@ class Executor(RequestHandler):
         metadata |= self._frozen.describe(tensors)
         if not self._settings.saves_frozen:
             metadata, tensors = self._frozen.omit(metadata, tensors)
+        # The runtime already has the weights, so send only the offset of a tensor within them.
         result = wire.Checkpoint(metadata, [])
         has_changed = self._vectors.input_weights.has_changed()  # in a hook of the model
         for name, tensor in tensors.items():
@@ -371,6 +384,7 @@ class Executor(RequestHandler):
         task = build()
         if not is_prepared_by_opacus(task.model):
             return task
+        # The runtime does DP-SGD itself. Build the task again to capture its settings for Opacus.
         task, self._privacy = unwrap_opacus(build)
         if self._privacy is None and self._settings.privacy_level == "none":
             raise TaskError(
@@ -416,7 +430,7 @@ class Executor(RequestHandler):
                 'set privacy.level = "sample"'
             )
         is_per_sample = self._privacy_level() == "sample"
-        # The program explains why it refuses the others.
+        # DP-SGD cannot work in the following cases, for which the runtime reports the error.
         if not is_per_sample or self._task.step is not None or self._inventory.state:
             return
         name = "test" if self._settings.node_sizes else "train"
@@ -570,6 +584,7 @@ class Executor(RequestHandler):
         return []
 
     def _dry_run_pass(self, batch: Any) -> torch.Tensor:
+        """Returns the loss of one training pass, and inspects its autograd graph."""
         self._generators.seed(self._settings.seed)
         if self._task.step is None:
             loss = self._objective.training_scores(batch).loss

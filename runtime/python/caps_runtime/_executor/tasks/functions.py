@@ -25,7 +25,7 @@ from .training import Session, StepResult, clip
 
 
 class FunctionCall:
-    """One call of a function with the model of a session."""
+    """One call of a ``node.compute`` function, which gets the node's model as a `LocalModel`."""
 
     def __init__(
         self, session: Session, request: Compute, ask_program: Callable[[UpdateNeeded], None]
@@ -34,7 +34,7 @@ class FunctionCall:
         self._session, self._request, self._ask_program = session, request, ask_program
         self._step = dataclasses.replace(request.step, measures_norm=True)
         self._trainer = session.trainer
-        #: Of the gradient in the last optimizer step.
+        #: The norm of the gradient in the last optimizer step; None before the first.
         self._norm: float | None = None
 
     def run(self, seed: Callable[[ProtocolInstance], None]) -> FunctionValues:
@@ -66,7 +66,7 @@ class FunctionCall:
         return self._reply(function.__name__, returned, sum(x for _, x in drawn) if drawn else 1)
 
     def _check_attributes(self, before: dict[str, str]) -> None:
-        """All nodes of an executor share the module's attributes, unless they are state."""
+        """Refuses changes to attributes that are not state, since all nodes would share them."""
         after = _attributes(self._trainer.objective.model)
         changed = {name for name, _ in before.items() ^ after.items()}
         for name in sorted(changed - self._trainer.vectors.buffers.names):
@@ -80,6 +80,7 @@ class FunctionCall:
         self._trainer.objective.model.zero_grad(set_to_none=True)
 
     def _update(self) -> None:
+        """Implements the ``step`` of `LocalOptimizer`."""
         trainer = self._trainer
         if trainer.objective.task.step is not None:
             raise ProtocolError("only Task.step may step its optimizers; use node.train")
@@ -116,12 +117,12 @@ def _attributes(model: torch.nn.Module) -> dict[str, str]:
     """Summarizes the public attributes, buffers and hooks by name."""
     result = {}
     for prefix, module in model.named_modules():
-        for name, x in (vars(module) | dict(module.named_buffers(recurse=False))).items():
+        for name, value in (vars(module) | dict(module.named_buffers(recurse=False))).items():
             path = f"{prefix}.{name}".lstrip(".")
             if name in ("_forward_hooks", "_forward_pre_hooks", "_backward_hooks"):
-                result[path] = str(len(x))
+                result[path] = str(len(value))
             elif not name.startswith("_"):
-                result[path] = repr(x if isinstance(x, (int, float, str)) else type(x))
+                result[path] = repr(value if isinstance(value, (int, float, str)) else type(value))
     return result
 
 

@@ -1,4 +1,4 @@
-"""Sums of clipped per-sample gradients. The program adds the noise."""
+"""Computes the sums of clipped per-sample gradients for DP-SGD. The runtime adds the noise."""
 
 from __future__ import annotations
 
@@ -131,6 +131,7 @@ class PerSampleClipper:
                     f"'{name}' has max_norm, so its forward pass modifies the rows that a sample "
                     "uses, which would reveal that sample; remove max_norm or [privacy]"
                 )
+        # The gradient of a batch must equal the sum of the gradients of its samples.
         spread = random.Random(0).sample(range(available), min(_DRY_RUN_SAMPLES, available))
         with self._without_dropout(), self._watching_precision():
             together, apart, scale = gradient(spread), self._zeros(), 0.0
@@ -189,10 +190,13 @@ class PerSampleClipper:
 
 
 def _divides_by_class_weights(loss: torch.Tensor) -> bool:
-    """The dry run's samples may all have the same weight, so this looks at the autograd graph."""
+    """Whether the loss is a mean that is weighted by class.
+
+    The dry run's samples may all have the same weight, so this looks at the autograd graph.
+    """
     return any(
-        type(x).__name__.startswith("NllLoss")
-        and x._saved_reduction == _MEAN
-        and x._saved_weight is not None
-        for x in autograd_nodes(loss)
+        type(node).__name__.startswith("NllLoss")
+        and node._saved_reduction == _MEAN
+        and node._saved_weight is not None
+        for node in autograd_nodes(loss)
     )

@@ -1,6 +1,7 @@
-"""Gradients and local steps. The other side is runtime/bridge/python_training.cpp.
+"""Computes gradients and local steps. The C++ side is runtime/bridge/python_training.cpp.
 
-A step has the same bits whether the model stays here between steps, or goes back to its node.
+The results are bit for bit the same whether the model stays in the executor for several steps, or
+returns to its node after each.
 """
 
 from __future__ import annotations
@@ -30,10 +31,12 @@ from . import loss_scaling
 
 @dataclass
 class StepResult:
+    """The scores and gradients of one step."""
+
     #: The means of each mini-batch, and their denominator.
     scores: list[tuple[Scores, float]] = field(default_factory=list)
     gradients: Gradients = field(default_factory=dict)
-    #: Of the shared parameters' gradient, if it is measured.
+    #: The norm of the shared parameters' gradient after clipping, if it is measured.
     norm: float = 0
 
     def report(self) -> StepReport:
@@ -72,7 +75,9 @@ class Trainer:
         return result
 
     def custom_step(self, step: TrainingStep, optimizers: Callable[[], Any]) -> StepResult:
-        """Runs ``Task.step``. The weights stay, and the gradient is the old minus the new ones.
+        """Runs ``Task.step``, and returns the old minus the new weights as its gradient.
+
+        The old weights are restored, so that the caller decides how to apply the change.
 
         `optimizers` returns a context that yields an `OptimizerSet`.
         """
@@ -104,9 +109,9 @@ class Trainer:
 
 
 class Session:
-    """A node's model while it stays in this executor.
+    """Takes consecutive local steps for one node, whose model stays in this executor meanwhile.
 
-    Without `optimizers`, the program applies a built-in one to the shared vectors after each step.
+    Without `optimizers`, the runtime applies a built-in one to the shared vectors after each step.
     """
 
     def __init__(
@@ -124,6 +129,7 @@ class Session:
     def step(self, step: TrainingStep, is_last: bool) -> StepReport:
         vectors, rates = self._vectors, step.rates
         has_custom_step = self.trainer.objective.task.step is not None
+        # Start from the state that the model would have if it had just come from its node.
         self.reload()
         self._restore_frozen([vectors.names[index] for index in step.frozen])
         vectors.clear_gradients(keeps_values=has_custom_step)
@@ -133,6 +139,7 @@ class Session:
         else:
             result = self.trainer.gradient(step)
         report = result.report()
+        # The node keeps the last gradient. Store it now, because the update may modify it.
         if is_last and self.optimizers:
             self._store(result.gradients)
         if has_custom_step:
@@ -144,8 +151,9 @@ class Session:
         return report
 
     def update(self, gradients: Gradients, rates: StepRates | None) -> None:
-        """Steps the task's optimizers, or else prepares the program's step."""
+        """Steps the task's optimizers, or else prepares the runtime's step."""
         parameters = self._vectors.parameters
+        # Add the gradient of the proximal term, mu * (weights - center), as in FedProx.
         for name, center in self._center.items():
             pull, own = (parameters[name].value - center).mul_(self._mu), gradients[name]
             if own is not None or pull.any():
@@ -158,7 +166,7 @@ class Session:
             optimizer.step(gradients, rates)
 
     def reload(self) -> None:
-        """Takes the weights from the program's step, if there was one."""
+        """Takes the weights from the runtime's step, if there was one."""
         if not self.optimizers:
             self._vectors.load_weights()
 
@@ -166,7 +174,7 @@ class Session:
         self._vectors.store_gradients(gradients, self._vectors.vector(self._gradient_offset))
 
     def _restore_frozen(self, names: Sequence[str]) -> None:
-        """A node discards what a forward pass writes to these parameters."""
+        """Undoes a forward pass's writes to frozen parameters, which a node would discard too."""
         for name in names:
             parameter = self._vectors.parameters[name]
             if name not in self._frozen:
@@ -222,8 +230,10 @@ def _mix(mean: Gradients, added: Gradients, fraction: float) -> Gradients:
     """Updates a running mean in place."""
     for gradient in _present(mean):
         gradient.mul_(1 - fraction)
-    for name, x in added.items():
-        if x is not None:
+    for name, gradient in added.items():
+        if gradient is not None:
             own = mean[name]
-            mean[name] = x.mul_(fraction) if own is None else own.add_(x, alpha=fraction)
+            mean[name] = (
+                gradient.mul_(fraction) if own is None else own.add_(gradient, alpha=fraction)
+            )
     return mean

@@ -1,1 +1,1 @@
-"""How messages and tensors pass between the program and an executor."""
+"""How messages and tensors pass between the runtime and an executor."""

@@ -20,11 +20,11 @@ class Arena:
 
     def __init__(self, memory_fd: int) -> None:
         self._memory_fd = memory_fd
-        #: The earlier ones stay mapped, so that no other tensor gets the address of a view.
+        #: All mappings so far. Old ones stay, so that no other tensor gets the address of a view.
         self._mappings: list[mmap.mmap] = []
 
     def view(self, place: Place) -> torch.Tensor:
-        """The result stays valid when the file grows."""
+        """Returns a tensor in the shared memory, which stays valid when the file grows."""
         dtype, shape, count = place.dtype, place.shape, math.prod(place.shape)
         if count == 0:
             return torch.empty(shape, dtype=dtype, device="cpu")

@@ -1,4 +1,4 @@
-"""An executor's end of the socket to the program; the other end is `executor_channel`."""
+"""An executor's end of the socket to the runtime; the other end is `executor_channel`."""
 
 from __future__ import annotations
 
@@ -29,18 +29,18 @@ class Channel:
         try:
             size = int.from_bytes(self._stream.read(8), sys.byteorder)
             message = self._stream.read(size)
-        except ConnectionResetError:  # the program has closed it without reading everything
+        except ConnectionResetError:  # the runtime has closed it without reading everything
             return b""
         return message if len(message) == size else b""
 
     def receive(self, expected: type[Record]) -> Record:
-        """Waits for a record in the middle of a request. Exits if the program has ended."""
+        """Waits for a record in the middle of a request. Exits if the runtime has ended."""
         if not (message := self.next_message()):
             os._exit(0)
         return decode(message, expected)
 
     def send(self, record: object) -> None:
-        """Sends nothing if it raises `WireError`."""
+        """Sends the queued source files and the record. After `WireError`, nothing was sent."""
         parts = encode(record)
         while self._sources:
             self._write(encode(self._sources.pop(0)))
@@ -57,7 +57,7 @@ class Channel:
 
 
 class RequestHandler:
-    """An executor: it has one method per request, named like the request's C++ struct.
+    """Base class of executors, which have one method per request, named like its C++ struct.
 
     The method takes the request's record, and returns the reply's, or None for `Done`.
     """

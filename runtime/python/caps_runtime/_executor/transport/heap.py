@@ -28,7 +28,7 @@ _memcmp.argtypes = ctypes.c_void_p, ctypes.c_void_p, ctypes.c_size_t
 
 
 class Heap:
-    """One mapping of the memory file, which the program extends by whole segments."""
+    """Gives access to the runtime's vectors in shared memory, by their offsets in the file."""
 
     def __init__(self, memory_fd: int, access: int = mmap.ACCESS_WRITE) -> None:
         self.memory_fd, self._access = memory_fd, access
@@ -44,6 +44,7 @@ class Heap:
     def _map(self, dtype: torch.dtype, numel: int, offset: int) -> torch.Tensor:
         if numel == 0:
             return torch.empty(0, dtype=dtype, device="cpu")
+        # The runtime has extended the file. Map only the new part, so that old views stay valid.
         if offset >= self._end:
             size = os.fstat(self.memory_fd).st_size - self._end
             self._segments[self._end] = mmap.mmap(
@@ -59,11 +60,12 @@ class Heap:
 
 
 class ReadOnlyInput:
-    """Shows vectors that must not change to the user's code, which may write to them.
+    """Protects a node's vectors from writes by the user's code, if possible without copying.
 
-    They are mapped copy-on-write, so the kernel both protects them and knows of any write, even
-    one through ``.data`` or NumPy. Page faults cost more than copies, though, so after the first
-    write each vector is copied instead. So are small ones.
+    A vector is mapped copy-on-write, so a write does not reach the original, and the kernel can
+    report it even if it went through ``.data`` or NumPy. The page faults of such writes cost more
+    than a copy. After the first write, all vectors are therefore copied instead. Small vectors are
+    always copied.
     """
 
     def __init__(self, heap: Heap, dtype: torch.dtype, numel: int) -> None:
@@ -95,7 +97,7 @@ class ReadOnlyInput:
             self._copy_on_write = None
 
     def has_changed(self) -> bool:
-        """Whether the open vector now has other bits than the program's."""
+        """Whether the open vector now has other bits than the runtime's."""
         self.note_writes()
         return self._copy_on_write is None and not have_same_memory(self._shown, self._original())
 

@@ -9,7 +9,7 @@ Result = TypeVar("Result")
 
 
 class Operation(Generic[Result]):
-    """What a method asks of its node."""
+    """Base class of the requests that a method sends to its node, which answers with a `Result`."""
 
 
 @dataclass

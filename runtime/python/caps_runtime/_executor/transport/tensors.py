@@ -73,7 +73,7 @@ def have_same_bits(a: torch.Tensor, b: torch.Tensor) -> bool:
 
 
 def read_safetensors(content: bytearray) -> tuple[dict[str, str], Tensors]:
-    """Returns the metadata and tensors of a file that the program has validated."""
+    """Returns the metadata and tensors of a file that the runtime has validated."""
     start = 8 + int.from_bytes(content[:8], "little")
     header = json.loads(content[8:start].decode())
     metadata = header.pop("__metadata__", {})

@@ -27,7 +27,11 @@ _MAX_OBJECTS = 100_000
 
 
 class Generators:
-    """The global generators and those reachable from `roots`, such as a transform's own."""
+    """Seeds, saves and restores all random generators that the user's code may draw from.
+
+    These are the global generators of Python, NumPy and torch, and those that are reachable from
+    `roots`, such as a transform's own.
+    """
 
     def __init__(self, roots: Iterable[Any], device: torch.device) -> None:
         self._device = device
@@ -75,7 +79,7 @@ class Generators:
 
 
 def _is_global(generator: Any) -> bool:
-    """A task reaches these through imports such as ``from random import shuffle``."""
+    """Whether this is a global generator, as reached through ``from random import shuffle``."""
     methods: list[Any] = [random.random, np.random.rand]
     known = [*(method.__self__ for method in methods), torch.default_generator]
     return any(generator is x for x in known)

@@ -1,4 +1,8 @@
-"""Finds values that user code changes in places where nodes cannot have their own copy."""
+"""Finds values that user code changes in places where nodes cannot have their own copy.
+
+An example is a counter in a closure or a global variable. All nodes of an executor would share it,
+so the results would depend on which executor serves which node.
+"""
 
 from __future__ import annotations
 
@@ -82,6 +86,7 @@ class ChangeWatch:
 
     def changed_path(self) -> str | None:
         """Names a value that has changed since construction, if there is one."""
+        # This runs after every call of a method, so skip the namespaces if a fast check allows it.
         are_names_unchanged = self._namespaces.is_unchanged()
         for path, value, before in self._data if are_names_unchanged else self._watched:
             now = _contents(value)
@@ -95,10 +100,10 @@ class ChangeWatch:
 
 
 class _NamespaceWatch:
-    """Tells quickly whether definitions and plain instances still refer to the same objects.
+    """Checks quickly whether any name in a function, class, module or instance was rebound.
 
-    They are most of what a protocol reaches, and it is checked after each call of a method. A
-    check loops only in C, over live views of their namespaces.
+    Such namespaces are most of what `ChangeWatch` watches. The check compares live views of their
+    dictionaries by identity, so its loops run in C.
     """
 
     def __init__(self, objects: list[Any]) -> None:

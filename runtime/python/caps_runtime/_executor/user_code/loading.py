@@ -64,7 +64,10 @@ def check_version(installed: int, embedded: int) -> None:
 
 
 def may_be_entry_point(function: Any) -> bool:
-    """Keeps a scenario, which may come from another host, from calling ``os.system`` and such."""
+    """Whether a scenario may name this function: it is the user's, or its file uses this package.
+
+    Keeps a scenario, which may come from another host, from calling ``os.system`` and such.
+    """
     while isinstance(function := inspect.unwrap(function), functools.partial):
         function = function.func
     if not inspect.isroutine(function) and not inspect.isclass(function):

@@ -41,7 +41,7 @@ def use_requested_blas_threads() -> None:
 
 
 def use_deterministic_kernels(device: torch.device) -> None:
-    # The optimizing executor changes a scripted function's rounding after a few calls.
+    # TorchScript's optimizer changes a scripted function's rounding after a few calls.
     torch._C._set_graph_executor_optimize(False)
     if device.type != "cpu":
         torch.backends.cudnn.benchmark = False  # each executor would choose kernels by its timings

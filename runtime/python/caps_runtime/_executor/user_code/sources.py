@@ -1,4 +1,6 @@
-"""Records the user's files that an executor loads, and substitutes the copies of an earlier run.
+"""Records the user's source files as an executor loads them, so that the run can save them.
+
+A replay or a resumed run loads those saved copies instead of the files on disk.
 
 A copy is loaded under its original path. See runtime/scenario/source_files.hpp for the other side.
 """
@@ -74,7 +76,7 @@ class Sources:
         return hashlib.sha256(self.content(path) or b"").hexdigest()
 
     def digests(self) -> dict[str, str]:
-        """Returns those of the files that were loaded from disk, by path."""
+        """Returns the digest of each file that was loaded from disk, by path."""
         return {x: self.digest(x) for x in self._contents if x not in self._kept}
 
     def load(self, path: str) -> bytes:
@@ -86,7 +88,7 @@ class Sources:
         return self._contents[key]
 
     def compile(self, path: str) -> CodeType:
-        """Ignores cached bytecode, which could differ from the source."""
+        """Compiles a file from its source, because cached bytecode could be of another version."""
         content = self.load(path)
         code = compile(content, path, "exec", dont_inherit=True)
         # Tracebacks and TorchScript read these lines. An entry without a time never expires.
@@ -102,6 +104,7 @@ class Sources:
         folders = [x for x in (sys.path if path is None else path) if isinstance(x, str)]
         bases = [os.path.join(x or os.getcwd(), stem) for x in folders]
         files = (base + suffix for base in bases for suffix in ("/__init__.py", ".py"))
+        # Prefer a saved copy, since the file on disk may have changed or been deleted.
         if copy := next(filter(self.is_kept, files), None):
             spec = importlib.util.spec_from_file_location(name, copy)
         elif spec := PathFinder.find_spec(name, path):
@@ -144,7 +147,7 @@ class _Loader(SourceFileLoader):
 
 
 def source_directory(main: ModuleType | None, root: str) -> str:
-    """The loader of a pickle names the directory of the script that created it."""
+    """Returns `root`, or for a pickled task, the directory of the script that created it."""
     return getattr(main, "__source_directory__", root)
 
 
