@@ -138,7 +138,7 @@ class Split:
         """Returns what `default_collate` would, if the samples are rows of plain tensors."""
         if not self._has_plain_tensors:
             return None
-        dataset = self._dataset
+        dataset: Any = self._dataset
         if self.node_sizes:
             dataset, start = self.dataset_of((min(indices), max(indices)))
             if dataset is self._dataset:  # samples of several nodes

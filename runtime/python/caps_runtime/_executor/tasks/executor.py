@@ -204,7 +204,7 @@ class Executor(RequestHandler):
             protocol.generators.seed(batches[0].seed if batches else request.seed)
             self._generators.seed(request.seed)
 
-        call = FunctionCall(self._start_session(request.start), request, self._ask_program)
+        call = FunctionCall(self._start_session(request.start), request, self._ask_runtime)
         result = call.run(seed_all)
         result.optimizer_states = self._optimizer_pool.return_state()
         return result
@@ -370,7 +370,7 @@ class Executor(RequestHandler):
         untrained = self._inventory.state + self._inventory.constants
         return SharedOptimizer(self._optimizers[field], self._vectors, untrained, self._seed_step)
 
-    def _ask_program(self, update: wire.UpdateNeeded) -> None:
+    def _ask_runtime(self, update: wire.UpdateNeeded) -> None:
         assert self._channel is not None
         self._channel.send(update)
         self._channel.receive(Done)

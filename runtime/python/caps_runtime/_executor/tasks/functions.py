@@ -28,10 +28,10 @@ class FunctionCall:
     """One call of a ``node.compute`` function, which gets the node's model as a `LocalModel`."""
 
     def __init__(
-        self, session: Session, request: Compute, ask_program: Callable[[UpdateNeeded], None]
+        self, session: Session, request: Compute, ask_runtime: Callable[[UpdateNeeded], None]
     ) -> None:
-        """`ask_program` sends its argument in place of the reply, and waits for the answer."""
-        self._session, self._request, self._ask_program = session, request, ask_program
+        """`ask_runtime` sends its argument in place of the reply, and waits for the answer."""
+        self._session, self._request, self._ask_runtime = session, request, ask_runtime
         self._step = dataclasses.replace(request.step, measures_norm=True)
         self._trainer = session.trainer
         #: The norm of the gradient in the last optimizer step; None before the first.
@@ -95,7 +95,7 @@ class FunctionCall:
         with torch.no_grad():
             self._session.update(gradients, self._step.rates)
         if not self._session.optimizers:
-            self._ask_program(UpdateNeeded(missing))
+            self._ask_runtime(UpdateNeeded(missing))
             self._session.reload()
 
     def _reply(self, name: str, returned: Any, count: float) -> FunctionValues:
