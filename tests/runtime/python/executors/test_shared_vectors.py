@@ -116,6 +116,7 @@ VIEWS = {
     "data": lambda weight: weight.data,
     "column": lambda weight: weight.detach()[:, 1],
     "transposed": lambda weight: weight.t(),
+    "expanded": lambda weight: weight.expand(2, -1, -1),
     "numpy": lambda weight: weight.detach().numpy(),
 }
 

@@ -39,7 +39,9 @@ def viewed_parameters(parameters: Sequence[Slot]) -> set[Slot]:
             slot
             for view in _tensors_in(storages)
             for slot, memory in owners.items()
-            if view.data_ptr() in memory and len(addresses_of(view)) <= len(memory)
+            if view.data_ptr() in memory
+            # An expanded view has more elements than the memory that it covers.
+            and (len(addresses_of(view)) <= len(memory) or 0 in view.stride())
         }
 
     if not search():
