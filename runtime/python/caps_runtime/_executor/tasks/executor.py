@@ -609,7 +609,7 @@ class Executor(RequestHandler):
             return loss.detach()
 
     def _description(self, optimizers: dict[str, wire.OptimizerDescription]) -> wire.Description:
-        assert self._uses is not None  # a dry run has run
+        assert self._uses is not None  # set by the first dry run
         splits, parameters = self._describe_splits(), self._inventory.parameters
         return wire.Description(
             dtype=self._vectors.dtype,

@@ -37,7 +37,7 @@ def scaled_backward(
     """Returns the unscaled gradient from the largest scale that does not overflow.
 
     Only the backward pass is repeated. If no scale helps, the gradient is not finite, which the
-    program reports as divergence.
+    runtime reports as divergence.
     """
     if any(x.grad is not None for x in model.parameters() if x.requires_grad):
         raise TaskError(

@@ -230,10 +230,8 @@ def _mix(mean: Gradients, added: Gradients, fraction: float) -> Gradients:
     """Updates a running mean in place."""
     for gradient in _present(mean):
         gradient.mul_(1 - fraction)
-    for name, gradient in added.items():
-        if gradient is not None:
+    for name, term in added.items():
+        if term is not None:
             own = mean[name]
-            mean[name] = (
-                gradient.mul_(fraction) if own is None else own.add_(gradient, alpha=fraction)
-            )
+            mean[name] = term.mul_(fraction) if own is None else own.add_(term, alpha=fraction)
     return mean
