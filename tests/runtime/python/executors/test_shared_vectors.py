@@ -117,6 +117,7 @@ VIEWS = {
     "column": lambda weight: weight.detach()[:, 1],
     "transposed": lambda weight: weight.t(),
     "expanded": lambda weight: weight.expand(2, -1, -1),
+    "parameter": lambda weight: nn.Parameter(weight.data),
     "numpy": lambda weight: weight.detach().numpy(),
 }
 

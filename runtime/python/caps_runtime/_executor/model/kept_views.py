@@ -13,7 +13,6 @@ import ctypes
 import gc
 import inspect
 import itertools
-import operator
 import warnings
 import weakref
 from collections.abc import Sequence
@@ -35,13 +34,12 @@ def viewed_parameters(parameters: Sequence[Slot]) -> set[Slot]:
 
     def search() -> set[Slot]:
         storages = {_storage_id(slot.value) for slot in owners}
+        own = {id(slot.value) for slot in owners}
+        spans = [_span(view) for view in _tensors_in(storages) if id(view) not in own]
         return {
             slot
-            for view in _tensors_in(storages)
             for slot, memory in owners.items()
-            if view.data_ptr() in memory
-            # An expanded view has more elements than the memory that it covers.
-            and (len(addresses_of(view)) <= len(memory) or 0 in view.stride())
+            if any(span.start < memory.stop and memory.start < span.stop for span in spans)
         }
 
     if not search():
@@ -125,21 +123,28 @@ def _move(kept: _KeptView, old: WeightViews, new: WeightViews) -> bool:
     view = kept.tensor()
     if view is None or view.data_ptr() not in addresses_of(old.vector):
         return False
-    memory = new.vector.view(view.dtype)
+    raw = new.vector.view(torch.uint8)
+    memory = raw[: len(raw) - len(raw) % view.element_size()].view(view.dtype)
     view.data = memory.as_strided(view.shape, view.stride(), view.storage_offset())
     kept.moves += 1
     return True
 
 
 def _tensors_in(storages: set[int], generation: int | None = None) -> list[torch.Tensor]:
-    """Lists the plain tensors with these storages, in one generation of objects or in all."""
+    """Lists the tensors with these storages, in one generation of objects or in all."""
     objects, result = gc.get_objects(generation), []
-    is_plain = map(operator.is_, map(type, objects), itertools.repeat(torch.Tensor))
-    for tensor in itertools.compress(objects, is_plain):
-        with contextlib.suppress(RuntimeError):  # a sparse tensor has no storage
+    is_tensor = map(issubclass, map(type, objects), itertools.repeat(torch.Tensor))
+    for tensor in itertools.compress(objects, is_tensor):
+        with contextlib.suppress(Exception):  # sparse tensors and many subclasses have no storage
             if _storage_id(tensor) in storages:
                 result.append(tensor)
     return result
+
+
+def _span(view: torch.Tensor) -> range:
+    """Returns the addresses from a view's first element to its last, for any strides."""
+    last = sum((size - 1) * stride for size, stride in zip(view.shape, view.stride()))
+    return range(view.data_ptr(), view.data_ptr() + (last + 1) * view.element_size())
 
 
 def _storage_id(tensor: torch.Tensor) -> int:
