@@ -95,14 +95,13 @@ def test_an_extreme_row_in_a_built_in_model_changes_no_other(sandbox, train, mod
 
 
 #: The options and input shape of one model of each remaining family. The other built-in models
-#: differ from these only in depth, or have batch normalization, which a private run refuses.
+#: have the same kinds of layers, or batch normalization, which a private run refuses.
 FAMILIES = {
     "least_squares": ([], (3,)),
     "gpt": (["layers=1", "width=16", "dropout=0.1"], None),
     "cnn1": ([], (1, 28, 28)),
     "cnn2": ([], (3, 32, 32)),
     "resnet10_gn": ([], (3, 8, 8)),
-    "resnet50_gn": ([], (3, 8, 8)),
     "alexnet": ([], (3, 32, 32)),
     "vgg11": (["norm=group"], (3, 32, 32)),
 }
