@@ -1,3 +1,6 @@
+// Describes the work of a thread, so that a signal handler can say where a
+// plugin crashed.
+
 #include "messages/call_site.hpp"
 
 #include <atomic>

@@ -1,3 +1,5 @@
+// The errors that actors send to each other, and their text for the user.
+
 #include "messages/error_code.hpp"
 
 #include <caf/actor_system.hpp>

@@ -1,3 +1,5 @@
+// The errors that actors send to each other, and their text for the user.
+
 #pragma once
 
 #include <caf/error.hpp>

@@ -1,3 +1,5 @@
+// Checks actor messages that are deserialized from untrusted bytes.
+
 #include "messages/message_checks.hpp"
 
 #include <caf/binary_deserializer.hpp>

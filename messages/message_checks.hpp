@@ -1,3 +1,5 @@
+// Checks actor messages that are deserialized from untrusted bytes.
+
 #pragma once
 
 #include <caf/deserializer.hpp>

@@ -1,3 +1,5 @@
+// The limits of a message between nodes.
+
 #include "messages/message_limits.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// A scope guard for zero-copy serialization on the current thread.
+
 #include "messages/out_of_band_payloads.hpp"
 
 #include <utility>

@@ -1,3 +1,5 @@
+// Splits a long byte string into payloads that fit into messages.
+
 #include "messages/payload_chunks.hpp"
 
 #include <caf/actor.hpp>

@@ -1,3 +1,5 @@
+// Splits a long byte string into payloads that fit into messages.
+
 #pragma once
 
 #include "messages/run_control.hpp"

@@ -1,3 +1,5 @@
+// An immutable tensor in a message: element type, shape and shared storage.
+
 #include "messages/tensor_payload.hpp"
 
 #include "messages/error_code.hpp"

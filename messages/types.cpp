@@ -1,3 +1,6 @@
+// The core actor messages: a node's reports to the evaluator and coordinator,
+// and the commands that start and stop a node.
+
 #include "messages/types.hpp"
 
 #include "messages/actors.hpp"

@@ -1,3 +1,6 @@
+// A discrete-event clock for CAF actors: simulated time advances only when the
+// owner delivers the next scheduled message.
+
 #include "actors/clock/virtual_clock.hpp"
 
 #include <caf/abstract_actor.hpp>

@@ -1,3 +1,5 @@
+// The CAF scheduler of simulations.
+
 #include "actors/clock/virtual_scheduler.hpp"
 
 #include <caf/actor_system.hpp>

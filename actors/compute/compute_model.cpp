@@ -1,3 +1,5 @@
+// A node's simulated speed, from the scenario's [compute] table.
+
 #include "actors/compute/compute_model.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

@@ -1,3 +1,5 @@
+// A thread pool for gradient and evaluation jobs.
+
 #include "actors/compute/compute_pool.hpp"
 
 #include "models/tensor/threads.hpp"

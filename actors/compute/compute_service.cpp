@@ -1,3 +1,5 @@
+// Runs computations for nodes, independently of the clock type.
+
 #include "actors/compute/compute_service.hpp"
 
 #include <caf/make_message.hpp>

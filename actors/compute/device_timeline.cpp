@@ -1,3 +1,5 @@
+// Charges a node simulated time for optimizer steps and compression.
+
 #include "actors/compute/device_timeline.hpp"
 
 #include "models/tensor/state_values.hpp"

@@ -1,3 +1,5 @@
+// The actor that controls a run's lifecycle.
+
 #include "actors/coordination/coordinator.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"

@@ -1,3 +1,5 @@
+// The actor that represents a node process to the head's `hub`.
+
 #include "actors/coordination/host.hpp"
 
 #include "messages/payload_chunks.hpp"

@@ -1,3 +1,6 @@
+// The actor in the head process that waits for all node processes to join and
+// then starts the run.
+
 #include "actors/coordination/hub.hpp"
 
 #include "messages/error_code.hpp"

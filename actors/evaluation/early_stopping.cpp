@@ -1,3 +1,7 @@
+// Decides after each cut (one evaluation of all result models) whether the run
+// ends early: by [stopping], because a privacy budget is spent, or at the
+// request of a callback.
+
 #include "actors/evaluation/early_stopping.hpp"
 
 #include "models/io/state_archive.hpp"

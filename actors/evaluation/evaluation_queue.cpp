@@ -1,3 +1,5 @@
+// The actor that queues the nodes' reports for the evaluator.
+
 #include "actors/evaluation/evaluation_queue.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"

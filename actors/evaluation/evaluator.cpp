@@ -1,3 +1,5 @@
+// The actor that turns the nodes' reports into the results of a run.
+
 #include "actors/evaluation/evaluator.hpp"
 
 #include "models/tensor/state.hpp"

@@ -1,3 +1,6 @@
+// Scores models on validation and test data, using the whole compute pool and
+// no simulated time.
+
 #include "actors/evaluation/model_scorer.hpp"
 
 #include "actors/evaluation/node_reports.hpp"

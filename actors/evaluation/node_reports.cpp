@@ -1,3 +1,6 @@
+// Turns the reports that nodes send to the evaluator into rows of metrics and
+// whole models.
+
 #include "actors/evaluation/node_reports.hpp"
 
 #include "actors/node/payload_tensor.hpp"

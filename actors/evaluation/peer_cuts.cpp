@@ -1,3 +1,6 @@
+// Collects the cuts of a decentralized run. A cut is one model from each peer,
+// evaluated together.
+
 #include "actors/evaluation/peer_cuts.hpp"
 
 #include "actors/evaluation/node_reports.hpp"

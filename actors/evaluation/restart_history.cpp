@@ -1,3 +1,5 @@
+// Lets the evaluator present a restarted node as one continuous node.
+
 #include "actors/evaluation/restart_history.hpp"
 
 #include "actors/node/serialized_state.hpp"

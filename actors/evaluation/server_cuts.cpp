@@ -1,3 +1,6 @@
+// Collects the cuts of a run with parameter servers. A cut is a set of models
+// that are evaluated together.
+
 #include "actors/evaluation/server_cuts.hpp"
 
 #include "actors/evaluation/node_reports.hpp"

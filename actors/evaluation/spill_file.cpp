@@ -1,3 +1,6 @@
+// Moves flat vectors to an unnamed temporary file, so that models that wait in
+// the evaluator do not fill the memory.
+
 #include "actors/evaluation/spill_file.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The options of the scenario's [stopping] table, for early stopping.
+
 #include "actors/evaluation/stopping_options.hpp"
 
 namespace caps {

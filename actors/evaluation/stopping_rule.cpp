@@ -1,3 +1,5 @@
+// Tracks the best value of a metric and decides when training ends.
+
 #include "actors/evaluation/stopping_rule.hpp"
 
 #include "actors/observation/metric_columns.hpp"

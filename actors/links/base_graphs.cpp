@@ -1,3 +1,7 @@
+// The Base-(k+1) Graph (Takezawa et al., "Beyond exponential graph", NeurIPS
+// 2023): a sequence of graphs with maximum degree k that reaches exact
+// consensus for any number of nodes n, in at most about 2 log_{k+1} n steps.
+
 #include "actors/links/base_graphs.hpp"
 
 #include <algorithm>
@@ -142,7 +146,8 @@ private:
     for (const auto& grid : parts)
       add(result, 0, grid_steps(grid.nodes));
     auto after = result.size();
-    // Then each grid exchanges with the nodes behind it, and averages again.
+    // Then each grid exchanges with the nodes of all later grids, and averages
+    // again.
     auto left = nodes.count;
     for (const auto& grid : parts) {
       auto behind = left - grid.nodes.count;

@@ -1,3 +1,5 @@
+// The Base-(k+1) exchange schedule: step s uses graph s of `base_graphs`.
+
 #include "actors/links/base_k.hpp"
 
 #include "actors/links/base_graphs.hpp"

@@ -1,3 +1,6 @@
+// The built-in exchange schedules, which decide after which steps a node
+// communicates with which neighbors.
+
 #include "actors/links/base_k.hpp"
 #include "actors/links/exchange_schedule.hpp"
 #include "actors/links/moshpit.hpp"

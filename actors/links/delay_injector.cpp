@@ -1,3 +1,5 @@
+// The actor that delays, drops and duplicates the messages of one link.
+
 #include "actors/links/delay_injector.hpp"
 
 #include <caf/actor_clock.hpp>

@@ -1,3 +1,6 @@
+// Latency, bandwidth and fault rates of one direction of an edge, from the
+// scenario's [link] table.
+
 #include "actors/links/link_model.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Computes the delay, loss and duplication of each message on one link.
+
 #include "actors/links/link_traffic.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

@@ -1,3 +1,5 @@
+// The Moshpit exchange schedule (Ryabinin et al., "Moshpit SGD", NeurIPS 2021).
+
 #include "actors/links/moshpit.hpp"
 
 #include "actors/links/node_grid.hpp"

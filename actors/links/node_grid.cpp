@@ -1,3 +1,5 @@
+// Maps node ids to the cells of an n-dimensional grid in row-major order.
+
 #include "actors/links/node_grid.hpp"
 
 #include "messages/base/errors.hpp"

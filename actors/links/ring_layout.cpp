@@ -1,3 +1,5 @@
+// The order of the nodes in a ring, and their sites.
+
 #include "actors/links/ring_layout.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Yields a run's injected faults in time order.
+
 #include "actors/membership/fault_schedule.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

@@ -1,3 +1,6 @@
+// The actor that manages elastic membership, which lets nodes leave and join a
+// run.
+
 #include "actors/membership/membership.hpp"
 
 #include "actors/node/view_tracker.hpp"

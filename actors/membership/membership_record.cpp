@@ -1,3 +1,6 @@
+// The state of the membership actor between two view changes, as stored in run
+// snapshots.
+
 #include "actors/membership/membership_record.hpp"
 
 #include "actors/node/serialized_state.hpp"

@@ -1,3 +1,5 @@
+// Tracks injected network partitions for the membership actor.
+
 #include "actors/membership/partition_set.hpp"
 
 #include <fmt/format.h>

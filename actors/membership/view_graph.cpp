@@ -1,3 +1,5 @@
+// Derives the communication graph of the live nodes after a membership change.
+
 #include "actors/membership/view_graph.hpp"
 
 #include <algorithm>

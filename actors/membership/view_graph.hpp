@@ -1,3 +1,5 @@
+// Derives the communication graph of the live nodes after a membership change.
+
 #pragma once
 
 #include "actors/links/ring_layout.hpp"

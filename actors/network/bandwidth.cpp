@@ -1,3 +1,5 @@
+// Parses and formats bandwidths such as "20Mbit/s".
+
 #include "actors/network/bandwidth.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Parses and formats bandwidths such as "20Mbit/s".
+
 #pragma once
 
 #include <limits>

@@ -1,3 +1,6 @@
+// Makes messages that share a link finish one after another, as they do on a
+// real network.
+
 #include "actors/network/burst_scheduler.hpp"
 
 #include "actors/network/state_records.hpp"

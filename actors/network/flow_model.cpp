@@ -1,3 +1,7 @@
+// Shares links among concurrent flows by weighted max-min fairness (Bertsekas
+// and Gallager, "Data Networks", section 6.5), as SimGrid's flow model does
+// (Velho et al. 2013).
+
 #include "actors/network/flow_model.hpp"
 
 #include "actors/network/state_records.hpp"

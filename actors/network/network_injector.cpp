@@ -1,3 +1,5 @@
+// The actor that delivers messages over the simulated network; a run has one.
+
 #include "actors/network/network_injector.hpp"
 
 #include <caf/actor_clock.hpp>

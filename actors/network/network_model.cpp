@@ -1,3 +1,6 @@
+// Computes when messages arrive on the simulated network, for
+// `network_injector`.
+
 #include "actors/network/network_model.hpp"
 
 #include "actors/network/state_records.hpp"

@@ -1,3 +1,5 @@
+// A node's access to the simulated network.
+
 #include "actors/network/network_port.hpp"
 
 #include "messages/out_of_band_payloads.hpp"

@@ -1,3 +1,5 @@
+// The hosts, links and routes of a simulated network.
+
 #include "actors/network/network_topology.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

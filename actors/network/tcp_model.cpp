@@ -1,3 +1,5 @@
+// Models how TCP limits the rate of a connection on the simulated network.
+
 #include "actors/network/tcp_model.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Models how TCP limits the rate of a connection on the simulated network.
+
 #pragma once
 
 #include "actors/network/network_topology.hpp"

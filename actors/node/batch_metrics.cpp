@@ -1,3 +1,6 @@
+// Accumulates a node's training loss, accuracy, task metrics and compute time
+// between two reports to the evaluator.
+
 #include "actors/node/batch_metrics.hpp"
 
 #include "actors/observation/metric_set.hpp"

@@ -1,3 +1,6 @@
+// Suspends a node while the evaluator is behind, so that unscored models do not
+// pile up in memory.
+
 #include "actors/node/evaluation_gate.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Reports a node's events to an `event_sink`, such as the recorder.
+
 #include "actors/node/event_tracer.hpp"
 
 #include "actors/node/payload_tensor.hpp"

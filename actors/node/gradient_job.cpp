@@ -1,3 +1,6 @@
+// The inputs and results of one gradient computation, which the node shares
+// with a compute thread.
+
 #include "actors/node/gradient_job.hpp"
 
 #include "actors/node/serialized_state.hpp"

@@ -1,3 +1,6 @@
+// Prepares a node's gradient computations and submits them to the compute
+// threads, one at a time, on behalf of `node_stepper`.
+
 #include "actors/node/gradient_runner.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

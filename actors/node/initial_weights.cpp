@@ -1,3 +1,5 @@
+// Provides the initial parameters and buffers of each node.
+
 #include "actors/node/initial_weights.hpp"
 
 #include "messages/base/random_stream.hpp"

@@ -1,3 +1,6 @@
+// Serializes and loads the state that a node needs to join a run in progress:
+// step, parameters, buffers, optimizer state and shared protocol state.
+
 #include "actors/node/join_state.hpp"
 
 #include "actors/node/payload_tensor.hpp"

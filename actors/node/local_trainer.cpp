@@ -1,3 +1,5 @@
+// Speeds up the local steps of a Python task.
+
 #include "actors/node/local_trainer.hpp"
 
 #include "models/kernels/device/thread_stream.hpp"

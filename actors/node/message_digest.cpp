@@ -1,3 +1,6 @@
+// Computes XXH3 digests of one node's messages and tensors, which recordings
+// store so that a replay can detect divergence.
+
 #include "actors/node/message_digest.hpp"
 
 #include "actors/node/payload_tensor.hpp"

@@ -1,3 +1,6 @@
+// Computes the sizes that messages would have if the nodes trained the large
+// target model instead of the small proxy model.
+
 #include "actors/node/message_projection.hpp"
 
 #include "actors/node/payload_tensor.hpp"

@@ -1,3 +1,5 @@
+// Selects the model that `node_reporter` sends for evaluation and saving.
+
 #include "actors/node/model_selector.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The actor for one training participant: a peer, worker or parameter server.
+
 #include "actors/node/node.hpp"
 
 #include "actors/node/initial_weights.hpp"

@@ -1,3 +1,5 @@
+// The settings of one node: its role, neighbors, data, speed and faults.
+
 #include "actors/node/node_config.hpp"
 
 #include <algorithm>

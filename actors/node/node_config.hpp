@@ -111,7 +111,7 @@ struct training_config {
   /// may have no event for a long time.
   bool has_idle_nodes = false;
   /// The model for which `model` is a proxy, and the sizes of messages with it;
-  /// both null without [target].
+  /// both null unless the run simulates the costs of a larger model ([target]).
   std::shared_ptr<const target_model> target;
   std::shared_ptr<const message_projection> projection;
   /// Whether `model` computes no gradients, so that losses mean nothing.

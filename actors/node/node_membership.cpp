@@ -1,3 +1,5 @@
+// A node's side of elastic membership, which lets nodes leave and join a run.
+
 #include "actors/node/node_membership.hpp"
 
 #include "messages/base/errors.hpp"

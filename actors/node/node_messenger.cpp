@@ -1,3 +1,5 @@
+// Sends a node's messages and sets its timers.
+
 #include "actors/node/node_messenger.hpp"
 
 #include "actors/node/message_projection.hpp"

@@ -1,3 +1,6 @@
+// Creates a node's optimizers, and copies them for steps that run on a compute
+// thread.
+
 #include "actors/node/node_optimizers.hpp"
 
 #include "models/io/state_archive.hpp"

@@ -1,3 +1,6 @@
+// Creates a node's optimizers, and copies them for steps that run on a compute
+// thread.
+
 #pragma once
 
 #include "actors/node/node_config.hpp"

@@ -1,3 +1,6 @@
+// The components of a node that its actor, `node_stepper`, `node_membership`
+// and `node_snapshotter` share.
+
 #include "actors/node/node_parts.hpp"
 
 #include <utility>

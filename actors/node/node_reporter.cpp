@@ -1,3 +1,6 @@
+// Sends a node's results and status to the evaluator and the coordinator, and
+// adds its weights to the recording.
+
 #include "actors/node/node_reporter.hpp"
 
 #include "actors/node/payload_tensor.hpp"

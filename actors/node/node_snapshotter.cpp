@@ -1,3 +1,5 @@
+// Saves and restores the complete state of a node.
+
 #include "actors/node/node_snapshotter.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// A node's lifecycle phase, and the failure that ended it, if any.
+
 #include "actors/node/node_status.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Takes a node through its training steps.
+
 #include "actors/node/node_stepper.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"

@@ -1,3 +1,6 @@
+// Manages a node's outgoing links: neighbor handles, delay injectors for
+// non-ideal links, and per-edge counters of sent and missed messages.
+
 #include "actors/node/outbox.hpp"
 
 #include "actors/node/actor_object.hpp"

@@ -1,3 +1,5 @@
+// Conversions between LibTorch tensors and the `tensor_payload` of messages.
+
 #include "actors/node/payload_tensor.hpp"
 
 #include "messages/base/checksums.hpp"

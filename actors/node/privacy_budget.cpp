@@ -1,3 +1,5 @@
+// Enforces a node's differential privacy budget.
+
 #include "actors/node/privacy_budget.hpp"
 
 #include "messages/base/errors.hpp"

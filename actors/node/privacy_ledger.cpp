@@ -1,3 +1,6 @@
+// The privacy steps that have been taken on a dataset, by any mechanism and in
+// any run.
+
 #include "actors/node/privacy_ledger.hpp"
 
 #include "messages/base/atomic_file.hpp"

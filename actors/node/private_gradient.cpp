@@ -1,3 +1,7 @@
+// One gradient of DP-SGD (Abadi et al. 2016, algorithm 1): the sum of the
+// clipped gradients of a Poisson batch, plus noise, over the expected batch
+// size.
+
 #include "actors/node/private_gradient.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The interface through which a node drives its distributed algorithm.
+
 #include "actors/node/protocol.hpp"
 
 namespace caps {

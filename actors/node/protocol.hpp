@@ -382,8 +382,9 @@ public:
   virtual memory_cost memory(const node_setting& node) const;
 
   /// Declares how the tensors in messages grow with the model; the first match
-  /// applies. A run with [target] fails at an undeclared tensor, unless it is
-  /// evidently the model or a part of it. See scenarios/cost_rules.md.
+  /// applies. A run that simulates the costs of a larger model ([target]) fails
+  /// at an undeclared tensor, unless it is evidently the model or a part of it.
+  /// See scenarios/cost_rules.md.
   virtual std::vector<field_size> field_sizes() const { return {}; }
 
   /// @throws input_error if the protocol does not support the node's topology

@@ -1,3 +1,5 @@
+// Decides which information may leave a node in reports, logs and recordings.
+
 #include "actors/node/release_policy.hpp"
 
 #include "actors/node/privacy_config.hpp"

@@ -1,3 +1,6 @@
+// Owns a node's protocol instance, and migrates its state when options change
+// mid-run.
+
 #include "actors/node/running_protocol.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Consecutive local steps that the Python executor takes without returning the
+// model in between.
+
 #include "actors/node/step_sequence.hpp"
 
 #include "models/io/state_archive.hpp"

@@ -1,3 +1,5 @@
+// A node's parameters, optimizer and step counter.
+
 #include "actors/node/training_state.hpp"
 
 #include "actors/node/initial_weights.hpp"

@@ -1,3 +1,5 @@
+// Tracks a node's current and pending membership views for `node_membership`.
+
 #include "actors/node/view_tracker.hpp"
 
 #include "actors/node/serialized_state.hpp"

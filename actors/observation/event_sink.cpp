@@ -1,3 +1,5 @@
+// The tracing interface between nodes and the recorder or replay driver.
+
 #include "actors/observation/event_sink.hpp"
 
 #include "messages/protocol_message.hpp"

@@ -1,3 +1,5 @@
+// Combines one metrics row per node into the metrics of the whole run.
+
 #include "actors/observation/metric_aggregate.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// The column name and value of each metric in `row`.
+
 #include "actors/observation/metric_columns.hpp"
 
 #include <array>

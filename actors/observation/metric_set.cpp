@@ -1,3 +1,5 @@
+// A model's metrics on one set of samples, by name.
+
 #include "actors/observation/metric_set.hpp"
 
 #include <algorithm>

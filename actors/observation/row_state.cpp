@@ -1,3 +1,5 @@
+// Saves and restores rows of metrics, for snapshots.
+
 #include "actors/observation/row_state.hpp"
 
 #include "actors/observation/metric_columns.hpp"

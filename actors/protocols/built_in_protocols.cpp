@@ -1,3 +1,5 @@
+// The table of the built-in protocols, from which a scenario selects by name.
+
 #include "actors/node/protocol.hpp"
 #include "actors/protocols/allreduce/allreduce_sgd.hpp"
 #include "actors/protocols/federated/fedavg.hpp"

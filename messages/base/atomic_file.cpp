@@ -1,3 +1,6 @@
+// Writes a file atomically: data goes to a temporary file in the same
+// directory, which is synced and renamed.
+
 #include "messages/base/atomic_file.hpp"
 
 #include "messages/base/errors.hpp"

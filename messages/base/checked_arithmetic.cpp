@@ -1,3 +1,5 @@
+// Overflow-safe arithmetic on scenario options.
+
 #include "messages/base/checked_arithmetic.hpp"
 
 #include "messages/base/errors.hpp"

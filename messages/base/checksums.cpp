@@ -1,3 +1,5 @@
+// Checksums and hashes, which detect changed or corrupt data.
+
 #include "messages/base/checksums.hpp"
 
 #include <fmt/format.h>

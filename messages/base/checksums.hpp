@@ -1,3 +1,5 @@
+// Checksums and hashes, which detect changed or corrupt data.
+
 #pragma once
 
 #include <array>

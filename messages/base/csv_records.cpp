@@ -1,3 +1,5 @@
+// Splits CSV text (RFC 4180) into records, with libcsv.
+
 #include "messages/base/csv_records.hpp"
 
 #include "messages/base/errors.hpp"

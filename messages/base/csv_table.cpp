@@ -1,3 +1,5 @@
+// A rectangular CSV file in memory, as text.
+
 #include "messages/base/csv_table.hpp"
 
 #include "messages/base/csv_records.hpp"

@@ -1,3 +1,5 @@
+// The project's exception types.
+
 #include "messages/base/errors.hpp"
 
 #include <algorithm>

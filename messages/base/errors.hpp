@@ -1,3 +1,5 @@
+// The project's exception types.
+
 #pragma once
 
 #include <exception>

@@ -1,3 +1,5 @@
+// Pins a file that a scenario references by its SHA-256.
+
 #include "messages/base/file_digest.hpp"
 
 #include "messages/base/errors.hpp"

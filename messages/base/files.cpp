@@ -1,3 +1,5 @@
+// Helpers for reading files and locating directories.
+
 #include "messages/base/files.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Helpers for reading files and locating directories.
+
 #pragma once
 
 #include <array>

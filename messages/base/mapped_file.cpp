@@ -1,3 +1,5 @@
+// A read-only memory map of a file.
+
 #include "messages/base/mapped_file.hpp"
 
 #include "messages/base/errors.hpp"

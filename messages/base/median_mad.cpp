@@ -1,3 +1,7 @@
+// A robust upper estimate of a duration, for deciding how long to wait: the
+// median of the observed durations plus a multiple of their median absolute
+// deviation (MAD).
+
 #include "messages/base/median_mad.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Lists names for a message: `"a", "b" and 7 more`, or `none`.
+
 #include "messages/base/name_list.hpp"
 
 #include <fmt/format.h>

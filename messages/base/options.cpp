@@ -1,3 +1,6 @@
+// Declaration of scenario options, and `factory`, the base class through which
+// a scenario configures and creates a component.
+
 #include "messages/base/options.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Forwards a nested component's options to another visitor, adding a prefix to
+// each name.
+
 #include "messages/base/prefixed_options.hpp"
 
 namespace caps {

@@ -1,3 +1,6 @@
+// A small random number generator (xoshiro256**, Blackman and Vigna 2021) for
+// non-tensor randomness: shuffles, partitions, delays and drops.
+
 #include "messages/base/random_stream.hpp"
 
 #include <bit>

@@ -1,3 +1,6 @@
+// Maps names to factories for one kind of component, such as models, datasets
+// or protocols.
+
 #include "messages/base/registry.hpp"
 
 #include <numeric>

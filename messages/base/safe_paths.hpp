@@ -1,3 +1,6 @@
+// Checks untrusted file names and paths, so that they cannot lead out of a
+// directory.
+
 #pragma once
 
 #include <filesystem>

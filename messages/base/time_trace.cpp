@@ -1,3 +1,5 @@
+// Reads a trace file with one duration in seconds per line.
+
 #include "messages/base/time_trace.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Detects TOML keys that are nested too deeply, before the document is parsed.
+
 #pragma once
 
 #include <cstddef>

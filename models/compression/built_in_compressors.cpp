@@ -1,3 +1,5 @@
+// The table of the built-in compressors of single vectors.
+
 #include "models/compression/low_bit.hpp"
 #include "models/compression/quantize8.hpp"
 #include "models/compression/sparsifiers.hpp"

@@ -1,3 +1,6 @@
+// The table of the built-in stream compressors, which keep state from one
+// message to the next.
+
 #include "models/compression/caps_skipping.hpp"
 #include "models/compression/error_feedback.hpp"
 #include "models/compression/powersgd.hpp"

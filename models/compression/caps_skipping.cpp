@@ -1,3 +1,6 @@
+// CaPS, convergence-aware parameter skipping: a compressor that omits the
+// elements that have not changed.
+
 #include "models/compression/caps_skipping.hpp"
 
 #include "models/compression/change_detection.hpp"

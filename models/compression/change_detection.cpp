@@ -1,3 +1,6 @@
+// Finds the parts of a vector that have changed, so that a compressor can skip
+// the rest.
+
 #include "models/compression/change_detection.hpp"
 
 #include "models/compression/compressed_vector.hpp"

@@ -1,3 +1,6 @@
+// Finds the parts of a vector that have changed, so that a compressor can skip
+// the rest.
+
 #pragma once
 
 #include "messages/base/random_stream.hpp"

@@ -1,3 +1,6 @@
+// Keeps the elements of largest magnitude in each chunk of each parameter
+// tensor, as DeMo (Peng et al. 2024) and SparseLoCo (Sarfi et al. 2025) do.
+
 #include "models/compression/chunked_top_k.hpp"
 
 #include "messages/base/errors.hpp"

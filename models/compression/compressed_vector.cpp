@@ -1,3 +1,5 @@
+// The format that all compressors produce, and its decoders.
+
 #include "models/compression/compressed_vector.hpp"
 
 #include "models/compression/external_compressor.hpp"

@@ -1,3 +1,6 @@
+// Error feedback (Stich et al., NeurIPS 2018): adds the compression error of
+// each vector to the next vector.
+
 #include "models/compression/error_feedback.hpp"
 
 #include "models/kernels/fused_pass.hpp"

@@ -1,3 +1,6 @@
+// Registers compressors that are not built in, but come from a plugin or from
+// Python.
+
 #include "models/compression/external_compressor.hpp"
 
 #include "models/compression/error_feedback.hpp"

@@ -1,3 +1,5 @@
+// Compressors that send four bits or one bit per element.
+
 #include "models/compression/low_bit.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Compressors that send four bits or one bit per element.
+
 #pragma once
 
 #include "models/compression/compressor.hpp"

@@ -1,3 +1,5 @@
+// The wire encoding of PowerSGD's low-rank factors (see powersgd.hpp).
+
 #include "models/compression/low_rank.hpp"
 
 #include "messages/base/errors.hpp"

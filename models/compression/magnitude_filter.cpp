@@ -1,3 +1,6 @@
+// The inner loop of top-k selection (selection.hpp), with AVX2 and AVX-512
+// variants.
+
 #include "models/compression/magnitude_filter.hpp"
 
 #include "models/kernels/vector_loop.hpp"

@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// An inclusive range of magnitude keys, up to `magnitude_key_max`.
+/// An inclusive range of magnitude keys, up to `magnitude_key_max`. The key of
+/// x is the bit pattern of |x| as an integer, which sorts like |x|.
 template <class Key>
 struct key_range {
   Key low;

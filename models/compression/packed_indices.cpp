@@ -1,3 +1,5 @@
+// A compact encoding of the ascending indices of a sparse vector.
+
 #include "models/compression/packed_indices.hpp"
 
 #include "messages/base/errors.hpp"

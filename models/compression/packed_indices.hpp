@@ -1,3 +1,5 @@
+// A compact encoding of the ascending indices of a sparse vector.
+
 #pragma once
 
 #include <ATen/core/Tensor.h>

@@ -1,3 +1,5 @@
+// A compact encoding of the ranges of elements that a message contains.
+
 #include "models/compression/packed_ranges.hpp"
 
 #include "messages/base/errors.hpp"

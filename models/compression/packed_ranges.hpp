@@ -1,3 +1,5 @@
+// A compact encoding of the ranges of elements that a message contains.
+
 #pragma once
 
 #include "models/kernels/vector_loop.hpp"

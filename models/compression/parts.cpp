@@ -1,3 +1,5 @@
+// Builds compressed vectors that hold only some ranges of the elements.
+
 #include "models/compression/parts.hpp"
 
 #include "models/compression/packed_ranges.hpp"

@@ -1,3 +1,6 @@
+// Low-rank compression with error feedback (PowerSGD: Vogels, Karimireddy and
+// Jaggi, NeurIPS 2019).
+
 #include "models/compression/powersgd.hpp"
 
 #include "models/kernels/fused_pass.hpp"

@@ -1,3 +1,5 @@
+// A compressor that quantizes each element to 8 bits, with one scale per block.
+
 #include "models/compression/quantize8.hpp"
 
 #include "models/compression/magnitude.hpp"

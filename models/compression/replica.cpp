@@ -1,3 +1,5 @@
+// A node's copy of one neighbor's parameters in compressed D-SGD.
+
 #include "models/compression/replica.hpp"
 
 #include "models/compression/stream_compressor.hpp"

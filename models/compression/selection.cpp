@@ -1,3 +1,5 @@
+// Chooses the elements that the top-k and random-k compressors send.
+
 #include "models/compression/selection.hpp"
 
 #include "messages/base/random_stream.hpp"

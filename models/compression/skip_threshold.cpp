@@ -1,3 +1,5 @@
+// Adapts the threshold below which the `caps` compressor skips a change.
+
 #include "models/compression/skip_threshold.hpp"
 
 #include "messages/base/errors.hpp"

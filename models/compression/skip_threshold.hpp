@@ -1,3 +1,5 @@
+// Adapts the threshold below which the `caps` compressor skips a change.
+
 #pragma once
 
 #include <cstdint>

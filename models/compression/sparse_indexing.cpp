@@ -1,3 +1,6 @@
+// Samples, reads and writes the selected elements of a flat vector, for sparse
+// messages.
+
 #include "models/compression/sparse_indexing.hpp"
 
 #include "models/compression/selection.hpp"

@@ -1,3 +1,6 @@
+// Samples, reads and writes the selected elements of a flat vector, for sparse
+// messages.
+
 #pragma once
 
 #include <ATen/core/Tensor.h>

@@ -1,3 +1,6 @@
+// Averages each coordinate over the updates that contain it, as the published
+// code of DeMo and SparseLoCo does.
+
 #include "models/compression/sparse_mean.hpp"
 
 #include <ATen/ops/ones_like.h>

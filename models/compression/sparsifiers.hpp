@@ -1,3 +1,6 @@
+// The top-k and random-k compressors, which send only a fraction of the
+// elements.
+
 #pragma once
 
 #include "models/compression/compressor.hpp"

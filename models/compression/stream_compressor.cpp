@@ -1,3 +1,7 @@
+// The base class of compressors that keep state across a stream, the successive
+// gradients or parameters that a node sends. That state is typically the
+// compression error, or a replica: the receiver's copy of the parameters.
+
 #include "models/compression/stream_compressor.hpp"
 
 #include "models/compression/external_compressor.hpp"
@@ -79,7 +83,9 @@ stream_compressor::encode_parameters(const at::Tensor& weights,
 
 void stream_compressor::count(const at::Tensor& whole,
                               const compressed_vector& sent) {
-  count_passes(3, whole); // reads it, and updates the error or the replica
+  // Charge simulated time for three passes over memory: reading the vector, and
+  // reading and writing the error or the replica.
+  count_passes(3, whole);
   count_compression(whole);
   record_.bytes += whole.nbytes();
   record_.bytes_sent += size_bytes(sent);

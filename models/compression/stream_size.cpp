@@ -1,3 +1,6 @@
+// The memory that a compressed stream of gradients needs, in multiples of the
+// parameter vector's size.
+
 #include "models/compression/stream_size.hpp"
 
 #include "models/io/state_probe.hpp"

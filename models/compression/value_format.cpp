@@ -1,3 +1,5 @@
+// The option that selects a `wire_precision`.
+
 #include "models/compression/value_format.hpp"
 
 #include "models/kernels/vector_loop.hpp"

@@ -1,3 +1,5 @@
+// Variable-length integers, in which small values take fewer bytes.
+
 #include "models/compression/varint.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Variable-length integers, in which small values take fewer bytes.
+
 #pragma once
 
 #include <ATen/core/Tensor.h>

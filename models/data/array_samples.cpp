@@ -1,3 +1,6 @@
+// The storage behind a `file_dataset`: raw, unnormalized samples in a single
+// array.
+
 #include "models/data/array_samples.hpp"
 
 #include "messages/base/checksums.hpp"

@@ -1,3 +1,5 @@
+// The table of the built-in datasets, from which a scenario selects by name.
+
 #include "models/data/factories.hpp"
 
 namespace caps {

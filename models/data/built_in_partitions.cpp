@@ -1,3 +1,6 @@
+// The table of the built-in data partitions, which divide the training samples
+// among the nodes.
+
 #include "models/data/partition_schemes.hpp"
 
 namespace caps {

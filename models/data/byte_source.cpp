@@ -1,3 +1,5 @@
+// Reads a data file sequentially.
+
 #include "models/data/byte_source.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The character-level tokenizer of the `text` dataset.
+
 #include "models/data/character_tokenizer.hpp"
 
 #include "messages/base/errors.hpp"

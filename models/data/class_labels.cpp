@@ -1,3 +1,6 @@
+// Maps the labels in a user's data to class indices, the positions of the
+// model's logits.
+
 #include "models/data/class_labels.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// The natural partition of federated data: each sample belongs to a client, and
+// node i trains on the samples of client i.
+
 #include "models/data/clients.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Finds the files of published datasets, such as MNIST, on this host.
+
 #include "models/data/data_search.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// An immutable set of labeled samples, shared by all nodes of a process.
+
 #include "models/data/dataset.hpp"
 
 #include "messages/base/checksums.hpp"

@@ -1,3 +1,5 @@
+// A dataset cached on a device, with on-device gathering and augmentation.
+
 #include "models/data/device_samples.hpp"
 
 #include "models/data/crop_flip.hpp"

@@ -1,3 +1,6 @@
+// The loading steps shared by datasets from user files: train/test splitting,
+// label encoding and standardization.
+
 #include "models/data/file_data.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,7 @@
+// A dataset that reads samples on demand from an array. uint8 images are
+// normalized as in `image_dataset`, and other data as (x - mean) / standard
+// deviation.
+
 #include "models/data/file_dataset.hpp"
 
 #include "messages/base/checksums.hpp"

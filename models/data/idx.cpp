@@ -1,3 +1,5 @@
+// Reads IDX files, the format of MNIST.
+
 #include "models/data/idx.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Reads IDX files, the format of MNIST.
+
 #pragma once
 
 #include "models/data/image_dataset.hpp"

@@ -1,3 +1,5 @@
+// An in-memory dataset of uint8 images.
+
 #include "models/data/image_dataset.hpp"
 
 #include "messages/base/checksums.hpp"

@@ -1,3 +1,5 @@
+// Generates synthetic data for linear least-squares problems.
+
 #include "models/data/factories.hpp"
 #include "models/data/row_dataset.hpp"
 #include "models/tensor/memory.hpp"

@@ -1,3 +1,6 @@
+// Divides a training set: into training and validation samples, and into one
+// shard per node.
+
 #include "models/data/partition.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Data partitions that give each node only some of the classes.
+
 #include "models/data/partition_schemes.hpp"
 
 #include "messages/base/errors.hpp"

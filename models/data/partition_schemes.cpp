@@ -1,3 +1,6 @@
+// Building blocks of the data partitions, which divide the training samples
+// among the nodes.
+
 #include "models/data/partition_schemes.hpp"
 
 #include "messages/base/errors.hpp"

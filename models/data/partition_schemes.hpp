@@ -1,3 +1,6 @@
+// Building blocks of the data partitions, which divide the training samples
+// among the nodes.
+
 #pragma once
 
 #include "models/data/partition.hpp"

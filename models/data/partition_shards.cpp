@@ -1,3 +1,6 @@
+// Sorts the samples by label, splits them into nodes x `shards_per_node`
+// shards, and assigns these at random (McMahan et al. 2017).
+
 #include "models/data/partition_schemes.hpp"
 
 #include "messages/base/errors.hpp"

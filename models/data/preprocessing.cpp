@@ -1,3 +1,5 @@
+// Describes how raw data becomes model input.
+
 #include "models/data/preprocessing.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Training data that is stored per node, as in cross-silo federated learning.
+
 #include "models/data/private_data.hpp"
 
 #include "messages/base/checksums.hpp"

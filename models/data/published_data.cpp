@@ -1,3 +1,6 @@
+// Lists the datasets that `caps_runtime download` can fetch, and where they are
+// stored.
+
 #include "models/data/published_data.hpp"
 
 #include "messages/base/files.hpp"

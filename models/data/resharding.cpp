@@ -1,3 +1,5 @@
+// Redistributes the training samples of absent nodes in an elastic run.
+
 #include "models/data/resharding.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// An in-memory regression dataset of feature rows and targets.
+
 #include "models/data/row_dataset.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Chooses the samples of each training step from a node's shard, without end.
+
 #include "models/data/sampler.hpp"
 
 #include "messages/base/errors.hpp"

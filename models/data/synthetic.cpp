@@ -1,3 +1,5 @@
+// Generates a synthetic image dataset, which needs no download.
+
 #include "messages/base/checked_arithmetic.hpp"
 #include "models/data/factories.hpp"
 #include "models/data/image_dataset.hpp"

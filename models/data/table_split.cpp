@@ -1,3 +1,5 @@
+// One CSV file, interpreted as features and labels.
+
 #include "models/data/table_split.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Next-token prediction on consecutive windows of a token sequence.
+
 #include "models/data/token_dataset.hpp"
 
 #include "messages/base/checksums.hpp"

@@ -1,3 +1,5 @@
+// The corpus of a `token_dataset`: an immutable sequence of token ids.
+
 #include "models/data/token_sequence.hpp"
 
 #include "messages/base/errors.hpp"

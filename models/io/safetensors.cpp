@@ -1,3 +1,6 @@
+// Reads and writes safetensors files, the format of checkpoints and of saved
+// state.
+
 #include "models/io/safetensors.hpp"
 
 #include "messages/base/checksums.hpp"

@@ -1,3 +1,5 @@
+// Maps the tensors of a safetensors file into memory as arrays.
+
 #include "messages/base/mapped_file.hpp"
 #include "models/io/array.hpp"
 #include "models/io/safetensors.hpp"

@@ -1,3 +1,5 @@
+// The header of a safetensors file (Hugging Face, 2022).
+
 #include "models/io/safetensors_header.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Saves the state of a component as named tensors and restores it, for
+// snapshots.
+
 #include "models/io/state_archive.hpp"
 
 #include "messages/base/errors.hpp"

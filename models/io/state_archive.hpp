@@ -1,3 +1,6 @@
+// Saves the state of a component as named tensors and restores it, for
+// snapshots.
+
 #pragma once
 
 #include "models/io/safetensors.hpp"

@@ -1,3 +1,5 @@
+// Converts between a node's flat vectors and a PyTorch state dictionary.
+
 #include "models/io/weights.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Applies an element-wise rule to several vectors in one pass over memory.
+
 #include "models/kernels/fused_pass.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Weighted sums and differences of flat vectors, as needed to average models.
+
 #include "models/kernels/linear_sum.hpp"
 
 #include "models/kernels/fused_pass.hpp"

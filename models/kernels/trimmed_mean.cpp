@@ -1,3 +1,5 @@
+// The coordinate-wise trimmed mean, for robust aggregation.
+
 #include "models/kernels/trimmed_mean.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Element-wise loops that select their SIMD instruction set at run time.
+
 #include "models/kernels/vector_loop.hpp"
 
 namespace caps::fused {

@@ -1,3 +1,5 @@
+// Assembles a flat vector from its slices.
+
 #include "models/kernels/vector_slices.hpp"
 
 #include <utility>

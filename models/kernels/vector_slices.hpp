@@ -1,3 +1,5 @@
+// Assembles a flat vector from its slices.
+
 #pragma once
 
 #include "models/kernels/vector_loop.hpp"

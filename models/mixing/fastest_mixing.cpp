@@ -1,3 +1,7 @@
+// Approximates the symmetric, non-negative mixing matrix that minimizes the
+// second largest absolute eigenvalue, a convex problem (Boyd, Diaconis and
+// Xiao, "Fastest mixing Markov chain on a graph", SIAM Review 2004).
+
 #include "models/mixing/fastest_mixing.hpp"
 
 #include "messages/base/errors.hpp"

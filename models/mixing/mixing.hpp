@@ -1,3 +1,6 @@
+// Mixing matrices: the weights with which each node averages its own and its
+// neighbors' models.
+
 #pragma once
 
 #include <cstddef>

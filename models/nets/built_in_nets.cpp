@@ -1,3 +1,5 @@
+// The table of the built-in models, from which a scenario selects by name.
+
 #include "models/nets/classic_cnns.hpp"
 #include "models/nets/gpt.hpp"
 #include "models/nets/least_squares.hpp"

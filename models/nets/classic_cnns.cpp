@@ -1,3 +1,5 @@
+// The built-in small convolutional networks: LeNet-5, CNN1, CNN2 and AlexNet.
+
 #include "models/nets/classic_cnns.hpp"
 
 #include "models/nets/net_builder.hpp"

@@ -1,3 +1,5 @@
+// The built-in GPT language model.
+
 #include "models/nets/gpt.hpp"
 
 #include "messages/base/errors.hpp"

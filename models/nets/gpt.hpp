@@ -1,3 +1,5 @@
+// The built-in GPT language model.
+
 #pragma once
 
 #include "models/nets/net.hpp"

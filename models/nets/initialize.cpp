@@ -1,3 +1,5 @@
+// Initializes one parameter in host memory.
+
 #include "messages/base/errors.hpp"
 #include "models/nets/net.hpp"
 #include "models/tensor/parameter_vector.hpp"

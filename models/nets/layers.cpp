@@ -1,3 +1,5 @@
+// The layers from which the built-in C++ models are composed.
+
 #include "models/nets/layers.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The layers from which the built-in C++ models are composed.
+
 #pragma once
 
 #include "models/nets/net.hpp"

@@ -1,3 +1,6 @@
+// Linear least-squares models, whose known minimizer makes them useful for
+// testing update rules.
+
 #include "models/nets/least_squares.hpp"
 
 #include "messages/base/errors.hpp"

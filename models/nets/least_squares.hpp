@@ -1,3 +1,6 @@
+// Linear least-squares models, whose known minimizer makes them useful for
+// testing update rules.
+
 #pragma once
 
 #include "messages/base/options.hpp"

@@ -1,3 +1,5 @@
+// Applies a scenario's loss options to a C++ model.
+
 #include "models/nets/loss.hpp"
 
 #include "messages/base/errors.hpp"

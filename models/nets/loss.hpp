@@ -1,3 +1,5 @@
+// Applies a scenario's loss options to a C++ model.
+
 #pragma once
 
 #include "models/nets/net.hpp"

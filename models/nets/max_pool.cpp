@@ -1,3 +1,6 @@
+// Max pooling on [n, c, h, w], bit-identical to `at::max_pool2d` in the forward
+// and backward pass.
+
 #include "models/nets/max_pool.hpp"
 
 #include "models/kernels/vector_loop.hpp"

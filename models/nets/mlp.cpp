@@ -1,3 +1,6 @@
+// A multi-layer perceptron on the flattened sample with ReLU between its
+// layers, which are named fc1, fc2, ..., and bn1, bn2, ... between them.
+
 #include "models/nets/mlp.hpp"
 
 #include "models/nets/net_builder.hpp"

@@ -1,3 +1,5 @@
+// The interface of models written in C++.
+
 #include "models/nets/net.hpp"
 
 #include <ATen/ops/cross_entropy_loss.h>

@@ -1,3 +1,5 @@
+// Builds a model layer by layer with shape inference.
+
 #include "models/nets/net_builder.hpp"
 
 #include "messages/base/errors.hpp"
@@ -98,6 +100,7 @@ net_builder& net_builder::group_norm(std::string_view name,
 }
 
 net_builder& net_builder::relu() {
+  // Work in place if nothing else needs the previous layer's output.
   if (fresh_)
     append([](const forward_pass&, at::Tensor x) { return at::relu_(x); },
            false);

@@ -1,3 +1,5 @@
+// The built-in ResNet models.
+
 #include "models/nets/resnet.hpp"
 
 #include "models/nets/net_builder.hpp"

@@ -1,3 +1,5 @@
+// The built-in VGG models.
+
 #include "models/nets/vgg.hpp"
 
 #include "models/nets/net_builder.hpp"

@@ -1,3 +1,5 @@
+// The built-in VGG models.
+
 #pragma once
 
 #include "messages/base/options.hpp"

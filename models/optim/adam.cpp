@@ -1,3 +1,6 @@
+// The optimizers Adam and AdamW, as PyTorch defines them. The header gives the
+// equations.
+
 #include "models/optim/adam.hpp"
 
 #include <ATen/ops/zeros_like.h>

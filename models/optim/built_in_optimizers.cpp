@@ -1,3 +1,5 @@
+// The table of the built-in optimizers, from which a scenario selects by name.
+
 #include "models/optim/adam.hpp"
 #include "models/optim/delayed_nesterov.hpp"
 #include "models/optim/lars.hpp"

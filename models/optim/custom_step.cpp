@@ -1,3 +1,5 @@
+// The optimizer of a node whose task has its own training step.
+
 #include "models/optim/custom_step.hpp"
 
 #include "models/io/state_archive.hpp"

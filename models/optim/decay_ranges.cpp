@@ -1,3 +1,6 @@
+// Splits the parameters into maximal ranges with and without weight decay, so
+// that an optimizer needs one pass per range instead of one per tensor.
+
 #include "models/optim/decay_ranges.hpp"
 
 namespace caps {

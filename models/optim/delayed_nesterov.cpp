@@ -1,3 +1,6 @@
+// Delayed Nesterov momentum for stale gradients from N asynchronous workers
+// (Liu et al., "Asynchronous local-SGD training for language modeling", 2024).
+
 #include "models/optim/delayed_nesterov.hpp"
 
 #include "messages/base/errors.hpp"

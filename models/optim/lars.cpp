@@ -1,3 +1,6 @@
+// Layer-wise adaptive rate scaling (You, Gitman and Ginsburg, "Large batch
+// training of convolutional networks", 2017, algorithm 1).
+
 #include "models/optim/lars.hpp"
 
 #include "models/kernels/norms.hpp"

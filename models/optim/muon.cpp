@@ -1,3 +1,6 @@
+// The Muon optimizer (Jordan et al. 2024), which orthogonalizes the update of
+// each matrix. The header gives the equations.
+
 #include "models/optim/muon.hpp"
 
 #include "messages/base/errors.hpp"

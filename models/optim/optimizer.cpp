@@ -1,3 +1,5 @@
+// Interface for optimizers on flat parameter vectors.
+
 #include "models/optim/optimizer.hpp"
 
 namespace caps {

@@ -1,3 +1,5 @@
+// Measures the size of an optimizer's state by taking one step on a tiny model.
+
 #include "models/optim/optimizer_size.hpp"
 
 #include "models/io/state_probe.hpp"

@@ -1,3 +1,6 @@
+// Selects a protocol's outer optimizer, which applies the nodes' combined
+// change after a round of local steps.
+
 #include "models/optim/outer_optimizer.hpp"
 
 #include "messages/base/prefixed_options.hpp"

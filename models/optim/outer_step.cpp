@@ -1,3 +1,5 @@
+// Applies an outer optimizer at the end of a round of local steps.
+
 #include "models/optim/outer_step.hpp"
 
 #include "models/kernels/fused_pass.hpp"

@@ -1,3 +1,5 @@
+// Parameter groups, which give different tensors different optimizer settings.
+
 #include "models/optim/parameter_groups.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Parameter groups, which give different tensors different optimizer settings.
+
 #pragma once
 
 #include "models/optim/optimizer.hpp"

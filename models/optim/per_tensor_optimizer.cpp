@@ -1,3 +1,5 @@
+// Updates each parameter tensor with a separate optimizer.
+
 #include "models/optim/per_tensor_optimizer.hpp"
 
 #include <algorithm>

@@ -16,7 +16,8 @@ namespace caps {
 /// their momentum and step count do not advance.
 class per_tensor_optimizer final : public optimizer {
 public:
-  /// Returns the optimizer of the only tensor in its argument.
+  /// Creates the optimizer for one tensor, given a layout with only that
+  /// tensor.
   using tensor_rule = std::function<std::unique_ptr<optimizer>(
     std::shared_ptr<const parameter_layout>)>;
 

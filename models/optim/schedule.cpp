@@ -1,3 +1,5 @@
+// A learning rate schedule: a pure function of training progress.
+
 #include "models/optim/schedule.hpp"
 
 #include <algorithm>

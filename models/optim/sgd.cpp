@@ -1,3 +1,6 @@
+// Stochastic gradient descent, as torch.optim.SGD defines it. The header gives
+// the equations.
+
 #include "models/optim/sgd.hpp"
 
 #include "models/tensor/memory_traffic.hpp"

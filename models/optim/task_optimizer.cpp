@@ -1,3 +1,5 @@
+// Describes an optimizer that a Python task defines.
+
 #include "models/optim/task_optimizer.hpp"
 
 #include <utility>

@@ -1,3 +1,5 @@
+// Helpers with which nodes and protocols apply an optimizer.
+
 #include "models/optim/update.hpp"
 
 #include "models/kernels/linear_sum.hpp"

@@ -1,3 +1,5 @@
+// How a node combines the vectors of several nodes: `protocol.aggregation`.
+
 #include "models/rules/aggregation.hpp"
 
 #include "messages/base/errors.hpp"

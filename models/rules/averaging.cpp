@@ -1,3 +1,6 @@
+// The arithmetic with which a node averages its parameters with those of its
+// neighbors.
+
 #include "models/rules/averaging.hpp"
 
 #include "models/kernels/linear_sum.hpp"

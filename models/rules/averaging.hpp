@@ -1,3 +1,6 @@
+// The arithmetic with which a node averages its parameters with those of its
+// neighbors.
+
 #pragma once
 
 #include "models/tensor/flat_buffer.hpp"

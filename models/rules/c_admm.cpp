@@ -1,3 +1,6 @@
+// The update rule of linearized consensus ADMM (Ling et al. 2015). The header
+// gives the equations.
+
 #include "models/rules/c_admm.hpp"
 
 #include "models/kernels/linear_sum.hpp"

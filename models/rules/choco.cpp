@@ -1,3 +1,6 @@
+// The consensus step of CHOCO-SGD, a decentralized SGD with compressed
+// messages. The header gives the equation.
+
 #include "models/rules/choco.hpp"
 
 #include "models/kernels/fused_pass.hpp"

@@ -1,3 +1,6 @@
+// Computes the half step of D^2 (Tang, Lian, Yan, Zhang and Liu, "D^2:
+// decentralized training over decentralized data", ICML 2018).
+
 #include "models/rules/d_squared.hpp"
 
 #include "models/kernels/fused_pass.hpp"

@@ -1,3 +1,6 @@
+// Corrects a stale gradient to first order (DC-ASGD: Zheng et al., ICML 2017).
+// The header gives the equation.
+
 #include "models/rules/delay_compensation.hpp"
 
 #include "models/kernels/fused_pass.hpp"

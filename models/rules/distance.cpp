@@ -1,3 +1,5 @@
+// The Euclidean distance between two vectors of equal length and dtype.
+
 #include "models/rules/distance.hpp"
 
 #include <ATen/ops/empty_like.h>

@@ -1,3 +1,6 @@
+// State of the edge to neighbor j in the primal-dual methods (PDMM and ADMM,
+// with SGD or ISVR).
+
 #include "models/rules/dual_edge.hpp"
 
 #include "models/kernels/linear_sum.hpp"

@@ -1,3 +1,6 @@
+// The update rule of elastic averaging SGD (EASGD). The header gives the
+// equations.
+
 #include "models/rules/elastic.hpp"
 
 #include "models/kernels/fused_pass.hpp"

@@ -1,3 +1,6 @@
+// Applies the averaging step of gossip SGD (reference implementation of Niwa et
+// al., KDD 2020): w = (w + received[j]) / 2 for each neighbor j in turn.
+
 #include "models/rules/gossip.hpp"
 
 #include "models/rules/degree_dispatch.hpp"

@@ -1,3 +1,6 @@
+// The update rule of gradient tracking, in which each node estimates the mean
+// gradient of all nodes. The header gives the equations.
+
 #include "models/rules/gradient_tracking.hpp"
 
 #include "models/kernels/fused_pass.hpp"

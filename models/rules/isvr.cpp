@@ -1,3 +1,6 @@
+// The update rules of PDMM-ISVR and ADMM-ISVR (implicit stochastic variance
+// reduction).
+
 #include "models/rules/isvr.hpp"
 
 #include <fmt/format.h>

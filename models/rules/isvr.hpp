@@ -1,3 +1,6 @@
+// The update rules of PDMM-ISVR and ADMM-ISVR (implicit stochastic variance
+// reduction).
+
 #pragma once
 
 #include "models/rules/dual_edge.hpp"

@@ -1,3 +1,6 @@
+// The update rule of PDMM-SGD (Niwa et al., KDD 2020). The header gives the
+// equations.
+
 #include "models/rules/pdmm_sgd.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,6 @@
+// The arithmetic of push-sum, which averages over a directed graph. A node's
+// mass is a weighted parameter vector x and its weight y.
+
 #include "models/rules/push_sum.hpp"
 
 #include "models/kernels/linear_sum.hpp"

@@ -1,3 +1,5 @@
+// A copy-on-write flat tensor.
+
 #include "models/tensor/flat_buffer.hpp"
 
 #include <ATen/ops/empty_like.h>

@@ -1,3 +1,6 @@
+// Checks sizes against the available memory, so that an oversized scenario gets
+// an error message before anything is allocated.
+
 #include "models/tensor/memory.hpp"
 
 #include "messages/base/errors.hpp"

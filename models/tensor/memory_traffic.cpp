@@ -1,3 +1,6 @@
+// Counts the bytes that optimizers and compressors read and write, from which
+// the simulator derives their duration.
+
 #include "models/tensor/memory_traffic.hpp"
 
 #include <utility>

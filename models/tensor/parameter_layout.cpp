@@ -1,3 +1,5 @@
+// Describes where each named tensor of a model lies in a node's flat vectors.
+
 #include "models/tensor/parameter_layout.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

@@ -1,3 +1,6 @@
+// Splits the parameter vector into slices, for example one per parameter
+// server.
+
 #include "models/tensor/parameter_slices.hpp"
 
 #include "messages/base/errors.hpp"

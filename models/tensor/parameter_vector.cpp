@@ -1,3 +1,6 @@
+// Stores a node's parameters, gradients and buffers (BatchNorm statistics) as
+// contiguous tensors.
+
 #include "models/tensor/parameter_vector.hpp"
 
 #include <ATen/core/grad_mode.h>

@@ -1,3 +1,5 @@
+// Saves and restores random number generators, for snapshots.
+
 #include "models/tensor/random_state.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Saves and restores random number generators, for snapshots.
+
 #pragma once
 
 #include "messages/base/random_stream.hpp"

@@ -1,3 +1,6 @@
+// Copies between flat vectors with little overhead, for code that runs at every
+// training step.
+
 #include "models/tensor/range_copy.hpp"
 
 #include <cstddef>

@@ -1,3 +1,5 @@
+// Collects the fields of a component's state in order to show them to the user.
+
 #include "models/tensor/state_inspector.hpp"
 
 #include <ATen/ops/full.h>

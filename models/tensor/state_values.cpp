@@ -1,3 +1,6 @@
+// Saves and restores values of common types through a `state_visitor`, for
+// snapshots.
+
 #include "models/tensor/state_values.hpp"
 
 #include "models/tensor/state_inspector.hpp"

@@ -1,3 +1,6 @@
+// Saves and restores values of common types through a `state_visitor`, for
+// snapshots.
+
 #pragma once
 
 #include "messages/base/errors.hpp"

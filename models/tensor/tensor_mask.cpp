@@ -1,3 +1,5 @@
+// Selects a subset of a model's tensors, with one flag per tensor.
+
 #include "models/tensor/tensor_mask.hpp"
 
 #include <algorithm>

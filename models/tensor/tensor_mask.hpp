@@ -1,3 +1,5 @@
+// Selects a subset of a model's tensors, with one flag per tensor.
+
 #pragma once
 
 #include "models/tensor/parameter_layout.hpp"

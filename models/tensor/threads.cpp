@@ -1,3 +1,5 @@
+// Controls how many threads the math libraries use within one operation.
+
 #include "models/tensor/threads.hpp"
 
 #include <ATen/Parallel.h>

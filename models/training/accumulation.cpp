@@ -1,3 +1,5 @@
+// Gradient accumulation and clipping, as used by `task::step_gradient`.
+
 #include "models/training/accumulation.hpp"
 
 #include "models/kernels/norms.hpp"

@@ -1,3 +1,6 @@
+// The attacks with which a simulated malicious (Byzantine) node corrupts its
+// gradients.
+
 #include "models/training/byzantine.hpp"
 
 #include "messages/base/random_stream.hpp"

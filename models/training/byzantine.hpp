@@ -1,3 +1,6 @@
+// The attacks with which a simulated malicious (Byzantine) node corrupts its
+// gradients.
+
 #pragma once
 
 #include <ATen/core/Tensor.h>

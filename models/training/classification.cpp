@@ -1,3 +1,5 @@
+// Runs a C++ model for inference, and compares its predictions with the labels.
+
 #include "models/training/classification.hpp"
 
 #include "models/tensor/parameter_vector.hpp"

@@ -1,3 +1,5 @@
+// The confusion matrix of a classifier, and the metrics that derive from it.
+
 #include "models/training/confusion.hpp"
 
 #include <numeric>

@@ -1,3 +1,5 @@
+// Computes a model's loss and accuracy.
+
 #include "models/training/evaluation.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Detects NaN and infinity in a model.
+
 #include "models/training/finite.hpp"
 
 namespace caps {

@@ -1,3 +1,7 @@
+// The building blocks of the subsampled Gaussian mechanism, which DP-SGD (Abadi
+// et al. 2016) applies to gradients and DP-FedAvg (McMahan et al. 2018) to
+// updates.
+
 #include "models/training/gaussian_mechanism.hpp"
 
 #include "messages/base/errors.hpp"

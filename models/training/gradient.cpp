@@ -1,3 +1,6 @@
+// Computes the gradient of a C++ model on one batch: by the model's own formula
+// if it has one, and by autograd otherwise.
+
 #include "models/training/gradient.hpp"
 
 #include "models/training/classification.hpp"

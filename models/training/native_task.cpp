@@ -1,3 +1,5 @@
+// A task that runs a C++ model on the calling thread.
+
 #include "models/training/native_task.hpp"
 
 #include "models/io/weights.hpp"

@@ -1,3 +1,6 @@
+// Applies `model.tensors`, which makes each tensor shared, personal to a node,
+// or frozen.
+
 #include "models/training/policy_task.hpp"
 
 #include "messages/base/checksums.hpp"

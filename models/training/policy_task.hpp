@@ -1,3 +1,6 @@
+// Applies `model.tensors`, which makes each tensor shared, personal to a node,
+// or frozen.
+
 #pragma once
 
 #include "models/training/task.hpp"

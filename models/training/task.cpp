@@ -1,3 +1,6 @@
+// The interface through which nodes train and evaluate a model, whether it is
+// written in C++ or in Python.
+
 #include "models/training/task.hpp"
 
 #include "messages/base/errors.hpp"

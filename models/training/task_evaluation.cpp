@@ -1,3 +1,6 @@
+// The evaluation of one model on a set of samples, divided into jobs that may
+// run concurrently and in any order without changing the result.
+
 #include "models/training/task_evaluation.hpp"
 
 #include <utility>

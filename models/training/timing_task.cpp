@@ -1,3 +1,6 @@
+// A task with the tensors of `model` that computes nothing, for runs that
+// predict only time and traffic.
+
 #include "models/training/timing_task.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>

@@ -1,3 +1,6 @@
+// Parses the arguments of `caps_runtime` with CLI11, and executes the command
+// that they select.
+
 #include "runtime/cli/command_line.hpp"
 
 #include "runtime/cli/command_reference.hpp"

@@ -1,3 +1,5 @@
+// Generates the reference and the shell completions of the command line.
+
 #include "runtime/cli/command_reference.hpp"
 
 #include "runtime/cli/command_line.hpp"

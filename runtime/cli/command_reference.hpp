@@ -1,3 +1,5 @@
+// Generates the reference and the shell completions of the command line.
+
 #pragma once
 
 #include <string>

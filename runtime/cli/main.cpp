@@ -1,3 +1,5 @@
+// The entry point of `caps_runtime`.
+
 #include "runtime/cli/program.hpp"
 
 int main(int argc, char** argv) {

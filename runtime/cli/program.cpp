@@ -1,3 +1,6 @@
+// The body of `main`: prepares the process, executes the command line, and
+// exits with the command's code.
+
 #include "runtime/cli/program.hpp"
 
 #include "models/tensor/memory.hpp"

@@ -1,3 +1,6 @@
+// Options that several commands accept, declared once so that their names,
+// limits and help texts agree.
+
 #include "runtime/cli/shared_flags.hpp"
 
 #include "messages/base/options.hpp"

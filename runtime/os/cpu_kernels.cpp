@@ -1,3 +1,5 @@
+// Identifies the CPU kernels that the math libraries use.
+
 #include "runtime/os/cpu_kernels.hpp"
 
 #include "messages/base/errors.hpp"

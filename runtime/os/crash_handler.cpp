@@ -1,3 +1,5 @@
+// Reports the crash of a process that has loaded a plugin.
+
 #include "runtime/os/crash_handler.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Keeps other commands from writing to a directory, also from other machines if
+// the file system shares its locks, as NFS does.
+
 #include "runtime/os/directory_lock.hpp"
 
 #include "messages/base/errors.hpp"

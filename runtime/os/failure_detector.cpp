@@ -1,3 +1,5 @@
+// Computes the heartbeat timeout after which a peer is considered failed.
+
 #include "runtime/os/failure_detector.hpp"
 
 #include "messages/base/median_mad.hpp"

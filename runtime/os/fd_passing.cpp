@@ -1,3 +1,5 @@
+// Passes file descriptors between processes over Unix sockets.
+
 #include "runtime/os/fd_passing.hpp"
 
 #include <cerrno>

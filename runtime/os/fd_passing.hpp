@@ -1,3 +1,5 @@
+// Passes file descriptors between processes over Unix sockets.
+
 #pragma once
 
 #include <cstddef>

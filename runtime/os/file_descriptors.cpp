@@ -1,3 +1,5 @@
+// Creates and owns file descriptors: memory files, pipes and socket pairs.
+
 #include "runtime/os/file_descriptors.hpp"
 
 #include "messages/base/errors.hpp"

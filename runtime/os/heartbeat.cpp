@@ -1,3 +1,6 @@
+// Exchanges heartbeats with another process over a socket and detects its
+// failure.
+
 #include "runtime/os/heartbeat.hpp"
 
 #include <algorithm>

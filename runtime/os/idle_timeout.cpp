@@ -1,3 +1,5 @@
+// A timeout that counts only the time in which the awaited work is idle.
+
 #include "runtime/os/idle_timeout.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Lets long operations stop when the user interrupts the command.
+
 #include "runtime/os/interrupt.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Lets long operations stop when the user interrupts the command.
+
 #pragma once
 
 #include <atomic>

@@ -1,3 +1,6 @@
+// Runs independent jobs on several threads, each with single-threaded math
+// libraries.
+
 #include "runtime/os/jobs.hpp"
 
 #include "models/tensor/threads.hpp"

@@ -1,3 +1,6 @@
+// Turns the resource limits of a process (ulimit) into clear errors, instead of
+// crashes or hangs in a library.
+
 #include "runtime/os/limits.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Measures the memory of a run's processes through /proc, for its summary and
+// for the estimate of its resources.
+
 #include "runtime/os/memory_meter.hpp"
 
 #include "runtime/os/python_fork_server.hpp"

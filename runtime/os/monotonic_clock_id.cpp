@@ -1,3 +1,5 @@
+// Identifies this process's monotonic clock by boot ID and time namespace.
+
 #include "runtime/os/monotonic_clock_id.hpp"
 
 #include <filesystem>

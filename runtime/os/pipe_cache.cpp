@@ -1,3 +1,5 @@
+// Keeps a copy in memory of a configuration file that was given as a pipe.
+
 #include "runtime/os/pipe_cache.hpp"
 
 #include "runtime/os/file_descriptors.hpp"

@@ -1,3 +1,5 @@
+// Finds a Python interpreter, and runs commands of the Python package with it.
+
 #include "runtime/os/python_command.hpp"
 
 #include "runtime/os/installed_files.hpp"

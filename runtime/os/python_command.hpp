@@ -1,3 +1,5 @@
+// Finds a Python interpreter, and runs commands of the Python package with it.
+
 #pragma once
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// A process that has imported PyTorch and forks Python executors on request;
+// see caps_runtime/_executor/process/fork_server.py.
+
 #include "runtime/os/python_fork_server.hpp"
 
 #include <fmt/format.h>

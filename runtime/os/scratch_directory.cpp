@@ -1,3 +1,5 @@
+// A private temporary directory that is deleted on destruction.
+
 #include "runtime/os/scratch_directory.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Shows progress and handles interrupts while a run is being set up (loading
+// data, building the topology, creating nodes).
+
 #include "runtime/os/setup_phase.hpp"
 
 #include "messages/base/errors.hpp"

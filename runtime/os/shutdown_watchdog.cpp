@@ -1,3 +1,6 @@
+// Forces the process to exit if teardown after a run takes too long, typically
+// because an actor system waits for threads or connections.
+
 #include "runtime/os/shutdown_watchdog.hpp"
 
 #include "runtime/os/standard_streams.hpp"

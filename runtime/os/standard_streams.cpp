@@ -1,3 +1,5 @@
+// Console output for all commands.
+
 #include "runtime/os/standard_streams.hpp"
 
 #include "messages/base/errors.hpp"

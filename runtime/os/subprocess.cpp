@@ -1,3 +1,5 @@
+// An external program, started without a shell and searched for in `PATH`.
+
 #include "runtime/os/subprocess.hpp"
 
 #include "messages/base/errors.hpp"

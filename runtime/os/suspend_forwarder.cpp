@@ -1,3 +1,5 @@
+// Suspends and resumes a child together with this process on Ctrl-Z.
+
 #include "runtime/os/suspend_forwarder.hpp"
 
 #include <array>

@@ -1,3 +1,5 @@
+// The state of a TCP connection, as the kernel reports it (TCP_INFO).
+
 #include "runtime/os/tcp_status.hpp"
 
 #include <netinet/in.h>

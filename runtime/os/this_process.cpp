@@ -1,3 +1,5 @@
+// Attributes of the calling process for which POSIX has no interface.
+
 #include "runtime/os/this_process.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Reports the versions of the runtime and its libraries.
+
 #include "runtime/os/version.hpp"
 
 #include "runtime/os/cpu_kernels.hpp"

@@ -1,3 +1,5 @@
+// Reports the versions of the runtime and its libraries.
+
 #pragma once
 
 #include <string>

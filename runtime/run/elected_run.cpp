@@ -1,3 +1,5 @@
+// Lets a cluster run survive the loss of its head (--rendezvous).
+
 #include "runtime/run/elected_run.hpp"
 
 #include "messages/base/atomic_file.hpp"

@@ -1,3 +1,6 @@
+// The roles that a process takes in a new or resumed run: head, node process or
+// joined host.
+
 #include "runtime/run/execution.hpp"
 
 #include "messages/base/atomic_file.hpp"

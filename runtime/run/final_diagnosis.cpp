@@ -1,3 +1,6 @@
+// Diagnoses a run that has just ended, spending at most a few seconds on
+// re-execution.
+
 #include "runtime/run/final_diagnosis.hpp"
 
 #include "runtime/recording/replay/diagnose_run.hpp"

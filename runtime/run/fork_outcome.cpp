@@ -1,3 +1,5 @@
+// The result that `caps_runtime fork` reports to the debugger that started it.
+
 #include "runtime/run/fork_outcome.hpp"
 
 #include "messages/base/errors.hpp"

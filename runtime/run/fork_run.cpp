@@ -1,3 +1,6 @@
+// Branches a recording at an event and continues it with new settings on the
+// virtual clock.
+
 #include "runtime/run/fork_run.hpp"
 
 #include "messages/base/safe_paths.hpp"

@@ -1,3 +1,6 @@
+// A socket to the Python process that runs a study, callbacks or a replay, with
+// one JSON value per line.
+
 #include "runtime/run/json_channel.hpp"
 
 #include <array>

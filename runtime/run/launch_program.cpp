@@ -1,3 +1,6 @@
+// Implements `caps_runtime launch`, which runs a user's existing training
+// script on the simulator.
+
 #include "runtime/run/launch_program.hpp"
 
 #include "runtime/bridge/program_factory.hpp"

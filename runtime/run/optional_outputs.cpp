@@ -1,3 +1,5 @@
+// The outputs that `run_and_report` writes only if [report] asks for them.
+
 #include "runtime/run/optional_outputs.hpp"
 
 #include "messages/base/errors.hpp"

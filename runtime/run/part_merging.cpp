@@ -1,3 +1,5 @@
+// Merges the recording parts of a run's processes after the run.
+
 #include "runtime/run/part_merging.hpp"
 
 #include "runtime/os/setup_phase.hpp"

@@ -1,3 +1,5 @@
+// Merges the recording parts of a run's processes after the run.
+
 #pragma once
 
 #include "runtime/engine/execution/run.hpp"

@@ -1,3 +1,6 @@
+// Connects a run to its outputs: the result files, the recording, the log and
+// the console.
+
 #include "runtime/run/reported_run.hpp"
 
 #include "actors/node/initial_weights.hpp"

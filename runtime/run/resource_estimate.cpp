@@ -1,3 +1,5 @@
+// Predicts the traffic, memory, disk space and time of a run.
+
 #include "runtime/run/resource_estimate.hpp"
 
 #include "actors/node/initial_weights.hpp"

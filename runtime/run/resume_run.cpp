@@ -1,3 +1,5 @@
+// Continues an interrupted, killed or failed run in its own directory.
+
 #include "runtime/run/resume_run.hpp"
 
 #include "runtime/cluster/control/launch.hpp"

@@ -1,3 +1,5 @@
+// Selects a scenario, where it runs and where its results go.
+
 #include "runtime/run/run_options.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Trains a scenario and writes its results to the output directory.
+
 #include "runtime/run/run_scenario.hpp"
 
 #include "runtime/cluster/control/approved_scenario.hpp"

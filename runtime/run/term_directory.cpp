@@ -1,3 +1,6 @@
+// Manages the output directories `term-N` of a run with an elected head. A term
+// is the time in office of one head.
+
 #include "runtime/run/term_directory.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Plans a run without starting it, and prints its resolved settings and
+// estimated cost.
+
 #include "runtime/run/validate_scenario.hpp"
 
 #include "models/data/partition.hpp"

@@ -1,3 +1,6 @@
+// Controls what a scenario may access, because loading it can execute the
+// plugins and Python files that it names.
+
 #include "runtime/scenario/access_policy.hpp"
 
 #include "messages/base/errors.hpp"

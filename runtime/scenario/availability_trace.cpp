@@ -1,3 +1,5 @@
+// Replays the comings and goings of real machines, such as spot instances.
+
 #include "runtime/scenario/availability_trace.hpp"
 
 #include "messages/base/csv_records.hpp"

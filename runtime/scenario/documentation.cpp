@@ -1,3 +1,6 @@
+// Generates scenarios/reference.md and the output of `caps_runtime list` from
+// the declarations that the parser uses, so that they list the same keys.
+
 #include "runtime/scenario/documentation.hpp"
 
 #include "actors/node/protocol.hpp"

@@ -1,3 +1,6 @@
+// The keys of [network] that set host costs: the simulated time that a host's
+// software spends on sending and compressing, apart from the transfer itself.
+
 #include "runtime/scenario/host_cost_options.hpp"
 
 #include "runtime/scenario/toml_file.hpp"

@@ -1,3 +1,6 @@
+// The user's description of the simulated network: the tables [network],
+// [[host]] and [[site]].
+
 #include "runtime/scenario/network_options.hpp"
 
 #include "runtime/scenario/scenario.hpp"

@@ -1,3 +1,6 @@
+// Parses, checks and generates the `key=value` settings that override a
+// scenario.
+
 #include "runtime/scenario/overrides.hpp"
 
 #include "messages/base/errors.hpp"

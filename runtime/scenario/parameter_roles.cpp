@@ -1,3 +1,6 @@
+// A parameter role says what a tensor is for, such as "embedding" or "bias", so
+// that optimizers and compressors can treat it accordingly.
+
 #include "runtime/scenario/parameter_roles.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The settings for differential privacy, from the table [privacy].
+
 #include "runtime/scenario/privacy_options.hpp"
 
 namespace caps {

@@ -1,3 +1,5 @@
+// Reads a scenario from TOML.
+
 #include "runtime/scenario/reader.hpp"
 
 #include "actors/network/bandwidth.hpp"

@@ -1,3 +1,5 @@
+// The configuration of one distributed training run.
+
 #include "runtime/scenario/scenario.hpp"
 
 #include "models/tensor/threads.hpp"

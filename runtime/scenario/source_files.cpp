@@ -1,3 +1,5 @@
+// A run keeps copies of the user's Python files in its directory.
+
 #include "runtime/scenario/source_files.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// The table [target]: a large model whose message sizes and step times are
+// simulated, while the run trains a small proxy model.
+
 #include "runtime/scenario/target_options.hpp"
 
 namespace caps {

@@ -1,3 +1,6 @@
+// Turns the table [target] into the tensor shapes and FLOPs from which the
+// simulator predicts a large model's costs.
+
 #include "runtime/scenario/target_reader.hpp"
 
 #include "runtime/os/python_command.hpp"

@@ -1,3 +1,6 @@
+// The table [task], which names a Python function that supplies the model, data
+// and loss in place of [model] and [data].
+
 #include "runtime/scenario/task_options.hpp"
 
 #include <filesystem>

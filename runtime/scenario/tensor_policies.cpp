@@ -1,3 +1,6 @@
+// Decides for each tensor of a model whether the nodes share it, keep it to
+// themselves or freeze it, from the patterns of `model.tensors`.
+
 #include "runtime/scenario/tensor_policies.hpp"
 
 #include "messages/base/errors.hpp"

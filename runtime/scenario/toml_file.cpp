@@ -1,3 +1,6 @@
+// Reads configuration files, such as scenarios and hosts files, with errors
+// that name the file, line and column.
+
 #include "runtime/scenario/toml_file.hpp"
 
 #include "messages/base/errors.hpp"

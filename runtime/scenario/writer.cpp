@@ -1,3 +1,5 @@
+// Writes a scenario back as TOML.
+
 #include "runtime/scenario/writer.hpp"
 
 #include "runtime/scenario/toml_file.hpp"

@@ -1,3 +1,7 @@
+// Synchronous data-parallel SGD, as in PyTorch's DistributedDataParallel (Li et
+// al., "PyTorch Distributed: experiences on accelerating data parallel
+// training", VLDB 2020).
+
 #include "actors/protocols/allreduce/allreduce_sgd.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"

@@ -1,3 +1,5 @@
+// Attributes an error in a user's protocol to the function that raised it.
+
 #include "actors/protocols/core/attributed.hpp"
 
 #include "messages/base/errors.hpp"

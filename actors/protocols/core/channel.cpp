@@ -1,3 +1,5 @@
+// The messaging layer beneath every protocol.
+
 #include "actors/protocols/core/channel.hpp"
 
 #include "actors/node/view_tracker.hpp"

@@ -1,3 +1,6 @@
+// Identifies an operation of a `collective`, so that its members can check that
+// they all run the same one.
+
 #include "actors/protocols/core/collective_id.hpp"
 
 #include "messages/base/checksums.hpp"

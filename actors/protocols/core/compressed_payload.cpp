@@ -1,3 +1,5 @@
+// Converts between a compressor's output and the payload of a message.
+
 #include "actors/protocols/core/compressed_payload.hpp"
 
 #include "actors/node/payload_tensor.hpp"

@@ -1,3 +1,5 @@
+// Converts between a compressor's output and the payload of a message.
+
 #pragma once
 
 #include "messages/compressed.hpp"

@@ -1,3 +1,6 @@
+// Appends compression statistics as the protocol metrics `bytes_saved`,
+// `skipped_share` (per layer) and `skip_threshold`.
+
 #include "actors/protocols/core/compression_metrics.hpp"
 
 namespace caps {

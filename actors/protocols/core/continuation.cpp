@@ -1,3 +1,5 @@
+// Names the handler that runs when an operation completes.
+
 #include "actors/protocols/core/continuation.hpp"
 
 #include "messages/base/errors.hpp"

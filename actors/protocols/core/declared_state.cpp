@@ -1,3 +1,6 @@
+// Holds the values of a list of `state_field` declarations: one `state_table`
+// for the node, and one for each incoming or outgoing neighbor.
+
 #include "actors/protocols/core/declared_state.hpp"
 
 #include <fmt/format.h>

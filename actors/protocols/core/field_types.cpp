@@ -1,3 +1,5 @@
+// How the fields of a message struct map onto tensors and scalars.
+
 #include "actors/protocols/core/field_types.hpp"
 
 #include "actors/protocols/core/compressed_payload.hpp"

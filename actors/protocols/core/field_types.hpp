@@ -17,8 +17,10 @@
 
 namespace caps {
 
-/// A field for `role::buffers`. It is never compressed, keeps its size under
-/// [target], and is not sent while it is undefined.
+/// A field for a model's buffers (`role::buffers`), such as BatchNorm
+/// statistics. It is never compressed, and is not sent while the tensor is
+/// undefined. Its size is not scaled up when the run simulates the traffic of a
+/// larger model (the scenario's [target] table).
 struct model_buffers {
   at::Tensor value{};
 };
@@ -59,8 +61,8 @@ concept integer_list = std::same_as<T, std::vector<typename T::value_type>>
 /// - `std::string`, and a `std::vector` of integers or doubles
 /// - `model_buffers`
 ///
-/// Unset and empty values are not sent. For compressors and [target], a vector
-/// is an int64 or float64 tensor.
+/// Unset and empty values are not sent. When a message is compressed or its
+/// size is scaled up, a vector counts as an int64 or float64 tensor.
 template <class T>
 concept field_value
   = typed::required_field<T> || typed::optional_field<T>

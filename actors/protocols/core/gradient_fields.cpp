@@ -1,3 +1,6 @@
+// The fields that groups send along with a gradient, and the option that clips
+// the averaged gradient.
+
 #include "actors/protocols/core/gradient_fields.hpp"
 
 #include "messages/base/errors.hpp"

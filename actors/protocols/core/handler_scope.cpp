@@ -1,3 +1,5 @@
+// Announces a handler to the thread's `handler_observer`, if there is one.
+
 #include "actors/protocols/core/handler_scope.hpp"
 
 #include <utility>

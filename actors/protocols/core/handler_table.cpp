@@ -1,3 +1,5 @@
+// The handlers and the kinds of messages that a role has declared.
+
 #include "actors/protocols/core/handler_table.hpp"
 
 #include "actors/node/event_tracer.hpp"

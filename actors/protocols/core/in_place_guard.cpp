@@ -1,3 +1,6 @@
+// Detects in-place operations on tensors that messages may share, such as
+// `node.weights().add_(x)`.
+
 #include "actors/protocols/core/in_place_guard.hpp"
 
 #include "actors/protocols/core/named_values.hpp"

@@ -1,3 +1,6 @@
+// A received message of type `M`: `arrival->hops` reads a field, and
+// `arrival.from` is the sender.
+
 #include "actors/protocols/core/incoming.hpp"
 
 #include "messages/base/errors.hpp"

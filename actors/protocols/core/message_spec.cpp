@@ -1,3 +1,6 @@
+// Declares the fields of a protocol's messages, and checks messages against
+// that declaration.
+
 #include "actors/protocols/core/message_spec.hpp"
 
 #include "messages/base/errors.hpp"

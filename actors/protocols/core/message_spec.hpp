@@ -1,3 +1,6 @@
+// Declares the fields of a protocol's messages, and checks messages against
+// that declaration.
+
 #pragma once
 
 #include "actors/protocols/core/named_values.hpp"

@@ -1,3 +1,5 @@
+// Lets a protocol use a plain C++ struct as a message (`CAPS_MESSAGE`).
+
 #include "actors/protocols/core/message_struct.hpp"
 
 #include <algorithm>

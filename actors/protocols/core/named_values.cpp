@@ -1,3 +1,5 @@
+// The content of a message: tensors and scalars by name.
+
 #include "actors/protocols/core/named_values.hpp"
 
 #include "actors/node/payload_tensor.hpp"

@@ -1,3 +1,5 @@
+// What a `channel` knows about one other node.
+
 #include "actors/protocols/core/peer_record.hpp"
 
 #include "messages/base/median_mad.hpp"

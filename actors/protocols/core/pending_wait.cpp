@@ -1,3 +1,5 @@
+// An operation that waits for messages or for a time, as plain data.
+
 #include "actors/protocols/core/pending_wait.hpp"
 
 #include "models/tensor/state_values.hpp"

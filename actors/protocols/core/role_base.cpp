@@ -1,3 +1,5 @@
+// Runs the operations of a role, in C++ or in Python.
+
 #include "actors/protocols/core/role_base.hpp"
 
 #include "actors/node/privacy_budget.hpp"

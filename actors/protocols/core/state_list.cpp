@@ -1,3 +1,5 @@
+// The members of a role that change during a run, by name.
+
 #include "actors/protocols/core/state_list.hpp"
 
 #include "messages/base/errors.hpp"

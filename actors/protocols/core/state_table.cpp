@@ -1,3 +1,5 @@
+// The values of the declared state of a node, or of one of its neighbors.
+
 #include "actors/protocols/core/state_table.hpp"
 
 #include "actors/protocols/core/named_values.hpp"

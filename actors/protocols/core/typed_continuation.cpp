@@ -1,3 +1,6 @@
+// Passes the result of a completed operation to a protocol's handler, as the
+// C++ type that the handler takes.
+
 #include "actors/protocols/core/typed_continuation.hpp"
 
 #include "messages/base/errors.hpp"

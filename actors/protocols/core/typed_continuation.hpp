@@ -1,3 +1,6 @@
+// Passes the result of a completed operation to a protocol's handler, as the
+// C++ type that the handler takes.
+
 #pragma once
 
 #include "actors/protocols/core/handler_table.hpp"

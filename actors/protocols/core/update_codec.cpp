@@ -1,3 +1,6 @@
+// Applies `protocol.compressor` to gradients and other updates, which receivers
+// add up.
+
 #include "actors/protocols/core/update_codec.hpp"
 
 #include "actors/protocols/core/compression_metrics.hpp"

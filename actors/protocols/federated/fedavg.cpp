@@ -1,3 +1,6 @@
+// Federated averaging (McMahan et al., AISTATS 2017, algorithm 1) with a server
+// optimizer (FedOpt: Reddi et al., ICLR 2021, algorithm 1).
+
 #include "actors/protocols/federated/fedavg.hpp"
 
 #include "actors/protocols/presets/federated_algorithm.hpp"

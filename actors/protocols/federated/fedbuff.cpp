@@ -1,3 +1,6 @@
+// FedBuff (Nguyen et al., AISTATS 2022, algorithm 1): federated learning in
+// which the server does not wait for slow clients.
+
 #include "actors/protocols/federated/fedbuff.hpp"
 
 #include "actors/protocols/presets/federated_algorithm.hpp"

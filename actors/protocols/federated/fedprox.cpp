@@ -1,3 +1,6 @@
+// FedProx (Li et al., MLSys 2020, algorithm 2): `fedavg` with a penalty on each
+// client's distance from the global model.
+
 #include "actors/protocols/federated/fedprox.hpp"
 
 #include "actors/protocols/presets/federated_algorithm.hpp"

@@ -1,3 +1,5 @@
+// HierFAVG (Liu et al., ICC 2020, algorithm 1): `fedavg` on two levels.
+
 #include "actors/protocols/federated/hierarchical_fedavg.hpp"
 
 #include "actors/protocols/groups/clients/client_group.hpp"

@@ -1,3 +1,6 @@
+// SCAFFOLD (Karimireddy et al., ICML 2020, algorithm 1 with option II):
+// `fedavg` with a correction for the drift of clients toward their own data.
+
 #include "actors/protocols/federated/scaffold.hpp"
 
 #include "actors/protocols/presets/federated_algorithm.hpp"

@@ -1,3 +1,6 @@
+// Asynchronous decentralized parallel SGD (AD-PSGD: Lian, Zhang, Zhang and Liu,
+// ICML 2018).
+
 #include "actors/protocols/gossip/ad_psgd.hpp"
 
 #include "actors/protocols/core/role.hpp"

@@ -1,3 +1,6 @@
+// CHOCO-SGD (Koloskova et al. 2019): decentralized SGD with compressed
+// communication.
+
 #include "actors/protocols/gossip/choco.hpp"
 
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
@@ -29,8 +32,10 @@ struct choco_message {
 };
 CAPS_MESSAGE(choco_message, weights)
 
-/// Each step trains locally, updates the public copies, and mixes them. The
-/// public copies are the replicas of the group's `replica_codec`.
+/// Each step trains locally, updates the public copies, and mixes them. A
+/// node's public copy is the approximation of its parameters that its neighbors
+/// have built from its compressed messages. The public copies are the replicas
+/// of the group's `replica_codec`.
 class choco_peer final : public role {
 public:
   choco_peer(node_context& context, const choco_options& options)
@@ -123,7 +128,8 @@ public:
   }
 
   memory_cost memory(const node_setting& node) const override {
-    // The public copies of the node and of its neighbors.
+    // In vectors of the model's size: the parameters, the gradient, and the
+    // public copies of the node and of its neighbors.
     auto kept = 3 + static_cast<double>(node.in_neighbors.size());
     return {kept, kept + 1,
             options_.factory->make()->retained_fraction(1 << 20)};

@@ -1,3 +1,6 @@
+// D^2 (Tang et al. 2018): D-SGD with a correction from the previous step that
+// removes the bias caused by non-IID data.
+
 #include "actors/protocols/gossip/d_squared.hpp"
 
 #include "actors/protocols/presets/peer_algorithm.hpp"

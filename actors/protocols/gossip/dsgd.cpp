@@ -1,3 +1,5 @@
+// Decentralized SGD (D-PSGD: Lian et al. 2017, algorithm 1).
+
 #include "actors/protocols/gossip/dsgd.hpp"
 
 #include "actors/protocols/presets/peer_algorithm.hpp"

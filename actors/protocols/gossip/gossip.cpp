@@ -1,3 +1,5 @@
+// Gossip SGD as published by Niwa et al. (KDD 2020).
+
 #include "actors/protocols/gossip/gossip.hpp"
 
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"

@@ -1,3 +1,6 @@
+// Gradient tracking (Nedic et al. 2017): each node steps along an estimate of
+// the mean gradient of all nodes.
+
 #include "actors/protocols/gossip/gradient_tracking.hpp"
 
 #include "actors/protocols/presets/peer_algorithm.hpp"

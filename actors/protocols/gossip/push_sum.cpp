@@ -1,3 +1,6 @@
+// Stochastic gradient push (SGP: Assran et al. 2019), a decentralized SGD for
+// directed graphs.
+
 #include "actors/protocols/gossip/push_sum.hpp"
 
 #include "actors/protocols/gossip/push_sum_account.hpp"

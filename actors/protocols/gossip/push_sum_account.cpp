@@ -1,3 +1,6 @@
+// Lets a push-sum node recover the mass of late or lost messages on one
+// incoming edge.
+
 #include "actors/protocols/gossip/push_sum_account.hpp"
 
 #include "models/tensor/state_values.hpp"

@@ -1,3 +1,6 @@
+// SPARTA (Beton et al., "Improving the efficiency of distributed training using
+// sparse parameter averaging", 2025).
+
 #include "actors/protocols/gossip/sparta.hpp"
 
 #include "actors/protocols/groups/neighbors/mixing.hpp"

@@ -1,3 +1,6 @@
+// Asynchronous DiLoCo (Liu et al., "Asynchronous local-SGD training for
+// language modeling", 2024).
+
 #include "actors/protocols/local_update/async_diloco.hpp"
 
 #include "actors/protocols/groups/servers/server_group.hpp"

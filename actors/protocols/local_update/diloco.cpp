@@ -1,3 +1,6 @@
+// DiLoCo (Douillard et al., "DiLoCo: distributed low-communication training of
+// language models", 2023).
+
 #include "actors/protocols/local_update/diloco.hpp"
 
 #include "actors/protocols/presets/local_rounds.hpp"

@@ -1,3 +1,6 @@
+// Elastic averaging SGD (Zhang, Choromanska and LeCun, NeurIPS 2015), the
+// asynchronous algorithm: parameter servers hold the center variable.
+
 #include "actors/protocols/local_update/easgd.hpp"
 
 #include "actors/protocols/groups/servers/server_group.hpp"

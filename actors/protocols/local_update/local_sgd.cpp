@@ -1,3 +1,6 @@
+// Local SGD (Stich, "Local SGD converges fast and communicates little", ICLR
+// 2019), or FedAvg (McMahan et al., AISTATS 2017) when run with a server.
+
 #include "actors/protocols/local_update/local_sgd.hpp"
 
 #include "actors/protocols/presets/local_rounds.hpp"

@@ -1,3 +1,6 @@
+// NoLoCo (Kolehmainen et al., "NoLoCo: no-all-reduce low communication training
+// method for large models", 2025).
+
 #include "actors/protocols/local_update/noloco.hpp"
 
 #include "actors/protocols/core/role.hpp"

@@ -1,3 +1,6 @@
+// SlowMo on top of local SGD (Wang et al., "SlowMo: improving
+// communication-efficient distributed SGD with slow momentum", ICLR 2020).
+
 #include "actors/protocols/local_update/slowmo.hpp"
 
 #include "actors/protocols/presets/local_rounds.hpp"

@@ -1,3 +1,6 @@
+// Streaming DiLoCo (Douillard et al., "Streaming DiLoCo with overlapping
+// communication: towards a distributed free lunch", 2025).
+
 #include "actors/protocols/local_update/streaming_diloco.hpp"
 
 #include "actors/protocols/groups/ring/ring_factory.hpp"

@@ -1,3 +1,5 @@
+// Base class of client/server algorithms.
+
 #include "actors/protocols/presets/federated_algorithm.hpp"
 
 #include "actors/protocols/presets/federated_roles.hpp"

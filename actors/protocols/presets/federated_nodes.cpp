@@ -1,3 +1,6 @@
+// The interfaces through which a `federated_algorithm` accesses a client or the
+// server.
+
 #include "actors/protocols/presets/federated_nodes.hpp"
 
 #include "models/optim/update.hpp"

@@ -1,3 +1,6 @@
+// The interfaces through which a `federated_algorithm` accesses a client or the
+// server.
+
 #pragma once
 
 #include "actors/node/node_context.hpp"

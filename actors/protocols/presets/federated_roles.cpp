@@ -1,3 +1,5 @@
+// The two roles that run a `federated_algorithm`, which must outlive them.
+
 #include "actors/protocols/presets/federated_roles.hpp"
 
 #include "actors/protocols/core/handler_scope.hpp"

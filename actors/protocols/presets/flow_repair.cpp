@@ -1,3 +1,6 @@
+// Lets C-ADMM, D^2, exact diffusion and gradient tracking survive missed
+// messages.
+
 #include "actors/protocols/presets/flow_repair.hpp"
 
 #include "actors/protocols/core/state_table.hpp"

@@ -1,3 +1,6 @@
+// The protocol behind local-update methods: nodes take H local steps, average
+// their changes, and pass the mean to an outer optimizer.
+
 #include "actors/protocols/presets/local_rounds.hpp"
 
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"

@@ -1,3 +1,5 @@
+// Base class of decentralized algorithms.
+
 #include "actors/protocols/presets/peer_algorithm.hpp"
 
 #include "actors/protocols/presets/peer_role.hpp"

@@ -1,3 +1,5 @@
+// A node, as a `peer_algorithm` sees it.
+
 #include "actors/protocols/presets/peer_node.hpp"
 
 #include "actors/protocols/groups/neighbors/mixing.hpp"

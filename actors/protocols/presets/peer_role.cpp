@@ -1,3 +1,6 @@
+// Runs a `peer_algorithm` on one node: keeps its state and the neighbors'
+// latest messages, and calls its functions around each exchange.
+
 #include "actors/protocols/presets/peer_role.hpp"
 
 #include "actors/protocols/core/attributed.hpp"

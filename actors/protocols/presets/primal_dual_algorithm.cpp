@@ -1,3 +1,6 @@
+// Base class of algorithms that reach consensus through one dual variable per
+// edge (PDMM and ADMM, with SGD or ISVR).
+
 #include "actors/protocols/presets/primal_dual_algorithm.hpp"
 
 #include "models/optim/update.hpp"

@@ -1,3 +1,6 @@
+// The base classes of a protocol that consists of roles, one for each way to
+// communicate.
+
 #include "actors/protocols/presets/role_protocol.hpp"
 
 #include "actors/protocols/groups/clients/hierarchy.hpp"

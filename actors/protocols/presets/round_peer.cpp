@@ -1,3 +1,5 @@
+// A peer of local SGD, DiLoCo or SlowMo.
+
 #include "actors/protocols/presets/round_peer.hpp"
 
 #include "models/optim/sgd.hpp"

@@ -1,3 +1,6 @@
+// Compresses and decodes the messages of DeMo and SparseLoCo, by chunked top-k
+// with error feedback.
+
 #include "actors/protocols/presets/sparse_updates.hpp"
 
 #include "actors/protocols/groups/ring/ring_group.hpp"

@@ -1,3 +1,5 @@
+// The worker and the parameter server of synchronous protocols.
+
 #include "actors/protocols/presets/synchronous_roles.hpp"
 
 #include "actors/protocols/groups/servers/server_group.hpp"

@@ -1,3 +1,5 @@
+// The worker and the parameter server of synchronous protocols.
+
 #pragma once
 
 #include "actors/protocols/groups/servers/parameter_server_options.hpp"

@@ -1,3 +1,5 @@
+// Linearized decentralized consensus ADMM (C-ADMM: Ling et al. 2015).
+
 #include "actors/protocols/primal_dual/c_admm.hpp"
 
 #include "actors/protocols/presets/peer_algorithm.hpp"

@@ -1,3 +1,6 @@
+// PDMM-ISVR and ADMM-ISVR (Niwa et al., ICML 2021): decentralized training with
+// implicit stochastic variance reduction.
+
 #include "actors/protocols/primal_dual/isvr.hpp"
 
 #include "actors/protocols/presets/primal_dual_algorithm.hpp"

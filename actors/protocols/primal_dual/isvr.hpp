@@ -1,3 +1,6 @@
+// PDMM-ISVR and ADMM-ISVR (Niwa et al., ICML 2021): decentralized training with
+// implicit stochastic variance reduction.
+
 #pragma once
 
 #include "actors/node/protocol.hpp"

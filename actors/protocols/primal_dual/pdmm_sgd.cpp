@@ -1,3 +1,5 @@
+// PDMM-SGD, or edge-consensus learning (Niwa et al., KDD 2020).
+
 #include "actors/protocols/primal_dual/pdmm_sgd.hpp"
 
 #include "actors/protocols/presets/primal_dual_algorithm.hpp"

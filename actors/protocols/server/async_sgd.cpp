@@ -1,3 +1,5 @@
+// Asynchronous SGD with parameter servers.
+
 #include "actors/protocols/server/async_sgd.hpp"
 
 #include "actors/protocols/groups/servers/worker_group.hpp"

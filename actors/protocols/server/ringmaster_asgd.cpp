@@ -1,3 +1,6 @@
+// Ringmaster ASGD (Maranjyan, Tyurin and Richtárik, ICML 2025), the variant
+// without calculation stops.
+
 #include "actors/protocols/server/ringmaster_asgd.hpp"
 
 #include "actors/protocols/groups/servers/worker_group.hpp"

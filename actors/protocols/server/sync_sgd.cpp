@@ -1,3 +1,5 @@
+// Synchronous SGD with parameter servers.
+
 #include "actors/protocols/server/sync_sgd.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"

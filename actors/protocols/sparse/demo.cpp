@@ -1,3 +1,6 @@
+// DeMo (Peng, Quesnelle and Kingma, "DeMo: decoupled momentum optimization",
+// 2024).
+
 #include "actors/protocols/sparse/demo.hpp"
 
 #include "actors/protocols/groups/ring/ring_group.hpp"

@@ -1,3 +1,6 @@
+// SparseLoCo (Sarfi et al., "Communication efficient LLM pre-training with
+// SparseLoCo", 2025).
+
 #include "actors/protocols/sparse/sparseloco.hpp"
 
 #include "actors/protocols/groups/ring/ring_group.hpp"

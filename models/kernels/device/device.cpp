@@ -1,3 +1,5 @@
+// Selects the CPU or GPU on which a run computes.
+
 #include "models/kernels/device/device.hpp"
 
 #include "messages/base/errors.hpp"

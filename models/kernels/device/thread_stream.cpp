@@ -1,3 +1,6 @@
+// Gives each compute thread its own device stream, so that threads can use a
+// GPU concurrently.
+
 #include "models/kernels/device/thread_stream.hpp"
 
 #include <c10/core/Event.h>

@@ -1,3 +1,6 @@
+// Chooses the plane on which a loss landscape is plotted, and projects
+// parameter vectors onto it.
+
 #include "models/training/landscape/directions.hpp"
 
 #include "messages/base/errors.hpp"

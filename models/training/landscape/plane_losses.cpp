@@ -1,3 +1,5 @@
+// Evaluates a model's loss on a plane in parameter space.
+
 #include "models/training/landscape/plane_losses.hpp"
 
 #include <ATen/core/grad_mode.h>

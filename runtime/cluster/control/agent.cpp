@@ -1,3 +1,6 @@
+// The agent: the actor that starts, watches and stops the node processes of one
+// host.
+
 #include "runtime/cluster/control/agent.hpp"
 
 #include "messages/base/options.hpp"

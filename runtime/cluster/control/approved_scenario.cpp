@@ -1,3 +1,6 @@
+// Enforces `join --scenario FILE`, with which a host's owner allows exactly one
+// scenario.
+
 #include "runtime/cluster/control/approved_scenario.hpp"
 
 #include "messages/base/files.hpp"

@@ -1,3 +1,5 @@
+// Decides which messages each process of a run may send.
+
 #include "runtime/cluster/control/authorization.hpp"
 
 #include "messages/membership.hpp"

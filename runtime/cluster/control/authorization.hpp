@@ -1,3 +1,5 @@
+// Decides which messages each process of a run may send.
+
 #pragma once
 
 #include "runtime/cluster/control/placement.hpp"

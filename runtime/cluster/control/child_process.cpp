@@ -1,3 +1,5 @@
+// A child process that runs this executable, such as a node process.
+
 #include "runtime/cluster/control/child_process.hpp"
 
 #include "messages/base/errors.hpp"

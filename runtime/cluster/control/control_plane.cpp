@@ -1,3 +1,6 @@
+// The actor system through which the head starts, watches and stops processes
+// on its hosts.
+
 #include "runtime/cluster/control/control_plane.hpp"
 
 #include "messages/base/errors.hpp"

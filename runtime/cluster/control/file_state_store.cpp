@@ -1,3 +1,6 @@
+// Keeps each node's state in a file, so that the node can rejoin the run after
+// its process restarts.
+
 #include "runtime/cluster/control/file_state_store.hpp"
 
 #include "messages/base/atomic_file.hpp"

@@ -1,3 +1,6 @@
+// Starts node processes in milliseconds by forking this process as it was at
+// construction, so they share its libraries and dataset copy-on-write.
+
 #include "runtime/cluster/control/fork_server.hpp"
 
 #include "runtime/os/fd_passing.hpp"

@@ -1,3 +1,5 @@
+// The head: the process that coordinates a run with several processes.
+
 #include "runtime/cluster/control/head.hpp"
 
 #include "actors/coordination/hub.hpp"

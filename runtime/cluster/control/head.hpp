@@ -1,3 +1,5 @@
+// The head: the process that coordinates a run with several processes.
+
 #pragma once
 
 #include "runtime/cluster/control/process_group.hpp"

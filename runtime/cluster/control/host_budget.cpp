@@ -1,3 +1,6 @@
+// Enforces `join --max-epsilon`, a differential-privacy budget for everything
+// that a host ever releases.
+
 #include "runtime/cluster/control/host_budget.hpp"
 
 #include "runtime/cluster/control/host_policy.hpp"

@@ -1,3 +1,5 @@
+// The actor with which the head controls and watches one host.
+
 #include "runtime/cluster/control/host_monitor.hpp"
 
 #include "runtime/cluster/control/part_transfer.hpp"

@@ -1,3 +1,5 @@
+// The actor with which the head controls and watches one host.
+
 #pragma once
 
 #include "runtime/cluster/control/control_plane.hpp"

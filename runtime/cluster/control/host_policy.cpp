@@ -1,3 +1,5 @@
+// Protects a host from the head: limits what a run may read and execute.
+
 #include "runtime/cluster/control/host_policy.hpp"
 
 #include "messages/types.hpp"

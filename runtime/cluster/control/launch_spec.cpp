@@ -1,3 +1,6 @@
+// The configuration that a launcher passes to a node process, in an inherited
+// anonymous file that other processes cannot read.
+
 #include "runtime/cluster/control/launch_spec.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Runs a plan in several processes on this host (`--processes`).
+
 #include "runtime/cluster/control/head.hpp"
 #include "runtime/cluster/control/launch.hpp"
 #include "runtime/os/limits.hpp"

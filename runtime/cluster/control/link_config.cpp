@@ -1,3 +1,6 @@
+// Derives the size limits and timeouts of the connections between a run's
+// processes.
+
 #include "runtime/cluster/control/link_config.hpp"
 
 #include "messages/actors.hpp"

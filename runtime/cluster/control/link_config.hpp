@@ -1,3 +1,6 @@
+// Derives the size limits and timeouts of the connections between a run's
+// processes.
+
 #pragma once
 
 #include "messages/run_control.hpp"

@@ -1,3 +1,5 @@
+// A node process, which runs some of the nodes of a run with several processes.
+
 #include "actors/coordination/host.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"

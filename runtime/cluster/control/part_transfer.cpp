@@ -1,3 +1,6 @@
+// Transfers each process's part of the recording to the head, the process that
+// coordinates the run.
+
 #include "runtime/cluster/control/part_transfer.hpp"
 
 #include "messages/base/errors.hpp"

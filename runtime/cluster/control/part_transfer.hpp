@@ -1,3 +1,6 @@
+// Transfers each process's part of the recording to the head, the process that
+// coordinates the run.
+
 #pragma once
 
 #include "runtime/cluster/control/control_messages.hpp"

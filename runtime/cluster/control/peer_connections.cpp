@@ -1,3 +1,5 @@
+// Connects a node process to the processes on other hosts.
+
 #include "runtime/cluster/control/peer_connections.hpp"
 
 #include "messages/payload_chunks.hpp"

@@ -1,3 +1,6 @@
+// Hashes the files that must be the same on the head and on a host that has
+// approved a scenario.
+
 #include "runtime/cluster/control/pinned_files.hpp"
 
 #include "messages/base/file_digest.hpp"

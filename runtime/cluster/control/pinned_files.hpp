@@ -1,3 +1,6 @@
+// Hashes the files that must be the same on the head and on a host that has
+// approved a scenario.
+
 #pragma once
 
 #include "runtime/scenario/scenario.hpp"

@@ -1,3 +1,5 @@
+// The assignment of nodes to processes.
+
 #include "runtime/cluster/control/placement.hpp"
 
 #include <utility>

@@ -1,3 +1,6 @@
+// Admits connections from the processes of a run: once per incarnation, and
+// only from the host that the process was placed on.
+
 #include "runtime/cluster/control/process_admission.hpp"
 
 #include <fmt/format.h>

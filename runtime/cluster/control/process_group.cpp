@@ -1,3 +1,5 @@
+// The node processes of a run, as the head sees them.
+
 #include "runtime/cluster/control/process_group.hpp"
 
 #include "actors/clock/virtual_clock.hpp"

@@ -1,3 +1,5 @@
+// Starts the node processes of one host and kills them on destruction.
+
 #include "runtime/cluster/control/process_launcher.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The simulated network of a run with several processes.
+
 #include "runtime/cluster/control/remote_network.hpp"
 
 #include "messages/base/errors.hpp"

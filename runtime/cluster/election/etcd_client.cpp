@@ -1,3 +1,5 @@
+// The connection to etcd that the election of a head uses (`--rendezvous`).
+
 #include "runtime/cluster/election/etcd_client.hpp"
 
 #include <boost/asio/io_context.hpp>

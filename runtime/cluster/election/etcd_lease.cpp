@@ -1,3 +1,7 @@
+// An etcd lease that a thread keeps alive. etcd deletes the keys attached to
+// the lease when it expires or is revoked, which removes a dead head candidate
+// from the `leader_election`.
+
 #include "runtime/cluster/election/etcd_lease.hpp"
 
 #include <condition_variable>

@@ -1,3 +1,6 @@
+// Locates a run in an etcd cluster:
+// etcd://HOST[:PORT],.../RUN[?cacert=FILE&cert=FILE&key=FILE&ttl=SECONDS]
+
 #include "runtime/cluster/election/etcd_url.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Elects the leader of a run, and stores one value that only the leader can
+// change.
+
 #include "runtime/cluster/election/leader_election.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Tells a joined host which head to connect to under `--rendezvous`.
+
 #include "runtime/cluster/election/leader_watch.hpp"
 
 #include "runtime/cluster/election/run_commit.hpp"

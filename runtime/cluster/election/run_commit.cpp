@@ -1,3 +1,5 @@
+// The state of a run that its elected head stores in etcd.
+
 #include "runtime/cluster/election/run_commit.hpp"
 
 #include <nlohmann/json.hpp>

@@ -1,3 +1,5 @@
+// Implements the commands `cluster`, `join`, `leave` and `status`.
+
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Coordinates a run on several hosts, with this process as the head.
+
 #include "runtime/cluster/hosts/cluster_head.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Coordinates a run on several hosts, with this process as the head.
+
 #pragma once
 
 #include "runtime/cluster/control/launch_spec.hpp"

@@ -1,3 +1,5 @@
+// Enrolls a host in a cluster: exchanges a one-time token for a certificate.
+
 #include "runtime/cluster/hosts/enrollment.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Enrolls a host in a cluster: exchanges a one-time token for a certificate.
+
 #pragma once
 
 #include "runtime/cluster/hosts/host_service.hpp"

@@ -1,3 +1,6 @@
+// The service behind `caps_runtime join`. It offers this host to a head, the
+// process that coordinates runs.
+
 #include "runtime/cluster/hosts/host_service.hpp"
 
 #include "messages/base/errors.hpp"

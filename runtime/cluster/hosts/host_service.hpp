@@ -1,3 +1,6 @@
+// The service behind `caps_runtime join`. It offers this host to a head, the
+// process that coordinates runs.
+
 #pragma once
 
 #include "runtime/cluster/control/launch_spec.hpp"
@@ -38,8 +41,8 @@ struct host_service_settings {
 
 /// Connects to a head and launches a node process for each of its runs, until
 /// interrupted. Logs to standard error.
-/// @returns with `once`, the outcome of the run, or `lost` if the head has not
-///   told it; otherwise, and after leaving a run, success
+/// @returns with `once`, the outcome of the run, or `lost` if the head did not
+///   report an outcome; otherwise, and after leaving a run, success
 /// @throws error if the service cannot start, or its certificate is revoked
 exit_code serve_runs(const host_service_settings& settings);
 

@@ -1,3 +1,5 @@
+// The configuration of a cluster run, as read from a hosts file.
+
 #include "runtime/cluster/hosts/hosts_file.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Answers the connection requests at the head: it enrolls hosts, assigns each
+// agent a process index, and admits only the process that belongs to that host.
+
 #include "runtime/cluster/hosts/rendezvous.hpp"
 
 #include "messages/base/errors.hpp"

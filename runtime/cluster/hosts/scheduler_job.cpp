@@ -1,3 +1,6 @@
+// Detects the scheduler job, such as a Slurm or MPI job, in which this process
+// runs.
+
 #include "runtime/cluster/hosts/scheduler_job.hpp"
 
 #include "messages/base/errors.hpp"

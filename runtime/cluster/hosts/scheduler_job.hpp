@@ -1,3 +1,6 @@
+// Detects the scheduler job, such as a Slurm or MPI job, in which this process
+// runs.
+
 #pragma once
 
 #include "runtime/cluster/hosts/hosts_file.hpp"

@@ -1,3 +1,6 @@
+// Selects the scheduler (Slurm, MPI or Kubernetes) that has started this
+// program on every host.
+
 #include "runtime/cluster/hosts/scheduler_options.hpp"
 
 #include "messages/base/errors.hpp"

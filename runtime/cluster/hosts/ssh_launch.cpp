@@ -1,3 +1,5 @@
+// The argument vector that starts `join` on a host over ssh.
+
 #include "runtime/cluster/hosts/ssh_launch.hpp"
 
 #include "runtime/os/subprocess.hpp"

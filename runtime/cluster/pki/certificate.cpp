@@ -1,3 +1,6 @@
+// Creates the keys and X.509 certificates with which the hosts of a cluster
+// authenticate each other.
+
 #include "runtime/cluster/pki/certificate.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Creates the keys and X.509 certificates with which the hosts of a cluster
+// authenticate each other.
+
 #pragma once
 
 #include "runtime/cluster/pki/openssl.hpp"

@@ -1,3 +1,6 @@
+// Creates a cluster's certificate authority (CA), and issues, loads, renews and
+// revokes the certificates of its hosts.
+
 #include "runtime/cluster/pki/identity.hpp"
 
 #include "messages/base/atomic_file.hpp"
@@ -304,6 +307,7 @@ std::string redeem_host_token(const fs::path& folder, const std::string& secret,
   auto name = content["host"].get<std::string>();
   auto key = public_key_from(public_pem, "the key of host " + name);
   auto result = issue_from(folder, {name}, key.get());
+  // Revoke the certificates of this host, except those for the new key.
   revocation_list{folder}.revoke(name, key.get());
   return result;
 }

@@ -1,3 +1,5 @@
+// Helpers for calling OpenSSL and reporting its errors.
+
 #include "runtime/cluster/pki/openssl.hpp"
 
 #include "messages/base/errors.hpp"

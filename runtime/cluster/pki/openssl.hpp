@@ -1,3 +1,5 @@
+// Helpers for calling OpenSSL and reporting its errors.
+
 #pragma once
 
 #include <openssl/evp.h>

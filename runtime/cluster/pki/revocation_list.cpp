@@ -1,3 +1,5 @@
+// The revoked host certificates of a cluster.
+
 #include "runtime/cluster/pki/revocation_list.hpp"
 
 #include "messages/base/atomic_file.hpp"

@@ -1,3 +1,5 @@
+// Helpers for asynchronous sockets and timers, on top of Boost.Asio.
+
 #include "runtime/cluster/transport/async_io.hpp"
 
 #include <fcntl.h>

@@ -1,3 +1,5 @@
+// Helpers for asynchronous sockets and timers, on top of Boost.Asio.
+
 #pragma once
 
 #include <boost/asio/io_context.hpp>

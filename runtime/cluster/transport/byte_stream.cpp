@@ -1,3 +1,5 @@
+// A non-blocking, ordered byte stream to another process.
+
 #include "runtime/cluster/transport/byte_stream.hpp"
 
 #include <algorithm>

@@ -1,3 +1,6 @@
+// Opens a connection to a `tls_listener` without blocking: completes the TLS
+// handshake, authenticates the peer, sends a request and receives the reply.
+
 #include "runtime/cluster/transport/client_handshake.hpp"
 
 #include "runtime/cluster/transport/handshake_message.hpp"

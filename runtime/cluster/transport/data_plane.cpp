@@ -1,3 +1,5 @@
+// Routes messages between local actors and those in the run's other processes.
+
 #include "runtime/cluster/transport/data_plane.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Opens an authenticated connection to another host's `tls_listener`.
+
 #include "runtime/cluster/transport/dial.hpp"
 
 #include "messages/base/errors.hpp"

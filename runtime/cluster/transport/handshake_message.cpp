@@ -1,3 +1,6 @@
+// The request and the reply that open a connection are each a 32-bit length
+// followed by a JSON object.
+
 #include "runtime/cluster/transport/handshake_message.hpp"
 
 #include "messages/base/errors.hpp"

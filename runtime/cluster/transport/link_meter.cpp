@@ -1,3 +1,6 @@
+// Collects traffic and latency statistics for each node-to-node edge between
+// processes.
+
 #include "runtime/cluster/transport/link_meter.hpp"
 
 #include <algorithm>

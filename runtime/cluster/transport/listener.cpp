@@ -1,3 +1,5 @@
+// Accepts and authenticates TLS connections from other hosts.
+
 #include "runtime/cluster/transport/listener.hpp"
 
 #include "runtime/cluster/transport/async_io.hpp"

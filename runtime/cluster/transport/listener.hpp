@@ -1,3 +1,5 @@
+// Accepts and authenticates TLS connections from other hosts.
+
 #pragma once
 
 #include "runtime/cluster/transport/byte_stream.hpp"

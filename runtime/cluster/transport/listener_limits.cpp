@@ -1,3 +1,5 @@
+// Protects a listener and its log against floods of connections.
+
 #include "runtime/cluster/transport/listener_limits.hpp"
 
 #include <boost/asio/ip/network_v6.hpp>

@@ -1,3 +1,5 @@
+// Protects a listener and its log against floods of connections.
+
 #pragma once
 
 #include <boost/asio/ip/address.hpp>

@@ -1,3 +1,5 @@
+// Carries a message's recording metadata from one process to another.
+
 #include "runtime/cluster/transport/message_trace.hpp"
 
 #include "actors/observation/event_sink.hpp"

@@ -1,3 +1,5 @@
+// Carries a message's recording metadata from one process to another.
+
 #pragma once
 
 #include <caf/message.hpp>

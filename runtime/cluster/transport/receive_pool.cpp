@@ -1,3 +1,5 @@
+// A pool of buffers for payloads received over a socket.
+
 #include "runtime/cluster/transport/receive_pool.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Dials the listener of a session asynchronously, with exponential backoff.
+
 #include "runtime/cluster/transport/reconnector.hpp"
 
 #include <algorithm>

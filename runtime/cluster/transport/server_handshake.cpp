@@ -1,3 +1,6 @@
+// Serves an accepted connection asynchronously: completes the TLS handshake,
+// answers one request, and passes the connection to its session, if any.
+
 #include "runtime/cluster/transport/server_handshake.hpp"
 
 #include "runtime/cluster/transport/handshake_message.hpp"

@@ -1,3 +1,6 @@
+// A session: a byte stream between hosts that survives the loss of its TCP
+// connection.
+
 #include "runtime/cluster/transport/session.hpp"
 
 #include "runtime/cluster/transport/async_io.hpp"

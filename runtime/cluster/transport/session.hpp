@@ -1,3 +1,6 @@
+// A session: a byte stream between hosts that survives the loss of its TCP
+// connection.
+
 #pragma once
 
 #include "runtime/cluster/transport/byte_stream.hpp"

@@ -1,3 +1,6 @@
+// One end of a sliding-window protocol that carries an application's bytes over
+// successive connections, in order and exactly once.
+
 #include "runtime/cluster/transport/session_protocol.hpp"
 
 #include "messages/base/errors.hpp"

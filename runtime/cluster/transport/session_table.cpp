@@ -1,3 +1,5 @@
+// The sessions that a listener has accepted.
+
 #include "runtime/cluster/transport/session_table.hpp"
 
 namespace caps {

@@ -1,3 +1,6 @@
+// Passes payloads between the processes of one host through slots of shared
+// memory.
+
 #include "runtime/cluster/transport/shared_slots.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Passes payloads between the processes of one host through slots of shared
+// memory.
+
 #pragma once
 
 #include "messages/out_of_band_payloads.hpp"

@@ -1,3 +1,5 @@
+// Network addresses, TCP sockets and their errors.
+
 #include "runtime/cluster/transport/socket.hpp"
 
 #include "messages/base/errors.hpp"

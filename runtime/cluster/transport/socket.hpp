@@ -1,3 +1,5 @@
+// Network addresses, TCP sockets and their errors.
+
 #pragma once
 
 #include "messages/base/errors.hpp"

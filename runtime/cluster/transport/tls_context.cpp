@@ -1,3 +1,6 @@
+// The OpenSSL context for mutual TLS 1.3, in which both peers present
+// certificates from the cluster's CA.
+
 #include "runtime/cluster/transport/tls_context.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// A non-blocking TLS 1.3 connection, built on `boost::asio::ssl::stream`.
+
 #include "runtime/cluster/transport/tls_stream.hpp"
 
 #include "messages/base/errors.hpp"

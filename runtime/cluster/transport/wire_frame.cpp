@@ -1,3 +1,5 @@
+// A serialized outgoing message.
+
 #include "runtime/cluster/transport/wire_frame.hpp"
 
 #include "messages/base/errors.hpp"

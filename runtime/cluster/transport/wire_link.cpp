@@ -1,3 +1,6 @@
+// A message connection between two processes: a byte stream plus, within one
+// host, shared-memory slots in each direction.
+
 #include "runtime/cluster/transport/wire_link.hpp"
 
 #include "messages/base/errors.hpp"

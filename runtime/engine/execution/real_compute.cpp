@@ -1,3 +1,5 @@
+// Runs gradient computations on a thread pool under the real clock.
+
 #include "runtime/engine/execution/real_compute.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

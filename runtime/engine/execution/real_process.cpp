@@ -1,3 +1,6 @@
+// One process of a real-clock run: its actor system, and the services that must
+// outlive its actors.
+
 #include "runtime/engine/execution/real_process.hpp"
 
 #include "messages/actors.hpp"

@@ -1,3 +1,5 @@
+// Executes a run on the real clock.
+
 #include "runtime/engine/execution/completion_observer.hpp"
 #include "runtime/engine/execution/real_process.hpp"
 #include "runtime/engine/execution/run.hpp"

@@ -1,3 +1,5 @@
+// Restores a run snapshot, on either clock and in any process.
+
 #include "runtime/engine/execution/resumed_run.hpp"
 
 #include "actors/clock/virtual_clock.hpp"

@@ -1,3 +1,6 @@
+// Spawns and connects the actors of a `run_plan`, on either clock and in any
+// process.
+
 #include "runtime/engine/execution/run_actors.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"

@@ -1,3 +1,5 @@
+// Reports the unfinished nodes when a real-clock run makes no progress.
+
 #include "runtime/engine/execution/stall_notice.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Runs gradient computations under the virtual clock.
+
 #include "runtime/engine/execution/virtual_compute.hpp"
 
 #include <caf/actor_clock.hpp>

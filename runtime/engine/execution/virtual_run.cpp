@@ -1,3 +1,5 @@
+// Executes a run as a simulation, on the virtual clock.
+
 #include "actors/clock/virtual_clock.hpp"
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/node/actor_object.hpp"

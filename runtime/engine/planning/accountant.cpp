@@ -1,3 +1,6 @@
+// Computes the epsilon of differential privacy, for planning and for a run's
+// reports.
+
 #include "runtime/engine/planning/accountant.hpp"
 
 #include "runtime/os/python_command.hpp"

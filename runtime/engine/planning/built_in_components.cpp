@@ -1,3 +1,6 @@
+// Registries with only the built-in components, and the loader of Python
+// protocols.
+
 #include "runtime/engine/planning/built_in_components.hpp"
 
 #include "models/compression/external_compressor.hpp"

@@ -1,3 +1,6 @@
+// Plans `evaluation.per_client`, which scores the result on each client's own
+// test samples.
+
 #include "runtime/engine/planning/client_data.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// The planning step that determines each node's neighbors (the topology) and
+// after which steps they communicate (the exchange plan).
+
 #include "runtime/engine/planning/communication_setup.hpp"
 
 #include "actors/protocols/groups/clients/hierarchy.hpp"

@@ -1,3 +1,5 @@
+// Checks how a scenario's compressor combines with its protocol and optimizer.
+
 #include "runtime/engine/planning/compression_checks.hpp"
 
 #include "runtime/engine/planning/key_checks.hpp"

@@ -1,3 +1,6 @@
+// Derives how long each node's computations take on the virtual clock, from
+// [compute], [[node]] and [target].
+
 #include "runtime/engine/planning/compute_plan.hpp"
 
 #include "actors/network/network_topology.hpp"

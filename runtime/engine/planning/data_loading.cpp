@@ -1,3 +1,6 @@
+// Derives the length of an epoch from the way a task loads its data: by index,
+// through its own sampler, or as a stream.
+
 #include "runtime/engine/planning/data_loading.hpp"
 
 #include "messages/base/errors.hpp"

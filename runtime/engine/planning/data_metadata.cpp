@@ -1,3 +1,6 @@
+// Stores data digests and preprocessing with checkpoints and recordings, to
+// detect when they are later used with different data.
+
 #include "runtime/engine/planning/data_metadata.hpp"
 
 #include "messages/base/checksums.hpp"

@@ -1,3 +1,5 @@
+// Resolves a scenario's intervals, which may be given in epochs or in steps.
+
 #include "runtime/engine/planning/intervals.hpp"
 
 #include "runtime/engine/planning/data_loading.hpp"

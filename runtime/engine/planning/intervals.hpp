@@ -1,3 +1,5 @@
+// Resolves a scenario's intervals, which may be given in epochs or in steps.
+
 #pragma once
 
 #include "actors/observation/event_sink.hpp"

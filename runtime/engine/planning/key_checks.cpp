@@ -1,3 +1,5 @@
+// Validation across scenario keys: finds keys that conflict or have no effect.
+
 #include "runtime/engine/planning/key_checks.hpp"
 
 #include "actors/network/network_topology.hpp"

@@ -1,3 +1,5 @@
+// Loads the task of a scenario: a built-in model and dataset, or a Python task.
+
 #include "runtime/engine/planning/loaded_task.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Plans which nodes take part in a run and when they fail.
+
 #include "runtime/engine/planning/membership_plan.hpp"
 
 #include "runtime/engine/planning/key_checks.hpp"

@@ -1,3 +1,5 @@
+// Determines before training which metrics a run will report.
+
 #include "runtime/engine/planning/metric_probe.hpp"
 
 #include "actors/evaluation/model_scorer.hpp"

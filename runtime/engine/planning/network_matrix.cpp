@@ -1,3 +1,6 @@
+// Reads `network.matrix`, a CSV file that describes the network paths between
+// places.
+
 #include "runtime/engine/planning/network_matrix.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

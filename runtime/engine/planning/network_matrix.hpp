@@ -1,3 +1,6 @@
+// Reads `network.matrix`, a CSV file that describes the network paths between
+// places.
+
 #pragma once
 
 #include "actors/network/network_topology.hpp"

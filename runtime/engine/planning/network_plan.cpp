@@ -1,3 +1,5 @@
+// Builds the simulated network of a scenario.
+
 #include "runtime/engine/planning/network_plan.hpp"
 
 #include "runtime/engine/planning/network_matrix.hpp"

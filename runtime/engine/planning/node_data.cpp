@@ -1,3 +1,6 @@
+// Handles training data that each node stores privately, and that planning
+// therefore cannot read.
+
 #include "runtime/engine/planning/node_data.hpp"
 
 #include "messages/base/errors.hpp"

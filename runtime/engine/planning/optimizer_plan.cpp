@@ -1,3 +1,5 @@
+// Combines the optimizers and schedulers of a Python task with the scenario.
+
 #include "runtime/engine/planning/optimizer_plan.hpp"
 
 #include "runtime/engine/planning/key_checks.hpp"

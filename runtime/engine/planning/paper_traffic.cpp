@@ -1,3 +1,6 @@
+// Warns if the traffic that a run projects for a built-in protocol differs from
+// that of its paper; see actors/protocols/traffic.md.
+
 #include "runtime/engine/planning/paper_traffic.hpp"
 
 #include "runtime/engine/planning/key_checks.hpp"

@@ -1,3 +1,6 @@
+// Builds the plan of a run: everything that is derived from the scenario before
+// training starts.
+
 #include "runtime/engine/planning/plan.hpp"
 
 #include "actors/node/initial_weights.hpp"

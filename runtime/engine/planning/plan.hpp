@@ -1,3 +1,6 @@
+// Builds the plan of a run: everything that is derived from the scenario before
+// training starts.
+
 #pragma once
 
 #include "actors/evaluation/result_models.hpp"

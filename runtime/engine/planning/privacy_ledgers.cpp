@@ -1,3 +1,7 @@
+// A privacy ledger is a file that counts the noised steps of each node across
+// real-clock runs, so that resuming or repeating a run cannot reset its
+// epsilon.
+
 #include "runtime/engine/planning/privacy_ledgers.hpp"
 
 #include "messages/base/checksums.hpp"

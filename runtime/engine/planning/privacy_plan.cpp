@@ -1,3 +1,6 @@
+// Turns [privacy] into each node's mechanism and budget, and refuses whatever
+// would void the guarantee.
+
 #include "runtime/engine/planning/privacy_plan.hpp"
 
 #include "models/data/preprocessing.hpp"

@@ -1,3 +1,6 @@
+// Planning for nodes that run a user's program; see
+// `protocol_factory::program`.
+
 #include "runtime/engine/planning/program_plan.hpp"
 
 #include "runtime/bridge/program_factory.hpp"

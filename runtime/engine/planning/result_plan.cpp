@@ -1,3 +1,6 @@
+// Decides which models are the result of a run, and on which samples they are
+// scored.
+
 #include "runtime/engine/planning/result_plan.hpp"
 
 #include <fmt/format.h>

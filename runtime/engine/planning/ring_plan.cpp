@@ -1,3 +1,6 @@
+// Orders the nodes of a ring all-reduce, so that the ring crosses slow links
+// rarely.
+
 #include "runtime/engine/planning/ring_plan.hpp"
 
 #include "actors/membership/view_graph.hpp"

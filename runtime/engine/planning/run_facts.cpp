@@ -1,3 +1,5 @@
+// The properties of a run that planning derives from its protocol and task.
+
 #include "runtime/engine/planning/run_facts.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Relates the length of a run to its time.
+
 #include "runtime/engine/planning/run_length.hpp"
 
 #include "actors/network/network_topology.hpp"

@@ -1,3 +1,5 @@
+// A short description of a run, for reports and the viewer.
+
 #include "runtime/engine/planning/run_outline.hpp"
 
 #include "messages/base/errors.hpp"

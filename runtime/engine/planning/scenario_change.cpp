@@ -1,3 +1,5 @@
+// Scenario overrides that take effect after a given event.
+
 #include "runtime/engine/planning/scenario_change.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Times a task's gradient on this machine, for `compute.measure` and for the
+// estimate of a run's resources.
+
 #include "runtime/engine/planning/step_probe.hpp"
 
 #include "actors/node/initial_weights.hpp"

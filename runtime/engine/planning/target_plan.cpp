@@ -1,3 +1,6 @@
+// Plans [target]: the nodes train a small proxy model, while the simulation
+// charges the time and traffic of a large target model.
+
 #include "runtime/engine/planning/target_plan.hpp"
 
 #include "actors/node/message_projection.hpp"

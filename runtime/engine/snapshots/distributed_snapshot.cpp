@@ -1,3 +1,6 @@
+// Takes consistent run snapshots on the real clock without pausing the nodes
+// (Chandy and Lamport, "Distributed Snapshots", 1985).
+
 #include "runtime/engine/snapshots/distributed_snapshot.hpp"
 
 #include "actors/clock/virtual_clock.hpp"

@@ -1,3 +1,6 @@
+// Forwards events to another observer and buffers the metrics for run
+// snapshots, so that a resumed run can re-emit them.
+
 #include "runtime/engine/snapshots/observation_log.hpp"
 
 #include "actors/node/serialized_state.hpp"

@@ -1,3 +1,5 @@
+// Serializes a run snapshot, the full state from which a run can resume.
+
 #include "runtime/engine/snapshots/run_archive.hpp"
 
 #include "actors/coordination/coordinator.hpp"

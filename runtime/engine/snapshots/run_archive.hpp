@@ -1,3 +1,5 @@
+// Serializes a run snapshot, the full state from which a run can resume.
+
 #pragma once
 
 #include "actors/node/node.hpp"

@@ -1,3 +1,5 @@
+// Takes run snapshots on the virtual clock; `resumed_run` restores them.
+
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"

@@ -1,3 +1,5 @@
+// Splits and joins the run snapshots of a multi-process run.
+
 #include "runtime/engine/snapshots/snapshot_assembler.hpp"
 
 #include "models/io/safetensors.hpp"

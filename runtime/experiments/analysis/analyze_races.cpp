@@ -1,3 +1,6 @@
+// Prints the pairs of events that a node could have received in the opposite
+// order, and the effect of reordering them.
+
 #include "runtime/experiments/analysis/analyze_races.hpp"
 
 #include "runtime/os/interrupt.hpp"

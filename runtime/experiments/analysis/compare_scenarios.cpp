@@ -1,3 +1,6 @@
+// Runs scenario files and prints their metrics side by side, as mean and
+// standard deviation over the seeds.
+
 #include "runtime/experiments/analysis/compare_scenarios.hpp"
 
 #include "actors/network/bandwidth.hpp"

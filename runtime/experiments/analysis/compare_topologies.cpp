@@ -1,3 +1,5 @@
+// Prints the edge count, degree, spectral gap and mixing time of topologies.
+
 #include "runtime/experiments/analysis/compare_topologies.hpp"
 
 #include "models/mixing/fastest_mixing.hpp"

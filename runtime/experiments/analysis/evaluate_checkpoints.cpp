@@ -1,3 +1,5 @@
+// Prints the loss and accuracy of checkpoints on a dataset split.
+
 #include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
 
 #include "messages/base/files.hpp"

@@ -1,3 +1,6 @@
+// Runs `caps_runtime fork` for the replay debugger, and relays its output to
+// standard error.
+
 #include "runtime/experiments/analysis/fork_process.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Implements the commands `check-recording`, `merge`, `diff`, `diagnose` and
+// `replay`.
+
 #include "runtime/experiments/analysis/recording_tools.hpp"
 
 #include "messages/base/options.hpp"

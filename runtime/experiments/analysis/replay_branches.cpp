@@ -1,3 +1,5 @@
+// Opens a recording in the replay debugger.
+
 #include "runtime/experiments/analysis/replay_branches.hpp"
 
 #include "messages/base/options.hpp"

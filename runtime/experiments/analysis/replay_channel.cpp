@@ -1,3 +1,5 @@
+// Answers the requests of a Python `Cursor` until it closes the channel.
+
 #include "runtime/experiments/analysis/replay_channel.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Expands lists of values for scenario keys into all their combinations.
+
 #include "runtime/experiments/analysis/variants.hpp"
 
 #include "messages/base/errors.hpp"

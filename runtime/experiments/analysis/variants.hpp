@@ -1,3 +1,5 @@
+// Expands lists of values for scenario keys into all their combinations.
+
 #pragma once
 
 #include <string>

@@ -1,3 +1,6 @@
+// Fits [compute] and [network] to a recorded run, prints the values and writes
+// a scenario for the virtual clock.
+
 #include "runtime/experiments/calibration/calibrate_run.hpp"
 
 #include "messages/base/atomic_file.hpp"

@@ -1,3 +1,6 @@
+// Finds the step times and network settings with which the simulator best
+// reproduces a recorded run.
+
 #include "runtime/experiments/calibration/calibration.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The step times of a recorded run, as `calibrate` writes them to [compute].
+
 #include "runtime/experiments/calibration/compute_fit.hpp"
 
 #include <algorithm>

@@ -1,3 +1,6 @@
+// The host costs (the time that hosts spend on communication and compression)
+// that best explain a table of measured round times, for `calibrate TABLE.csv`.
+
 #include "runtime/experiments/calibration/host_cost_fit.hpp"
 
 #include "actors/network/bandwidth.hpp"

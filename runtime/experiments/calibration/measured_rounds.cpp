@@ -1,3 +1,5 @@
+// Reads a table of measured round times, for `caps_runtime calibrate`.
+
 #include "runtime/experiments/calibration/measured_rounds.hpp"
 
 #include "messages/base/csv_records.hpp"

@@ -1,3 +1,5 @@
+// Reads a table of measured round times, for `caps_runtime calibrate`.
+
 #pragma once
 
 #include "runtime/engine/planning/plan.hpp"

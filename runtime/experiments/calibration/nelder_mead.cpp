@@ -1,3 +1,5 @@
+// Finds a local minimum without derivatives (Nelder and Mead 1965).
+
 #include "runtime/experiments/calibration/nelder_mead.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Fits the simulated network to the message delays of a recorded run.
+
 #include "runtime/experiments/calibration/network_fit.hpp"
 
 #include "actors/network/flow_model.hpp"

@@ -1,3 +1,5 @@
+// Fits the simulated network to the message delays of a recorded run.
+
 #pragma once
 
 #include "runtime/experiments/calibration/recorded_traffic.hpp"

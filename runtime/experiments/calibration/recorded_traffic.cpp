@@ -1,3 +1,5 @@
+// The messages between hosts at the beginning of a recorded run.
+
 #include "runtime/experiments/calibration/recorded_traffic.hpp"
 
 #include "actors/network/tcp_model.hpp"

@@ -1,3 +1,6 @@
+// Measures how well a simulated network reproduces recorded message delays.
+// `fit_network` minimizes this error.
+
 #include "runtime/experiments/calibration/traffic_replay.hpp"
 
 #include "actors/links/link_traffic.hpp"

@@ -20,7 +20,8 @@ namespace caps {
 class traffic_replay {
 public:
   /// @param network determines the hosts of the nodes
-  /// @pre `traffic` has a scored message and outlives this object
+  /// @pre `traffic` outlives this object, and has a message that counts toward
+  /// the error (`is_scored`)
   traffic_replay(const recorded_traffic& traffic,
                  const network_description& network, uint64_t seed);
 

@@ -1,3 +1,6 @@
+// Tests a scenario's protocol and topology under random faults on the virtual
+// clock.
+
 #include "runtime/experiments/chaos/chaos.hpp"
 
 #include "runtime/engine/planning/communication_setup.hpp"

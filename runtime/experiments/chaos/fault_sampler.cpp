@@ -1,3 +1,5 @@
+// Draws random faults for `caps_runtime chaos`.
+
 #include "runtime/experiments/chaos/fault_sampler.hpp"
 
 #include "messages/base/random_stream.hpp"

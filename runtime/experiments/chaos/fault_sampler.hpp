@@ -1,3 +1,5 @@
+// Draws random faults for `caps_runtime chaos`.
+
 #pragma once
 
 #include <chrono>

@@ -1,3 +1,6 @@
+// Checks that a run with injected faults behaves correctly, for `caps_runtime
+// chaos`.
+
 #include "runtime/experiments/chaos/invariant_checks.hpp"
 
 #include "actors/observation/event_sink.hpp"

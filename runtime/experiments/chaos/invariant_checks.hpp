@@ -1,3 +1,6 @@
+// Checks that a run with injected faults behaves correctly, for `caps_runtime
+// chaos`.
+
 #pragma once
 
 #include "runtime/engine/planning/plan.hpp"

@@ -1,3 +1,6 @@
+// Runs `chaos` until it completes or is interrupted, and prints each invariant
+// violation with a command that reproduces it.
+
 #include "runtime/experiments/chaos/run_chaos.hpp"
 
 #include "runtime/experiments/chaos/chaos.hpp"

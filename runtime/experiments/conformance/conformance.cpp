@@ -1,3 +1,5 @@
+// The conformance suite, which tests a protocol in complete runs.
+
 #include "runtime/experiments/conformance/conformance.hpp"
 #include "runtime/recording/format/query.hpp"
 

@@ -1,3 +1,5 @@
+// The conformance suite, which tests a protocol in complete runs.
+
 #pragma once
 
 #include "messages/base/errors.hpp"

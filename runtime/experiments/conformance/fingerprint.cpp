@@ -1,3 +1,6 @@
+// Concatenates the deterministic outputs in a run directory: weights and CSV
+// files, without wall-clock times.
+
 #include "runtime/experiments/conformance/fingerprint.hpp"
 
 #include "messages/base/csv_records.hpp"

@@ -1,3 +1,5 @@
+// Isolates the runs of a protocol's conformance suite in child processes.
+
 #include "runtime/experiments/conformance/isolated_run.hpp"
 
 #include "messages/base/errors.hpp"

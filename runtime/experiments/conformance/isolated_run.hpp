@@ -1,3 +1,5 @@
+// Isolates the runs of a protocol's conformance suite in child processes.
+
 #pragma once
 
 #include "messages/base/errors.hpp"

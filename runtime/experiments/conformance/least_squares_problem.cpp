@@ -1,3 +1,6 @@
+// A least-squares problem with a known solution, against which the conformance
+// suite tests a protocol.
+
 #include "runtime/experiments/conformance/least_squares_problem.hpp"
 
 #include <ATen/ops/linalg_solve.h>

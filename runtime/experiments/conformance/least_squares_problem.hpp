@@ -1,3 +1,6 @@
+// A least-squares problem with a known solution, against which the conformance
+// suite tests a protocol.
+
 #pragma once
 
 #include "runtime/engine/planning/plan.hpp"

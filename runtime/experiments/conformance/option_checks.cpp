@@ -1,3 +1,5 @@
+// Checks the declarations of a protocol's options, for the conformance suite.
+
 #include "runtime/experiments/conformance/option_checks.hpp"
 
 #include <fmt/format.h>

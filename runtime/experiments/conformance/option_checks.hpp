@@ -1,3 +1,5 @@
+// Checks the declarations of a protocol's options, for the conformance suite.
+
 #pragma once
 
 #include "actors/node/protocol.hpp"

@@ -1,3 +1,6 @@
+// Runs `check_conformance` and prints each result, with a command that
+// reproduces each failure.
+
 #include "runtime/experiments/conformance/test_protocol.hpp"
 
 #include "runtime/bridge/python_protocol.hpp"

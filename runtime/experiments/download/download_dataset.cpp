@@ -1,3 +1,6 @@
+// Downloads the missing and corrupt files of a dataset to its subdirectory of
+// `data_folder()`, and unpacks archives.
+
 #include "runtime/experiments/download/download_dataset.hpp"
 
 #include "messages/base/atomic_file.hpp"

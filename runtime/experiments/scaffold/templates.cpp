@@ -1,3 +1,5 @@
+// The files that `new_protocol` writes.
+
 #include "runtime/experiments/scaffold/templates.hpp"
 
 namespace caps {

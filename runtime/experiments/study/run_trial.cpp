@@ -1,3 +1,5 @@
+// Executes one trial: a single run of a study.
+
 #include "runtime/experiments/study/run_trial.hpp"
 
 #include "messages/base/options.hpp"

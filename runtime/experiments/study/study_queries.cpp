@@ -1,3 +1,5 @@
+// Answers the queries of a Python study about its scenarios and runs.
+
 #include "runtime/experiments/study/study_queries.hpp"
 
 #include "runtime/engine/planning/communication_setup.hpp"

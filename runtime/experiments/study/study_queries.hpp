@@ -1,3 +1,5 @@
+// Answers the queries of a Python study about its scenarios and runs.
+
 #pragma once
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Gives a study the intermediate results that it needs to stop poor trials
+// early.
+
 #include "runtime/experiments/study/trial_metric_observer.hpp"
 
 #include <utility>

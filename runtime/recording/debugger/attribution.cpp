@@ -1,3 +1,6 @@
+// Traces the changes of a node's parameters to their sources, for the
+// debugger's `blame` command.
+
 #include "runtime/recording/debugger/attribution.hpp"
 
 #include "runtime/recording/debugger/commands/node_lookup.hpp"

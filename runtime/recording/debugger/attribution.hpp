@@ -1,3 +1,6 @@
+// Traces the changes of a node's parameters to their sources, for the
+// debugger's `blame` command.
+
 #pragma once
 
 #include "runtime/recording/format/node_states.hpp"

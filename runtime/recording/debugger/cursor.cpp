@@ -1,3 +1,5 @@
+// Navigates a recording by event, step, round, epoch, time or condition.
+
 #include "runtime/recording/debugger/cursor.hpp"
 
 #include "messages/base/errors.hpp"

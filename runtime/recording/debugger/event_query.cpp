@@ -1,3 +1,6 @@
+// A user-supplied SQL query over the events of a recording: a predicate and,
+// optionally, expressions to evaluate on the matching events.
+
 #include "runtime/recording/debugger/event_query.hpp"
 
 #include "messages/base/errors.hpp"

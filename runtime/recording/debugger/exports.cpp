@@ -1,3 +1,5 @@
+// The file formats of the replay debugger's `export` command.
+
 #include "runtime/recording/debugger/exports.hpp"
 
 #include "messages/base/csv_text.hpp"

@@ -1,3 +1,6 @@
+// Reads lines from the terminal on standard input, with editing, history and
+// completion.
+
 #include "runtime/recording/debugger/line_editor.hpp"
 
 #include "messages/base/files.hpp"

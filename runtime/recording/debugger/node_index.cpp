@@ -1,3 +1,6 @@
+// A sparse index for looking up the progress of all nodes at any position in a
+// recording.
+
 #include "runtime/recording/debugger/node_index.hpp"
 
 #include "runtime/recording/format/query.hpp"

@@ -1,3 +1,5 @@
+// The syntax of a position in a recording, for `goto` and every `--at`.
+
 #include "runtime/recording/debugger/position.hpp"
 
 #include "messages/base/errors.hpp"

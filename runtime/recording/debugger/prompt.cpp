@@ -1,3 +1,6 @@
+// Reads and executes the commands of the replay debugger, interactively or from
+// a script.
+
 #include "runtime/recording/debugger/prompt.hpp"
 
 #include "messages/base/errors.hpp"

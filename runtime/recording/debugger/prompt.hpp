@@ -1,3 +1,6 @@
+// Reads and executes the commands of the replay debugger, interactively or from
+// a script.
+
 #pragma once
 
 #include "runtime/recording/debugger/session.hpp"

@@ -1,3 +1,5 @@
+// Reads single events of a recording for the debugger.
+
 #include "runtime/recording/debugger/recorded_event.hpp"
 
 #include "messages/base/options.hpp"

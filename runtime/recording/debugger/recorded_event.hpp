@@ -1,3 +1,5 @@
+// Reads single events of a recording for the debugger.
+
 #pragma once
 
 #include "runtime/recording/format/query.hpp"

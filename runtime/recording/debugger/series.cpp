@@ -1,3 +1,5 @@
+// The values of one metric at one node, in event order.
+
 #include "runtime/recording/debugger/series.hpp"
 
 #include "actors/observation/metric_columns.hpp"

@@ -1,3 +1,5 @@
+// A replay debugger session on one recording.
+
 #include "runtime/recording/debugger/session.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Provides node parameters and buffers from the periodic snapshots in a
+// recording.
+
 #include "runtime/recording/debugger/snapshot_states.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Checks and splits the SQL fragments that a user types into the debugger.
+
 #include "runtime/recording/debugger/sql_text.hpp"
 
 #include "messages/base/errors.hpp"

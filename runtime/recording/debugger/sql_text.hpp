@@ -1,3 +1,5 @@
+// Checks and splits the SQL fragments that a user types into the debugger.
+
 #pragma once
 
 #include <cstddef>

@@ -1,3 +1,6 @@
+// A predicate on node parameters for the debugger's `bisect` command: an SQL
+// expression over `state_term`s.
+
 #include "runtime/recording/debugger/state_condition.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// A table with named columns that renders as aligned text or as JSON.
+
 #include "runtime/recording/debugger/table.hpp"
 
 #include "runtime/recording/format/printable.hpp"

@@ -1,3 +1,6 @@
+// Renders series as an ASCII plot, with a digit or letter per node and '*'
+// where they overlap.
+
 #include "runtime/recording/debugger/text_plot.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Tokenizes a debugger command line.
+
 #include "runtime/recording/debugger/words.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Compresses a snapshot losslessly, as its difference from another snapshot.
+
 #include "runtime/recording/format/delta_codec.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Compresses a snapshot losslessly, as its difference from another snapshot.
+
 #pragma once
 
 #include <cstddef>

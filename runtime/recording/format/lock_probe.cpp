@@ -1,3 +1,6 @@
+// Detects whether another process has an unfinished recording open, in which
+// case its run may still be active.
+
 #include "runtime/recording/format/lock_probe.hpp"
 
 #include "messages/base/errors.hpp"

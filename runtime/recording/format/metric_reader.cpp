@@ -1,3 +1,6 @@
+// Reads the metric series of a recording, in the order of measurement, for the
+// debugger, the viewer and reports.
+
 #include "runtime/recording/format/metric_reader.hpp"
 
 #include "actors/observation/metric_columns.hpp"

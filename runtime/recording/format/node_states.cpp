@@ -1,3 +1,6 @@
+// Gives the debugger and the viewer the state of a node at any event of a
+// recorded run.
+
 #include "runtime/recording/format/node_states.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Sanitizes untrusted text for terminal output by replacing ASCII and Unicode
+// (C1) control characters with question marks.
+
 #include "runtime/recording/format/printable.hpp"
 
 namespace caps {

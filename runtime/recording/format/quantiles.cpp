@@ -1,3 +1,6 @@
+// Adds the aggregate functions `median` and `percentile` to SQL queries on
+// recordings.
+
 #include "runtime/recording/format/quantiles.hpp"
 
 #include <sqlite3.h>

@@ -1,3 +1,5 @@
+// Executes a SELECT statement on a recording and iterates over its rows.
+
 #include "runtime/recording/format/query.hpp"
 
 #include "runtime/recording/format/recording_file.hpp"

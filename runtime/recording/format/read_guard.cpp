@@ -1,3 +1,6 @@
+// Sandboxes an SQLite connection against untrusted recordings and user-supplied
+// SQL.
+
 #include "runtime/recording/format/read_guard.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Read-only access to a finished, live or truncated recording (`run.caps`).
+
 #include "runtime/recording/format/recording_file.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Computes the chained checksum of a recording row from its columns and the
+// previous row's checksum.
+
 #include "runtime/recording/format/row_digest.hpp"
 
 #include "messages/base/checksums.hpp"

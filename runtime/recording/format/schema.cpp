@@ -1,3 +1,5 @@
+// The SQLite tables of a recording.
+
 #include "runtime/recording/format/schema.hpp"
 
 #include <array>

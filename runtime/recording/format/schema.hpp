@@ -1,3 +1,5 @@
+// The SQLite tables of a recording.
+
 #pragma once
 
 #include "runtime/os/recording_version.hpp"

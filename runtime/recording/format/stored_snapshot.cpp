@@ -1,3 +1,5 @@
+// A decompressed row of the `snapshot` table.
+
 #include "runtime/recording/format/stored_snapshot.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Background reader and writer threads for merging recording parts.
+
 #include "runtime/recording/merge/async_io.hpp"
 
 #include <utility>

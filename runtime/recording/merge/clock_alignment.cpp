@@ -1,3 +1,5 @@
+// Estimates clock offsets and drift between hosts from message timestamps.
+
 #include "runtime/recording/merge/clock_alignment.hpp"
 
 #include "runtime/recording/format/query.hpp"

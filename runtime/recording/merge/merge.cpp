@@ -1,3 +1,5 @@
+// Merges the recording parts that a run's processes wrote into one recording.
+
 #include "runtime/recording/merge/merge.hpp"
 
 #include "actors/observation/event_sink.hpp"

@@ -1,3 +1,5 @@
+// Merges the recording parts that a run's processes wrote into one recording.
+
 #pragma once
 
 #include <cstdint>

@@ -1,3 +1,6 @@
+// Streams the events of one recording part into a merge and tracks their new
+// sequence numbers.
+
 #include "runtime/recording/merge/part_stream.hpp"
 
 #include "runtime/recording/format/query.hpp"

@@ -1,3 +1,6 @@
+// Carries the run snapshots of a run with several processes over into its
+// merged recording.
+
 #include "runtime/recording/merge/snapshot_translation.hpp"
 
 #include "actors/clock/virtual_clock.hpp"

@@ -1,3 +1,6 @@
+// Carries the run snapshots of a run with several processes over into its
+// merged recording.
+
 #pragma once
 
 #include "actors/observation/run_snapshot.hpp"

@@ -1,3 +1,6 @@
+// Builds a virtual-clock plan with the step times and latencies of a recorded
+// run, so that a real-clock run can continue as a simulation.
+
 #include "runtime/recording/replay/calibrated_plan.hpp"
 
 #include "messages/base/atomic_file.hpp"

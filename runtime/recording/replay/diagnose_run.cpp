@@ -1,3 +1,5 @@
+// Opens a recording and diagnoses it.
+
 #include "runtime/recording/replay/diagnose_run.hpp"
 
 #include "runtime/recording/replay/rerun_states.hpp"

@@ -1,3 +1,5 @@
+// A mismatch between a recorded event and its replay.
+
 #include "runtime/recording/replay/divergence.hpp"
 
 #include "actors/observation/event_sink.hpp"

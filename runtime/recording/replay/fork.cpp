@@ -1,3 +1,6 @@
+// Prepares a fork: a run that shares a recording's events up to some point, and
+// then continues on its own.
+
 #include "runtime/recording/replay/fork.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Prepares a fork: a run that shares a recording's events up to some point, and
+// then continues on its own.
+
 #pragma once
 
 #include "runtime/engine/planning/scenario_change.hpp"

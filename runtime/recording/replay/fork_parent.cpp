@@ -1,3 +1,6 @@
+// Identifies the run from which a fork was branched, and the event at which the
+// two part.
+
 #include "runtime/recording/replay/fork_parent.hpp"
 
 #include "messages/base/errors.hpp"

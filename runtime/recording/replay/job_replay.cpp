@@ -1,3 +1,6 @@
+// Copies the inputs and the result of a node's completed gradient job, so that
+// the debugger can repeat the computation after the node has moved on.
+
 #include "runtime/recording/replay/job_replay.hpp"
 
 #include "actors/node/gradient_runner.hpp"

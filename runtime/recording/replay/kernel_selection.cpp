@@ -1,3 +1,6 @@
+// Selects the CPU kernels that a scenario or recording names, because kernels
+// affect numerical results.
+
 #include "runtime/recording/replay/kernel_selection.hpp"
 
 #include "messages/base/errors.hpp"

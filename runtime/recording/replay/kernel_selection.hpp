@@ -1,3 +1,6 @@
+// Selects the CPU kernels that a scenario or recording names, because kernels
+// affect numerical results.
+
 #pragma once
 
 #include "runtime/recording/format/recording_file.hpp"

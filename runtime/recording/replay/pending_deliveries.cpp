@@ -1,3 +1,6 @@
+// Holds messages, timers and computations during a replay until their recorded
+// events deliver them.
+
 #include "runtime/recording/replay/pending_deliveries.hpp"
 
 #include "actors/clock/virtual_clock.hpp"

@@ -1,3 +1,7 @@
+// A message race: two consecutive events at a node that could have occurred in
+// the opposite order, because the second one's message was sent, or its
+// computation started, before the first.
+
 #include "runtime/recording/replay/race.hpp"
 
 #include "actors/observation/event_sink.hpp"

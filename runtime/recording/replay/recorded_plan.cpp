@@ -1,3 +1,6 @@
+// Rebuilds a `run_plan` from the scenario in a recording, for re-execution and
+// reports.
+
 #include "runtime/recording/replay/recorded_plan.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// A comparison of two recordings: the first differing event and the training
+// curves.
+
 #include "runtime/recording/replay/recording_diff.hpp"
 
 #include "actors/observation/metric_columns.hpp"

@@ -1,3 +1,5 @@
+// Verifies a recording by re-executing it and comparing the events.
+
 #include "runtime/recording/replay/replay_check.hpp"
 
 #include "actors/node/payload_tensor.hpp"

@@ -1,3 +1,5 @@
+// Verifies a recording by re-executing it and comparing the events.
+
 #pragma once
 
 #include "runtime/engine/execution/run.hpp"

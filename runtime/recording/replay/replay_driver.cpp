@@ -1,3 +1,6 @@
+// Drives the nodes of every re-execution: verification, the debugger, forks,
+// resumed runs and race analysis.
+
 #include "runtime/recording/replay/replay_driver.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"

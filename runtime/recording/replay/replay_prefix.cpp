@@ -1,3 +1,6 @@
+// Orders the first events of a `resimulation` as recorded, then hands over to
+// the virtual clock.
+
 #include "runtime/recording/replay/replay_prefix.hpp"
 
 #include "actors/clock/virtual_clock.hpp"

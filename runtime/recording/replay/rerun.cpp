@@ -1,3 +1,6 @@
+// Re-executes the nodes of a recorded run event by event, for the debugger,
+// race analysis and `replay --verify`.
+
 #include "runtime/recording/replay/rerun.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"

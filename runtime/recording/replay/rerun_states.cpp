@@ -1,3 +1,6 @@
+// Provides the exact state of any node at any event by re-executing the
+// recording as far as needed.
+
 #include "runtime/recording/replay/rerun_states.hpp"
 
 #include "actors/observation/event_sink.hpp"

@@ -1,3 +1,6 @@
+// Runs all actors of a recorded run on the virtual clock under a
+// `replay_driver`, so that the run can continue past its recording.
+
 #include "runtime/recording/replay/resimulation.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Lets a recorded run continue beyond its original length.
+
 #include "runtime/recording/replay/run_extension.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Lets a recorded run continue beyond its original length.
+
 #pragma once
 
 #include "runtime/engine/planning/plan.hpp"

@@ -1,3 +1,5 @@
+// Step times and message latencies measured from a recording.
+
 #include "runtime/recording/replay/run_timings.hpp"
 
 #include "actors/observation/event_sink.hpp"

@@ -1,3 +1,5 @@
+// A reusable prepared SQLite statement for inserting rows.
+
 #include "runtime/recording/store/insert_statement.hpp"
 
 #include <SQLiteCpp/Database.h>

@@ -1,3 +1,5 @@
+// Checks the rows of a recording against their checksums.
+
 #include "runtime/recording/store/integrity.hpp"
 
 #include "messages/base/errors.hpp"

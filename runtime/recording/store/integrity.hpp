@@ -1,3 +1,5 @@
+// Checks the rows of a recording against their checksums.
+
 #pragma once
 
 #include "runtime/recording/format/query.hpp"

@@ -1,3 +1,6 @@
+// Keeps a run resumable after its run snapshots have outgrown the recording's
+// budget.
+
 #include "runtime/recording/store/latest_snapshot.hpp"
 
 #include "messages/base/checksums.hpp"

@@ -1,3 +1,6 @@
+// Copies the beginning of a recording, with which a fork or a resumed run
+// starts its own recording.
+
 #include "runtime/recording/store/prefix_copy.hpp"
 
 #include "runtime/recording/format/query.hpp"

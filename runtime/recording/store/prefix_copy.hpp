@@ -1,3 +1,6 @@
+// Copies the beginning of a recording, with which a fork or a resumed run
+// starts its own recording.
+
 #pragma once
 
 #include "runtime/recording/format/recording_file.hpp"

@@ -1,3 +1,5 @@
+// Records the events, metrics and snapshots of a run to a file.
+
 #include "runtime/recording/store/recorder.hpp"
 
 #include "actors/clock/virtual_clock.hpp"

@@ -1,3 +1,7 @@
+// Decides which snapshots a recording stores, to limit its size and the time
+// spent writing. A run snapshot holds the state needed to resume the entire
+// run, whereas the snapshot of a node holds one model.
+
 #include "runtime/recording/store/recording_budget.hpp"
 
 #include "messages/base/options.hpp"
@@ -26,6 +30,8 @@ bool recording_budget::admit_run_snapshots(size_t bytes) {
 
 void recording_budget::use(size_t bytes) {
   used_ = bytes;
+  // Double the interval between snapshots whenever a quarter of the space that
+  // remained at the last doubling has been used.
   while (remaining_bytes_ > 0
          && used_ + remaining_bytes_ - remaining_bytes_ / 4 > bytes_) {
     remaining_bytes_ -= remaining_bytes_ / 4;
@@ -73,6 +79,8 @@ void run_snapshot_policy::count_run_snapshot(size_t bytes) {
 }
 
 bool run_snapshot_policy::is_due() const noexcept {
+  // To bound the time spent writing, optional run snapshots may total only a
+  // fixed allowance plus a fraction of the message traffic.
   auto bytes = state_bytes_ + next_state_bytes_;
   return snapshot_nodes_ > 0 && new_node_snapshots_ >= snapshot_nodes_
          && (is_required_

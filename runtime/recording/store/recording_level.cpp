@@ -1,3 +1,5 @@
+// The levels of detail at which a run can be recorded.
+
 #include "runtime/recording/store/recording_level.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The levels of detail at which a run can be recorded.
+
 #pragma once
 
 #include <cstdint>

@@ -1,3 +1,5 @@
+// Builds the initial `meta` and `node` rows for a recording of `plan`.
+
 #include "runtime/recording/store/recording_metadata.hpp"
 
 #include "models/nets/numerics_revision.hpp"

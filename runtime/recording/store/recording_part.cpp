@@ -1,3 +1,5 @@
+// One process's part of a recording, verified and open for reading.
+
 #include "runtime/recording/store/recording_part.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Writes the rows of a recording in checksummed SQLite transactions.
+
 #include "runtime/recording/store/recording_writer.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The rows of a recording's tables, and their checksums.
+
 #include "runtime/recording/store/rows.hpp"
 
 #include "actors/observation/event_sink.hpp"

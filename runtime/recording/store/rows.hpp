@@ -1,3 +1,5 @@
+// The rows of a recording's tables, and their checksums.
+
 #pragma once
 
 #include "messages/fwd.hpp"

@@ -1,3 +1,6 @@
+// Writes and reads the run snapshots of a recording, from which a run can
+// resume.
+
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
 #include "runtime/recording/format/stored_snapshot.hpp"

@@ -1,3 +1,6 @@
+// Writes and reads the run snapshots of a recording, from which a run can
+// resume.
+
 #pragma once
 
 #include "actors/observation/run_snapshot.hpp"

@@ -1,3 +1,5 @@
+// Delta-compresses snapshots before they are written to a recording.
+
 #include "runtime/recording/store/snapshot_encoder.hpp"
 
 #include <cstring>

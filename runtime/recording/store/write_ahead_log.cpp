@@ -1,3 +1,6 @@
+// Preserves the uncommitted events of a recording in case the process is
+// killed.
+
 #include "runtime/recording/store/write_ahead_log.hpp"
 
 #include "messages/base/checksums.hpp"

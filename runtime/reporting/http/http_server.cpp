@@ -1,3 +1,6 @@
+// An HTTP/1.1 server on the loopback interface, for the viewer and the metrics
+// endpoint.
+
 #include "runtime/reporting/http/http_server.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Computes and plots the loss on a plane through the first run's parameters,
+// with the trajectories of all runs.
+
 #include "runtime/reporting/landscape/export_landscape.hpp"
 
 #include "runtime/os/interrupt.hpp"

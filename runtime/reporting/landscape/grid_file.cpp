@@ -1,3 +1,5 @@
+// Saves a loss grid row by row, so that an interrupted computation can resume.
+
 #include "runtime/reporting/landscape/grid_file.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Computes a loss landscape: the loss on a grid of points in a plane of the
+// parameter space.
+
 #pragma once
 
 #include "models/training/landscape/directions.hpp"

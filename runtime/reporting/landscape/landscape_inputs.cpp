@@ -1,3 +1,6 @@
+// The inputs of a loss landscape: model, samples, final parameters and training
+// trajectories.
+
 #include "runtime/reporting/landscape/landscape_inputs.hpp"
 
 #include "messages/base/errors.hpp"

@@ -22,6 +22,7 @@ namespace caps {
 enum class landscape_samples : uint8_t { train, test };
 
 struct landscape_input_settings {
+  /// Selects the models whose paths through training are drawn.
   trajectory_choice whose;
   landscape_samples samples = landscape_samples::train;
   /// Receives progress; may be null.

@@ -1,3 +1,5 @@
+// The path of the parameters during training, from the start of the run.
+
 #include "runtime/reporting/landscape/trajectory.hpp"
 
 #include "messages/base/errors.hpp"

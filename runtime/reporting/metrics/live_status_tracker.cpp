@@ -1,3 +1,6 @@
+// Tracks a run's live status for status queries and Prometheus, and forwards
+// events to another observer.
+
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 
 #include <algorithm>

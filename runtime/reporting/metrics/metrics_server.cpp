@@ -1,3 +1,6 @@
+// Serves Prometheus metrics at `GET /metrics` on the loopback interface, from a
+// dedicated thread.
+
 #include "runtime/reporting/metrics/metrics_server.hpp"
 
 #include "runtime/reporting/http/http_server.hpp"

@@ -1,3 +1,5 @@
+// Reads the metrics of one node's JSON status.
+
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 
 #include "actors/observation/metric_columns.hpp"

@@ -1,3 +1,5 @@
+// An unbuffered, append-only file that other processes can read during a run.
+
 #include "runtime/reporting/outputs/append_only_file.hpp"
 
 #include "messages/base/atomic_file.hpp"

@@ -1,3 +1,6 @@
+// Measures how much training a run loses because nodes fail, leave or join
+// late.
+
 #include "runtime/reporting/outputs/availability.hpp"
 
 #include "actors/node/node_context.hpp"

@@ -1,3 +1,5 @@
+// Saves model checkpoints during a run.
+
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 
 #include "actors/node/payload_tensor.hpp"

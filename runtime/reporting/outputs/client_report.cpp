@@ -1,3 +1,6 @@
+// Shows how well the result of a run serves each client, which a mean would
+// hide.
+
 #include "runtime/reporting/outputs/client_report.hpp"
 
 #include "actors/evaluation/model_scorer.hpp"

@@ -1,3 +1,6 @@
+// Prints a run's progress: one line per evaluation and a final table of the
+// nodes.
+
 #include "runtime/reporting/outputs/console.hpp"
 
 #include "actors/observation/cut_times.hpp"

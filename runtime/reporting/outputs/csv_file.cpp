@@ -1,3 +1,5 @@
+// An append-only CSV file that can be read during a run.
+
 #include "runtime/reporting/outputs/csv_file.hpp"
 
 #include "messages/base/csv_text.hpp"

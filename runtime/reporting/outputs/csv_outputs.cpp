@@ -1,3 +1,6 @@
+// Writes CSV files of a run's results, such as edges.csv, rounds.csv and
+// views.csv.
+
 #include "runtime/reporting/outputs/csv_outputs.hpp"
 
 #include "actors/node/node_context.hpp"

@@ -1,3 +1,6 @@
+// Writes CSV files of a run's results, such as edges.csv, rounds.csv and
+// views.csv.
+
 #pragma once
 
 #include "runtime/reporting/outputs/observers.hpp"

@@ -1,3 +1,6 @@
+// Detects that fast nodes finished their steps early and idled for much of the
+// run.
+
 #include "runtime/reporting/outputs/idle_nodes.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Helpers for the JSON that commands write.
+
 #include "runtime/reporting/outputs/json_output.hpp"
 
 #include "runtime/os/standard_streams.hpp"

@@ -1,3 +1,5 @@
+// Helpers for the JSON that commands write.
+
 #pragma once
 
 #include "runtime/reporting/outputs/sample.hpp"

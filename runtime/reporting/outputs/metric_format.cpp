@@ -1,3 +1,5 @@
+// The label, unit and precision with which outputs display a metric.
+
 #include "runtime/reporting/outputs/metric_format.hpp"
 
 #include <fmt/format.h>

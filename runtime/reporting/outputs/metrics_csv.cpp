@@ -1,3 +1,5 @@
+// Writes metrics.csv incrementally, with one row per node and evaluation.
+
 #include "runtime/reporting/outputs/metrics_csv.hpp"
 
 #include "actors/observation/metric_columns.hpp"

@@ -1,3 +1,6 @@
+// Manages a command's output directory and replaces earlier results
+// transactionally.
+
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include "messages/base/errors.hpp"

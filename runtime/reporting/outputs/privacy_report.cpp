@@ -1,3 +1,6 @@
+// Computes the privacy budget (epsilon) that a differentially private run has
+// spent.
+
 #include "runtime/reporting/outputs/privacy_report.hpp"
 
 #include "actors/node/privacy_budget.hpp"

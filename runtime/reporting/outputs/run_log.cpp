@@ -1,3 +1,5 @@
+// Writes a run's progress, warnings and outcome to log.txt.
+
 #include "runtime/reporting/outputs/run_log.hpp"
 
 #include "runtime/os/standard_streams.hpp"

@@ -1,3 +1,5 @@
+// Writes a run's progress, warnings and outcome to log.txt.
+
 #pragma once
 
 #include "runtime/reporting/outputs/observers.hpp"

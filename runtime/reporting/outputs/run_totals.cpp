@@ -1,3 +1,5 @@
+// The quantities of a run that grow with its length, summed over its nodes.
+
 #include "runtime/reporting/outputs/run_totals.hpp"
 
 #include <algorithm>

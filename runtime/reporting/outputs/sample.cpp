@@ -1,3 +1,5 @@
+// Sample statistics of one metric across runs.
+
 #include "runtime/reporting/outputs/sample.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,6 @@
+// Decides whether a run is "ok", "degraded" or "diverged", and collects its
+// warnings.
+
 #include "runtime/reporting/outputs/status_tracker.hpp"
 
 #include "actors/node/payload_tensor.hpp"

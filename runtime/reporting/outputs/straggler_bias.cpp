@@ -1,3 +1,6 @@
+// Detects that a parameter server's model lost accuracy while late workers
+// finished alone.
+
 #include "runtime/reporting/outputs/straggler_bias.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Collects a run's results and writes summary.json at the end.
+
 #include "runtime/reporting/outputs/summary.hpp"
 
 #include "actors/node/node_context.hpp"

@@ -1,3 +1,5 @@
+// Measures how well a run uses its devices and the links between its sites.
+
 #include "runtime/reporting/outputs/throughput.hpp"
 
 #include "actors/network/network_topology.hpp"

@@ -1,3 +1,5 @@
+// Computes the confusion matrices for a run's report.
+
 #include "runtime/reporting/report/classified_models.hpp"
 
 #include "messages/base/errors.hpp"

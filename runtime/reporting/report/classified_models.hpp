@@ -1,3 +1,5 @@
+// Computes the confusion matrices for a run's report.
+
 #pragma once
 
 #include "models/training/confusion.hpp"

@@ -1,3 +1,5 @@
+// A run's metrics as functions of their cost in time and traffic.
+
 #include "runtime/reporting/report/cost_curves.hpp"
 
 #include "actors/observation/cut_times.hpp"

@@ -1,3 +1,5 @@
+// Reads a run's CSV file row by row, with columns accessed by name.
+
 #include "runtime/reporting/report/csv_reader.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Staleness and idle time, computed from the events of a recording.
+
 #include "runtime/reporting/report/event_statistics.hpp"
 
 #include "runtime/recording/format/query.hpp"

@@ -1,3 +1,5 @@
+// The final metrics of a run, as in summary.json.
+
 #include "runtime/reporting/report/final_metrics.hpp"
 
 #include "runtime/reporting/outputs/last_row.hpp"

@@ -1,3 +1,5 @@
+// Loads and averages the final models of a finished run.
+
 #include "runtime/reporting/report/final_models.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Loads and averages the final models of a finished run.
+
 #pragma once
 
 #include "actors/observation/run_event.hpp"

@@ -1,3 +1,6 @@
+// Describes a run's settings, outcome and metrics for the Python package, which
+// documents the fields in report/data.py.
+
 #include "runtime/reporting/report/metrics_json.hpp"
 
 #include "actors/observation/metric_columns.hpp"

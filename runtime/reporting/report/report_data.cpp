@@ -1,3 +1,5 @@
+// Computes the contents of a report, which the Python package renders.
+
 #include "runtime/reporting/report/report_data.hpp"
 
 #include "runtime/os/interrupt.hpp"

@@ -1,3 +1,5 @@
+// The communication graph of a run, as shown in its report.
+
 #include "runtime/reporting/report/run_graph.hpp"
 
 #include "actors/links/node_grid.hpp"

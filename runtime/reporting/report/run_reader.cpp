@@ -1,3 +1,5 @@
+// Reads a finished or partial run from its directory or its recording.
+
 #include "runtime/reporting/report/run_reader.hpp"
 
 #include "actors/observation/metric_columns.hpp"

@@ -1,3 +1,5 @@
+// The contents of summary.json.
+
 #include "runtime/reporting/report/run_summary.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Reads a parameter or buffer snapshot as a 1-D CPU tensor of the recorded
+// dtype.
+
 #include "runtime/reporting/report/snapshot_vector.hpp"
 
 #include "messages/base/errors.hpp"

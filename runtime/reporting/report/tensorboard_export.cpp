@@ -1,3 +1,5 @@
+// Converts the results of earlier runs to TensorBoard event files.
+
 #include "runtime/reporting/report/tensorboard_export.hpp"
 
 #include "runtime/recording/format/recording_file.hpp"
@@ -71,6 +73,8 @@ std::string folder_name_of(const finished_run& run) {
   return path.has_filename() ? path.filename().string() : "run";
 }
 
+/// Describes a run for its event files. `target_note` tells which values are
+/// scaled up to a larger, simulated model.
 tensorboard_run_info event_run_of(const finished_run& run) {
   tensorboard_run_info result;
   result.settings = hyperparameters_of(run.scenario, run.source.string());

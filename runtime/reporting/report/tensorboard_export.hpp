@@ -1,3 +1,5 @@
+// Converts the results of earlier runs to TensorBoard event files.
+
 #pragma once
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Writes a TensorBoard event file that can be read during the run.
+
 #include "runtime/reporting/tensorboard/event_file.hpp"
 
 #include "runtime/reporting/tensorboard/event.pb.h"

@@ -1,3 +1,5 @@
+// Describes a run's settings for the HParams table of TensorBoard.
+
 #include "runtime/reporting/tensorboard/hyperparameters.hpp"
 
 #include "messages/base/errors.hpp"

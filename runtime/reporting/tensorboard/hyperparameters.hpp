@@ -1,3 +1,5 @@
+// Describes a run's settings for the HParams table of TensorBoard.
+
 #pragma once
 
 #include "actors/observation/metric_set.hpp"

@@ -1,3 +1,5 @@
+// Converts rows of metrics to TensorBoard scalars.
+
 #include "runtime/reporting/tensorboard/row_scalars.hpp"
 
 #include "runtime/reporting/outputs/metric_format.hpp"

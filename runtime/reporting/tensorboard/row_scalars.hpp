@@ -1,3 +1,5 @@
+// Converts rows of metrics to TensorBoard scalars.
+
 #pragma once
 
 #include "actors/observation/cut_times.hpp"

@@ -1,3 +1,5 @@
+// Writes TensorBoard event files during a run.
+
 #include "runtime/reporting/tensorboard/tensorboard_observer.hpp"
 
 #include <chrono>

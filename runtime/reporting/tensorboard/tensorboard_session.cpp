@@ -1,3 +1,5 @@
+// Writes the TensorBoard event files of one run. The header shows their layout.
+
 #include "runtime/reporting/tensorboard/tensorboard_session.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,6 @@
+// The hypothetical improvements, such as faster links, whose time savings a
+// report measures.
+
 #include "runtime/reporting/timing/improvements.hpp"
 
 #include "actors/network/network_topology.hpp"

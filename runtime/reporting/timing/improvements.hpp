@@ -1,3 +1,6 @@
+// The hypothetical improvements, such as faster links, whose time savings a
+// report measures.
+
 #pragma once
 
 #include "runtime/engine/planning/plan.hpp"

@@ -1,3 +1,5 @@
+// The traffic on one direction of a link with a limited capacity.
+
 #include "runtime/reporting/timing/link_load.hpp"
 
 #include "actors/network/tcp_model.hpp"

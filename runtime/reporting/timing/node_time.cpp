@@ -1,3 +1,5 @@
+// The parts of a node's time from its first to its last event, in seconds.
+
 #include "runtime/reporting/timing/node_time.hpp"
 
 #include "actors/observation/event_sink.hpp"

@@ -1,3 +1,6 @@
+// Rebuilds the network of a recorded run from its scenario, so that the time
+// breakdown knows the latency and links of each message.
+
 #include "runtime/reporting/timing/recorded_network.hpp"
 
 #include "runtime/engine/planning/built_in_components.hpp"

@@ -1,3 +1,7 @@
+// Explains the time of a run by experiment: simulates it again with one class
+// of resources improved at a time, as in causal profiling (Curtsinger and
+// Berger, "Coz", 2015).
+
 #include "runtime/reporting/timing/speedups.hpp"
 
 #include "actors/network/network_topology.hpp"

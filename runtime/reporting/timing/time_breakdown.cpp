@@ -1,3 +1,5 @@
+// The time of each node and the load of each link in a recorded run.
+
 #include "runtime/reporting/timing/time_breakdown.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Simulates a run again only to measure its duration, for the time savings in a
+// report.
+
 #include "runtime/reporting/timing/timing_run.hpp"
 
 #include "models/training/timing_task.hpp"

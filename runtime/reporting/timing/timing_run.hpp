@@ -1,3 +1,6 @@
+// Simulates a run again only to measure its duration, for the time savings in a
+// report.
+
 #pragma once
 
 #include "runtime/engine/execution/run.hpp"

@@ -1,3 +1,5 @@
+// Manages the runs started from the viewer, each in a child process.
+
 #include "runtime/reporting/viewer/background_runs.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Polls the head of a cluster run every second and writes its metrics to a
+// local recording, so that the viewer can follow the run remotely.
+
 #include "runtime/reporting/viewer/cluster_status_recorder.hpp"
 
 #include "actors/observation/metric_columns.hpp"

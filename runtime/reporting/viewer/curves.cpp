@@ -1,3 +1,5 @@
+// Reads, caches and downsamples the data for the browser viewer's line charts.
+
 #include "runtime/reporting/viewer/curves.hpp"
 
 #include "actors/observation/metric_columns.hpp"

@@ -1,3 +1,5 @@
+// Metrics that the viewer computes from a recording's events and snapshots.
+
 #include "runtime/reporting/viewer/derived_metrics.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Metrics that the viewer computes from a recording's events and snapshots.
+
 #pragma once
 
 #include "runtime/recording/format/recording_file.hpp"

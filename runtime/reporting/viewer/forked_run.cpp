@@ -1,3 +1,6 @@
+// Forks a recording in the background after event `after`, with new settings,
+// and returns the path of the new recording.
+
 #include "runtime/reporting/viewer/forked_run.hpp"
 
 #include "runtime/recording/format/recording_file.hpp"

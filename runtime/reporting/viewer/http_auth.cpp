@@ -1,3 +1,5 @@
+// Authenticates viewer requests.
+
 #include "runtime/reporting/viewer/http_auth.hpp"
 
 #include "messages/base/errors.hpp"

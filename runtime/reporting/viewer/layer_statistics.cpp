@@ -1,3 +1,5 @@
+// Computes statistics of each layer of a model, for the viewer.
+
 #include "runtime/reporting/viewer/layer_statistics.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Computes statistics of each layer of a model, for the viewer.
+
 #pragma once
 
 #include "runtime/recording/format/node_states.hpp"

@@ -1,3 +1,5 @@
+// Follows a recording that may still be growing.
+
 #include "runtime/reporting/viewer/live_recording.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// The minimum, median and maximum over nodes at each of the times of a
+// `curve_bundle`; NaN where the curve has no new point.
+
 #include "runtime/reporting/viewer/node_spread.hpp"
 
 #include "runtime/reporting/outputs/latest_values.hpp"

@@ -1,3 +1,6 @@
+// Runs a node's model on test samples for the viewer, producing class
+// probabilities and first-layer feature maps.
+
 #include "runtime/reporting/viewer/predictions.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Summarizes a recording for the viewer.
+
 #include "runtime/reporting/viewer/run_overview.hpp"
 
 #include "messages/base/errors.hpp"

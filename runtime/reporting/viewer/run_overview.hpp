@@ -1,3 +1,5 @@
+// Summarizes a recording for the viewer.
+
 #pragma once
 
 #include "runtime/recording/format/recording_file.hpp"

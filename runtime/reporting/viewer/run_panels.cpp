@@ -1,3 +1,6 @@
+// Computes the JSON data for the viewer's timeline, graph and charts,
+// downsampled to screen resolution.
+
 #include "runtime/reporting/viewer/run_panels.hpp"
 
 #include "actors/observation/start_sequence.hpp"

@@ -1,3 +1,6 @@
+// Records the demo run for the viewer's guided tour: four peers, one of them a
+// straggler.
+
 #include "runtime/reporting/viewer/tour.hpp"
 
 #include "runtime/reporting/outputs/output_directory.hpp"

@@ -1,3 +1,5 @@
+// A finished or live recording that is open in the viewer.
+
 #include "runtime/reporting/viewer/viewed_run.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// Starts the browser viewer for a recording or a live run.
+
 #include "runtime/reporting/viewer/viewer.hpp"
 
 #include "messages/base/options.hpp"

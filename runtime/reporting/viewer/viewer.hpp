@@ -1,3 +1,5 @@
+// Starts the browser viewer for a recording or a live run.
+
 #pragma once
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// The viewer's JSON API, independent of the transport.
+
 #include "runtime/reporting/viewer/viewer_api.hpp"
 
 #include "messages/base/errors.hpp"

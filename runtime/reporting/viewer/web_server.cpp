@@ -1,3 +1,5 @@
+// The HTTP server of the browser viewer, bound to the loopback interface.
+
 #include "runtime/reporting/viewer/web_server.hpp"
 
 #include "messages/base/errors.hpp"

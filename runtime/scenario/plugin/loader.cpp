@@ -1,3 +1,5 @@
+// Loads a plugin and registers its components.
+
 #include "runtime/scenario/plugin/loader.hpp"
 
 #include "models/compression/external_compressor.hpp"

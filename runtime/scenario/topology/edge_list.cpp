@@ -1,3 +1,7 @@
+// A graph whose edges are listed in the scenario, or in a file in the format of
+// NetworkX's `write_edgelist`: per line two node ids and optional attributes,
+// separated by whitespace or commas; `#` starts a comment.
+
 #include "runtime/scenario/topology/edge_list.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,5 @@
+// A communication topology, as sorted out-neighbor lists without self-loops.
+
 #include "runtime/scenario/topology/graph.hpp"
 
 #include "models/mixing/mixing.hpp"

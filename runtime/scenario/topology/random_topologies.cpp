@@ -1,3 +1,5 @@
+// The random graphs that `topology.kind` can select.
+
 #include "runtime/scenario/topology/random_topologies.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,6 @@
+// Lets a federated server or a site aggregator sample its clients, call them
+// and average their uploads.
+
 #include "actors/protocols/groups/clients/client_group.hpp"
 
 #include "actors/protocols/core/state_table.hpp"

@@ -1,3 +1,6 @@
+// Lets a client or a site aggregator take part in the rounds of a
+// `client_group`.
+
 #include "actors/protocols/groups/clients/client_model.hpp"
 
 #include "actors/protocols/core/state_table.hpp"

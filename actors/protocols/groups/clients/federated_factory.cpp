@@ -1,3 +1,6 @@
+// Base class for the factory of a protocol whose roles use `client_group` and
+// `client_model`.
+
 #include "actors/protocols/groups/clients/federated_factory.hpp"
 
 #include "models/compression/stream_size.hpp"

@@ -1,3 +1,5 @@
+// The keys of [protocol] that every federated protocol has.
+
 #include "actors/protocols/groups/clients/federated_options.hpp"
 
 #include "messages/base/errors.hpp"

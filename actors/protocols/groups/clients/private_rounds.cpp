@@ -1,3 +1,7 @@
+// Client-level differential privacy for `client_group` and `client_model`:
+// DP-FedAvg (McMahan et al. 2018, with flat clipping and the fixed denominator)
+// and adaptive clipping (Andrew et al. 2021).
+
 #include "actors/protocols/groups/clients/private_rounds.hpp"
 
 #include "actors/protocols/core/state_table.hpp"

@@ -1,3 +1,5 @@
+// The fields that `client_group` and `client_model` add to a role's own.
+
 #include "actors/protocols/groups/clients/round_fields.hpp"
 
 #include <fmt/format.h>

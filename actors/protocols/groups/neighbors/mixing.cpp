@@ -1,3 +1,6 @@
+// Averages a peer's vector with those of its neighbors, some of which may be
+// missing.
+
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 
 #include "models/rules/averaging.hpp"

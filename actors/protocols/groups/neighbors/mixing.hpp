@@ -1,3 +1,6 @@
+// Averages a peer's vector with those of its neighbors, some of which may be
+// missing.
+
 #pragma once
 
 #include "actors/node/node_context.hpp"

@@ -1,3 +1,6 @@
+// Options, costs and checks for the factories of protocols that use a
+// `neighbor_group`.
+
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 
 #include "models/compression/stream_size.hpp"

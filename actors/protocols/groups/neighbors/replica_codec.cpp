@@ -1,3 +1,5 @@
+// Compresses the parameters that a peer sends to its neighbors.
+
 #include "actors/protocols/groups/neighbors/replica_codec.hpp"
 
 #include "actors/protocols/core/compression_metrics.hpp"

@@ -1,3 +1,5 @@
+// Failure detector for a neighbor that the node does not wait for.
+
 #include "actors/protocols/groups/neighbors/silence_detector.hpp"
 
 #include "models/tensor/state_values.hpp"

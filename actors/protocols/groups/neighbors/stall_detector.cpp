@@ -1,3 +1,5 @@
+// Detects a neighbor that responds but has stopped training.
+
 #include "actors/protocols/groups/neighbors/stall_detector.hpp"
 
 #include "models/tensor/state_values.hpp"

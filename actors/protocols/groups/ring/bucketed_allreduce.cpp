@@ -1,3 +1,6 @@
+// Splits an all-reduce into buckets, so that it can overlap the backward pass,
+// as DistributedDataParallel does (Li et al., VLDB 2020, section 3.2).
+
 #include "actors/protocols/groups/ring/bucketed_allreduce.hpp"
 
 #include <ATen/ops/cat.h>

@@ -1,3 +1,6 @@
+// The butterfly all-reduce of hivemind (Ryabinin et al., "Moshpit SGD", NeurIPS
+// 2021).
+
 #include "actors/protocols/groups/ring/butterfly_reducer.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"

@@ -1,3 +1,6 @@
+// Converts the chunks of an all-reduce to message fields and back, for
+// `ring_reducer` and `butterfly_reducer`.
+
 #include "actors/protocols/groups/ring/chunk_codec.hpp"
 
 #include "actors/protocols/core/compressed_payload.hpp"

@@ -1,3 +1,6 @@
+// Runs the all-reduce of a `ring_group`, and applies the compressors whose
+// messages can be summed.
+
 #include "actors/protocols/groups/ring/compressed_allreduce.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"

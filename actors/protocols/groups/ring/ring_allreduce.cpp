@@ -1,3 +1,7 @@
+// The arithmetic of one node in a ring all-reduce (Patarasuk and Yuan,
+// "Bandwidth optimal all-reduce algorithms for clusters of workstations", JPDC
+// 2009).
+
 #include "actors/protocols/groups/ring/ring_allreduce.hpp"
 
 #include "models/tensor/state_values.hpp"

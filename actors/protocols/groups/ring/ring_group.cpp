@@ -1,3 +1,6 @@
+// Gives a role the collective operations `average` and `all_gather` over a
+// directed ring of all nodes.
+
 #include "actors/protocols/groups/ring/ring_group.hpp"
 
 #include "actors/protocols/core/buffer_fields.hpp"

@@ -1,3 +1,5 @@
+// Sends and receives the messages of a `ring_group`, and keeps them in order.
+
 #include "actors/protocols/groups/ring/ring_links.hpp"
 
 #include "models/io/state_archive.hpp"

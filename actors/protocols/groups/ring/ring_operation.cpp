@@ -1,3 +1,5 @@
+// An operation of a `ring_group`.
+
 #include "actors/protocols/groups/ring/ring_operation.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"

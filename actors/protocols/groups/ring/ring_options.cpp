@@ -1,3 +1,5 @@
+// The options for how `ring_group::average` combines the vectors of the nodes.
+
 #include "actors/protocols/groups/ring/ring_options.hpp"
 
 #include "models/compression/error_feedback.hpp"

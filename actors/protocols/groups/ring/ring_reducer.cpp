@@ -1,3 +1,5 @@
+// Runs a ring all-reduce over the network, for `bucketed_allreduce`.
+
 #include "actors/protocols/groups/ring/ring_reducer.hpp"
 
 #include "actors/protocols/core/gradient_fields.hpp"

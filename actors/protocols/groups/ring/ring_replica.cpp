@@ -1,3 +1,7 @@
+// Makes the nodes of a `ring_group` agree on the model and on their position in
+// the algorithm (`role_base::phase`), at the start and after each membership
+// change.
+
 #include "actors/protocols/groups/ring/ring_replica.hpp"
 
 #include "actors/node/message_projection.hpp"

@@ -1,3 +1,6 @@
+// The members of a ring and their progress, from which `ring_replica` decides
+// who copies from whom.
+
 #include "actors/protocols/groups/ring/ring_roster.hpp"
 
 #include "models/tensor/state_values.hpp"

@@ -1,3 +1,5 @@
+// Options common to all parameter server protocols.
+
 #include "actors/protocols/groups/servers/parameter_server_options.hpp"
 
 #include "messages/base/errors.hpp"

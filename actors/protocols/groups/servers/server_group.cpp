@@ -1,3 +1,6 @@
+// Lets a worker pull parameters from the parameter servers and push updates to
+// them.
+
 #include "actors/protocols/groups/servers/server_group.hpp"
 
 #include "actors/protocols/core/buffer_fields.hpp"

@@ -1,3 +1,5 @@
+// Compresses the traffic between a worker and a parameter server.
+
 #include "actors/protocols/groups/servers/slice_codec.hpp"
 
 #include "actors/protocols/core/compression_metrics.hpp"

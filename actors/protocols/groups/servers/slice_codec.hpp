@@ -1,3 +1,5 @@
+// Compresses the traffic between a worker and a parameter server.
+
 #pragma once
 
 #include "actors/protocols/core/update_codec.hpp"

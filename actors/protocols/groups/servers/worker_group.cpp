@@ -1,3 +1,6 @@
+// Lets a parameter server receive its workers' pushes, update the parameters
+// and reply.
+
 #include "actors/protocols/groups/servers/worker_group.hpp"
 
 #include "actors/protocols/core/buffer_fields.hpp"

@@ -3,6 +3,9 @@
 Optuna's pruners compare a trial with whichever trials happen to have finished. A study gives them a
 fixed set of other trials (the rivals) instead, so that its results depend neither on `--jobs` nor
 on interruptions.
+
+A study is a table. Its rows are the candidate settings, which compete within each column. A cell
+has one trial (a run) per seed and cross-validation fold.
 """
 
 from __future__ import annotations

@@ -1,3 +1,5 @@
+// Helpers for the debugger commands that inspect a node's state.
+
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
 
 #include "messages/base/errors.hpp"

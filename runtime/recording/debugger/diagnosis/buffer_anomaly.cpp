@@ -1,3 +1,6 @@
+// Lets the diagnosis of a failed run detect exploding model buffers, such as
+// the statistics of batch normalization.
+
 #include "runtime/recording/debugger/diagnosis/buffer_anomaly.hpp"
 
 #include "runtime/recording/format/query.hpp"

@@ -1,3 +1,6 @@
+// Finds the cause of an anomaly by experiment: for each suspect, the diagnosis
+// runs a fork, which repeats the run without that suspect.
+
 #include "runtime/recording/debugger/diagnosis/cause_search.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Finds out why a recorded run diverged or degraded.
+
 #include "runtime/recording/debugger/diagnosis/diagnosis.hpp"
 
 #include "runtime/os/subprocess.hpp"

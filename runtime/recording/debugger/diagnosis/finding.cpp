@@ -1,3 +1,6 @@
+// One result of a diagnosis: a confirmed cause or, with `cause_kind::unknown`,
+// a mere observation.
+
 #include "runtime/recording/debugger/diagnosis/finding.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,5 @@
+// Runs the forks of one diagnosis, and decides whether they are healthy.
+
 #include "runtime/recording/debugger/diagnosis/fork_judge.hpp"
 
 #include "messages/base/errors.hpp"

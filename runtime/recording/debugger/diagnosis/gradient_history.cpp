@@ -1,3 +1,6 @@
+// Detects anomalies in the losses and gradient norms of a run or a fork, for
+// the diagnosis.
+
 #include "runtime/recording/debugger/diagnosis/gradient_history.hpp"
 
 #include "runtime/recording/format/query.hpp"

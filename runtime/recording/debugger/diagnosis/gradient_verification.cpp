@@ -1,3 +1,6 @@
+// Recomputes recorded gradients, so that the diagnosis can find a node whose
+// gradients are wrong.
+
 #include "runtime/recording/debugger/diagnosis/gradient_verification.hpp"
 
 #include <algorithm>

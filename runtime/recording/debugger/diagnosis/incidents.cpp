@@ -1,3 +1,6 @@
+// Adds the first network partition and the first node failure that the run's
+// failure detectors logged, as observations.
+
 #include "runtime/recording/debugger/diagnosis/incidents.hpp"
 
 #include "runtime/recording/debugger/recorded_event.hpp"

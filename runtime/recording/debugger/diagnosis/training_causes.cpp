@@ -1,3 +1,6 @@
+// Finds the first abnormal gradient or change of the weights in a recorded run,
+// and searches for its cause.
+
 #include "runtime/recording/debugger/diagnosis/training_causes.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// An in-memory index of a recording's events (about 50 bytes each), so that the
+// viewer can draw any time range quickly.
+
 #include "runtime/recording/format/timeline/event_index.hpp"
 
 #include "actors/observation/event_sink.hpp"

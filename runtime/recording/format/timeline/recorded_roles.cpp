@@ -1,3 +1,5 @@
+// Reads from a recording which role, such as worker or server, each node had.
+
 #include "runtime/recording/format/timeline/recorded_roles.hpp"
 
 #include <limits>

@@ -1,3 +1,6 @@
+// Finds the rounds of a federated run, so that the timeline can tell a waiting
+// client from a client that was not sampled.
+
 #include "runtime/recording/format/timeline/round_index.hpp"
 
 #include "runtime/recording/format/timeline/recorded_roles.hpp"

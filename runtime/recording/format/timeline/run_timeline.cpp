@@ -1,3 +1,6 @@
+// Derives from a recording when each node computed, and when it waited for
+// which other node. A span is a period with one such activity.
+
 #include "runtime/recording/format/timeline/run_timeline.hpp"
 
 #include <sqlite3.h>
@@ -13,6 +16,8 @@ run_timeline::run_timeline(recording_file& file)
 }
 
 bool run_timeline::read(std::chrono::nanoseconds time) {
+  // Load events for about `time` of wall-clock time, then extend the rounds and
+  // spans over the new events.
   auto more = events_.read(file_, time);
   rounds_.follow();
   for (auto& own : spans_)

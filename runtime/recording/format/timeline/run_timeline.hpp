@@ -20,7 +20,8 @@ public:
   run_timeline(const run_timeline&) = delete;
   run_timeline& operator=(const run_timeline&) = delete;
 
-  /// Loads events for approximately `time` and returns whether more remain.
+  /// Spends about `time` of wall-clock time on loading events, and returns
+  /// whether more remain.
   bool read(std::chrono::nanoseconds time);
 
   const event_index& events() const noexcept { return events_; }

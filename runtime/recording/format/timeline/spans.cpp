@@ -1,3 +1,6 @@
+// Divides a node's recorded time into spans: periods with one activity, such as
+// computing or waiting.
+
 #include "runtime/recording/format/timeline/spans.hpp"
 
 #include "actors/observation/event_sink.hpp"

@@ -1,3 +1,6 @@
+// Divides a node's recorded time into spans: periods with one activity, such as
+// computing or waiting.
+
 #pragma once
 
 #include "runtime/recording/format/timeline/event_index.hpp"

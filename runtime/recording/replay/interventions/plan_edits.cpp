@@ -1,3 +1,5 @@
+// The diagnosis tests a suspected cause by repeating the run without it.
+
 #include "runtime/recording/replay/interventions/plan_edits.hpp"
 
 #include "runtime/recording/replay/recorded_plan.hpp"

@@ -1,3 +1,6 @@
+// Finds corrupt training samples for the diagnosis: samples whose loss,
+// gradient or effect on the buffers is extreme.
+
 #include "runtime/recording/replay/interventions/sample_screen.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>

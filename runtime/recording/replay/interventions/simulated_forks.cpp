@@ -1,3 +1,5 @@
+// The object with which the diagnosis simulates variants of a recorded run.
+
 #include "runtime/recording/replay/interventions/simulated_forks.hpp"
 
 #include "actors/node/payload_tensor.hpp"

@@ -1,3 +1,6 @@
+// Trains one model with a run's initial weights, optimizer and batches, but
+// without nodes or a protocol.
+
 #include "runtime/recording/replay/interventions/single_model.hpp"
 
 #include "actors/node/gradient_runner.hpp"

@@ -1,3 +1,6 @@
+// Lets the diagnosis name the protocol handler in which the weights first went
+// wrong.
+
 #include "runtime/recording/replay/interventions/weight_watch.hpp"
 
 #include "actors/node/node_context.hpp"

@@ -1,4 +1,7 @@
-"""Refuses communication outside the simulation. Tested on `hooks.PYTHON` and `hooks.PYTORCH`."""
+"""Refuses communication outside the simulation.
+
+For the versions that were tested, see `hooks.PYTHON` and `hooks.PYTORCH`.
+"""
 
 from __future__ import annotations
 

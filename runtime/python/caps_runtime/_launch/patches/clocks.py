@@ -1,4 +1,7 @@
-"""Makes the standard library's clocks follow simulated time. Tested on `hooks.PYTHON`."""
+"""Makes the standard library's clocks follow simulated time.
+
+For the versions that were tested, see `hooks.PYTHON`.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
-"""Makes `torch.compile` fall back to eager execution. Tested on `hooks.PYTORCH`.
+"""Makes `torch.compile` fall back to eager execution.
 
 Generated kernels would hide their FLOPs, and the compiler would trace into the launcher.
+
+For the versions that were tested, see `hooks.PYTORCH`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
-"""Makes `torch.cuda` report GPUs, for `--emulate-cuda`. Tested on `hooks.PYTORCH`.
+"""Makes `torch.cuda` report GPUs, for `--emulate-cuda`.
 
 Calls from within PyTorch still find no GPU, so PyTorch takes its CPU paths. The module
-`cuda_tensors` emulates the devices of tensors.
+`cuda_tensors` emulates the devices of tensors. `hooks.PYTORCH` applies the patches, and names the
+PyTorch versions on which they were tested.
 """
 
 from __future__ import annotations

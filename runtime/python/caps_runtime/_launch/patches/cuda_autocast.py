@@ -1,9 +1,11 @@
-"""Gives tensors the dtypes that CUDA's autocast would give them. Tested on `hooks.PYTORCH`.
+"""Gives tensors the dtypes that CUDA's autocast would give them.
 
 The dtype decides the bytes of an activation that a program sends. A CUDA region therefore becomes a
 CPU region, and the CPU's autocast gets CUDA's rule for each operator. The two devices share one
 state, because libraries see the emulated GPU's tensors on the CPU: an activation checkpoint, for
 example, restores only the CPU's state.
+
+For the versions that were tested, see `hooks.PYTORCH`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Gives the emulated GPU a random number generator of its own. Tested on `hooks.PYTORCH`."""
+"""Gives the emulated GPU a random number generator of its own.
+
+For the versions that were tested, see `hooks.PYTORCH`.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
-"""Keeps the tensors of an emulated GPU in host memory. Tested on `hooks.PYTORCH`.
+"""Keeps the tensors of an emulated GPU in host memory.
 
 Functions are replaced, because a `TorchFunctionMode` is off in other threads and in backward hooks.
+
+For the versions that were tested, see `hooks.PYTORCH`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Makes every process group a simulated one. Tested on `hooks.PYTORCH`."""
+"""Makes every process group a simulated one.
+
+For the versions that were tested, see `hooks.PYTORCH`.
+"""
 
 from __future__ import annotations
 

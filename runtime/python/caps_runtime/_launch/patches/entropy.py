@@ -1,4 +1,7 @@
-"""Notices randomness that no seed determines. Tested on `hooks.PYTHON`, `NUMPY` and `PYTORCH`."""
+"""Notices randomness that no seed determines.
+
+For the versions that were tested, see `hooks.PYTHON`, `NUMPY` and `PYTORCH`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Fails the run on errors that Python would only print or ignore. Tested on `hooks.PYTHON`."""
+"""Fails the run on errors that Python would only print or ignore.
+
+For the versions that were tested, see `hooks.PYTHON`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Reports file accesses to `FileUse`. Tested on `hooks.PYTHON`, `PYTORCH` and `SAFETENSORS`."""
+"""Reports file accesses to `FileUse`.
+
+For the versions that were tested, see `hooks.PYTHON`, `PYTORCH` and `SAFETENSORS`.
+"""
 
 from __future__ import annotations
 

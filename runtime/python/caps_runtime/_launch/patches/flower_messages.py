@@ -1,4 +1,7 @@
-"""Lets a process create Flower's messages without a SuperLink. Tested on `hooks.FLOWER`."""
+"""Lets a process create Flower's messages without a SuperLink.
+
+For the versions that were tested, see `hooks.FLOWER`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Observes the metrics that a Flower server records. Tested on `hooks.FLOWER`."""
+"""Observes the metrics that a Flower server records.
+
+For the versions that were tested, see `hooks.FLOWER`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Runs the `Server` of Flower's legacy API without threads. Tested on `hooks.FLOWER`."""
+"""Runs the `Server` of Flower's legacy API without threads.
+
+For the versions that were tested, see `hooks.FLOWER`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Replaces the functions with which a script starts Flower on Ray. Tested on `hooks.FLOWER`."""
+"""Replaces the functions with which a script starts Flower on Ray.
+
+For the versions that were tested, see `hooks.FLOWER`.
+"""
 
 from __future__ import annotations
 

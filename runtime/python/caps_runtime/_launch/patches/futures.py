@@ -1,4 +1,7 @@
-"""Makes PyTorch's futures wait in simulated time. Tested on `hooks.PYTORCH`."""
+"""Makes PyTorch's futures wait in simulated time.
+
+For the versions that were tested, see `hooks.PYTORCH`.
+"""
 
 from __future__ import annotations
 

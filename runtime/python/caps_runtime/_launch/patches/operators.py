@@ -1,8 +1,10 @@
-"""Counts the FLOPs of operators as they execute. Tested on `hooks.PYTORCH`.
+"""Counts the FLOPs of operators as they execute.
 
 Each operator with a formula gets a kernel for BackendSelect, the last dispatch key before the
 device's. Unlike a dispatch mode, this leaves all other operators at full speed, applies to every
 thread, and sees the local shards of a DTensor.
+
+For the versions that were tested, see `hooks.PYTORCH`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Lets a script start its ranks as processes. Tested on `hooks.PYTHON` and `hooks.PYTORCH`.
+"""Lets a script start its ranks as processes.
 
 A script that calls `mp.spawn` expects one parent and n children. The launcher has instead started
 the whole script n times, once per rank. So in the copy for rank i, the n processes do not start.
@@ -6,6 +6,8 @@ That copy runs the function of process i in its own process ("in place"), and sk
 
 Any process that is not a rank, such as a data loader's, is called a helper. It really starts, and
 must not communicate.
+
+For the versions that were tested, see `hooks.PYTHON` and `hooks.PYTORCH`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,9 @@
-"""Refuses the first use of mpi4py and Horovod. Tested on `hooks.PYTHON`.
+"""Refuses the first use of mpi4py and Horovod.
 
 Code that probes for them finds them missing, and so falls back to `torch.distributed`. Any other
 import succeeds, because scripts often keep one that they never use.
+
+For the versions that were tested, see `hooks.PYTHON`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Seeds the generators that a script does not. Tested on `hooks.PYTHON`, `NUMPY` and `PYTORCH`."""
+"""Seeds the generators that a script does not.
+
+For the versions that were tested, see `hooks.PYTHON`, `NUMPY` and `PYTORCH`.
+"""
 
 from __future__ import annotations
 

@@ -1,8 +1,10 @@
-"""Hands the program's threads and locks to the scheduler. Tested on `hooks.PYTHON`.
+"""Hands the program's threads and locks to the scheduler.
 
 `threading` and `queue` build everything on one kind of lock, so replacing it covers events,
 conditions, semaphores, barriers, queues and executors. The threads and locks that a library creates
 for itself stay real, because they wait for the operating system; see `callers.is_program_code`.
+
+For the versions that were tested, see `hooks.PYTHON`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Reports backward passes and optimizer steps to the meter. Tested on `hooks.PYTORCH`."""
+"""Reports backward passes and optimizer steps to the meter.
+
+For the versions that were tested, see `hooks.PYTORCH`.
+"""
 
 from __future__ import annotations
 

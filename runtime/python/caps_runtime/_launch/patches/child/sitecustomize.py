@@ -1,7 +1,9 @@
 """Makes a child process of the program report its failure, and refuse to communicate.
 
 A new interpreter imports this file through PYTHONPATH, so it needs only the standard library.
-A forked process inherits the same patches. Tested on `hooks.PYTHON` and `hooks.PYTORCH`.
+A forked process inherits the same patches.
+
+For the versions that were tested, see `hooks.PYTHON` and `hooks.PYTORCH`.
 """
 
 import contextlib
