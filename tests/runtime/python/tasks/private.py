@@ -106,7 +106,7 @@ def sequences(layer):
 def prepared(noise=100.0, clip=0.01):
     import opacus
 
-    data, model = images(), network()
+    data, model = images(), network(inplace=True)  # as in `classifier`, for the same rounding
     model, _, _ = opacus.PrivacyEngine().make_private(
         module=model,
         optimizer=torch.optim.SGD(model.parameters(), lr=0.1),
