@@ -2,6 +2,8 @@
 
 #include "messages/base/options.hpp"
 #include "runtime/os/file_descriptors.hpp"
+#include "runtime/os/idle_timeout.hpp"
+#include "runtime/os/memory_meter.hpp"
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/standard_streams.hpp"
 
@@ -135,10 +137,16 @@ void executor_channel::await(short events) {
   // this process, such as by Ctrl-Z, does not cause a timeout.
   constexpr std::chrono::milliseconds interval{100};
   pollfd watched{socket_.get(), events, 0};
+  uint64_t earlier_ticks = 0;
   for (auto waited = interval; ::poll(&watched, 1, interval.count()) <= 0;
        waited += interval) {
     if (process_->wait({})) // its children may keep the socket open
       fail_with_exit_status();
+    if (limits_only_idle_time_) {
+      auto used_ticks = cpu_ticks_of(process_tree_of(process_->pid()));
+      if (std::exchange(earlier_ticks, used_ticks) != used_ticks)
+        waited = std::chrono::milliseconds::zero();
+    }
     if (timeout_.count() > 0 && waited >= timeout_)
       fail_with_timeout();
   }

@@ -72,6 +72,17 @@ public:
     return next_message().as<typename Request::reply>();
   }
 
+  /// Like `call`, for a request that may take any time as long as it makes
+  /// progress. `timeout` starts again whenever the executor or one of its child
+  /// processes has used CPU time.
+  template <class Request>
+  typename Request::reply call_while_active(const Request& request,
+                                            std::chrono::nanoseconds timeout) {
+    post(request, timeout);
+    limits_only_idle_time_ = true;
+    return next_message().as<typename Request::reply>();
+  }
+
   /// Sends a record without waiting for a reply. Use it with `next_message` if
   /// the executor answers with several messages.
   template <class Record>
@@ -79,6 +90,7 @@ public:
     std::string frame(sizeof(uint64_t), '\0');
     wire_writer{frame}.message(record);
     timeout_ = timeout;
+    limits_only_idle_time_ = false;
     send_frame(frame);
   }
 
@@ -114,6 +126,7 @@ private:
   std::string_view unread_;
   /// The time limit of the current call.
   std::chrono::nanoseconds timeout_{0};
+  bool limits_only_idle_time_ = false;
 };
 
 } // namespace caps

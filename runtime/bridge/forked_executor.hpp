@@ -41,6 +41,9 @@ public:
   /// Sends SIGTERM to a running executor, and SIGKILL two seconds later.
   ~forked_executor();
 
+  /// Negative if the executor was never started.
+  pid_t pid() const noexcept { return pid_; }
+
   /// Whether the time limit has passed before the executor existed.
   bool timed_out() const noexcept { return pid_ < 0 && !exit_text_; }
 

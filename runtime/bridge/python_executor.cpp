@@ -9,8 +9,8 @@ namespace caps {
 python_executor::python_executor(const python_executor_config& config)
   : timeout_(config.timeout), heap_(config.heap),
     channel_(executor_role::task, heap_->file(), config.sources) {
-  // Loading has no time limit, because it may download models and data.
-  channel_.call(task_wire::load{config.settings}, {});
+  // Loading may download models and data, so only a hang counts as a failure.
+  channel_.call_while_active(task_wire::load{config.settings}, timeout_);
   // Describing takes up to this many forward passes.
   constexpr int dry_run_passes = 8;
   channel_.post(task_wire::describe{}, time_limit(dry_run_passes));

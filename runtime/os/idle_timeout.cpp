@@ -6,6 +6,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -40,6 +41,23 @@ bool is_any_process_busy(const std::set<pid_t>& processes) {
         return true;
   }
   return false;
+}
+
+uint64_t cpu_ticks_of(const std::set<pid_t>& processes) {
+  uint64_t total = 0;
+  for (auto pid : processes) {
+    std::string line;
+    std::getline(std::ifstream{fmt::format("/proc/{}/stat", pid)}, line);
+    // In proc(5), the name is field 2, and the two times are fields 14 and 15.
+    std::istringstream columns{line.substr(line.rfind(')') + 1)};
+    std::string skipped;
+    for (int i = 3; i < 14; ++i)
+      columns >> skipped;
+    uint64_t user_ticks = 0, kernel_ticks = 0;
+    columns >> user_ticks >> kernel_ticks;
+    total += user_ticks + kernel_ticks;
+  }
+  return total;
 }
 
 idle_timeout::idle_timeout(std::chrono::nanoseconds limit,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <set>
 
@@ -11,6 +12,11 @@ namespace caps {
 /// Whether a thread of these processes, other than the caller, is computing or
 /// waiting for a core or a disk. A stopped or deadlocked process is not.
 bool is_any_process_busy(const std::set<pid_t>& processes);
+
+/// Returns the CPU time that these processes have used, in clock ticks of
+/// usually 10 ms. The value also grows for work that is rarely found busy, such
+/// as a slow download. A process that no longer exists counts as zero.
+uint64_t cpu_ticks_of(const std::set<pid_t>& processes);
 
 /// A timeout that counts only the time in which the awaited work is idle. It
 /// therefore expires for a deadlocked process, but not for a slow one.

@@ -21,9 +21,10 @@ void task_options::describe(option_visitor& visitor) {
   visitor.choice("autocast", autocast, {"none", "bfloat16", "float16"},
                  "mixed precision: run forward passes under torch.autocast; "
                  "float16 gets loss scaling");
-  visitor.time("timeout", timeout,
-               "time limit for one batch in the Python process that runs the "
-               "task; \"0s\": none");
+  visitor.time(
+    "timeout", timeout,
+    "time limit for one batch in the Python process that runs the "
+    "task, and for loading the task without using CPU time; \"0s\": none");
 }
 
 std::string entry_point_file(std::string_view entry_point) {

@@ -49,6 +49,21 @@ def test_the_hosts_of_a_job_wait_for_a_head_that_is_loading(sandbox):
         assert sandbox.finish(head)[0] == 0
 
 
+def test_a_task_that_hangs_while_loading_is_located(sandbox):
+    write_scenario(sandbox.path)
+    (sandbox.path / "delay").write_text("1000")
+    output = sandbox.train("s", "task.timeout=2s", code=5)
+    assert "did not respond within 2s" in output
+    assert 'slow.py", line 10 in task' in output
+
+
+@pytest.mark.long
+def test_a_task_may_load_for_longer_than_its_timeout_while_a_child_computes(sandbox):
+    write_scenario(sandbox.path)
+    (sandbox.path / "slow.py").write_text(f"{TASK}\nos.system('timeout 12 yes > /dev/null')")
+    sandbox.train("s", "task.timeout=5s")
+
+
 def test_the_hosts_of_a_job_give_up_a_head_that_does_not_answer(sandbox):
     sandbox.command("cluster", "init", "cluster", "--name=head")
     sandbox.environment.update(SLURM_JOB_NODELIST="localhost,b", SLURMD_NODENAME="b")
