@@ -27,9 +27,7 @@ public:
   void update(clock::time_point now, bool direct_fails, bool peer_probes) {
     if (direct_fails) {
       // Report a cut only if the relay has proven that the peer is alive.
-
-      // is_cut_ = is_cut_ || (probes_ && uses_relay_ && peer_probes);
-      //
+      is_cut_ = is_cut_ || (probes_ && uses_relay_ && peer_probes);
       // A new failure soon after the last one doubles the hold-down time.
       if (!probes_)
         hold_down_
