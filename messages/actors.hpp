@@ -63,13 +63,15 @@ using evaluator_actor = caf::typed_actor<
   // Reports the rows that still wait for other nodes.
   caf::replies_to<caf::flush_atom>::with<caf::ok_atom>>;
 
-/// Maintains the membership view that all nodes agree on.
+/// Maintains the membership view, the numbered list of live nodes, that all
+/// nodes agree on.
 using membership_actor = caf::typed_actor<
   // Starts the fault schedule.
   caf::reacts_to<start_training>,
   // A node has made its last step.
   caf::reacts_to<node_finished>,
-  // A node replies to a proposal with its step bound.
+  // A node answers a proposed view with the last step that it may start before
+  // it receives that view.
   caf::reacts_to<view_bound>,
   // A node has finished joining.
   caf::reacts_to<node_joined>,
@@ -79,7 +81,7 @@ using membership_actor = caf::typed_actor<
   caf::reacts_to<nodes_lost>,
   // A process has rejoined.
   caf::reacts_to<process_rejoined>,
-  // A process is draining; its nodes leave in the next view.
+  // A process asks to leave the run; its nodes leave in the next view.
   caf::reacts_to<drain_request>,
   // A node reports its step count.
   caf::reacts_to<progress>,

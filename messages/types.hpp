@@ -98,7 +98,7 @@ struct evaluation_report {
   uint64_t bytes_sent = 0;
   /// Number of these messages.
   uint64_t messages_sent = 0;
-  /// By ascending id of the neighbor.
+  /// The records of the node's edges, sorted by the neighbor's id.
   std::vector<edge_record> edges;
   tensor_payload weights;
   tensor_payload buffers;

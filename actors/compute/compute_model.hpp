@@ -46,7 +46,7 @@ struct compute_model {
   /// which is 0 until then.
   bool measure = false;
   duration measured_step_time{0};
-  /// See `parse_bandwidth`.
+  /// The device's memory bandwidth, such as "3TB/s". See `parse_bandwidth`.
   std::string memory_bandwidth = "unlimited";
   /// Simulated time per byte of memory traffic, scaled to the target model.
   /// Planning derives it from `memory_bandwidth`.

@@ -8,7 +8,8 @@ namespace caps {
 
 /// Handles of the actors of a run.
 struct actor_handles {
-  /// By id; null for the nodes of other processes.
+  /// The node actors, indexed by node id; null for the nodes of other
+  /// processes.
   std::vector<caf::actor> nodes;
   caf::actor evaluator;
   caf::actor coordinator;

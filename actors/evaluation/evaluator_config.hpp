@@ -40,7 +40,8 @@ struct evaluator_config {
   const std::atomic<bool>* finish_requested = nullptr;
   /// Number of nodes in the run.
   node_id nodes = 0;
-  /// By ascending id; empty in a decentralized run.
+  /// The servers and their parameter slices, sorted by id; empty in a
+  /// decentralized run.
   std::vector<server_slice> servers;
   /// Whether the workers idle between requests. Only workers and edges with
   /// activity then get rows.

@@ -45,7 +45,8 @@ private:
   struct position_record {
     std::map<node_id, metrics_row> rows;
     std::map<node_id, vectors> parameters;
-    /// By node, the step that produced its model, if that precedes its row's.
+    /// The step that produced each node's model. Lists only the nodes whose
+    /// model is older than their metrics row.
     std::map<int64_t, int64_t> model_steps{};
     std::map<node_id, std::vector<edge_record>> edges;
   };

@@ -20,7 +20,8 @@ struct sample_set {
 /// The samples of one split on which the result models are scored.
 struct scoring_samples {
   sample_set common;
-  /// By training node, if each is scored on its own samples; otherwise empty.
+  /// The samples of each training node. Empty unless each node is scored on its
+  /// own samples.
   std::vector<sample_set> own{};
 
   /// Returns the samples for the model of `node`, possibly none.

@@ -30,7 +30,7 @@ struct stopping_config {
 class stopping_rule {
 public:
   /// Counts an evaluation, unless it lacks the monitored metric.
-  /// @param metrics of all models that were evaluated at `step`
+  /// @param metrics the results of all models that were evaluated at `step`
   /// @param is_repeated whether the models are those of the previous
   ///   evaluation, which then costs no patience
   /// @returns "target" or "patience" if training should end; else empty

@@ -78,7 +78,7 @@ struct membership_record {
   void visit_state(state_visitor& visitor, caf::actor_system& system,
                    size_t node_count);
 
-  /// By node id.
+  /// The status and the edges of each node, indexed by node id.
   std::vector<member_status> nodes;
   std::vector<node_edges> edges;
   /// Each node's in-neighbors over all views, since a node may lag several

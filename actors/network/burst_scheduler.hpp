@@ -44,7 +44,7 @@ public:
   /// Starts a transmission, which has no rate until `update_rates`.
   /// @param route, reverse the limited links of the data and of its
   ///   acknowledgments
-  /// @pre `id` is not running, and a burst has a route
+  /// @pre `id` is not running, and `route` is not empty if `plan` has a burst
   void start(size_t id, const std::vector<link_id>& route,
              const std::vector<link_id>& reverse,
              const transmission_plan& plan);
@@ -64,7 +64,8 @@ public:
   /// One more than the largest id so far.
   size_t id_limit() const noexcept { return transmissions_.size(); }
 
-  /// Returns what is left of a running transmission, without a burst.
+  /// Returns what is left of a running transmission. The result counts all
+  /// remaining data as `stream_bytes`, including that of the burst.
   transmission_plan remainder(size_t id, duration now) const;
 
   /// Saves or restores everything, including the links.
@@ -98,7 +99,7 @@ private:
   void check_consistency() const;
 
   flow_model flows_;
-  /// By id.
+  /// The state and the route of each transmission, indexed by its id.
   std::vector<transmission> transmissions_;
   std::vector<std::vector<link_id>> routes_;
   /// The bursts at each link; the first one is being sent.

@@ -123,7 +123,8 @@ private:
 
   struct link {
     double capacity = unlimited;
-    /// By ascending id, so that rounding does not depend on the history.
+    /// The flows that cross this link. They are sorted by id, so that rounding
+    /// does not depend on the history.
     std::vector<link_flow> flows{};
     /// During `fill`: the unassigned capacity, the total weight and number of
     /// the flows without a rate, and whether the link is in `touched_`.

@@ -52,7 +52,8 @@ public:
 
   bool is_settled() const noexcept { return model_.is_settled(); }
 
-  /// See `network_model::change`.
+  /// Replaces the topology, also for messages in transmission. See
+  /// `network_model::change`.
   void change(std::shared_ptr<const network_topology> topology);
 
   /// The held messages by ticket. They are not part of `visit_state`.

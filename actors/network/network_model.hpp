@@ -92,7 +92,7 @@ private:
     size_t streams = 0;
     size_t streams_in_use = 0;
     duration last_arrival{0};
-    /// Of the message in transmission.
+    /// When the transmission of the current message started.
     duration started{0};
     tcp_transmission transmission{};
     /// A message whose last segment is lost, and its retransmission time.

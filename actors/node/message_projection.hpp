@@ -113,7 +113,7 @@ private:
                         int64_t target_numel) const;
   /// Returns the projected size of a node's serialized state.
   /// @param pieces a safetensors file with a node's state
-  /// @param growths of some of its tensors, by name
+  /// @param growths the growth factors of some of its tensors, by name
   double archive_bytes(const std::vector<tensor_payload>& pieces,
                        const std::map<std::string, double>& growths,
                        const sized_part& model) const;

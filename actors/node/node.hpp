@@ -63,7 +63,8 @@ public:
   /// Null while the node runs no protocol.
   protocol* current_protocol() { return parts_.protocol.get(); }
 
-  /// See `node_stepper::completed_job`.
+  /// Waits for the pending computation and returns it, or null. See
+  /// `node_stepper::completed_job`.
   const gradient_job* completed_job() const { return stepper_.completed_job(); }
 
   /// Waits for a pending computation, and returns whether it has thrown.

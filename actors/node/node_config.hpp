@@ -43,7 +43,8 @@ struct resharding_data {
 struct training_config {
   /// Number of nodes in the run.
   node_id nodes = 0;
-  /// By ascending id; empty in a decentralized run.
+  /// The servers and their parameter slices, sorted by id; empty in a
+  /// decentralized run.
   std::vector<server_slice> servers;
   /// The seed of the scenario; every random stream derives from it.
   uint64_t seed = 0;

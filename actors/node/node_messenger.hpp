@@ -128,7 +128,8 @@ private:
   /// launched program, whose messages never leave the process and have no
   /// limit.
   std::optional<size_t> vector_bytes_;
-  /// By ascending `due`, with one timer for each distinct value.
+  /// The queued messages, sorted by `due`. Messages that are due at the same
+  /// time share a timer.
   std::vector<queued_message> queue_;
   std::function<caf::actor(node_id)> resolve_peer_;
   uint64_t sequence_ = 0;

@@ -20,10 +20,12 @@ public:
                    node_membership& membership)
     : parts_(parts), stepper_(stepper), membership_(membership) {}
 
-  /// See `node::is_settled`.
+  /// Whether no membership change, pause or network partition involves the
+  /// node. See `node::is_settled`.
   bool is_settled() const noexcept;
 
-  /// See `node::visit_state`.
+  /// Saves or restores all state needed to resume the node. See
+  /// `node::visit_state`.
   void visit_state(state_visitor& visitor);
 
   /// Saves the node for run snapshot `number`, and sends markers to the

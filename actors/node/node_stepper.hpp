@@ -39,7 +39,8 @@ public:
     gradients_.wait();
   }
 
-  /// See `local_trainer::inspect`.
+  /// Calls `read` with the model up to date and the pending job completed. See
+  /// `local_trainer::inspect`.
   void inspect(const std::function<void()>& read) { trainer_.inspect(read); }
 
   /// Call it when all handlers of an event have returned.

@@ -56,7 +56,8 @@ struct backward_pass {
 struct early_gradient {
   /// Shape [P]; it has not been checked for divergence.
   at::Tensor values;
-  /// See `gradient_ready::count`.
+  /// The gradient's weight in a mean over several batches. See
+  /// `gradient_ready::count`.
   double count = 0;
 };
 

@@ -29,7 +29,7 @@ public:
 private:
   friend tensor_payload to_payload(const at::Tensor& tensor);
 
-  /// By the address of the tensor, which the payload keeps alive.
+  /// Maps a tensor's address to its payload, which keeps the tensor alive.
   std::unordered_map<const void*, tensor_payload> payloads_;
   shared_payloads* outer_;
 };

@@ -72,7 +72,7 @@ private:
 };
 
 /// Whether a run has client-level privacy.
-/// @param budget that of any node; null without [privacy]
+/// @param budget the privacy budget of any node; null without [privacy]
 inline bool protects_clients(const privacy_budget* budget) noexcept {
   return budget != nullptr && budget->config().mode != privacy_mode::gradients;
 }

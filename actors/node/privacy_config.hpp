@@ -73,7 +73,7 @@ struct privacy_config {
   /// Probability that the server samples a client, unless the mode is
   /// `gradients`.
   double client_rate = 1;
-  /// By node id.
+  /// The privacy mechanism of each node, indexed by node id.
   std::vector<node_mechanism> nodes{};
   /// The scenario's ledger and budget.
   privacy_scope run{};

@@ -384,7 +384,8 @@ public:
   /// Declares how the tensors in messages grow with the model; the first match
   /// applies. A run that simulates the costs of a larger model ([target]) fails
   /// at an undeclared tensor, unless it is evidently the model or a part of it.
-  /// See scenarios/cost_rules.md.
+  /// Declares how the fields of messages grow with the model, for runs that
+  /// simulate a larger one. See scenarios/cost_rules.md.
   virtual std::vector<field_size> field_sizes() const { return {}; }
 
   /// @throws input_error if the protocol does not support the node's topology

@@ -108,7 +108,8 @@ public:
     return dynamic_cast<custom_step_optimizer*>(&optimizer());
   }
 
-  /// See `node_training::has_private_optimizer`.
+  /// Whether the optimizer has state that must not reach another node. See
+  /// `node_training::has_private_optimizer`.
   bool has_private_optimizer() const noexcept {
     const auto& model = environment_->describe_model();
     return model.has_custom_step && model.personal != nullptr;
@@ -137,15 +138,16 @@ public:
   bool is_reset() const noexcept { return is_reset_; }
   void set_reset(bool value) noexcept { is_reset_ = value; }
 
-  /// See `node_duties::idles`.
+  /// Whether the node holds no model between the rounds for which it is
+  /// sampled. See `node_duties::idles`.
   bool idles() const noexcept { return idles_; }
 
-  /// See `node_context::round`.
+  /// The node's current federated round. See `node_context::round`.
   int64_t round() const noexcept {
     return idles_ ? std::max<int64_t>(0, rounds_begun_ - 1) : step_;
   }
 
-  /// See `node_context::begin_round`.
+  /// Starts a federated round at this node. See `node_context::begin_round`.
   void begin_round(int64_t round);
 
   /// Frees a client's optimizer state and all vectors but the local one.
@@ -156,7 +158,8 @@ public:
 
   int64_t steps_total() const noexcept { return steps_total_; }
 
-  /// See `node_context::set_global_step`.
+  /// Sets the run's progress in steps per training node. See
+  /// `node_context::set_global_step`.
   void set_global_step(int64_t step);
 
   // -- what is due after `step` updates ---------------------------------------

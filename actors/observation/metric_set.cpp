@@ -1,4 +1,5 @@
-// A model's metrics on one set of samples, by name.
+// Stores a model's metrics on one set of samples by name. Also orders metrics,
+// selects a run's primary metric, and decides which of two values is better.
 
 #include "actors/observation/metric_set.hpp"
 

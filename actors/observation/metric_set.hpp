@@ -73,7 +73,8 @@ inline constexpr auto metric_directions_key = "higher_is_better";
 struct metric_selection {
   /// The primary metric, or "auto".
   std::string name = "auto";
-  /// Those that the task or the scenario declares.
+  /// Whether higher or lower is better, for each metric for which the task or
+  /// the scenario declares it.
   metric_directions directions{};
 
   /// Sets the direction of `metric`, replacing an earlier one.

@@ -79,7 +79,7 @@ struct edge_row {
   uint64_t missed = 0;
 };
 
-/// By sender and receiver.
+/// Maps a pair of sender and receiver to the latest row of that edge.
 using latest_edge_rows = std::map<std::pair<node_id, node_id>, edge_row>;
 
 /// All nodes after one round: a line of rounds.csv.
@@ -177,7 +177,7 @@ struct node_failure {
   node_event report;
 };
 
-/// A snapshot has been evaluated. Not replayed on resume.
+/// A node's model has been evaluated. Not replayed on resume.
 struct snapshot_evaluated {
   evaluation_report snapshot;
   /// Lacks the cross-node columns. The complete row follows as its own event
@@ -223,7 +223,8 @@ struct stopping_report {
 /// A node's privacy steps so far, also after the results of the run are final.
 struct privacy_spent {
   node_id node = no_node;
-  /// See `evaluation_report::privacy_events`.
+  /// The noised steps on the node's data so far. See
+  /// `evaluation_report::privacy_events`.
   std::vector<privacy_event> events;
   /// Whether the node takes no more.
   bool is_final = false;
@@ -235,8 +236,8 @@ typename Inspector::result_type inspect(Inspector& f, privacy_spent& x) {
 }
 
 /// Anything that a run reports to its observer; `run_end` comes last. The
-/// snapshots of parameter server slices are merged and attributed to the first
-/// server.
+/// evaluation reports of several parameter servers are merged and attributed to
+/// the first server.
 using run_event
   = std::variant<run_started, run_resumed, step_progress, node_done, node_loss,
                  node_failure, node_event, node_metrics, evaluation_report,

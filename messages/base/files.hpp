@@ -32,7 +32,8 @@ folder_entries(const std::filesystem::path& folder);
 /// set. The directory need not exist.
 std::filesystem::path cache_folder();
 
-/// Likewise for $XDG_STATE_HOME/caps or ~/.local/state/caps.
+/// Like `cache_folder`, but returns $XDG_STATE_HOME/caps or
+/// ~/.local/state/caps.
 std::filesystem::path state_folder();
 
 } // namespace caps

@@ -36,7 +36,8 @@ public:
   /// Whether compression is lossless.
   virtual bool is_exact() const noexcept { return false; }
 
-  /// See `compressor_traits::fixed_size`.
+  /// Whether the number of elements sent is independent of their values. See
+  /// `compressor_traits::fixed_size`.
   virtual bool fixed_size() const noexcept { return false; }
 
   /// Whether the error never exceeds the input in norm, as error feedback

@@ -40,7 +40,7 @@ struct int4_levels {
 struct sign_levels {
   static constexpr int bits = 1;
   static constexpr auto kind = compression_kind::sign;
-  /// For Gaussian elements.
+  /// The fraction of the squared norm that is kept, for Gaussian elements.
   static constexpr double retained_fraction = 2 / std::numbers::pi;
 
   template <class T>

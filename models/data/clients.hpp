@@ -17,9 +17,10 @@ struct client_table {
   /// The clients that have training samples, followed by those that occur only
   /// in the test set. Empty if the data names no clients.
   std::vector<std::string> ids;
-  /// By training sample; empty if the training set is stored per node.
+  /// The client of each training sample; empty if the training set is stored
+  /// per node.
   std::vector<int64_t> train;
-  /// By test sample; empty if the test set has no client ids.
+  /// The client of each test sample; empty if the test set has no client ids.
   std::vector<int64_t> test;
 
   /// Numbers the clients of `sample_ids` that are not in `ids` yet, in the

@@ -117,7 +117,7 @@ void check_test_split(raw_data& data, const std::string& origin) {
   data.warnings.push_back(text);
 }
 
-/// Names each feature or channel for messages.
+/// Names each feature or channel for errors and warnings.
 std::vector<std::string> feature_names(const preprocessing& transform) {
   if (transform.columns.empty())
     return index_names(std::ssize(transform.statistics));

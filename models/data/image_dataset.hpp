@@ -89,8 +89,9 @@ private:
   byte_tables<double> doubles_;
 };
 
-/// Makes both splits, standardized with the statistics of `saved` if they fit,
-/// and otherwise with those of the training images.
+/// Makes both splits, standardized with the statistics of `saved` (the
+/// preprocessing from a weight file) if they fit the images, and otherwise with
+/// those of the training images.
 /// @param class_names empty if the classes only have indices
 /// @throws data_error if the splits differ in shape
 dataset_pair make_image_datasets(image_set train, image_set test,

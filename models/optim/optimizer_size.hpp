@@ -14,8 +14,8 @@ using optimizer_maker = std::function<std::unique_ptr<optimizer>(
 
 /// Returns the size of an optimizer's state after its first step, in parameter
 /// vectors: 0 for plain SGD, 2 for Adam.
-/// @param layout small parameters; their names and kinds matter to optimizers
-///   such as Muon. Null for one matrix.
+/// @param layout the parameters of the tiny model. Their names and kinds matter
+///   to optimizers such as Muon. If null, the model is a single matrix.
 double optimizer_vectors(const optimizer_maker& make,
                          std::shared_ptr<const parameter_layout> layout
                          = nullptr);

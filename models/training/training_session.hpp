@@ -27,7 +27,7 @@ struct unshared_parameters {
 /// executor.
 struct step_record {
   gradient_summary summary{};
-  /// As in `gradient_tensors`, for the shared parameters.
+  /// Marks the shared parameters that got no gradient; see `gradient_tensors`.
   tensor_mask missing{};
   double norm = 0;
   /// Bytes that the optimizers have read and written.

@@ -1,3 +1,6 @@
+// Exchanges requests and replies with one Python executor, the subprocess that
+// runs a user's task, protocol or launched program.
+
 #include "runtime/bridge/executor_channel.hpp"
 
 #include "messages/base/options.hpp"

@@ -1,3 +1,6 @@
+// Starts the Python processes (executors) of a task as needed, and hands one to
+// a thread for each job.
+
 #include "runtime/bridge/executor_pool.hpp"
 
 #include <algorithm>

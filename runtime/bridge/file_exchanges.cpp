@@ -1,3 +1,6 @@
+// Detects files that one node of a launched program writes and another reads,
+// because such data bypasses the simulated network.
+
 #include "runtime/bridge/file_exchanges.hpp"
 
 namespace caps {

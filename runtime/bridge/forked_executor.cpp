@@ -1,3 +1,6 @@
+// Starts Python subprocesses (executors) by forking them from a server that has
+// already imported PyTorch.
+
 #include "runtime/bridge/forked_executor.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Calls one method of a Python protocol, and serves the requests with which
+// that method reads the node's tensors and starts operations.
+
 #include "runtime/bridge/method_call.hpp"
 
 #include <ATen/ops/empty.h>

@@ -36,7 +36,8 @@ public:
   enum class access : uint8_t { read_only, read_write };
 
   using argument = decltype(protocol_wire::call_method::arguments)::value_type;
-  /// See `protocol_wire::returned::reads`.
+  /// Entry i names the values that a method read after i operations. See
+  /// `protocol_wire::returned::reads`.
   using read_labels = std::vector<std::vector<std::string>>;
 
   /// Returns an undefined tensor if the value is not available.

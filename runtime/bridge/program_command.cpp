@@ -1,3 +1,5 @@
+// The script or module that `caps_runtime launch` runs, and its arguments.
+
 #include "runtime/bridge/program_command.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// The options, Python processes and warnings that the protocols of
+// `caps_runtime launch` have in common.
+
 #include "runtime/bridge/program_factory.hpp"
 
 #include "actors/compute/compute_model.hpp"

@@ -1,3 +1,6 @@
+// Executes the commands of a launched program, such as a rank of a
+// `torch.distributed` script, on its simulated node.
+
 #include "runtime/bridge/program_role.hpp"
 
 #include <fmt/format.h>

@@ -1,3 +1,6 @@
+// Converts the work of a script or Flower app under `caps_runtime launch` to
+// simulated time.
+
 #include "runtime/bridge/program_timer.hpp"
 
 #include "messages/base/errors.hpp"

@@ -9,7 +9,8 @@
 
 namespace caps {
 
-/// Converts the work of a node's program to simulated time.
+/// Converts the work of a launched program (a user's script or Flower app) on
+/// one node to simulated time.
 class program_timer {
 public:
   using duration = node_context::duration;
@@ -35,7 +36,8 @@ private:
   std::shared_ptr<const std::vector<duration>> recorded_;
   /// Steps or computations begun so far.
   size_t count_ = 0;
-  /// The time of the current step, and the ticks that it has left.
+  /// The time of the current step, and the ticks that it has left. A tick is a
+  /// fixed fraction of a step, so that partial steps add up exactly.
   duration step_time_{0};
   int64_t ticks_left_ = 0;
   /// The fraction of a tick that has yet to be charged.

@@ -179,12 +179,14 @@ struct wait {
 
 struct resume {
   int64_t now = 0;
-  /// By id, the operations that have completed since the last answer.
+  /// The results of the operations that have completed since the last answer,
+  /// keyed by operation id.
   std::map<int64_t, operation_result> completed{};
   std::vector<node_id> absent_clients{};
 };
 
-/// See `file_exchanges`.
+/// A launched program's file accesses, to detect data that bypasses the
+/// simulated network. See `file_exchanges`.
 struct file_report {
   std::vector<std::string> written{};
   /// The source line that has read each file.

@@ -1,3 +1,6 @@
+// Reads the declarations of a user's Python protocol or compressor class, and
+// calls its methods.
+
 #include "runtime/bridge/protocol_class.hpp"
 
 #include "actors/protocols/core/attributed.hpp"

@@ -1,3 +1,6 @@
+// Starts, caches and replaces the Python process that runs a user's protocol
+// class for all nodes.
+
 #include "runtime/bridge/protocol_executor.hpp"
 
 #include "messages/base/files.hpp"

@@ -183,7 +183,8 @@ struct instance_description {
   std::variant<peer_traits, federated_traits, role_traits, compressor_traits>
     traits{};
   protocol_wire::capabilities capabilities{};
-  /// By the attribute that declares them, such as "server_state".
+  /// The state fields, keyed by the class attribute that declares them, such as
+  /// "server_state".
   std::map<std::string, std::vector<state_field>> states{};
   std::vector<std::string> modes{};
   std::vector<field_size> field_sizes{};
@@ -445,7 +446,8 @@ struct call_method {
   bool returns = false;
   /// The offset of the arena's unused part.
   size_t free = 0;
-  /// By label, the values that it will probably read before its next operation.
+  /// The values that the method will probably read before its next operation,
+  /// keyed by label.
   std::map<std::string, place> prefetched{};
 };
 

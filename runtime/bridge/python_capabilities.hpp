@@ -12,7 +12,7 @@ template <class Factory>
 class python_capabilities : public Factory {
 public:
   /// @param code must live as long as this object
-  /// @param arguments those of `Factory`
+  /// @param arguments passed to the constructor of `Factory`
   template <class... Arguments>
   explicit python_capabilities(const protocol_class& code,
                                Arguments&&... arguments)

@@ -1,4 +1,5 @@
-// Python protocols whose group is "clients".
+// Runs federated protocols that are written in Python: subclasses of
+// `caps_runtime.Protocol` that declare `group = "clients"`.
 
 #include "actors/protocols/groups/clients/federated_factory.hpp"
 #include "actors/protocols/groups/clients/hierarchy.hpp"
@@ -44,7 +45,10 @@ public:
   }
 
 private:
-  /// Loads the model of a request, and averages the buffers of uploads.
+  /// Loads the model of a request, and averages the model buffers of uploads.
+  /// The reserved field "@accepted" marks a request that begins a round, and
+  /// "@steps" marks an upload. Returns false if `client_model` will call the
+  /// handler itself.
   bool prepare(const std::string& handler, const event& cause) override {
     if (model_ && cause.request && cause.values.contains("@accepted")) {
       round_request_ = cause.request;

@@ -1,3 +1,5 @@
+// Lets a user's subclass of `caps_runtime.Compressor` act as a compressor.
+
 #include "runtime/bridge/python_compressor.hpp"
 
 #include "actors/protocols/core/attributed.hpp"

@@ -1,3 +1,6 @@
+// Sends requests to one Python process that has loaded the user's task (model,
+// data and loss).
+
 #include "runtime/bridge/python_executor.hpp"
 
 #include "messages/base/checked_arithmetic.hpp"

@@ -25,8 +25,9 @@ struct python_executor_config {
   std::chrono::nanoseconds timeout{0};
 };
 
-/// A model's weights [P] and buffers [B] in the shared heap, where a request
-/// can refer to them by offset.
+/// A model's weights and buffers, as flat vectors of P and B elements. They lie
+/// in the heap that is shared with the executors, so a request can refer to
+/// them by offset.
 struct heap_model {
   shared_vector weights;
   shared_vector buffers;
@@ -58,7 +59,8 @@ public:
 
   // -- requests ---------------------------------------------------------------
 
-  /// See `executor_channel::call`.
+  /// Sends a request to the executor, and returns its reply. See
+  /// `executor_channel::call`.
   /// @param batches the time limit applies to each batch of the request
   template <class Request, class Reply = typename Request::reply>
   Reply call(const Request& request, int64_t batches = 1) {
@@ -84,8 +86,10 @@ public:
   /// known. A request omits `optimizer_input::structure` if it is the same.
   std::optional<std::string> last_structure;
 
-  /// By the optimizer's field of `Task`: the sizes and dtypes of the vectors
-  /// that the state of a new optimizer last needed in this executor.
+  /// The sizes and dtypes of the state vectors that the last new optimizer
+  /// needed. The next new optimizer allocates them in advance, which saves a
+  /// request. The outer key is "optimizer" or "outer_optimizer", and the inner
+  /// key is the name of a vector.
   std::map<std::string, std::map<std::string, task_wire::place>> needed_vectors;
 
   // -- arguments of requests --------------------------------------------------
@@ -138,7 +142,7 @@ private:
   size_t description_hash_ = 0;
   int64_t numel_ = 0;
   int64_t buffer_numel_ = 0;
-  /// By name.
+  /// The position of each parameter, keyed by its name.
   std::map<std::string, parameter_position> positions_;
   /// Stands for the buffers of a model that has none.
   shared_vector no_buffers_;

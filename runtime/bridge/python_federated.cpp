@@ -1,3 +1,5 @@
+// Runs a user's subclass of `caps_runtime.FederatedProtocol`.
+
 #include "runtime/bridge/python_algorithms.hpp"
 
 #include "actors/protocols/presets/federated_algorithm.hpp"

@@ -1,3 +1,6 @@
+// Holds one node's state of a task's torch.optim optimizer, and passes it to a
+// Python process for each step.
+
 #include "runtime/bridge/python_optimizer.hpp"
 
 #include "models/io/state_archive.hpp"
@@ -22,8 +25,9 @@ struct optimizer_recipe {
   /// See `task_optimizer::state_vectors` and `optimizer::state_names`.
   double state_vectors = 0;
   std::set<std::string> state_names{};
-  /// By schedule position: the factor on `base_rate`, and the hyperparameters
-  /// that the scheduler has set, which only executors interpret.
+  /// For each position in the learning rate schedule, the factor on
+  /// `base_rate`, and the hyperparameters that the scheduler has set, which
+  /// only executors interpret.
   std::vector<double> factors{1};
   std::vector<std::string> hyperparameters{"[]"};
 

@@ -56,7 +56,7 @@ public:
                     task_wire::optimizer_output returned);
 
   /// Reports the memory traffic of one step.
-  /// @param element_size of the weights, in bytes
+  /// @param element_size the size of one weight, in bytes
   void count_step(int64_t element_size) const;
 
   void step(const at::Tensor& weights, const at::Tensor& gradient,

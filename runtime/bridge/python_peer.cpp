@@ -1,3 +1,5 @@
+// Runs a user's subclass of `caps_runtime.PeerProtocol`.
+
 #include "runtime/bridge/python_algorithms.hpp"
 
 #include "actors/protocols/presets/peer_algorithm.hpp"

@@ -1,3 +1,5 @@
+// Loads a protocol that is written in Python as a `protocol_factory`.
+
 #include "runtime/bridge/python_protocol.hpp"
 
 #include "runtime/bridge/python_algorithms.hpp"

@@ -1,3 +1,5 @@
+// Runs the handlers of a user's `caps_runtime.Protocol` on one node.
+
 #include "runtime/bridge/python_role.hpp"
 
 #include "actors/protocols/core/attributed.hpp"

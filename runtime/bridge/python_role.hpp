@@ -107,7 +107,7 @@ private:
   state_table state_;
   /// The per-neighbor state, if there is any.
   std::optional<caps::declared_state> edges_;
-  /// By their names in the state.
+  /// The role's optimizers, keyed by their names in the state.
   std::map<std::string, std::unique_ptr<optimizer>> optimizers_;
   std::list<update_codec> codecs_;
   /// The calls of each handler so far, which seed its generators.

@@ -1,3 +1,6 @@
+// Loads a user's PyTorch model, data and loss (a task) in Python subprocesses,
+// which compute its gradients and evaluations for all nodes.
+
 #include "runtime/bridge/python_task.hpp"
 
 #include "runtime/bridge/executor_pool.hpp"

@@ -1,3 +1,6 @@
+// The training requests of a Python task. The other end is
+// _executor/tasks/training.py.
+
 #include "runtime/bridge/python_training.hpp"
 
 #include "models/optim/update.hpp"

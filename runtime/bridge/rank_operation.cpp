@@ -1,3 +1,6 @@
+// Simulates one rank's part in a `torch.distributed` call: a ring all-reduce,
+// or a schedule of sends and receives.
+
 #include "runtime/bridge/rank_operation.hpp"
 
 #include <utility>

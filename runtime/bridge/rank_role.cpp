@@ -1,3 +1,5 @@
+// Runs one rank of a `torch.distributed` script on a simulated node.
+
 #include "runtime/bridge/program_command.hpp"
 #include "runtime/bridge/program_role.hpp"
 #include "runtime/bridge/rank_operation.hpp"
@@ -191,7 +193,7 @@ private:
   std::map<int64_t, rank_operation> operations_;
   std::map<node_id, connection> connections_;
   std::map<std::string, call_totals> call_sites_;
-  /// By key, the messages that no operation has taken yet.
+  /// The messages that no operation has taken yet, grouped by their key.
   std::map<int64_t, std::list<rank_operation::incoming>> arrived_;
 };
 

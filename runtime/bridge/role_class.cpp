@@ -1,3 +1,5 @@
+// Reads the declarations of a user's subclass of `caps_runtime.Protocol`.
+
 #include "runtime/bridge/role_class.hpp"
 
 #include "models/optim/optimizer_size.hpp"

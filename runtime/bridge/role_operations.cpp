@@ -1,3 +1,6 @@
+// The operations that every node of a Python protocol has, such as `node.train`
+// and `node.send`.
+
 #include "runtime/bridge/role_operations.hpp"
 
 #include "actors/node/privacy_budget.hpp"

@@ -1,3 +1,6 @@
+// A growing memory file through which tensors pass to and from a Python
+// subprocess.
+
 #include "runtime/bridge/shared_arena.hpp"
 
 #include "messages/base/errors.hpp"

@@ -1,3 +1,6 @@
+// Allocates vectors in a memory file that all Python processes of a task map,
+// so that requests need not copy them.
+
 #include "runtime/bridge/shared_heap.hpp"
 
 #include "messages/base/errors.hpp"

@@ -74,7 +74,7 @@ private:
   unique_fd file_;
   uint64_t* copied_bytes_ = nullptr;
   mutable std::mutex mutex_;
-  /// By address.
+  /// The mapped segments of the file, keyed by address.
   std::map<std::byte*, segment> segments_;
   size_t file_bytes_ = 0;
   /// The part of the last segment that has never been allocated.

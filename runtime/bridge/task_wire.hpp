@@ -130,7 +130,8 @@ struct description {
   bool has_custom_step = false;
   bool clips_per_sample = false;
   std::optional<opacus_settings> privacy{};
-  /// By the field of `Task`: "optimizer" or "outer_optimizer".
+  /// The task's optimizers, keyed by their field of `Task`: "optimizer" or
+  /// "outer_optimizer".
   std::map<std::string, optimizer_description> optimizers{};
   std::vector<std::string> warnings{};
 };
@@ -246,7 +247,8 @@ struct optimizer_output {
   /// If the state no longer fits the input vectors, the dtypes and sizes that
   /// it needs. The runtime must allocate them and send `store_optimizer_state`.
   std::optional<std::map<std::string, place>> needed_vectors{};
-  /// See `optimizer::applied_rate`.
+  /// The learning rate of the last step, if the task's code may set it. See
+  /// `optimizer::applied_rate`.
   std::optional<double> applied_rate{};
 };
 
@@ -281,7 +283,8 @@ struct optimizer_step {
   std::vector<bool> skipped{};
 };
 
-/// See `optimizer::read_state`.
+/// Requests a copy of one state vector of the optimizer. See
+/// `optimizer::read_state`.
 struct read_optimizer_state {
   using reply = channel_wire::done;
   /// Written; [P].
@@ -290,7 +293,7 @@ struct read_optimizer_state {
   std::string name{};
 };
 
-/// See `optimizer::write_state`.
+/// Replaces one state vector of the optimizer. See `optimizer::write_state`.
 struct write_optimizer_state {
   using reply = optimizer_output;
   int64_t values = 0;
@@ -377,7 +380,8 @@ struct gradient {
   /// Written; [P].
   place result{};
   training_step step{};
-  /// See `gradient_request::clip_norm`.
+  /// If positive, the L2 norm to which each sample's gradient is clipped. See
+  /// `gradient_request::clip_norm`.
   double clip_norm = 0;
   /// For a custom step, unless it is a dry run.
   std::optional<optimizer_input> optimizer_state{};
@@ -394,7 +398,7 @@ struct session_start {
   int64_t gradient = 0;
   /// Empty if the runtime steps a built-in optimizer.
   std::vector<optimizer_input> optimizer_states{};
-  /// As in `step_correction`.
+  /// The center and strength of FedProx's proximal term; see `step_correction`.
   std::optional<place> center{};
   double mu = 0;
   std::optional<place> drift{};

@@ -1,3 +1,6 @@
+// Encodes and decodes the messages between the runtime and its Python
+// subprocesses.
+
 #include "runtime/bridge/wire_codec.hpp"
 
 #include "messages/base/errors.hpp"

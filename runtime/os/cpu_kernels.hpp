@@ -15,7 +15,8 @@ struct cpu_kernels {
   std::string libtorch;
   /// oneDNN instruction set, such as "avx2"; empty without oneDNN.
   std::string onednn;
-  /// See `caps::intra_op_threads`.
+  /// The number of threads for one tensor operation. See
+  /// `caps::intra_op_threads`.
   int intra_op_threads = 1;
 
   friend bool operator==(const cpu_kernels&, const cpu_kernels&) = default;

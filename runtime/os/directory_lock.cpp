@@ -70,7 +70,8 @@ directory_lock::directory_lock(const std::filesystem::path& folder) {
   if (missing || open_lock_files.contains(path_))
     return;
   for (int attempt = 1; !file_; ++attempt) {
-    // In somebody else's directory, the file may be a link or a pipe.
+    // In somebody else's directory, the file may be a symbolic link or a pipe,
+    // so neither follow it nor block on it.
     unique_fd file{
       ::open(path_.c_str(),
              O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666)};

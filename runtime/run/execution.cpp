@@ -62,7 +62,8 @@ std::shared_ptr<fork_server> make_fork_server(const run_plan& plan) {
   }
 }
 
-/// Tells the merge that a process recorded nothing, so no part is missing.
+/// Writes an empty recording part for a process that recorded nothing. Merging
+/// the processes' parts would otherwise report that part as missing.
 void write_empty_part(const run_plan& plan,
                       const recording_part_paths& part_paths,
                       launch_spec spec) {
@@ -82,7 +83,8 @@ execution::execution(const run_plan& plan, run_settings& settings,
       = check_memory(plan, hosts_ ? std::nullopt : std::optional{processes}))
     warnings_.push_back(*warning);
   settings.has_remote_hosts = hosts_.has_value();
-  // On hosts, each node process opens the ledgers of its own nodes.
+  // In a multi-host run, each node process opens the privacy ledgers of its own
+  // nodes.
   std::vector<node_id> local_nodes(hosts_ ? 0 : plan.nodes.size());
   std::iota(local_nodes.begin(), local_nodes.end(), node_id{0});
   open_privacy_ledgers(plan, local_nodes, settings.resumes);

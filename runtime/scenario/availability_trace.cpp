@@ -235,7 +235,7 @@ private:
   }
 
   const availability_trace& trace_;
-  /// By node, 1 if it is available before the first row.
+  /// For each node, 1 if it is available before the first row.
   std::vector<int> starts_available_;
   std::vector<trace_row> rows_;
 };

@@ -144,7 +144,8 @@ struct scenario {
   bool drop_last = false;
   loss_options loss;
   component<optimizer_factory> optimizer;
-  /// As inline TOML tables. The reader makes them part of `optimizer`.
+  /// The optimizer's parameter groups, as inline TOML tables. The reader makes
+  /// them part of `optimizer`.
   std::string optimizer_groups = "[]";
   double lr_scale = 1;
   component<schedule_factory> lr_schedule;

@@ -1,4 +1,7 @@
-// Names the handler that runs when an operation completes.
+// Implements the data that a protocol keeps while an operation is pending. A
+// `continuation` names the handler to run afterward, a `request_id` identifies
+// a request to answer, and `batch_totals` sums the training metrics of several
+// steps. Each `visit_state` saves or restores its object for a snapshot.
 
 #include "actors/protocols/core/continuation.hpp"
 

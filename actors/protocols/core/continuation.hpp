@@ -82,7 +82,8 @@ struct batch_totals {
   /// @throws input_error if it `is_withheld`
   double loss() const;
 
-  /// The same for messages that only feed the metrics; 0 if it `is_withheld`.
+  /// Like `loss`, but returns 0 instead of throwing if `is_withheld` is set.
+  /// Use it for values that only feed the metrics.
   double reported_loss() const noexcept {
     return samples > 0 ? loss_sum / static_cast<double>(samples) : 0;
   }

@@ -63,7 +63,7 @@ struct incoming : message_origin {
 /// The messages of several nodes.
 template <class M>
 struct gathered {
-  /// By ascending sender and round.
+  /// The messages that arrived, sorted by sender and then by round.
   std::vector<incoming<M>> received{};
   /// The nodes whose message did not arrive.
   std::vector<node_id> missing{};

@@ -441,7 +441,8 @@ private:
   void begin_queued();
   void begin_now(computation work);
   void request_computation();
-  /// See `model_work::local_steps`.
+  /// The number of consecutive steps whose gradients go straight to the
+  /// optimizer. See `model_work::local_steps`.
   int64_t plain_steps() const;
   void take_local_step();
   void announce_step(const gradient_ready& batch);

@@ -55,7 +55,7 @@ public:
 
   void visit_state(state_visitor& visitor) override;
 
-  /// Of all streams together.
+  /// Returns the combined compression statistics of all streams.
   compression_stats statistics() const;
 
   /// Forgets the errors and sums of the messages to and from `peer`.

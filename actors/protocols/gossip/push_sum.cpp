@@ -246,7 +246,8 @@ private:
       count_gap(from, arrival);
       if (node().view())
         from.account.count_received(part);
-      // Of a burst of late messages, the update takes only the newest.
+      // If several late messages arrive together, the update takes only the
+      // newest.
       if (std::exchange(from.is_fresh, true) && from.account.has_substitutes())
         from.account.add_late(std::exchange(received.back(), part));
       else

@@ -49,7 +49,7 @@ public:
           node.parameters().weights().read().options()));
   }
 
-  /// Updates one fragment of `parameters`, [P], in place.
+  /// Updates one fragment of the flat vector `parameters` in place.
   void step(size_t fragment, const at::Tensor& parameters,
             const at::Tensor& gradient) {
     auto [offset, numel] = fragments_.at(fragment);
@@ -146,8 +146,8 @@ public:
   at::Tensor reported_buffers() override { return global_buffers_; }
 
 private:
-  /// Returns the number of steps, above `step()`, after which a fragment is
-  /// next synchronized.
+  /// Returns the step count, greater than `step()`, at which a fragment is next
+  /// synchronized.
   int64_t next_turn(size_t fragment) const {
     auto period = options_.local_steps;
     auto offset = (static_cast<int64_t>(fragment) + 1) * period
@@ -252,7 +252,7 @@ private:
   streaming_options options_;
   ring_group ring_;
   fragment_optimizer outer_;
-  /// The outer parameters theta, [P].
+  /// The outer parameters theta, as one flat vector.
   at::Tensor global_;
   /// The mean of the buffers that came with the last merged fragment.
   at::Tensor global_buffers_;

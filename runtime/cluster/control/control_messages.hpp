@@ -83,7 +83,8 @@ struct process_exited {
   int64_t pid = 0;
   /// Such as "was killed by signal 9".
   std::string reason;
-  /// See `process_lost::failed`.
+  /// Whether the process reported an error of its own. See
+  /// `process_lost::failed`.
   bool failed = false;
   /// Time since the process was last known to be alive.
   caf::timespan silent{0};

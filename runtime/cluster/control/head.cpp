@@ -1,4 +1,6 @@
-// The head: the process that coordinates a run with several processes.
+// The head: the process that coordinates a run with several processes. It
+// launches the node processes, supervises them until the run ends, and stops
+// them. Its hub is the actor that keeps track of those processes.
 
 #include "runtime/cluster/control/head.hpp"
 
@@ -112,8 +114,10 @@ public:
     launch_times_.erase(process);
   }
 
-  /// Whether a process has been loading for over 10 s. Newer launches do not
-  /// count, or a process that fails at every start would keep the run waiting.
+  /// Whether a process has been loading for over 10 s. If so, the membership
+  /// actor waits longer for a server or its workers to rejoin. Newer launches
+  /// do not count, because otherwise a process that fails at every start would
+  /// keep the run waiting.
   bool any() {
     std::lock_guard lock{mutex_};
     return std::ranges::any_of(launch_times_, [](const auto& entry) {
@@ -244,7 +248,8 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
       = group.poll(process_poll_interval, watch.started() && !stopping);
     loading.update(changes);
     apply_events(std::move(changes), group.is_elastic(), plane, hub, watch);
-    // No node waits for the nodes of these leaving hosts any more.
+    // Dismiss the hosts whose request to leave has been granted. The remaining
+    // nodes no longer wait for them.
     for (auto process : released.take()) {
       group.dismiss(process);
       caf::anon_send(hub.hub, drain_request{process, {}, true});

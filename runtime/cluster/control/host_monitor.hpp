@@ -21,7 +21,8 @@ struct agent_session {
   /// Sent to the host whenever it changes. The session is closed once the list
   /// revokes the host's own certificate.
   revocation_list revocations;
-  /// See `launch_request::failure_timeout`.
+  /// The heartbeat timeout, or zero for an adaptive one. See
+  /// `launch_request::failure_timeout`.
   caf::timespan failure_timeout{0};
 };
 

@@ -22,7 +22,7 @@ namespace caps {
 struct network_spec {
   /// Run ID, used to reject connections from other runs.
   std::string run;
-  /// This host's identity directory.
+  /// The directory with this host's certificate and private key.
   std::string identity;
   /// Listening socket for the processes of other hosts.
   int listener = -1;
@@ -43,7 +43,8 @@ struct scenario_approval {
   std::map<std::string, std::string> shared_files{};
   /// Digests that must not change on the host, by path.
   std::map<std::string, std::string> pinned_files{};
-  /// Whether a head has sent a wrong digest or derived value.
+  /// Whether a head has sent a wrong digest or derived value. The host then
+  /// refuses all runs.
   bool is_withdrawn = false;
 };
 
@@ -54,7 +55,8 @@ struct host_policy {
   /// Resolved paths that a run may read, except for `secrets`.
   std::vector<std::string> readable{};
   std::vector<std::string> secrets{};
-  /// See `host_permissions::code`.
+  /// Files, directories and Python modules that a run may execute. See
+  /// `host_permissions::code`.
   std::vector<std::string> code{};
   /// The resolved text of the approved scenario; empty for any.
   std::string scenario{};
@@ -91,7 +93,8 @@ struct launch_spec {
   std::optional<int64_t> resume_time = std::nullopt;
   /// Set by the host's agent, whatever the head has sent.
   host_policy policy{};
-  /// See `run_settings::resumes`.
+  /// Whether the run has started before, even if it has no snapshot. See
+  /// `run_settings::resumes`.
   bool resumes = false;
 
   /// Whether the process's nodes may have trained in this run before.

@@ -30,7 +30,8 @@ struct host_spec {
 /// through the agents of their hosts and, in an elastic run, restarts them with
 /// exponential backoff. A run on one host has only the head's own agent.
 ///
-/// Functions marked as thread-safe take effect in the next call that waits.
+/// Functions marked as thread-safe take effect in the next call that waits,
+/// such as `wait` or `poll`.
 class process_group {
 public:
   struct settings {
@@ -38,7 +39,8 @@ public:
     std::vector<std::string> names;
     /// The resolved scenario.
     std::filesystem::path scenario_file;
-    /// As for the process on the head's host; unset if all processes are local.
+    /// The network settings for launching processes, with the values that apply
+    /// on the head's own host. Unset if all processes are local.
     std::optional<network_spec> network{};
     /// May be null.
     std::shared_ptr<fork_server> forkserver{};
@@ -56,7 +58,8 @@ public:
     uint32_t incarnation = 0;
   };
 
-  /// What happened since the last `poll`. Restarts and arrivals precede losses.
+  /// What happened since the last `poll`. Apply the restarts and arrivals
+  /// before the losses.
   struct events {
     /// The processes that were launched again.
     std::vector<uint32_t> restarts;
@@ -120,7 +123,7 @@ public:
 
   /// Waits up to `grace` for the processes to exit, kills the rest, and
   /// downloads the recording parts. A missing part is a warning.
-  /// @param outcome that of the run, for the hosts
+  /// @param outcome the run's exit code, which is passed on to the hosts
   /// @param starting processes that get no grace period
   void finish(exit_code outcome, std::chrono::milliseconds grace,
               const std::vector<uint32_t>& starting);

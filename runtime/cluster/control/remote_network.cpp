@@ -70,7 +70,8 @@ struct network_client_state {
   }
 
   network_client_config config;
-  /// By ticket number. `outcome.copies` counts the copies that are not due yet.
+  /// The held transfers, keyed by ticket number. `outcome.copies` counts the
+  /// copies that are not due yet.
   std::unordered_map<uint64_t, transfer> held;
   uint64_t next_ticket = 0;
 };

@@ -22,7 +22,7 @@ namespace caps {
 
 /// Identifies a `transfer` that a client holds.
 struct transfer_ticket {
-  /// Of the client's process.
+  /// Tells the client's process apart from its earlier launches.
   uint32_t incarnation = 0;
   uint64_t number = 0;
 };

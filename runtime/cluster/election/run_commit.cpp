@@ -1,4 +1,8 @@
-// The state of a run that its elected head stores in etcd.
+// Converts a `run_commit` to and from JSON. With head failover, the elected
+// head (the process that coordinates the run) stores this record in etcd. Each
+// election begins a numbered term with its own output directory. The record
+// tells the next head which term's directory to resume from, and tells the
+// hosts whether the run has finished.
 
 #include "runtime/cluster/election/run_commit.hpp"
 

@@ -203,7 +203,7 @@ private:
 
   const run_plan& plan_;
   const hosts_file& hosts_;
-  /// By process index.
+  /// The host of each process, by process index.
   std::vector<host_entry> all_ = hosts_.all();
   std::string run_ = random_secret(8);
   identity identity_;

@@ -37,7 +37,7 @@ public:
 
 private:
   descriptor socket_;
-  /// By event.
+  /// Whether a wait is pending, for each `wait_type`.
   std::shared_ptr<std::array<bool, 3>> waiting_
     = std::make_shared<std::array<bool, 3>>();
 };

@@ -1,4 +1,5 @@
-// Protects a listener and its log against floods of connections.
+// Protects a listener against floods of connections. At the limit, a new
+// connection displaces the oldest one of the source that has the most.
 
 #include "runtime/cluster/transport/listener_limits.hpp"
 

@@ -42,7 +42,7 @@ private:
 };
 
 /// Logs at most one line per second and reports how many were suppressed. Meant
-/// for messages that untrusted clients can trigger. Not thread-safe.
+/// for log messages that untrusted clients can trigger. Not thread-safe.
 class rate_limited_log {
 public:
   explicit rate_limited_log(std::function<void(const std::string&)> next)

@@ -46,7 +46,7 @@ constexpr auto relayed_redial_interval_max = 2560ms;
 /// other. From this many timeouts on, a new connection is faster than waiting.
 constexpr int connection_stall_backoff = 3;
 
-/// See `session_expiry::timeout`.
+/// How long a session outlives its connection; see `session_expiry::timeout`.
 constexpr auto resume_timeout = 5s;
 constexpr auto peer_exit_timeout = 500ms;
 

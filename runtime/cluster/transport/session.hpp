@@ -84,7 +84,8 @@ public:
   /// the current one.
   void attach(std::unique_ptr<byte_stream> connection) const;
 
-  /// See `relay_route::send`.
+  /// Accepts bytes that the peer sent through a third process with
+  /// `relay_route::send`.
   void receive_relayed(std::string bytes) const;
 
 private:
@@ -113,7 +114,7 @@ public:
 
   session_handle session() const { return session_handle{driver_}; }
 
-  /// See `session_settings`.
+  /// The peer's host name and address.
   const std::string& peer() const noexcept { return peer_; }
   const std::string& peer_address() const noexcept { return peer_address_; }
 

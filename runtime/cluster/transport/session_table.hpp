@@ -32,7 +32,8 @@ public:
 
 private:
   request_handler decide_;
-  /// By certificate fingerprint and session ID.
+  /// The response given to each session, keyed by certificate fingerprint and
+  /// session ID.
   std::map<std::pair<std::string, std::string>, response> sessions_;
 };
 

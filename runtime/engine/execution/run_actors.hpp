@@ -25,7 +25,7 @@ class distributed_snapshot;
 
 /// The actors of a run that one process hosts.
 struct local_actors {
-  /// By ascending id.
+  /// The ids of the process's nodes, in ascending order.
   std::vector<node_id> nodes;
   /// Observer of the head's actors (evaluator, coordinator, membership actor
   /// and network injector), which it must outlive; null if they run in another
@@ -37,7 +37,8 @@ struct local_actors {
   std::function<void(run_snapshot)> submit{};
   /// Whether the process was restarted, so that its nodes must be readmitted.
   bool is_restarted = false;
-  /// See `run_settings::finish_requested`.
+  /// Set by an observer to end the run successfully. See
+  /// `run_settings::finish_requested`.
   const std::atomic<bool>* finish_requested = nullptr;
 };
 

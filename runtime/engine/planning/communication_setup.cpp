@@ -40,7 +40,7 @@ graph complete_graph(int64_t nodes) {
 }
 
 /// Returns the complete graph, marked as directed. A ring is directed too, so
-/// an [[edge]] entry means the same under both collectives.
+/// an [[edge]] entry means the same in a butterfly and in a ring all-reduce.
 graph butterfly_graph(int64_t nodes) {
   auto result = complete_graph(nodes);
   result.directed = true;
@@ -101,7 +101,8 @@ communication_mode resolve_mode(const scenario& scenario,
                                 const used_settings& used,
                                 const source_map& locations) {
   auto supported = scenario.protocol.factory()->modes();
-  // A protocol with its own schedule ignores the settings of a base file.
+  // A protocol with its own schedule ignores a mode that the scenario
+  // inherited, for example from an included file, before it chose the protocol.
   if (scenario.mode == "auto"
       || (!used.communication
           && locations.overrides_key("protocol.name", "communication.mode")))
@@ -161,6 +162,8 @@ exchange_plan make_exchange_plan(scenario& scenario, const graph& topology,
     require_two_way_edges(topology, *result.schedule, locations);
   if (result.mode == communication_mode::overlap)
     result.dual_relaxation = scenario.dual_relaxation;
+  // If the run simulates the costs of a large model ([target]), lengthen the
+  // default timeout to allow for its slower transfers.
   adapt_timeout_to_target(scenario, topology, *result.schedule, locations);
   result.adaptive = scenario.exchange_timeout == "adaptive";
   result.timeout = scenario.exchange_timeout_max;

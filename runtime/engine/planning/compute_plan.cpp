@@ -256,7 +256,7 @@ std::vector<compute_model> compute_models(const run_plan& plan,
 struct node_pace {
   double shortest_step = 0;
   double longest_step = 0;
-  /// Of one pass over the parameters in memory.
+  /// The time of one pass over the parameters in memory.
   double pass = 0;
 };
 

@@ -37,9 +37,9 @@ std::string_view step_time_source(const run_plan& plan);
 
 /// The tokens that a node trains on. At most one member is not 0.
 struct token_counts {
-  /// Of a target model, per mini-batch.
+  /// Tokens per mini-batch, if the run simulates the costs of a target model.
   double per_batch = 0;
-  /// Of a text dataset.
+  /// Tokens per sample, if the dataset is text.
   double per_sample = 0;
 };
 

@@ -55,7 +55,8 @@ class distributed_snapshot final : public event_sink {
 public:
   /// All referenced objects must outlive this one.
   /// @param next the recorder
-  /// @param observer of the head's actors; null if they run in another process
+  /// @param observer observes the head's actors; null if they run in another
+  ///   process
   /// @param submit receives this process's share of each snapshot; empty if the
   ///   process hosts the entire run
   distributed_snapshot(event_sink& next, const run_plan& plan,
@@ -108,7 +109,8 @@ private:
     std::vector<std::string> nodes;
     size_t nodes_missing = 0;
     std::vector<node_id> computing;
-    /// By node id: `saved_node::view`, and what the membership actor expects.
+    /// The membership view that each node saved, and the view that the
+    /// membership actor expects of it. Both are indexed by node id.
     std::vector<int64_t> views;
     std::vector<int64_t> expected_views;
     /// State of the coordinator, the evaluator and the membership actor.

@@ -67,7 +67,8 @@ void observation_log::notify(const run_event& event) {
     if constexpr (std::convertible_to<T, observation>)
       observations_.emplace_back(content);
   };
-  // Only final snapshots are needed after a resume.
+  // An `evaluation_report` carries a node's model. A resumed run needs only
+  // those that are marked as final.
   auto snapshot = std::get_if<evaluation_report>(&event);
   if (!stopped_ && (snapshot == nullptr || snapshot->final))
     std::visit(buffer, event);

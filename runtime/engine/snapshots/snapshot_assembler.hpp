@@ -42,7 +42,7 @@ public:
   void add(size_t process, run_snapshot share);
 
 private:
-  /// By process index.
+  /// Maps a process index to that process's share of one snapshot.
   using share_map = std::map<size_t, run_snapshot>;
 
   /// Limits the snapshots that wait for the head, whose evaluator may lag.
@@ -55,7 +55,7 @@ private:
   size_t node_count_ = 0;
   std::function<void(run_snapshot)> on_complete_;
   std::mutex mutex_;
-  /// By snapshot number.
+  /// The shares of the incomplete snapshots, keyed by snapshot number.
   std::map<int64_t, share_map> pending_;
   /// The head's observations that no complete snapshot holds yet.
   std::multimap<int64_t, std::string> observed_;

@@ -206,14 +206,17 @@ struct compared_scenario {
   std::vector<std::string> values{};
   /// The start of the names of its output directories.
   std::string directory{};
-  /// Which results are projected; empty without a target model.
+  /// A note that says which results are projected to the target model, the
+  /// large model whose costs are simulated. Empty without such a model.
   std::string target_note{};
-  /// Empty unless a network is simulated.
+  /// Names the assumed costs of handling messages on a host. Empty unless a
+  /// network is simulated.
   std::string host_profile{};
   /// Whether it is a launched program, whose metrics are known only afterward.
   bool is_launched = false;
   metric_selection selection{};
-  /// By field of summary.json, over the runs that succeeded.
+  /// The values of each numeric field of summary.json, from the runs that
+  /// succeeded.
   std::map<std::string, sample> results{};
   size_t finished = 0;
   size_t degraded = 0;

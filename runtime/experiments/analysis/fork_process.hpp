@@ -14,7 +14,8 @@ namespace caps {
 /// Runs `caps_runtime fork` for the replay debugger, and relays its output to
 /// standard error. The fork runs in a child process, because a run takes over
 /// the signals and may exit on Ctrl-C, whereas the debugger must go on.
-/// @param approved_code the names of the code that may run without `--trust`
+/// @param approved_code the plugins and Python code that may run without
+///   `--trust`
 /// @param canceled stops the run when set; may be null
 /// @pre `request.out` is set
 /// @throws error with `exit_code::interrupted` if it was canceled

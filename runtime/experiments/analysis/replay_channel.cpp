@@ -1,4 +1,6 @@
-// Answers the requests of a Python `Cursor` until it closes the channel.
+// Answers the requests of a Python `Cursor` until it closes the channel. A
+// cursor, from `run.replay()`, steps through a recorded run and reads the
+// nodes' tensors.
 
 #include "runtime/experiments/analysis/replay_channel.hpp"
 
@@ -47,7 +49,9 @@ tensor_file fields_of(Component& component,
 }
 
 /// Returns the state dictionary of a node. An idle federated client holds no
-/// model, so only its private and personal buffers are returned.
+/// model, so only the buffers that it keeps between rounds are returned: those
+/// that the scenario declares never to leave the node, and those with the
+/// policy `personal`.
 tensor_file state_dict_of(rerun_states& states, const run_plan& plan,
                           node_id id, int64_t position) {
   auto is_idle = false;
@@ -117,7 +121,8 @@ json_object shapes_of(const parameter_layout& layout) {
   return result;
 }
 
-/// Answers a "tensors" request; see `serve_replay` for the format.
+/// Answers a "tensors" request; the reply is a JSON header, followed by the
+/// tensors in the safetensors format.
 void send_tensors(session& debugger, const std::string& kind, int64_t node,
                   const json_channel& channel) {
   auto id = static_cast<node_id>(debugger.file().node(node).id);

@@ -15,9 +15,9 @@ namespace caps {
 struct measured_round {
   /// Describes the run that was measured.
   run_plan plan;
-  /// From one synchronization to the next, with the computation.
+  /// The time from one synchronization to the next, including computation.
   double seconds = 0;
-  /// The row's line in the file, for messages.
+  /// The row's line in the file, for error messages.
   int64_t line = 0;
 };
 

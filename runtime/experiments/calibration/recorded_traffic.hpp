@@ -27,10 +27,10 @@ struct recorded_message {
 
 /// The messages between hosts at the beginning of a recorded run.
 struct recorded_traffic {
-  /// By send time.
+  /// Sorted by send time.
   std::vector<recorded_message> messages;
-  /// The delays that [link] and [[edge]] injected, by source and destination.
-  /// Ideal links are omitted.
+  /// The delays that the scenario's [link] and [[edge]] injected, by source and
+  /// destination. Ideal links are omitted.
   std::map<std::pair<node_id, node_id>, link_model> links;
   /// Error bound of the clock alignment; 0 if all nodes used the same clock.
   std::chrono::nanoseconds clock_uncertainty{0};

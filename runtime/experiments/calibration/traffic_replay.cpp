@@ -172,8 +172,8 @@ traffic_replay::simulate(const std::shared_ptr<const network_topology>& network,
 
 traffic_replay::times
 traffic_replay::log_drain_times(const times& arrivals) const {
-  // By host, the latest arrival of the messages that have been sent so far.
-  // Messages with the same send time count as earlier than each other.
+  // For each host, track the latest arrival of the messages that have been sent
+  // so far. Messages with the same send time count as earlier than each other.
   times outgoing(host_count_), incoming(host_count_), result;
   for (size_t i = 0, known = 0; i < arrivals.size(); ++i) {
     for (; known < arrivals.size() && sent_[known] <= sent_[i]; ++known) {

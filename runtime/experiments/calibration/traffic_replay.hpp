@@ -59,7 +59,7 @@ private:
   times arrived_;
   /// The logarithms of the recorded drain times.
   times recorded_;
-  /// By message; they sum to 1.
+  /// The weight of each message. The weights sum to 1.
   std::vector<double> weights_;
 };
 

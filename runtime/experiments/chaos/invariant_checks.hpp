@@ -18,6 +18,7 @@ struct chaos_result {
   /// The error message if the run aborted because nodes were lost; otherwise
   /// empty.
   std::string aborted;
+  /// The number of membership views (successive lists of live nodes).
   int64_t views = 0;
   int64_t events = 0;
   /// Simulated time.

@@ -1,3 +1,6 @@
+// Gives users of an installation or wheel an editable copy of the example
+// scenarios.
+
 #include "runtime/experiments/scaffold/copy_examples.hpp"
 
 #include "runtime/os/installed_files.hpp"

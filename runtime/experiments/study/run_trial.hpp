@@ -11,11 +11,11 @@ namespace caps {
 /// The options of one trial of a study. The study itself runs in Python, and
 /// starts a `caps_runtime` process for each trial.
 struct trial_options : run_options {
-  /// Descriptor of the `json_channel`.
+  /// File descriptor of the `json_channel` to the study's Python process.
   int channel = -1;
   /// The field of summary.json to report after each evaluation; may be empty.
   std::string metric;
-  /// Continue the partial run in `out` if it is one of this scenario.
+  /// Continue the partial run in `out` if that run has the same scenario.
   bool resume = false;
   /// Number of concurrent trials, which share the cores unless `threads` is
   /// set.

@@ -30,7 +30,7 @@ _GRADIENT_HOOKS = {
     "_post_accumulate_grad_hooks": "register_post_accumulate_grad_hook",
 }
 
-#: By class name, cloudpickle's random IDs in the order in which this process has met them.
+#: For each class name, cloudpickle's random IDs in the order in which this process has met them.
 _CLASS_IDS: dict[str, dict[str, int]] = defaultdict(dict)
 
 # The runtime verifies the digest of the loader, and the loader that of the pickle.

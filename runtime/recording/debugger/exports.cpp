@@ -1,4 +1,5 @@
-// The file formats of the replay debugger's `export` command.
+// The file formats of the replay debugger's `export` command: metrics as CSV,
+// events as JSON Lines, and a timeline in Chrome's trace event format.
 
 #include "runtime/recording/debugger/exports.hpp"
 

@@ -19,7 +19,8 @@ struct reexecution_options {
   std::chrono::nanoseconds time_limit{};
   /// Cancels the re-execution; may be null.
   const std::atomic<bool>* canceled = nullptr;
-  /// See `diagnosis_options`.
+  /// Whether to also examine signs that healthy runs may show, such as
+  /// unusually large gradients; see `diagnosis_options`.
   bool verifies_outliers = true;
 };
 

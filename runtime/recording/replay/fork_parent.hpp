@@ -24,8 +24,8 @@ struct fork_parent {
 
 /// Returns the value of the `meta` key "parent" for a fork after event `after`.
 /// @param out the fork's output directory, which need not exist
-/// @param settings those of a fork at the start, which are part of its scenario
-/// instead of its changes
+/// @param settings the overrides of a fork at the start, which are part of its
+///   scenario instead of its changes
 std::string describe_parent(recording_file& parent, int64_t after,
                             const std::filesystem::path& out,
                             const std::vector<std::string>& settings = {});

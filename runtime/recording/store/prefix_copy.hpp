@@ -19,7 +19,8 @@ struct copied_prefix {
   size_t message_bytes = 0;
   size_t state_bytes = 0;
   size_t last_state_bytes = 0;
-  /// Number of node snapshots skipped before the last run snapshot.
+  /// Number of snapshots of single nodes that the original run had skipped to
+  /// limit the recording's size, as of its last snapshot of the whole run.
   int64_t snapshots_left_out = 0;
   /// Step of the last snapshot of each node.
   std::map<node_id, int64_t> last_steps;
@@ -27,7 +28,8 @@ struct copied_prefix {
 
 /// Copies all rows of a recording up to event `last` into an empty recording. A
 /// fork or a resumed run starts its own recording this way.
-/// @param pause called periodically so that the caller can commit
+/// @param pause called periodically so that the caller can commit the rows that
+///   have been written to `copy`
 /// @throws data_error if `original` is corrupt
 /// @throws error if writing fails
 copied_prefix copy_recording_prefix(recording_file& original, int64_t last,

@@ -47,8 +47,9 @@ struct recorder_options {
   int64_t snapshot_steps = 0;
   /// File size in bytes beyond which snapshots are skipped.
   int64_t budget = int64_t{1} << 30;
-  /// Identifies the part (`part_descriptor`) in a multi-process run; event
-  /// times are then on the host's clock. Empty for a standalone recording.
+  /// Identifies this process's part of the recording (`part_descriptor`) in a
+  /// multi-process run; event times are then on the host's clock. Empty for a
+  /// standalone recording.
   std::string part{};
   /// Whether to append to the existing part after a process restart.
   bool resumes = false;
@@ -60,7 +61,8 @@ struct recorder_options {
   /// Whether to request run snapshots. Each is a copy of the run's state in
   /// memory until it is written.
   bool takes_run_snapshots = true;
-  /// Decides whether the recording may describe a crash of this process.
+  /// The privacy rules, which decide whether the recording may describe a crash
+  /// of this process.
   release_policy disclosures{};
 };
 

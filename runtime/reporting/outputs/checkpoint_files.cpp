@@ -90,9 +90,9 @@ void add_weights_files(observers& all, const std::filesystem::path& folder,
   auto write = [=](const evaluation_report& snapshot) {
     write_weights(folder, *model, snapshot, run_metadata, fsync_mode::later);
   };
-  // Save each node's last model as soon as it arrives. The final snapshot,
-  // which follows the evaluation, is written only if the node has no file yet
-  // or an early stop has selected another model.
+  // Save each node's last model as soon as it arrives. The final report, which
+  // follows the evaluation, is written only if the node has no file yet or an
+  // early stop has selected another model.
   all.subscribe(
     [=](const last_model& last) {
       if (saved->has_stopped_early)

@@ -65,7 +65,7 @@ private:
 
   client_report_config config_;
   std::map<node_id, evaluation_report> models_;
-  /// By client; empty without a model or test samples.
+  /// The test metrics of each client; empty without a model or test samples.
   std::vector<metric_set> results_;
 };
 

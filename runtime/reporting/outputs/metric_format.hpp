@@ -36,7 +36,8 @@ struct metric_format {
 /// One right-aligned column per metric in a plain-text table. Each column
 /// starts with a space.
 struct metric_text_columns {
-  /// See `metric_format::title`.
+  /// The start of the column's title, such as "test". See
+  /// `metric_format::title`.
   std::string prefix;
   metric_names names;
   size_t min_width = 10;

@@ -90,7 +90,7 @@ private:
   std::multimap<double, std::string> timed_warnings_;
   std::optional<straggler_bias> stragglers_;
   std::optional<idle_nodes> idle_nodes_;
-  /// See `expect_step`.
+  /// Whether the run is limited by `training.duration`. See `expect_step`.
   bool has_duration_ = false;
   std::map<node_id, int64_t> steps_;
   /// The time of the last row that had a new step, in seconds.

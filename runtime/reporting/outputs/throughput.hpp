@@ -26,16 +26,17 @@ public:
     /// The fraction of `seconds` that the mean training node spends in forward
     /// and backward passes; empty if no time has passed.
     std::optional<double> compute_utilization{};
-    /// Of all nodes together; empty if the data has no tokens.
+    /// The combined rate of all nodes; empty if the data has no tokens.
     std::optional<double> tokens_per_second{};
     /// Empty if the network has no sites.
     std::optional<double> bytes_between_sites{};
-    /// See `step_time_source`.
+    /// Where the step times come from, such as "given", "measured" or "flops".
     std::string step_time_source{};
-    /// Empty on the real clock.
+    /// The name of the simulated host costs (`network.host_profile`). Empty on
+    /// the real clock.
     std::string host_profile{};
-    /// Set for an extrapolated run. The other members then describe the
-    /// full-length run.
+    /// Set if a long run was extrapolated from several short ones. The other
+    /// members then describe the full-length run.
     std::optional<extrapolated_totals> extrapolated{};
   };
 
@@ -64,7 +65,7 @@ private:
 
   const run_plan& plan_;
   std::vector<run_totals> longer_runs_;
-  /// See `sites_of_nodes`.
+  /// The number of each node's site. See `sites_of_nodes`.
   std::vector<size_t> sites_;
   bool has_succeeded_ = false;
   std::map<node_id, node_counters> counters_;
@@ -78,7 +79,8 @@ private:
 };
 
 /// Returns a number for the site of each node, or nothing if the network has
-/// neither sites nor a matrix. A host without a site is a site of its own.
+/// neither sites nor a `network.matrix`. A host without a site is a site of its
+/// own.
 std::vector<size_t> sites_of_nodes(const network_topology& network);
 
 /// Formats the results for the console, without a final newline.

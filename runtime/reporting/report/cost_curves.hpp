@@ -20,7 +20,7 @@ struct cost_point {
 /// A run's metrics as functions of their cost in time and traffic. Reports,
 /// plots and studies use these curves to compare runs.
 struct cost_curves {
-  /// By column of metrics.csv, in ascending time.
+  /// The curve of each column of metrics.csv, with its points sorted by time.
   std::map<std::string, std::vector<cost_point>> columns;
   /// The total bytes that all nodes have sent, by time in seconds.
   std::map<double, uint64_t> traffic;

@@ -14,7 +14,7 @@ namespace caps {
 
 /// The final metrics of a run, as in summary.json.
 struct final_metrics {
-  /// See `final_aggregate`.
+  /// The metrics of the nodes' last rows, combined. See `final_aggregate`.
   metric_aggregate metrics;
   metric_objective primary;
   /// From the last position at which it was measured.

@@ -62,7 +62,7 @@ struct finished_run {
   std::string problem;
   /// Whether the run has ended, successfully or not.
   bool ended = false;
-  /// As in summary.json; empty until the run has ended.
+  /// The `status` field of summary.json; empty until the run has ended.
   std::string status;
   std::vector<std::string> warnings;
 

@@ -17,8 +17,8 @@ namespace caps {
 struct run_graph {
   /// Including parameter servers.
   int64_t nodes = 0;
-  /// By sender and receiver: the receiver's mixing weight for the sender;
-  /// `nullopt` if it is unknown or unused.
+  /// Maps a pair of sender and receiver to the receiver's mixing weight for the
+  /// sender; `nullopt` if it is unknown or unused.
   std::map<std::pair<int64_t, int64_t>, std::optional<double>> edges;
   /// One-line descriptions of properties such as degree and spectral gap.
   std::vector<std::string> facts;

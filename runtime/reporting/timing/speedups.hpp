@@ -13,7 +13,8 @@ namespace caps {
 
 /// The time that one `improvement` would save.
 struct speedup {
-  /// See `improvement`.
+  /// The improvement's name, such as "twice the uplinks", and the arguments of
+  /// `--set` that apply it.
   std::string name;
   std::vector<std::string> settings;
   /// Negative if the change slows the run down.
@@ -32,7 +33,7 @@ struct speedup_table {
 /// The length and time of the original run, which must be a successful
 /// simulation whose settings never changed.
 struct measured_run {
-  /// See `set_length`.
+  /// The length of the run, in the unit that `set_length` takes.
   int64_t length = 0;
   double simulated_seconds = 0;
   double wall_seconds = 0;

@@ -12,9 +12,10 @@ namespace caps {
 
 /// The time of each node and the load of each link in a recorded run.
 struct time_breakdown {
-  /// By node id; empty if the recording has no events.
+  /// How each node spent its time, indexed by node id; empty if the recording
+  /// has no events.
   std::vector<node_time> nodes;
-  /// See `node_roles`.
+  /// The name of the training nodes' role, such as "worker". See `node_roles`.
   std::string training_role;
   /// The busiest first.
   std::vector<link_load> links;

@@ -21,8 +21,9 @@ namespace caps {
 struct curve_bundle {
   /// Nanoseconds, ascending.
   std::vector<int64_t> times;
-  /// By node index: one value per time, NaN if missing. Empty for a node
-  /// without values. An extra last entry holds the run-level series.
+  /// The series of each node, by node index, with one value per time, NaN if
+  /// missing. Empty for a node without values. An extra last entry holds the
+  /// run-level series.
   std::vector<std::vector<float>> nodes;
   /// Each node's first NaN or infinity in each time bin. `nodes` omits them.
   std::vector<metric_point> non_finite;

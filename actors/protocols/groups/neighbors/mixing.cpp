@@ -25,7 +25,8 @@ public:
     auto share = equal_ ? std::nullopt
                         : context_.communication().schedule->share(
                             step_, from, context_.id());
-    // A late message belongs to another group: fall back to uniform weights.
+    // The sender of a late message may not be in this step's group, and then
+    // has no weight. Fall back to uniform weights in that case.
     equal_ = !share || *share <= 0;
     result_.push_back(share.value_or(0));
   }

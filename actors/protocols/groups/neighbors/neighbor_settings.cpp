@@ -44,7 +44,11 @@ memory_cost neighbor_compression::with_replicas(memory_cost cost,
                                                 double fields) const {
   if (compressor.none())
     return cost;
-  // Each end of an edge has a replica, and the sender its last message.
+  // A replica is the copy of a vector that is reconstructed from compressed
+  // messages. For each neighbor and field, a node has one replica per
+  // direction, and its last message before and after compression. The result
+  // holds the vectors in memory, the vectors in a snapshot, and the relative
+  // size of a compressed message.
   auto message = size_of_stream(compressor).message;
   auto replicas
     = fields * (3 + message) * static_cast<double>(node.in_neighbors.size());
@@ -80,7 +84,8 @@ void require_every_step(const node_setting& node, std::string_view protocol) {
 void require_exchange_on_all_edges(const node_setting& node,
                                    std::string_view protocol) {
   const auto& schedule = *node.communication->schedule;
-  // Only a fixed sequence of groups leaves edges out.
+  // An edge can stay unused only if the schedule repeats a fixed sequence of
+  // groups. `round()` is the schedule's period in steps.
   if (!schedule.averages_in_groups() || schedule.round() == 1)
     return;
   for (auto to : node.out_neighbors) {

@@ -164,7 +164,7 @@ private:
   std::vector<encoder> encoders_;
   /// What each out-neighbor gets next.
   std::vector<content> next_;
-  /// By in-neighbor.
+  /// The receiving state for each in-neighbor.
   std::vector<source> sources_;
 };
 

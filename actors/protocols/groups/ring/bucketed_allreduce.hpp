@@ -22,7 +22,7 @@ namespace caps {
 /// `ring_reducer` otherwise.
 class bucketed_allreduce {
 public:
-  /// See `ring_reducer`.
+  /// The parameters mean the same as in the constructor of `ring_reducer`.
   bucketed_allreduce(role_base& owner, ring_links& links,
                      const ring_roster& roster, const ring_options& options,
                      chunk_codec& codec, allreduce_callbacks listener);

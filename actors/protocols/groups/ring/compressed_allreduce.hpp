@@ -27,7 +27,7 @@ public:
                        const std::vector<element_range>& fragments,
                        allreduce_callbacks listener);
 
-  /// See `bucketed_allreduce`.
+  /// Lets the all-reduce overlap the backward pass. See `bucketed_allreduce`.
   void overlap_backward_pass() { buckets_.overlap_backward_pass(); }
 
   /// @pre the roster is complete

@@ -67,7 +67,8 @@ public:
   /// @throws error if an operation is pending
   using collective::average;
 
-  /// See `ring_options::fragments_of`.
+  /// The consecutive ranges into which the parameters are split. See
+  /// `ring_options::fragments_of`.
   const std::vector<element_range>& fragments() const noexcept {
     return fragments_;
   }

@@ -63,7 +63,8 @@ struct ring_result {
   at::Tensor buffers{};
   /// The tensors that have a gradient on no node.
   tensor_mask missing{};
-  /// See `ring_links::percent`.
+  /// The run's progress by time, for learning rate schedules. See
+  /// `ring_links::percent`.
   int64_t percent = 0;
 
   void visit_state(state_visitor& visitor);

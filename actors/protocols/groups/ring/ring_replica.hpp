@@ -38,7 +38,8 @@ public:
   ring_replica(role_base& owner, ring_links& links,
                std::optional<ring_operation>& operation, callbacks listener);
 
-  /// See `role_part`.
+  /// The group forwards the `role_part` hooks of the same names to these
+  /// functions.
   bool replaces_start() const;
   void share_phase(state_visitor& visitor);
 

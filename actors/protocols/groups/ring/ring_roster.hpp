@@ -34,7 +34,8 @@ struct ring_member {
   int64_t id = 0;
   replica_version version{};
   activity stage = activity::out_of_phase;
-  /// See `ring_operation::abstains`.
+  /// Whether the node had no contribution to the operation. See
+  /// `ring_operation::abstains`.
   bool abstained = false;
   /// Number of out-neighbors. More than 1 at any member means that the view has
   /// the edges of a hierarchical all-reduce or of a butterfly.

@@ -59,7 +59,7 @@ public:
                update_kind pushes = update_kind::other,
                push_content content = push_content::updates);
 
-  /// By ascending offset.
+  /// Returns the servers' slices, sorted by their offset in the parameters.
   const std::vector<slice>& slices() const noexcept { return slices_; }
 
   // -- all servers at once ----------------------------------------------------

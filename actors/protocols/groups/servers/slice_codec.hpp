@@ -64,7 +64,7 @@ private:
   const stream_compressor_factory& factory_;
   std::string field_;
   std::map<node_id, stream> streams_;
-  /// By sender.
+  /// The vector reconstructed from each sender's compressed messages.
   std::map<node_id, at::Tensor> replicas_;
 };
 

@@ -1,6 +1,8 @@
-"""All calls of the package that only Linux has. Imports only the standard library.
+"""The package's Linux-specific helpers for child processes, file descriptors and memory maps.
 
-As a script with the arguments PARENT PROGRAM [ARGUMENTS], it implements `command_tied_to_thread`.
+`command_tied_to_thread` also runs this file as a script, so it imports only the standard library.
+With the arguments PARENT PROGRAM [ARGUMENTS], the script asks the kernel for SIGTERM when the
+thread that started it ends, and then executes PROGRAM. PARENT is the parent's process id.
 """
 
 from __future__ import annotations
@@ -131,7 +133,7 @@ def has_copied_pages(addresses: range) -> bool:
 
 
 def reports_copied_pages(file: int) -> bool:
-    """Tries `has_copied_pages` on a file that is not empty. Some sandboxes lack it."""
+    """Whether `has_copied_pages` works; in some sandboxes it fails. `file` must not be empty."""
     with contextlib.suppress(OSError), mmap.mmap(file, 1, access=mmap.ACCESS_COPY) as memory:
         address = ctypes.addressof(ctypes.c_char.from_buffer(memory))
         value, page = memory[0], range(address, address + 1)

@@ -25,7 +25,7 @@ from .._executor.transport.tensors import raw_bytes
 from .._executor.user_code.sources import SOURCES
 
 RUN_ID = 1
-#: Flower's node id of client 0. It reserves the lower ones.
+#: Flower's node id of client 0. Flower reserves the lower ids.
 FIRST_NODE_ID = SUPERLINK_NODE_ID + 1
 
 

@@ -56,14 +56,15 @@ class SimulatedGrid(Grid):
     def __init__(self, node: Node, rounds: Rounds) -> None:
         self._node, self._rounds = node, rounds
         self._run = sys.modules[Grid.__module__].Run.create_empty(RUN_ID)  # Flower has moved it
-        #: By message id, until the reply is pulled.
+        #: The requests whose reply has not been pulled yet, keyed by message id.
         self._requests: dict[str, _Request] = {}
         #: The operations whose reply is no longer awaited.
         self._abandoned: set[int] = set()
         self._sent_to: collections.Counter[int] = collections.Counter()
         #: The seconds in which the ServerApp has asked for the clients since its last message.
         self._polls: set[int] = set()
-        #: By message type, the first exception of a ClientApp; empty once one has succeeded.
+        #: The first exception of a ClientApp for each message type; empty once a call of that type
+        #: has succeeded.
         self._exceptions: dict[str, str] = {}
         logging.getLogger("flwr").addFilter(self._is_new_record)
 

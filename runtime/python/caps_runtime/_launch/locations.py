@@ -32,7 +32,8 @@ class Locations:
     def __init__(self, warn: Callable[[str], None]) -> None:
         self._warn = warn
         self.is_gpu_default = False
-        #: By the address of a storage, which its weak reference keeps from being reused.
+        #: Keyed by the address of a storage. The weak reference keeps that address from being
+        #: reused.
         self._known: dict[int, tuple[StorageWeakRef, bool]] = {}
         self._size_max = 1024
 

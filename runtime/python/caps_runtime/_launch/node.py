@@ -23,7 +23,8 @@ from .work_meter import WorkMeter
 POLL_SECONDS = 1e-3
 #: A thread that checks locks or clocks this many times without blocking is taken to be polling.
 _CHECKS_PER_POLL = 200
-#: By the prefix of a metric's name; see actors/observation/metric_set.hpp.
+#: Maps the prefix of a logged metric's name to the runtime's prefix; see
+#: actors/observation/metric_set.hpp.
 _SPLITS = {"train": "", "val": "val:", "test": "test:"}
 
 

@@ -19,7 +19,7 @@ from .. import _files
 from . import style
 from .picture import Picture, figure_of, titled_axes
 
-#: By sender and receiver: the mixing weight, or None if it is unknown.
+#: Maps a pair of sender and receiver to the mixing weight, or None if it is unknown.
 Weights = Mapping[tuple[int, int], Optional[float]]
 
 # Positions are complex numbers, in hundredths of an inch from the center.

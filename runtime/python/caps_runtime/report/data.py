@@ -100,7 +100,7 @@ class RunData:
     unit: str
     #: In `unit`; 0 if the scenario gives it in another unit.
     planned_length: int
-    #: As in summary.json; empty until the run has ended.
+    #: The `status` field of summary.json; empty until the run has ended.
     status: str
     #: Why the run is incomplete; empty if it succeeded.
     problem: str
@@ -120,7 +120,8 @@ class RunData:
     primary_metric: str
     #: The final metrics, named as in summary.json.
     final: Record
-    #: Those of compute_utilization, tokens_per_second and bytes_between_sites in summary.json.
+    #: The fields compute_utilization, tokens_per_second and bytes_between_sites of summary.json,
+    #: where present.
     throughput: Record
     #: Which results are projected to a target model; empty without one.
     target_note: str

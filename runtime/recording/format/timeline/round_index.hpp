@@ -58,10 +58,11 @@ private:
   std::set<size_t> parameter_servers_;
   /// The aggregator of each client.
   std::map<size_t, size_t> aggregators_;
-  /// By aggregator: the events whose messages made clients compute.
+  /// For each aggregator, the events whose messages made clients compute.
   std::map<size_t, std::set<uint32_t>> dispatches_;
   std::set<uint32_t> wait_ends_;
-  /// By computation; see `upload_arrival`.
+  /// Maps a client's computation to the event at which its result arrived; see
+  /// `upload_arrival`.
   std::map<uint32_t, uint32_t> upload_arrivals_;
   /// The times at which the server's step count increased.
   std::vector<int64_t> round_ends_;

@@ -50,7 +50,8 @@ class OverlapCheck:
         self._per_sample, self._seed = per_sample, seed
         #: The sorted keys of all training samples so far, and the node of each.
         self._known = self._owners = _NO_KEYS
-        #: By id; holding the dataset keeps its id and addresses from being reused.
+        #: Keyed by the `id()` of a dataset. Holding the dataset keeps its id and addresses from
+        #: being reused.
         self._origins: dict[int, tuple[Any, list[int]]] = {}
         self._test = np.concatenate([_NO_KEYS, *map(self._keys, test)])
 

@@ -52,7 +52,8 @@ class Samplers:
         self._generators = Generators([self._factory], torch.device("cpu"))
         self._user_seeds = self._generators.own_state()
         self._dataset_generators: dict[int, Generators] = {}
-        #: By node: the digest of the shard, the coming epochs, and the recent ones by number.
+        #: Maps a node to the digest of its shard, an iterator over its coming epochs, and its
+        #: recent epochs with their numbers.
         self._open: dict[int, tuple[int, Iterator, collections.deque]] = {}
         self._is_checked = False
 

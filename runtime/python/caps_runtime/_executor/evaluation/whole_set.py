@@ -147,7 +147,7 @@ def _to_host(values: Any) -> np.ndarray | list[Any]:
     if torch.is_tensor(values):
         values = values.detach().to("cpu", copy=True).numpy()
     if isinstance(values, np.ndarray):
-        return np.atleast_1d(values)  # squeeze() turns a batch of one sample into a scalar
+        return np.atleast_1d(values)  # the task may have squeezed a batch of one to a scalar
     if not isinstance(values, (tuple, list)):
         raise TaskError(
             f"predictions or targets are {describe_value(values)}, but a function in Task.metrics "
@@ -178,4 +178,5 @@ def _scalars(name: str, value: Any) -> Iterator[tuple[str, Any]]:
     elif getattr(value, "ndim", 0) == 1:
         yield from ((f"{name}_{i}", entry) for i, entry in enumerate(value))
     else:
-        yield "accuracy" if name == "acc" else name, value  # both are the column "acc"
+        # "acc" and "accuracy" share one output column, so they must count as the same name.
+        yield "accuracy" if name == "acc" else name, value

@@ -235,7 +235,8 @@ class OptimizerPool:
         self._heap, self._make = heap, make
         self._instances: dict[tuple[str, int], SharedOptimizer] = {}
         self._in_use: list[SharedOptimizer] = []
-        #: See `OptimizerInput.structure`.
+        #: The structure last received or returned. It applies if a request omits
+        #: `OptimizerInput.structure`.
         self._last_structure = b""
         #: The states that wait for `store`.
         self._outgrown: list[TensorLists] = []

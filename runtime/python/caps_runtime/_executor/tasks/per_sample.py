@@ -16,7 +16,7 @@ from ..model.objective import Objective
 from ..model.roles import autograd_nodes
 from .private_failures import TASK_FAILURES, report_failure
 
-#: Returns a batch of the given samples, and its count.
+#: Returns a batch of the given samples, and the denominator of its mean loss (`Task.count`).
 BatchReader = Callable[[Sequence[int]], "tuple[Any, float]"]
 
 _DRY_RUN_SAMPLES = 16
@@ -69,9 +69,9 @@ class PerSampleClipper:
     """Sums the clipped gradients of the samples of a batch, for DP-SGD.
 
     Each sample is read and computed alone, so that it moves the sum by at most the clipping norm,
-    whatever the weights are. A pass over the whole batch cannot promise that. Its size selects the
-    kernels, whose rounding can decide every sample's prediction, and one overflow or exception in
-    it affects all samples.
+    whatever the weights are. A pass over the whole batch cannot promise that. One more sample can
+    make PyTorch select other kernels, whose rounding can change every sample's prediction. Also,
+    one overflow or exception in such a pass affects all samples.
 
     A sample's gradient is that of its terms in the loss, before the division by their count.
     """
@@ -84,7 +84,7 @@ class PerSampleClipper:
     def clipped_sum(
         self, read: BatchReader, samples: Sequence[int], clip_norm: float
     ) -> torch.Tensor:
-        """Returns [P] in float64. A pass that fails or is not finite counts as zero.
+        """Returns the sum as a flat float64 vector. A failed or non-finite pass counts as zero.
 
         An error in `read` is raised, because the weights cannot provoke it.
         """
@@ -103,7 +103,7 @@ class PerSampleClipper:
         return total.cpu()
 
     def check(self, read: BatchReader, available: int, seed: Callable[[int], None]) -> None:
-        """Raises TaskError if passes over single samples would minimize another loss.
+        """Raises TaskError if passes over single samples would not minimize the batch's loss.
 
         This is a dry run on a few samples. The bound on a sample's influence does not rest on it.
         """

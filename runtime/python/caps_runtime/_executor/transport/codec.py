@@ -151,7 +151,7 @@ def _read_texts(message: bytes, offset: int) -> tuple[list[str], int]:
     return texts, end
 
 
-#: By annotation. The module `tensors` adds the types of PyTorch.
+#: The codec for each type annotation. The module `tensors` adds the types of PyTorch.
 CODECS: dict[Any, Codec] = {
     bytes: Codec(_write_bytes, _read_bytes),
     str: Codec(_write_text, _read_text),

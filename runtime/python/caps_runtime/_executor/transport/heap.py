@@ -1,4 +1,8 @@
-"""Maps the vectors that a task's requests name; see runtime/bridge/shared_heap.hpp."""
+"""Lets a Python executor use the runtime's tensors without copying them.
+
+The runtime keeps flat vectors in a shared memory file, and its requests refer to them by offset.
+This module maps that file into memory. The C++ side is runtime/bridge/shared_heap.hpp.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +36,7 @@ class Heap:
 
     def __init__(self, memory_fd: int, access: int = mmap.ACCESS_WRITE) -> None:
         self.memory_fd, self._access = memory_fd, access
-        #: By their offsets in the file.
+        #: The mapped segments, keyed by their offsets in the file.
         self._segments: dict[int, mmap.mmap] = {}
         self._end = 0
         #: Returns the vector with a dtype, a number of elements and an offset in bytes.
@@ -131,7 +135,7 @@ def cached_by_address(
     def cached(vector: torch.Tensor) -> Views:
         if (views := known.get(vector.data_ptr())) is None:
             if len(known) * view_count > _MAX_VIEWS:
-                known.popitem()  # nodes take turns, so the latest is needed last
+                known.popitem()  # nodes take turns, so the newest entry is reused last
             views = known[vector.data_ptr()] = split(vector)
         return views
 

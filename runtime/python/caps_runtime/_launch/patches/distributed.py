@@ -1,4 +1,4 @@
-"""Makes every process group a simulated one.
+"""Patches `torch.distributed`, so that a launched script uses the simulated network.
 
 For the versions that were tested, see `hooks.PYTORCH`.
 """
