@@ -165,7 +165,7 @@ private:
       warn(fmt::format(
         "skipped {}; only x_train, y_train, x_test and y_test are read",
         name_list(skipped)));
-    // Whole numbers stored as floats may have been meant as classes.
+    // Integers stored as floats may have been meant as classes.
     const auto& targets = data.train.targets;
     if (!regression_ && !targets.empty()
         && std::ranges::all_of(targets, is_exact_integer))

@@ -278,7 +278,7 @@ private:
   }
 
   /// Adds host costs one by one while the fit improves, and updates `best`
-  /// whenever it has become far better. The search goes on after a modest
+  /// whenever it has become far better. The search continues after a modest
   /// improvement, because two costs may pass that test only together.
   void add_host_costs(candidate& best, const parameter_list& start) const {
     for (auto last = best; last.error >= host_cost_error_min;) {
