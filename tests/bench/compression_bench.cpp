@@ -93,30 +93,32 @@ std::function<workload_pair()> against_copy(const method& how, step run) {
 } // namespace
 
 void register_compression_benchmarks() {
-  for (const auto& x : methods()) {
-    add_benchmark(x.name, x, &compression_fixture::compress);
-    add_benchmark(x.name + ", adding", x, &compression_fixture::decompress);
+  for (const auto& compression : methods()) {
+    add_benchmark(compression.name, compression,
+                  &compression_fixture::compress);
+    add_benchmark(compression.name + ", adding", compression,
+                  &compression_fixture::decompress);
   }
 }
 
 std::vector<ratio> compression_ratios() {
   std::vector<ratio> result;
-  for (const auto& x : methods()) {
-    compression_fixture place{x};
+  for (const auto& compression : methods()) {
+    compression_fixture place{compression};
     auto bytes = static_cast<double>(place.gradient.nbytes());
     result.push_back(
-      {.name = x.name + ", resnet18",
+      {.name = compression.name + ", resnet18",
        .baseline = "memcpy",
        .how = ratio_kind::relative_throughput,
        .subject_bytes = bytes + static_cast<double>(size_bytes(place.sent)),
        .baseline_bytes = 2 * bytes,
-       .prepare = against_copy(x, &compression_fixture::compress)});
+       .prepare = against_copy(compression, &compression_fixture::compress)});
     // The memory traffic depends on the compressed data.
     result.push_back(
-      {.name = x.name + ", adding, resnet18",
+      {.name = compression.name + ", adding, resnet18",
        .baseline = "memcpy",
        .how = ratio_kind::relative_cost,
-       .prepare = against_copy(x, &compression_fixture::decompress)});
+       .prepare = against_copy(compression, &compression_fixture::decompress)});
   }
   return result;
 }

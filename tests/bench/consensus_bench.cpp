@@ -125,15 +125,15 @@ std::function<void()> copy_of(const std::shared_ptr<vectors>& memory) {
 } // namespace
 
 void register_consensus_benchmarks() {
-  for (const auto& x : rules())
+  for (const auto& tested_rule : rules())
     benchmark::RegisterBenchmark(
-      (x.name + "/resnet18").c_str(),
-      [x](benchmark::State& state) {
+      (tested_rule.name + "/resnet18").c_str(),
+      [tested_rule](benchmark::State& state) {
         vectors memory;
         for (auto _ : state)
-          x.run(memory);
+          tested_rule.run(memory);
         state.SetBytesProcessed(
-          static_cast<int64_t>(bytes_of(memory, x.streams)
+          static_cast<int64_t>(bytes_of(memory, tested_rule.streams)
                                * static_cast<double>(state.iterations())));
       })
       ->Unit(benchmark::kMicrosecond);
@@ -142,15 +142,16 @@ void register_consensus_benchmarks() {
 std::vector<ratio> consensus_ratios() {
   auto numel = static_cast<double>(layout_of("resnet18")->numel());
   std::vector<ratio> result;
-  for (const auto& x : rules())
-    result.push_back({.name = x.name + ", resnet18",
+  for (const auto& tested_rule : rules())
+    result.push_back({.name = tested_rule.name + ", resnet18",
                       .baseline = "memcpy",
                       .how = ratio_kind::relative_throughput,
-                      .subject_bytes = numel * 4 * x.streams,
+                      .subject_bytes = numel * 4 * tested_rule.streams,
                       .baseline_bytes = numel * 8,
-                      .prepare = [x]() -> workload_pair {
+                      .prepare = [tested_rule]() -> workload_pair {
                         auto memory = std::make_shared<vectors>();
-                        return {[=] { x.run(*memory); }, copy_of(memory)};
+                        return {[=] { tested_rule.run(*memory); },
+                                copy_of(memory)};
                       }});
   return result;
 }

@@ -32,9 +32,9 @@ int repetitions_for(const std::function<void()>& work) {
   return std::max(1, static_cast<int>(turn_length.count() / once));
 }
 
-double median(std::vector<double> xs) {
-  auto middle = xs.begin() + static_cast<std::ptrdiff_t>(xs.size() / 2);
-  std::nth_element(xs.begin(), middle, xs.end());
+double median(std::vector<double> values) {
+  auto middle = values.begin() + static_cast<std::ptrdiff_t>(values.size() / 2);
+  std::nth_element(values.begin(), middle, values.end());
   return *middle;
 }
 
@@ -43,13 +43,13 @@ struct timing {
   double baseline;
 };
 
-timing run(const workload_pair& x) {
-  auto subject_repetitions = repetitions_for(x.subject);
-  auto baseline_repetitions = repetitions_for(x.baseline);
+timing run(const workload_pair& workloads) {
+  auto subject_repetitions = repetitions_for(workloads.subject);
+  auto baseline_repetitions = repetitions_for(workloads.baseline);
   std::vector<double> subject, baseline;
   for (int turn = 0; turn < turns; ++turn) {
-    subject.push_back(time_of(x.subject, subject_repetitions));
-    baseline.push_back(time_of(x.baseline, baseline_repetitions));
+    subject.push_back(time_of(workloads.subject, subject_repetitions));
+    baseline.push_back(time_of(workloads.baseline, baseline_repetitions));
   }
   return {median(std::move(subject)), median(std::move(baseline))};
 }
@@ -69,25 +69,26 @@ bool print_ratios(const std::vector<ratio>& ratios) {
   auto all_met = true;
   fmt::print("\n{:<38} {:>10} {:>11}   {:<18} {:>10} {:>11} {:>7}  {}\n",
              "subject", "time", "", "baseline", "time", "", "ratio", "goal");
-  for (const auto& x : ratios) {
-    auto [subject, baseline] = run(x.prepare());
-    auto value
-      = x.how == ratio_kind::speedup ? baseline / subject
-        : x.how == ratio_kind::relative_cost
-          ? subject / baseline
-          : (x.subject_bytes / subject) / (x.baseline_bytes / baseline);
+  for (const auto& benchmark : ratios) {
+    auto [subject, baseline] = run(benchmark.prepare());
+    auto value = benchmark.how == ratio_kind::speedup ? baseline / subject
+                 : benchmark.how == ratio_kind::relative_cost
+                   ? subject / baseline
+                   : (benchmark.subject_bytes / subject)
+                       / (benchmark.baseline_bytes / baseline);
     std::string verdict;
-    if (x.goal > 0) {
-      auto at_least = x.how != ratio_kind::relative_cost;
-      auto met = at_least ? value >= x.goal : value <= x.goal;
+    if (benchmark.goal > 0) {
+      auto at_least = benchmark.how != ratio_kind::relative_cost;
+      auto met = at_least ? value >= benchmark.goal : value <= benchmark.goal;
       all_met = all_met && met;
-      verdict = fmt::format("{} {} {}", at_least ? ">=" : "<=", x.goal,
+      verdict = fmt::format("{} {} {}", at_least ? ">=" : "<=", benchmark.goal,
                             met ? "met" : "MISSED");
     }
     fmt::print("{:<38} {:>10} {:>11}   {:<18} {:>10} {:>11} {:>7.2f}  {}\n",
-               x.name, human_time(subject), speed(x.subject_bytes, subject),
-               x.baseline, human_time(baseline),
-               speed(x.baseline_bytes, baseline), value, verdict);
+               benchmark.name, human_time(subject),
+               speed(benchmark.subject_bytes, subject), benchmark.baseline,
+               human_time(baseline), speed(benchmark.baseline_bytes, baseline),
+               value, verdict);
     std::fflush(stdout);
   }
   return all_met;

@@ -12,9 +12,10 @@ std::function<void()> torch_sgd_step(const parameter_layout& layout,
                                      double weight_decay) {
   std::vector<at::Tensor> parameters;
   for (const auto& entry : layout.entries()) {
-    auto x = torch::full(entry.shape, 0.5, bench_floats()).requires_grad_();
-    x.mutable_grad() = torch::full(entry.shape, 1e-3, bench_floats());
-    parameters.push_back(x);
+    auto parameter
+      = torch::full(entry.shape, 0.5, bench_floats()).requires_grad_();
+    parameter.mutable_grad() = torch::full(entry.shape, 1e-3, bench_floats());
+    parameters.push_back(parameter);
   }
   auto options = torch::optim::SGDOptions(learning_rate)
                    .momentum(momentum)

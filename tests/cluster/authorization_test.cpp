@@ -146,10 +146,10 @@ TEST_CASE("a node cannot impersonate another node", "[authorization]") {
 TEMPLATE_TEST_CASE("wrapped messages are authorized recursively",
                    "[authorization]", sent_in_view, traced_message) {
   auto in_view = [](node_id speaker, auto content) {
-    TestType x;
-    x.stamp.source = speaker;
-    x.content = make_message(std::move(content));
-    return x;
+    TestType wrapper;
+    wrapper.stamp.source = speaker;
+    wrapper.content = make_message(std::move(content));
+    return wrapper;
   };
   CHECK(at_process(1, 3, 0, in_view(3, from_node<protocol_message>(3))) == "");
   CHECK_THAT(at_process(1, 3, 0, in_view(2, from_node<protocol_message>(3))),

@@ -26,10 +26,11 @@ nlohmann::json summary_of(const host_cluster& x) {
   return nlohmann::json::parse(read_text(x / "out" / "summary.json"));
 }
 
-bool wait_for_host_log(host_cluster& x, const std::string& host,
+bool wait_for_host_log(host_cluster& cluster, const std::string& host,
                        const std::string& text) {
   return wait_until(
-    [&] { return x.output_of(host).find(text) != std::string::npos; }, 20s);
+    [&] { return cluster.output_of(host).find(text) != std::string::npos; },
+    20s);
 }
 
 bool wait_for_start(host_cluster& x) {

@@ -165,9 +165,9 @@ TEST_CASE("pods of a StatefulSet wait for runs", "[jobs][long]") {
     check_results(all);
   }
   CHECK(head->running());
-  for (auto x : {head.get(), one.get(), two.get()}) {
-    x->send_signal(SIGTERM);
-    CHECK(x->wait().code == 130);
+  for (auto child : {head.get(), one.get(), two.get()}) {
+    child->send_signal(SIGTERM);
+    CHECK(child->wait().code == 130);
   }
 }
 

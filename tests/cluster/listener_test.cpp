@@ -63,11 +63,11 @@ public:
     auto socket = listen_on(here);
     server = std::make_unique<tls_listener>(tls_listener::settings{
       socket, tls,
-      [this](const connection_request& x) {
+      [this](const connection_request& request) {
         ++requests_handled;
-        if (!x.subject)
+        if (!request.subject)
           return refused("no client certificate");
-        return connection_decision{{{"hello", x.subject->name}},
+        return connection_decision{{{"hello", request.subject->name}},
                                    [this](std::unique_ptr<byte_stream> stream) {
                                      streams.push_back(std::move(stream));
                                      ++accepted;
@@ -190,16 +190,16 @@ TEST_CASE_METHOD(cluster_fixture, "invalid certificates are rejected",
   }
   SECTION("expired or not yet valid") {
     auto offset = GENERATE(-3600L, 3600L);
-    auto x = load_identity(identity_folder / "b");
+    auto loaded = load_identity(identity_folder / "b");
     auto authority_key
       = key_from(read_text(identity_folder / "head" / "authority.key"), "key");
     if (offset < 0)
-      X509_gmtime_adj(X509_getm_notAfter(x.certificate.get()), offset);
+      X509_gmtime_adj(X509_getm_notAfter(loaded.certificate.get()), offset);
     else
-      X509_gmtime_adj(X509_getm_notBefore(x.certificate.get()), offset);
-    X509_sign(x.certificate.get(), authority_key.get(), EVP_sha256());
-    CHECK_THROWS_AS(dial(where, tls_context{x}, {"head", cluster_role::head},
-                         {{"ask", 1}}, in(10s)),
+      X509_gmtime_adj(X509_getm_notBefore(loaded.certificate.get()), offset);
+    X509_sign(loaded.certificate.get(), authority_key.get(), EVP_sha256());
+    CHECK_THROWS_AS(dial(where, tls_context{loaded},
+                         {"head", cluster_role::head}, {{"ask", 1}}, in(10s)),
                     error);
     CHECK(requests_handled == 0);
     CHECK(logged(offset < 0 ? "certificate has expired" : "not yet valid"));
@@ -317,9 +317,9 @@ TEST_CASE_METHOD(cluster_fixture,
       send_text(x, "\x16");
     std::this_thread::sleep_for(1s);
   }
-  for (auto x : sockets) {
-    CHECK(closes(x, 0ms));
-    ::close(x);
+  for (auto connection : sockets) {
+    CHECK(closes(connection, 0ms));
+    ::close(connection);
   }
   CHECK(accepted == 2);
   check_valid_host_is_accepted();

@@ -23,10 +23,10 @@ namespace {
 /// Returns the recording parts in a directory.
 std::vector<std::string> part_files_in(const fs::path& folder) {
   std::vector<std::string> result;
-  for (const auto& x : fs::directory_iterator{folder})
-    if (x.path().filename().string().find("part-") != std::string::npos
-        && x.path().extension() == ".caps")
-      result.push_back(x.path().string());
+  for (const auto& entry : fs::directory_iterator{folder})
+    if (entry.path().filename().string().find("part-") != std::string::npos
+        && entry.path().extension() == ".caps")
+      result.push_back(entry.path().string());
   return result;
 }
 

@@ -121,9 +121,9 @@ TEST_CASE("a Kubernetes job is derived from the pod name", "[scheduler_job]") {
 }
 
 TEST_CASE("a scheduler job is converted to a hosts file", "[scheduler_job]") {
-  auto x = kubernetes_job("t-0.lab", 3);
-  x.threads = 5;
-  auto got = hosts_of(x, "id");
+  auto job = kubernetes_job("t-0.lab", 3);
+  job.threads = 5;
+  auto got = hosts_of(job, "id");
   CHECK(got.listen.text() == "t-0.lab:7470");
   CHECK(got.identity == "id");
   REQUIRE(got.hosts.size() == 2);
@@ -132,8 +132,8 @@ TEST_CASE("a scheduler job is converted to a hosts file", "[scheduler_job]") {
   CHECK(place_nodes(got.all(), 6).processes() == 3);
   CHECK_THROWS_WITH(hosts_of(kubernetes_job("t-0", 1), "id"),
                     contains("the only host of this job"));
-  x.hosts[1] = "a b";
-  CHECK_THROWS_WITH(hosts_of(x, "id"), contains("invalid host name"));
+  job.hosts[1] = "a b";
+  CHECK_THROWS_WITH(hosts_of(job, "id"), contains("invalid host name"));
 }
 
 } // namespace scheduler_job_test

@@ -42,9 +42,9 @@ struct memory_stream final : byte_stream {
 
   std::optional<size_t> write(std::span<const iovec> parts) override {
     size_t total = 0;
-    for (const auto& x : parts) {
-      auto count = std::min(x.iov_len, limit - total);
-      output.append(static_cast<const char*>(x.iov_base), count);
+    for (const auto& part : parts) {
+      auto count = std::min(part.iov_len, limit - total);
+      output.append(static_cast<const char*>(part.iov_base), count);
       total += count;
     }
     return total;
@@ -52,9 +52,9 @@ struct memory_stream final : byte_stream {
 
   std::optional<size_t> read(std::span<const iovec> parts) override {
     size_t total = 0;
-    for (const auto& x : parts)
-      total += input.copy(static_cast<char*>(x.iov_base),
-                          std::min(x.iov_len, limit - total), total);
+    for (const auto& part : parts)
+      total += input.copy(static_cast<char*>(part.iov_base),
+                          std::min(part.iov_len, limit - total), total);
     input.erase(0, total);
     return total;
   }
@@ -184,9 +184,9 @@ TEST_CASE(
     }
     ends[i].step(ends[1 - i]);
     if (random() % 20 == 0)
-      for (auto& x : ends) {
-        x.connection.input.clear();
-        x.protocol.rewind();
+      for (auto& side : ends) {
+        side.connection.input.clear();
+        side.protocol.rewind();
       }
   }
   CHECK((ends[1].application.output == data[0]));

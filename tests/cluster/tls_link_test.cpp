@@ -80,9 +80,9 @@ TEST_CASE_METHOD(system_fixture,
   // The receiver is not reading yet; the send queue must stay bounded.
   std::weak_ptr<const payload_storage> kept[50];
   for (int64_t i = 0; i < 50; ++i) {
-    auto x = parameters_of(i, large);
-    kept[i] = tensor_in(x).storage();
-    send(a, x);
+    auto outgoing = parameters_of(i, large);
+    kept[i] = tensor_in(outgoing).storage();
+    send(a, outgoing);
   }
   auto alive
     = std::ranges::count_if(kept, [](const auto& x) { return !x.expired(); });

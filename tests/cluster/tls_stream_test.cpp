@@ -34,10 +34,10 @@ std::vector<iovec> parts_of(std::string& all, size_t at,
   constexpr std::array<size_t, 10> sizes{0,    1,     32,    4095,  4095,
                                          4096, 16383, 16384, 16385, 300'000};
   std::vector<iovec> result(1 + random() % 8);
-  for (auto& x : result) {
-    x = {all.data() + at,
-         std::min(all.size() - at, sizes[random() % sizes.size()])};
-    at += x.iov_len;
+  for (auto& part : result) {
+    part = {all.data() + at,
+            std::min(all.size() - at, sizes[random() % sizes.size()])};
+    at += part.iov_len;
   }
   return result;
 }
@@ -162,12 +162,12 @@ TEST_CASE_METHOD(intercepted_stream, "a key update request is answered",
   count_keys(theirs, keys);
   REQUIRE(SSL_key_update(theirs, SSL_KEY_UPDATE_REQUESTED) == 1);
   CHECK(read_after(records_of("one")) == "one");
-  for (char x : {'a', 'b'}) {
-    iovec part{&x, 1};
+  for (char letter : {'a', 'b'}) {
+    iovec part{&letter, 1};
     REQUIRE(ours->write({&part, 1}) == 1);
     char got = 0;
     REQUIRE(SSL_read(theirs, &got, 1) == 1);
-    CHECK(got == x);
+    CHECK(got == letter);
     CHECK(keys == 1);
   }
 }
@@ -189,12 +189,13 @@ TEST_CASE("reading stops at a tampered record", "[tls_stream]") {
   auto capacity = GENERATE(size_t{2}, size_t{100});
   for (size_t i = 0; i < 3 + record_overhead; ++i) {
     CAPTURE(capacity, i);
-    intercepted_stream x;
-    auto record = x.records_of("one");
-    auto changed = record + x.records_of(noise(1000));
+    intercepted_stream stream;
+    auto record = stream.records_of("one");
+    auto changed = record + stream.records_of(noise(1000));
     changed.at(i) ^= 1;
-    CHECK(x.read_after(changed, capacity) == "gone");
-    CHECK(x.read_after(record + x.records_of("two"), capacity) == "gone");
+    CHECK(stream.read_after(changed, capacity) == "gone");
+    CHECK(stream.read_after(record + stream.records_of("two"), capacity)
+          == "gone");
   }
 }
 

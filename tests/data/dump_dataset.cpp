@@ -14,18 +14,18 @@ namespace {
 
 using nlohmann::json;
 
-caps::test::option_value to_option(const json& x) {
-  if (x.is_boolean())
-    return x.get<bool>();
-  if (x.is_number_integer())
-    return x.get<int64_t>();
-  if (x.is_number())
-    return x.get<double>();
-  if (x.is_string())
-    return x.get<std::string>();
-  if (!x.empty() && x.front().is_number())
-    return x.get<std::vector<double>>();
-  return x.get<std::vector<std::string>>();
+caps::test::option_value to_option(const json& value) {
+  if (value.is_boolean())
+    return value.get<bool>();
+  if (value.is_number_integer())
+    return value.get<int64_t>();
+  if (value.is_number())
+    return value.get<double>();
+  if (value.is_string())
+    return value.get<std::string>();
+  if (!value.empty() && value.front().is_number())
+    return value.get<std::vector<double>>();
+  return value.get<std::vector<std::string>>();
 }
 
 std::vector<double> to_doubles(const at::Tensor& x) {

@@ -22,31 +22,31 @@ using caps::test::wire_bytes;
 using ids = caf::id_block::caps_messages;
 constexpr size_t types = ids::end - ids::begin;
 
-void unpack(const caps::compressed_payload& x) {
+void unpack(const caps::compressed_payload& payload) {
   auto target = at::zeros({10});
   try {
-    caps::decompress(caps::to_compressed(x, 10, at::kFloat), target);
+    caps::decompress(caps::to_compressed(payload, 10, at::kFloat), target);
   } catch (const caps::error&) {}
 }
 
 template <class T>
 void take(caps::test::system_fixture& in, const wire_bytes& input) {
-  T x;
-  if (in.read(input, x))
+  T decoded;
+  if (in.read(input, decoded))
     return;
-  auto written = in.write(x);
+  auto written = in.write(decoded);
   T again;
   caps::test::require(!in.read(written, again),
                       "a serialized message can be deserialized");
   caps::test::require(in.write(again) == written, "the message round-trips");
-  if constexpr (requires { x.weights.storage(); })
-    caps::to_tensor(x.weights);
+  if constexpr (requires { decoded.weights.storage(); })
+    caps::to_tensor(decoded.weights);
   if constexpr (std::is_same_v<T, caps::compressed_payload>)
-    unpack(x);
+    unpack(decoded);
   if constexpr (std::is_same_v<T, caps::protocol_message>) {
-    for (const auto& field : x.body.tensors)
+    for (const auto& field : decoded.body.tensors)
       caps::to_tensor(field.value);
-    for (const auto& field : x.body.compressed)
+    for (const auto& field : decoded.body.compressed)
       unpack(field.value);
   }
 }

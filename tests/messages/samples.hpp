@@ -84,9 +84,9 @@ inline auto fields(const received_on_edge& x) {
 
 /// Returns the fields of each element.
 template <class T>
-auto fields(const std::vector<T>& xs) {
-  std::vector<decltype(fields(xs.front()))> result;
-  for (const auto& x : xs)
+auto fields(const std::vector<T>& values) {
+  std::vector<decltype(fields(values.front()))> result;
+  for (const auto& x : values)
     result.push_back(fields(x));
   return result;
 }
@@ -220,11 +220,11 @@ inline evaluation_report sample(of<evaluation_report>,
           true};
 }
 
-inline auto fields(const evaluation_report& x) {
+inline auto fields(const evaluation_report& report) {
   const auto& [stamp, epoch, final, crashed, time, train_loss, train_accuracy,
                learning_rate, bytes_sent, messages_sent, edges, weights,
                buffers, train_samples, train_metrics, compute_time, batches,
-               privacy_events, is_budget_spent] = x;
+               privacy_events, is_budget_spent] = report;
   std::vector<std::pair<std::string, double>> metrics;
   for (const auto& [name, mean] : train_metrics)
     metrics.emplace_back(name, mean);

@@ -28,20 +28,20 @@ struct system_fixture {
   caf::actor_system system{config};
 
   template <class T>
-  wire_bytes write(T x) {
+  wire_bytes write(T value) {
     wire_bytes result;
     caf::binary_serializer sink{system, result};
-    if (auto problem = sink(x))
+    if (auto problem = sink(value))
       throw std::runtime_error("cannot serialize: "
                                + describe(system, problem));
     return result;
   }
 
-  /// Deserializes `x`. Trailing bytes are an error.
+  /// Deserializes `value`. Trailing bytes are an error.
   template <class T>
-  caf::error read(const wire_bytes& from, T& x) {
+  caf::error read(const wire_bytes& from, T& value) {
     caf::binary_deserializer source{system, from};
-    if (auto problem = source(x))
+    if (auto problem = source(value))
       return problem;
     if (source.remaining() > 0)
       return make_error(error_code::malformed_payload, "trailing bytes");
@@ -80,9 +80,9 @@ inline protocol_message message_with(message_stamp stamp,
   return result;
 }
 
-inline const tensor_payload& tensor_in(const protocol_message& x,
+inline const tensor_payload& tensor_in(const protocol_message& msg,
                                        size_t index = 0) {
-  return x.body.tensors.at(index).value;
+  return msg.body.tensors.at(index).value;
 }
 
 /// The `error_code` in an error of this project.

@@ -81,9 +81,9 @@ struct payload_fixture : caps::test::system_fixture {
   /// Returns the deserialization error and checks that the target is unchanged.
   caf::error read_error(const wire_bytes& bytes) {
     auto untouched = floats({1}, {42});
-    auto x = untouched;
-    auto problem = read(bytes, x);
-    CHECK(x == untouched);
+    auto payload = untouched;
+    auto problem = read(bytes, payload);
+    CHECK(payload == untouched);
     return problem;
   }
 
@@ -98,11 +98,11 @@ struct payload_fixture : caps::test::system_fixture {
 } // namespace
 
 TEST_CASE("a payload reports its size", "[tensor_payload]") {
-  auto x = floats({2, 3}, {1, 2, 3, 4, 5, 6});
-  CHECK(x.numel() == 6);
-  CHECK(x.size_bytes() == 24);
-  CHECK(x.describe() == "float32 [2, 3]");
-  CHECK_FALSE(x.empty());
+  auto payload = floats({2, 3}, {1, 2, 3, 4, 5, 6});
+  CHECK(payload.numel() == 6);
+  CHECK(payload.size_bytes() == 24);
+  CHECK(payload.describe() == "float32 [2, 3]");
+  CHECK_FALSE(payload.empty());
   auto scalar = make_payload<int64_t>(element_type::int64, {}, {7});
   CHECK(scalar.numel() == 1);
   CHECK(scalar.describe() == "int64 []");
@@ -120,11 +120,11 @@ TEST_CASE("a payload reports its size", "[tensor_payload]") {
 
 TEST_CASE("payloads are equal if type, shape and bytes are",
           "[tensor_payload]") {
-  auto x = floats({2}, {1, 2});
-  CHECK(x == floats({2}, {1, 2}));
-  CHECK_FALSE(x == floats({2}, {1, 3}));
-  CHECK_FALSE(x == floats({2, 1}, {1, 2}));
-  CHECK_FALSE(x == tensor_payload{});
+  auto payload = floats({2}, {1, 2});
+  CHECK(payload == floats({2}, {1, 2}));
+  CHECK_FALSE(payload == floats({2}, {1, 3}));
+  CHECK_FALSE(payload == floats({2, 1}, {1, 2}));
+  CHECK_FALSE(payload == tensor_payload{});
   CHECK(tensor_payload{} == tensor_payload{});
   auto bits = make_payload<int64_t>(element_type::int64, {1}, {0});
   auto real = make_payload<double>(element_type::float64, {1}, {0});
@@ -141,18 +141,18 @@ TEST_CASE("host storage is aligned for vector instructions",
 
 TEST_CASE_METHOD(payload_fixture, "the wire format of a payload is fixed",
                  "[tensor_payload]") {
-  auto x
+  auto payload
     = make_payload<uint8_t>(element_type::uint8, {2, 3}, {1, 2, 3, 4, 5, 6});
   auto expected = header(4, {2, 3}, 6);
   for (int i = 1; i <= 6; ++i)
     expected.byte(i);
-  CHECK(write(x) == expected.out);
+  CHECK(write(payload) == expected.out);
   CHECK(write(tensor_payload{}) == wire_bytes{0});
 }
 
 TEST_CASE_METHOD(payload_fixture, "a payload round-trips through serialization",
                  "[tensor_payload]") {
-  auto x = GENERATE(
+  auto payload = GENERATE(
     tensor_payload{}, floats({3}, {1, -2, std::numeric_limits<float>::min()}),
     floats({}, {std::numeric_limits<float>::infinity()}), floats({0}, {}),
     floats({4, 0, 2}, {}),
@@ -165,10 +165,10 @@ TEST_CASE_METHOD(payload_fixture, "a payload round-trips through serialization",
     make_payload<int32_t>(element_type::int32, {2}, {INT32_MIN, INT32_MAX}),
     make_payload<int16_t>(element_type::int16, {2}, {INT16_MIN, INT16_MAX}),
     make_payload<int8_t>(element_type::int8, {2}, {INT8_MIN, INT8_MAX}));
-  tensor_payload y;
-  REQUIRE_FALSE(read(write(x), y));
-  CHECK(y == x);
-  CHECK(y.describe() == x.describe());
+  tensor_payload restored;
+  REQUIRE_FALSE(read(write(payload), restored));
+  CHECK(restored == payload);
+  CHECK(restored.describe() == payload.describe());
 }
 
 TEST_CASE_METHOD(payload_fixture,
@@ -177,10 +177,10 @@ TEST_CASE_METHOD(payload_fixture,
   auto storage
     = std::make_shared<remote_storage>(std::vector<float>{1.5f, -2.5f});
   tensor_payload x{element_type::float32, {2}, storage};
-  tensor_payload y;
-  REQUIRE_FALSE(read(write(x), y));
+  tensor_payload restored;
+  REQUIRE_FALSE(read(write(x), restored));
   CHECK(storage->copies == 1);
-  CHECK(y == floats({2}, {1.5f, -2.5f}));
+  CHECK(restored == floats({2}, {1.5f, -2.5f}));
 }
 
 TEST_CASE_METHOD(payload_fixture, "a truncated payload is rejected",
@@ -265,9 +265,9 @@ TEST_CASE_METHOD(payload_fixture,
     auto bytes = whole;
     for (int i = 0; i < 1 + round % 4; ++i)
       bytes[random() % bytes.size()] = static_cast<char>(random());
-    tensor_payload x;
-    if (!read(bytes, x)) // corrupt element values are undetectable
-      CHECK(x.size_bytes() <= 24);
+    tensor_payload payload;
+    if (!read(bytes, payload)) // corrupt element values are undetectable
+      CHECK(payload.size_bytes() <= 24);
   }
 }
 

@@ -66,19 +66,20 @@ struct types_fixture : caps::test::system_fixture {
     }
   }
 
-  /// Round-trips `x` directly and inside a `caf::message`, which detects
+  /// Round-trips `original` directly and inside a `caf::message`, which detects
   /// unregistered types.
   template <class T>
-  void check_round_trip(const T& x) {
-    auto bytes = write(x);
-    T y{};
-    REQUIRE_FALSE(read(bytes, y));
-    CHECK(caps::test::fields(y) == caps::test::fields(x));
-    CHECK(caps::message_size(system, x) == bytes.size());
+  void check_round_trip(const T& original) {
+    auto bytes = write(original);
+    T restored{};
+    REQUIRE_FALSE(read(bytes, restored));
+    CHECK(caps::test::fields(restored) == caps::test::fields(original));
+    CHECK(caps::message_size(system, original) == bytes.size());
     caf::message content;
-    REQUIRE_FALSE(read(write(caf::make_message(x)), content));
+    REQUIRE_FALSE(read(write(caf::make_message(original)), content));
     REQUIRE(content.match_elements<T>());
-    CHECK(caps::test::fields(content.get_as<T>(0)) == caps::test::fields(x));
+    CHECK(caps::test::fields(content.get_as<T>(0))
+          == caps::test::fields(original));
     check_truncated<T>(bytes);
   }
 };
@@ -98,16 +99,16 @@ TEST_CASE_METHOD(types_fixture, "doubles are serialized bit-exactly",
   auto value = GENERATE(limits::quiet_NaN(), limits::infinity(),
                         -limits::infinity(), -0.0, limits::denorm_min(),
                         limits::max(), limits::min(), 1.0 / 3);
-  auto x = sample(of<caps::evaluation_report>{}, actors);
-  x.train_loss = value;
-  x.train_accuracy = -value;
-  x.learning_rate = value;
-  caps::evaluation_report y;
-  REQUIRE_FALSE(read(write(x), y));
+  auto report = sample(of<caps::evaluation_report>{}, actors);
+  report.train_loss = value;
+  report.train_accuracy = -value;
+  report.learning_rate = value;
+  caps::evaluation_report restored;
+  REQUIRE_FALSE(read(write(report), restored));
   auto bits = [](double z) { return std::bit_cast<uint64_t>(z); };
-  CHECK(bits(y.train_loss) == bits(x.train_loss));
-  CHECK(bits(y.train_accuracy) == bits(x.train_accuracy));
-  CHECK(bits(y.learning_rate) == bits(x.learning_rate));
+  CHECK(bits(restored.train_loss) == bits(report.train_loss));
+  CHECK(bits(restored.train_accuracy) == bits(report.train_accuracy));
+  CHECK(bits(restored.learning_rate) == bits(report.learning_rate));
 }
 
 TEST_CASE_METHOD(types_fixture, "deeply nested envelopes are refused",

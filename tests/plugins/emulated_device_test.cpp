@@ -24,10 +24,10 @@ process_result train(const cli_sandbox& sandbox, const std::string& folder,
   std::vector<std::string> arguments{"--scenario", "scenario.toml",
                                      "--plugin",   emulated_plugin,
                                      "--out",      folder};
-  for (auto& x : settings) {
-    if (!x.starts_with("--"))
+  for (auto& setting : settings) {
+    if (!setting.starts_with("--"))
       arguments.emplace_back("--set");
-    arguments.push_back(std::move(x));
+    arguments.push_back(std::move(setting));
   }
   return sandbox.caps(arguments, options);
 }

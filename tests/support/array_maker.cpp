@@ -29,19 +29,19 @@ const char* type_of(at::ScalarType type) {
 
 } // namespace
 
-std::string npy_of(const at::Tensor& x) {
+std::string npy_of(const at::Tensor& tensor) {
   std::string shape;
-  for (auto extent : x.sizes())
+  for (auto extent : tensor.sizes())
     shape += std::to_string(extent) + ",";
   auto header
     = fmt::format("{{'descr': '{}', 'fortran_order': False, 'shape': ({}), }}",
-                  type_of(x.scalar_type()), shape);
+                  type_of(tensor.scalar_type()), shape);
   header.resize((header.size() + 11 + 63) / 64 * 64 - 11, ' ');
   header += '\n';
   std::string result{"\x93NUMPY\x01\x00", 8};
   result += static_cast<char>(header.size() & 255);
   result += static_cast<char>(header.size() >> 8);
-  auto plain = x.contiguous();
+  auto plain = tensor.contiguous();
   return result + header
          + std::string{static_cast<const char*>(plain.data_ptr()),
                        static_cast<size_t>(plain.nbytes())};

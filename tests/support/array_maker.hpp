@@ -8,8 +8,8 @@
 
 namespace caps::test {
 
-/// Serializes `x` in the .npy format of numpy.save.
-std::string npy_of(const at::Tensor& x);
+/// Serializes `tensor` in the .npy format of numpy.save.
+std::string npy_of(const at::Tensor& tensor);
 
 /// Writes an .npz file like numpy.savez or numpy.savez_compressed.
 void write_npz(const std::filesystem::path& file,

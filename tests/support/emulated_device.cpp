@@ -100,9 +100,9 @@ struct emulated_guard final : c10::impl::DeviceGuardImplInterface {
     static std::atomic<int64_t> last = 0;
     return stream_of(++last);
   }
-  c10::Stream exchangeStream(c10::Stream x) const noexcept override {
+  c10::Stream exchangeStream(c10::Stream stream) const noexcept override {
     auto before = stream_of(emulated_memory::current_stream());
-    emulated_memory::switch_stream(x.id());
+    emulated_memory::switch_stream(stream.id());
     return before;
   }
   c10::DeviceIndex deviceCount() const noexcept override { return 1; }
@@ -143,26 +143,27 @@ void finish() {
   order().finish(emulated_memory::current_stream());
 }
 
-/// Returns a CPU tensor that aliases `x`, or `x` itself if it is on the CPU.
-at::Tensor host_alias(const at::Tensor& x) {
-  if (x.is_cpu())
-    return x;
-  auto data = static_cast<std::byte*>(x.data_ptr())
+/// Returns a CPU tensor that aliases `tensor`, or `tensor` itself if it is on
+/// the CPU.
+at::Tensor host_alias(const at::Tensor& tensor) {
+  if (tensor.is_cpu())
+    return tensor;
+  auto data = static_cast<std::byte*>(tensor.data_ptr())
               + emulated_memory::instance().distance();
-  return at::from_blob(data, x.sizes(), x.strides(),
-                       x.options().device(at::kCPU).requires_grad(false));
+  return at::from_blob(data, tensor.sizes(), tensor.strides(),
+                       tensor.options().device(at::kCPU).requires_grad(false));
 }
 
 /// Like `host_alias`, but records the access for race detection.
-at::Tensor host_read(const at::Tensor& x) {
-  if (!x.is_cpu() && x.numel() > 0)
-    emulated_memory::instance().read(x.data_ptr());
-  return host_alias(x);
+at::Tensor host_read(const at::Tensor& tensor) {
+  if (!tensor.is_cpu() && tensor.numel() > 0)
+    emulated_memory::instance().read(tensor.data_ptr());
+  return host_alias(tensor);
 }
-at::Tensor host_write(const at::Tensor& x) {
-  if (!x.is_cpu() && x.numel() > 0)
-    emulated_memory::instance().write(x.data_ptr());
-  return host_alias(x);
+at::Tensor host_write(const at::Tensor& tensor) {
+  if (!tensor.is_cpu() && tensor.numel() > 0)
+    emulated_memory::instance().write(tensor.data_ptr());
+  return host_alias(tensor);
 }
 
 at::Tensor copy_from(const at::Tensor& from, const at::Tensor& to, bool) {
@@ -246,9 +247,10 @@ batch_norm(const at::Tensor& input, const c10::optional<at::Tensor>& weight,
   auto here = [](const c10::optional<at::Tensor>& x) {
     return x && x->defined() ? c10::make_optional(host_read(*x)) : c10::nullopt;
   };
-  auto kept = [&](const c10::optional<at::Tensor>& x) {
-    return x && x->defined() && training ? c10::make_optional(host_write(*x))
-                                         : here(x);
+  auto kept = [&](const c10::optional<at::Tensor>& tensor) {
+    return tensor && tensor->defined() && training
+             ? c10::make_optional(host_write(*tensor))
+             : here(tensor);
   };
   auto [x, y, z] = at::native_batch_norm(host_read(input), here(weight),
                                          here(bias), kept(mean), kept(variance),

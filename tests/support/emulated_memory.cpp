@@ -79,15 +79,15 @@ void* emulated_memory::allocate(size_t bytes) {
   return device_base_ + place;
 }
 
-void emulated_memory::release(void* x) {
+void emulated_memory::release(void* address) {
   std::lock_guard guard{mutex_};
-  auto place = offset_of(x);
+  auto place = offset_of(address);
   free_[allocations_.at(place)].push_back(place);
 }
 
-uint64_t emulated_memory::allocation_at(const void* x) {
+uint64_t emulated_memory::allocation_at(const void* address) {
   std::lock_guard guard{mutex_};
-  return std::prev(allocations_.upper_bound(offset_of(x)))->first;
+  return std::prev(allocations_.upper_bound(offset_of(address)))->first;
 }
 
 int64_t emulated_memory::current_stream() {

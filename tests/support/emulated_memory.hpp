@@ -20,19 +20,22 @@ public:
 
   /// @throws c10::Error if the device is out of memory, as for a GPU
   void* allocate(size_t bytes);
-  void release(void* x);
+  void release(void* address);
 
   /// Returns the offset from a device address to its host alias.
   std::ptrdiff_t distance() const noexcept { return host_base_ - device_base_; }
 
-  size_t offset_of(const void* x) const noexcept {
-    return static_cast<size_t>(static_cast<const std::byte*>(x) - device_base_);
+  size_t offset_of(const void* address) const noexcept {
+    return static_cast<size_t>(static_cast<const std::byte*>(address)
+                               - device_base_);
   }
 
   /// Records an access to this address by the current stream.
-  void read(const void* x) { order_.read(current_stream(), allocation_at(x)); }
-  void write(const void* x) {
-    order_.write(current_stream(), allocation_at(x));
+  void read(const void* address) {
+    order_.read(current_stream(), allocation_at(address));
+  }
+  void write(const void* address) {
+    order_.write(current_stream(), allocation_at(address));
   }
 
   /// Returns the race detector. Operations run immediately, so missing
@@ -47,8 +50,8 @@ public:
 private:
   emulated_memory();
 
-  /// Returns the id of the allocation that contains `x`.
-  uint64_t allocation_at(const void* x);
+  /// Returns the id of the allocation that contains `address`.
+  uint64_t allocation_at(const void* address);
 
   std::byte* host_base_;
   std::byte* device_base_;

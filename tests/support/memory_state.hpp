@@ -35,26 +35,30 @@ private:
     visitor(memory_state& state, bool saving)
       : state_(state), saving_(saving) {}
 
-    void tensor(std::string_view name, at::Tensor& x) override {
+    void tensor(std::string_view name, at::Tensor& field) override {
       if (saving_)
-        state_.values_[key(name)] = x.defined() ? x.clone() : x;
+        state_.values_[key(name)] = field.defined() ? field.clone() : field;
       else if (auto saved = std::get<at::Tensor>(state_.values_.at(key(name)));
                saved.defined())
-        x = saved.clone();
+        field = saved.clone();
       else
-        x = at::Tensor{};
+        field = at::Tensor{};
     }
 
-    void integer(std::string_view name, int64_t& x) override { visit(name, x); }
-
-    void real(std::string_view name, double& x) override { visit(name, x); }
-
-    void bytes(std::string_view name, std::string& x) override {
-      visit(name, x);
+    void integer(std::string_view name, int64_t& field) override {
+      visit(name, field);
     }
 
-    void integers(std::string_view name, std::vector<int64_t>& x) override {
-      visit(name, x);
+    void real(std::string_view name, double& field) override {
+      visit(name, field);
+    }
+
+    void bytes(std::string_view name, std::string& field) override {
+      visit(name, field);
+    }
+
+    void integers(std::string_view name, std::vector<int64_t>& field) override {
+      visit(name, field);
     }
 
     void enter(std::string_view name) override {
@@ -72,11 +76,11 @@ private:
     }
 
     template <class T>
-    void visit(std::string_view name, T& x) {
+    void visit(std::string_view name, T& field) {
       if (saving_)
-        state_.values_[key(name)] = x;
+        state_.values_[key(name)] = field;
       else
-        x = std::get<T>(state_.values_.at(key(name)));
+        field = std::get<T>(state_.values_.at(key(name)));
     }
 
     memory_state& state_;

@@ -28,9 +28,9 @@ int anonymous_file() {
   return result;
 }
 
-std::vector<char*> pointers(const std::vector<std::string>& xs) {
+std::vector<char*> pointers(const std::vector<std::string>& strings) {
   std::vector<char*> result;
-  for (const auto& x : xs)
+  for (const auto& x : strings)
     result.push_back(const_cast<char*>(x.c_str()));
   result.push_back(nullptr);
   return result;
@@ -89,9 +89,9 @@ process::process(const std::vector<std::string>& arguments,
   prctl(PR_SET_PDEATHSIG, SIGKILL); // in case the test crashes
   dup2(out_, STDOUT_FILENO);
   dup2(err_, STDERR_FILENO);
-  for (auto x : raw_environment)
-    if (x != nullptr)
-      putenv(x);
+  for (auto variable : raw_environment)
+    if (variable != nullptr)
+      putenv(variable);
   if (!options.folder.empty() && chdir(options.folder.c_str()) != 0)
     _exit(127);
   execv(raw_arguments[0], raw_arguments.data());

@@ -10,14 +10,15 @@ namespace caps::test {
 
 namespace {
 
-uint64_t count(const stream_order::progress& x, int64_t stream) {
-  auto found = x.find(stream);
-  return found == x.end() ? 0 : found->second;
+uint64_t count(const stream_order::progress& progress_seen, int64_t stream) {
+  auto found = progress_seen.find(stream);
+  return found == progress_seen.end() ? 0 : found->second;
 }
 
-void join(stream_order::progress& x, const stream_order::progress& other) {
+void join(stream_order::progress& progress_seen,
+          const stream_order::progress& other) {
   for (auto [stream, operations] : other)
-    x[stream] = std::max(x[stream], operations);
+    progress_seen[stream] = std::max(progress_seen[stream], operations);
 }
 
 } // namespace

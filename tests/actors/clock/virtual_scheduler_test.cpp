@@ -92,9 +92,10 @@ public:
   }
 
 private:
-  static caf::actor_system_config& configured(caf::actor_system_config& x) {
-    virtual_scheduler::configure(x);
-    return x;
+  static caf::actor_system_config&
+  configured(caf::actor_system_config& config) {
+    virtual_scheduler::configure(config);
+    return config;
   }
 
   caf::actor_system_config config_;
@@ -121,9 +122,9 @@ TEST_CASE("message order matches CAF's test scheduler", "[virtual_scheduler]") {
   }
   CHECK(usual == numbers{1, 2, 3, 4, 5, 6});
   numbers here;
-  scheduler_fixture x;
-  send_all(x.spawn_reader(here));
-  x.scheduler().run_ready();
+  scheduler_fixture fixture;
+  send_all(fixture.spawn_reader(here));
+  fixture.scheduler().run_ready();
   CHECK(here == usual);
 }
 
@@ -143,31 +144,31 @@ TEST_CASE(
   "an actor drains its mailbox one message at a time before the next runs",
   "[virtual_scheduler]") {
   numbers seen;
-  scheduler_fixture x;
-  auto a = x.spawn_reader(seen);
-  auto b = x.spawn_reader(seen);
+  scheduler_fixture fixture;
+  auto a = fixture.spawn_reader(seen);
+  auto b = fixture.spawn_reader(seen);
   for (const auto& to : {a, b})
     caf::anon_send(to, caf::ok_atom::value);
-  x.scheduler().run_ready();
-  CHECK_FALSE(x.scheduler().run_one());
+  fixture.scheduler().run_ready();
+  CHECK_FALSE(fixture.scheduler().run_one());
   caf::anon_send(a, 1);
   caf::anon_send(b, 3);
   caf::anon_send(a, 2);
   for (const auto& expected : {numbers{1}, numbers{1, 2}, numbers{1, 2, 3}}) {
-    CHECK(x.scheduler().run_one());
+    CHECK(fixture.scheduler().run_one());
     CHECK(seen == expected);
   }
-  CHECK_FALSE(x.scheduler().run_one());
+  CHECK_FALSE(fixture.scheduler().run_one());
 }
 
 TEST_CASE("the clock advances to the next scheduled message",
           "[virtual_scheduler]") {
   numbers seen;
   std::vector<std::chrono::nanoseconds> times;
-  scheduler_fixture x;
-  auto& clock = x.scheduler().clock();
+  scheduler_fixture fixture;
+  auto& clock = fixture.scheduler().clock();
   auto start = clock.now();
-  auto one = x.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+  auto one = fixture.spawn([&](caf::event_based_actor* self) -> caf::behavior {
     return {[&, self](int number) {
       seen.push_back(number);
       times.push_back(self->clock().now() - start);
@@ -181,9 +182,9 @@ TEST_CASE("the clock advances to the next scheduled message",
   REQUIRE(scheduled.size() == 4);
   CHECK(scheduled[0]->element->content().get_as<int>(0) == 1);
   CHECK(scheduled[3]->element->content().get_as<int>(0) == 4);
-  x.scheduler().run_ready();
+  fixture.scheduler().run_ready();
   CHECK(seen.empty());
-  x.finish();
+  fixture.finish();
   CHECK(seen == numbers{1, 2, 3, 4});
   CHECK(times == std::vector<std::chrono::nanoseconds>{10ms, 10ms, 20ms, 20ms});
   CHECK_FALSE(clock.deliver_next());
@@ -194,8 +195,8 @@ TEST_CASE("the clock advances to the next scheduled message",
 
 TEST_CASE("an idle timeout fires once", "[virtual_scheduler]") {
   numbers seen;
-  scheduler_fixture x;
-  auto one = x.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+  scheduler_fixture fixture;
+  auto one = fixture.spawn([&](caf::event_based_actor* self) -> caf::behavior {
     auto give_up = [&, self] {
       seen.push_back(0);
       self->quit();
@@ -207,22 +208,22 @@ TEST_CASE("an idle timeout fires once", "[virtual_scheduler]") {
   caf::delayed_anon_send(one, 10ms, 1);
   caf::delayed_anon_send(one, 20ms, 2);
   caf::delayed_anon_send(one, 90ms, 3);
-  x.finish();
+  fixture.finish();
   CHECK(seen == numbers{1, 2, 0});
 }
 
 TEST_CASE("every request ends in a reply, an error or a timeout",
           "[virtual_scheduler]") {
   numbers read, seen;
-  scheduler_fixture x;
+  scheduler_fixture fixture;
   auto unresponsive
-    = x.spawn([](caf::event_based_actor* self) -> caf::behavior {
+    = fixture.spawn([](caf::event_based_actor* self) -> caf::behavior {
         self->set_default_handler(caf::skip);
         return {[](caf::ok_atom) {}};
       });
-  auto leaving = x.spawn_reader(read);
+  auto leaving = fixture.spawn_reader(read);
   caf::anon_send(leaving, caf::ok_atom::value);
-  x.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+  fixture.spawn([&](caf::event_based_actor* self) -> caf::behavior {
     auto failed = [&](int number) {
       return [&seen, number](caf::error&) { seen.push_back(number); };
     };
@@ -234,27 +235,27 @@ TEST_CASE("every request ends in a reply, an error or a timeout",
     self->request(unresponsive, 30ms, 1).then([](int) {}, failed(-4));
     return {[](caf::ok_atom) {}};
   });
-  x.scheduler().run_ready();
+  fixture.scheduler().run_ready();
   CHECK(seen == numbers{-1, -3});
-  x.finish();
+  fixture.finish();
   CHECK(seen == numbers{-1, -3, -4});
 }
 
 TEST_CASE("an exception in an actor notifies its monitors",
           "[virtual_scheduler]") {
   numbers seen;
-  scheduler_fixture x;
-  auto failing = x.spawn([](caf::event_based_actor*) -> caf::behavior {
+  scheduler_fixture fixture;
+  auto failing = fixture.spawn([](caf::event_based_actor*) -> caf::behavior {
     return {[](int) { throw std::runtime_error("no"); }};
   });
-  x.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+  fixture.spawn([&](caf::event_based_actor* self) -> caf::behavior {
     self->monitor(failing);
     self->set_down_handler([&](caf::down_msg&) { seen.push_back(1); });
     return {[](caf::ok_atom) {}};
   });
-  x.scheduler().run_ready();
+  fixture.scheduler().run_ready();
   caf::anon_send(failing, 1);
-  x.scheduler().run_ready();
+  fixture.scheduler().run_ready();
   CHECK(seen == numbers{1});
 }
 

@@ -100,11 +100,11 @@ TEST_CASE("a shared object can be submitted as a job", "[compute_pool]") {
     void run() { ++runs; }
   };
   compute_pool pool{1};
-  auto x = std::make_shared<counter>();
+  auto shared_counter = std::make_shared<counter>();
   for (int i = 1; i < 20; ++i) {
-    pool.wait(pool.submit(caps::compute_work::running(x)));
-    CHECK(x->runs == i);
-    CHECK(x.use_count() == 1);
+    pool.wait(pool.submit(caps::compute_work::running(shared_counter)));
+    CHECK(shared_counter->runs == i);
+    CHECK(shared_counter.use_count() == 1);
   }
 }
 

@@ -88,13 +88,13 @@ public:
 
   /// Sends the final snapshot and `node_finished` on behalf of `node`.
   void finish(node_id node, int64_t steps) {
-    evaluation_report x;
-    x.stamp = {node, steps, 1, 0};
-    x.position = 1;
-    x.final = true;
-    x.weights = to_payload(at::full({2}, 1.));
-    x.buffers = to_payload(at::full({0}, 1.));
-    caf::anon_send(evaluator_, x);
+    evaluation_report report;
+    report.stamp = {node, steps, 1, 0};
+    report.position = 1;
+    report.final = true;
+    report.weights = to_payload(at::full({2}, 1.));
+    report.buffers = to_payload(at::full({0}, 1.));
+    caf::anon_send(evaluator_, report);
     caf::anon_send(coordinator_, node_finished{{node, steps, 2, 0}});
     scheduler_.run();
   }
@@ -102,10 +102,11 @@ public:
   outputs seen;
 
 private:
-  static caf::actor_system_config& configured(caf::actor_system_config& x) {
-    add_messages(x);
-    x.set("scheduler.policy", caf::atom("testing"));
-    return x;
+  static caf::actor_system_config&
+  configured(caf::actor_system_config& config) {
+    add_messages(config);
+    config.set("scheduler.policy", caf::atom("testing"));
+    return config;
   }
 
   caf::actor_system_config config_;

@@ -30,15 +30,16 @@ private:
 /// Returns the snapshot of a node that sends its peer one 100-byte message per
 /// epoch.
 evaluation_report periodic(node_id node, int64_t position) {
-  evaluation_report x;
-  x.stamp.source = node;
-  x.position = position;
-  x.messages_sent = static_cast<uint64_t>(position);
-  x.bytes_sent = 100 * x.messages_sent;
-  x.edges = {{1 - node, x.bytes_sent, x.messages_sent, 3 * x.messages_sent}};
-  x.weights = to_payload(at::full({2}, static_cast<double>(node)));
-  x.buffers = to_payload(at::full({0}, 0.));
-  return x;
+  evaluation_report report;
+  report.stamp.source = node;
+  report.position = position;
+  report.messages_sent = static_cast<uint64_t>(position);
+  report.bytes_sent = 100 * report.messages_sent;
+  report.edges = {{1 - node, report.bytes_sent, report.messages_sent,
+                   3 * report.messages_sent}};
+  report.weights = to_payload(at::full({2}, static_cast<double>(node)));
+  report.buffers = to_payload(at::full({0}, 0.));
+  return report;
 }
 
 evaluator_config two_peers(run_observer& observer) {

@@ -35,44 +35,46 @@ make(const std::string& kind, const lists& out,
 }
 
 /// Returns each node's exchange partners after `step`.
-lists partners(const exchange_schedule& x, const lists& out, int64_t step) {
+lists partners(const exchange_schedule& schedule, const lists& out,
+               int64_t step) {
   lists result(out.size());
   for (size_t i = 0; i < out.size(); ++i)
     for (auto j : out[i])
-      if (due(x, step, i, j))
+      if (due(schedule, step, i, j))
         result[i].push_back(j);
   return result;
 }
 
 /// Both ends of an edge agree on the step.
-void check_schedule_symmetry(const exchange_schedule& x, const lists& out) {
+void check_schedule_symmetry(const exchange_schedule& schedule,
+                             const lists& out) {
   for (int64_t step = 0; step < 50; ++step)
     for (size_t i = 0; i < out.size(); ++i)
       for (auto j : out[i])
-        REQUIRE(due(x, step, i, j) == due(x, step, j, i));
+        REQUIRE(due(schedule, step, i, j) == due(schedule, step, j, i));
 }
 
 } // namespace
 
 TEST_CASE("every_step exchanges on all edges", "[exchange_schedule]") {
-  auto x = make("every_step", ring5);
-  CHECK(x->round() == 1);
-  CHECK(!x->averages_in_groups());
+  auto schedule = make("every_step", ring5);
+  CHECK(schedule->round() == 1);
+  CHECK(!schedule->averages_in_groups());
   for (int64_t step : {0, 1, 17})
-    CHECK(partners(*x, ring5, step) == ring5);
+    CHECK(partners(*schedule, ring5, step) == ring5);
 }
 
 TEST_CASE("a round exchanges on every edge once", "[exchange_schedule]") {
   for (int64_t steps : {1, 3, 8}) {
-    auto x = make("round", ring5, {{"steps", steps}});
-    CHECK(x->round() == steps);
-    check_schedule_symmetry(*x, ring5);
+    auto schedule = make("round", ring5, {{"steps", steps}});
+    CHECK(schedule->round() == steps);
+    check_schedule_symmetry(*schedule, ring5);
     for (int64_t round = 0; round < 3; ++round)
       for (size_t i = 0; i < ring5.size(); ++i)
         for (auto j : ring5[i]) {
           int64_t count = 0;
           for (int64_t step = 0; step < steps; ++step)
-            count += due(*x, round * steps + step, i, j);
+            count += due(*schedule, round * steps + step, i, j);
           CHECK(count == 1);
         }
   }
@@ -81,13 +83,13 @@ TEST_CASE("a round exchanges on every edge once", "[exchange_schedule]") {
 TEST_CASE("a round exchanges at the configured positions",
           "[exchange_schedule]") {
   lists chain{{1}, {0, 2}, {1}};
-  auto x = make("round", chain,
-                {{"steps", int64_t{4}},
-                 {"positions", std::vector<int64_t>{0, 1, 3, 1, 2, 0}}});
-  CHECK(partners(*x, chain, 0) == lists{{}, {2}, {1}});
-  CHECK(partners(*x, chain, 1) == lists{{}, {}, {}});
-  CHECK(partners(*x, chain, 3) == lists{{1}, {0}, {}});
-  CHECK(partners(*x, chain, 7) == lists{{1}, {0}, {}});
+  auto schedule = make("round", chain,
+                       {{"steps", int64_t{4}},
+                        {"positions", std::vector<int64_t>{0, 1, 3, 1, 2, 0}}});
+  CHECK(partners(*schedule, chain, 0) == lists{{}, {2}, {1}});
+  CHECK(partners(*schedule, chain, 1) == lists{{}, {}, {}});
+  CHECK(partners(*schedule, chain, 3) == lists{{1}, {0}, {}});
+  CHECK(partners(*schedule, chain, 7) == lists{{1}, {0}, {}});
   auto refuse = [&](std::vector<int64_t> positions,
                     const std::string& description) {
     CHECK_THROWS_WITH(
@@ -100,16 +102,16 @@ TEST_CASE("a round exchanges at the configured positions",
 }
 
 TEST_CASE("rotation visits neighbors round-robin", "[exchange_schedule]") {
-  auto x = make("rotation", full4, {{"interval", int64_t{2}}});
-  check_schedule_symmetry(*x, full4);
+  auto schedule = make("rotation", full4, {{"interval", int64_t{2}}});
+  check_schedule_symmetry(*schedule, full4);
   for (int64_t step = 0; step < 24; step += 2)
-    CHECK(partners(*x, full4, step) == lists(4));
+    CHECK(partners(*schedule, full4, step) == lists(4));
   // In one cycle, each node initiates one two-way exchange with every other
   // node.
   for (int64_t first : {0, 6, 12}) {
     std::map<std::pair<size_t, int64_t>, int> times;
     for (int64_t step = first; step < first + 6; ++step) {
-      auto pairs = partners(*x, full4, step);
+      auto pairs = partners(*schedule, full4, step);
       for (size_t i = 0; i < pairs.size(); ++i)
         for (auto j : pairs[i])
           ++times[{i, j}];
@@ -121,12 +123,12 @@ TEST_CASE("rotation visits neighbors round-robin", "[exchange_schedule]") {
 }
 
 TEST_CASE("a random matching pairs nodes along edges", "[exchange_schedule]") {
-  auto x = make("random_matching", ring5);
-  CHECK(x->averages_in_groups());
-  check_schedule_symmetry(*x, ring5);
+  auto schedule = make("random_matching", ring5);
+  CHECK(schedule->averages_in_groups());
+  check_schedule_symmetry(*schedule, ring5);
   std::map<std::pair<size_t, int64_t>, int> times;
   for (int64_t step = 0; step < 200; ++step) {
-    auto pairs = partners(*x, ring5, step);
+    auto pairs = partners(*schedule, ring5, step);
     for (size_t i = 0; i < pairs.size(); ++i) {
       REQUIRE(pairs[i].size() <= 1);
       for (auto j : pairs[i])
@@ -142,9 +144,10 @@ TEST_CASE("a random matching pairs nodes along edges", "[exchange_schedule]") {
   auto other = make("random_matching", ring5, {}, 2);
   bool differs = false;
   for (int64_t step = 199; step >= 0; --step) {
-    REQUIRE(partners(*same, ring5, step) == partners(*x, ring5, step));
+    REQUIRE(partners(*same, ring5, step) == partners(*schedule, ring5, step));
     differs
-      = differs || partners(*other, ring5, step) != partners(*x, ring5, step);
+      = differs
+        || partners(*other, ring5, step) != partners(*schedule, ring5, step);
   }
   CHECK(differs);
 }
@@ -161,14 +164,14 @@ TEST_CASE("moshpit reaches exact consensus in one round",
       if (differ == 1)
         out[i].push_back(static_cast<int64_t>(j));
     }
-  auto x = make("moshpit", out, {{"grid_shape", sides}});
-  CHECK(x->round() == 3);
-  CHECK(x->averages_in_groups());
-  check_schedule_symmetry(*x, out);
+  auto schedule = make("moshpit", out, {{"grid_shape", sides}});
+  CHECK(schedule->round() == 3);
+  CHECK(schedule->averages_in_groups());
+  check_schedule_symmetry(*schedule, out);
   std::vector<double> values(12);
   values[5] = 12;
   for (int64_t step = 0; step < 3; ++step) {
-    auto groups = partners(*x, out, step);
+    auto groups = partners(*schedule, out, step);
     auto next = values;
     for (size_t i = 0; i < 12; ++i) {
       CHECK(std::ssize(groups[i]) == sides[static_cast<size_t>(step)] - 1);
@@ -204,21 +207,22 @@ TEST_CASE(
       std::ranges::sort(out[i]);
       out[i].erase(std::ranges::unique(out[i]).begin(), out[i].end());
     }
-    auto x = make("base_k", out, {{"max_degree", peers}});
-    CHECK(x->averages_in_groups());
+    auto schedule = make("base_k", out, {{"max_degree", peers}});
+    CHECK(schedule->averages_in_groups());
     std::vector<double> values(n);
     values[n / 2] = static_cast<double>(n);
-    for (int64_t step = x->round(); step < 2 * x->round(); ++step) {
-      auto groups = partners(*x, out, step);
+    for (int64_t step = schedule->round(); step < 2 * schedule->round();
+         ++step) {
+      auto groups = partners(*schedule, out, step);
       auto next = values;
       for (size_t i = 0; i < n; ++i) {
         REQUIRE(std::ssize(groups[i]) <= peers);
         for (auto j : groups[i]) {
-          auto share = x->share(step, static_cast<caps::node_id>(j),
-                                static_cast<caps::node_id>(i));
+          auto share = schedule->share(step, static_cast<caps::node_id>(j),
+                                       static_cast<caps::node_id>(i));
           REQUIRE(share
-                  == x->share(step, static_cast<caps::node_id>(i),
-                              static_cast<caps::node_id>(j)));
+                  == schedule->share(step, static_cast<caps::node_id>(i),
+                                     static_cast<caps::node_id>(j)));
           next[i] += *share * (values[static_cast<size_t>(j)] - values[i]);
         }
       }
@@ -238,28 +242,29 @@ TEST_CASE("one_peer_exponential doubles the distance", "[exchange_schedule]") {
   for (auto& xs : out)
     std::ranges::sort(xs);
   auto known = caps::built_in_exchange_schedules();
-  auto x = known.at("one_peer_exponential").factory()->make({out, true, 1});
-  CHECK(x->averages_in_groups());
+  auto schedule
+    = known.at("one_peer_exponential").factory()->make({out, true, 1});
+  CHECK(schedule->averages_in_groups());
   for (int64_t step = 0; step < 7; ++step)
     for (int64_t i = 0; i < 8; ++i) {
       auto expected = (i + (int64_t{1} << (step % 3))) % 8;
       for (auto j : out[static_cast<size_t>(i)])
-        CHECK(due(*x, step, i, j) == (j == expected));
+        CHECK(due(*schedule, step, i, j) == (j == expected));
     }
 }
 
 TEST_CASE("with local steps, a schedule advances once per round",
           "[exchange_schedule]") {
   auto each = make("rotation", full4);
-  auto x = caps::with_local_steps(each, 5);
-  CHECK(x->round() == 5 * each->round());
-  check_schedule_symmetry(*x, full4);
+  auto schedule = caps::with_local_steps(each, 5);
+  CHECK(schedule->round() == 5 * each->round());
+  check_schedule_symmetry(*schedule, full4);
   const lists nobody(full4.size());
   for (int64_t step = 0; step < 60; ++step)
-    CHECK(partners(*x, full4, step)
+    CHECK(partners(*schedule, full4, step)
           == (step % 5 == 4 ? partners(*each, full4, step / 5) : nobody));
-  CHECK(!x->averages_in_groups());
-  CHECK(!x->uses_all_edges());
+  CHECK(!schedule->averages_in_groups());
+  CHECK(!schedule->uses_all_edges());
   auto all = caps::with_local_steps(make("every_step", ring5), 3);
   CHECK(all->round() == 3);
   CHECK(all->uses_all_edges());

@@ -46,19 +46,19 @@ std::vector<double> delays_in_s(link_traffic traffic, int count) {
   return result;
 }
 
-double mean(const std::vector<double>& xs) {
+double mean(const std::vector<double>& values) {
   double sum = 0;
-  for (auto x : xs)
+  for (auto x : values)
     sum += x;
-  return sum / static_cast<double>(xs.size());
+  return sum / static_cast<double>(values.size());
 }
 
-double deviation(const std::vector<double>& xs) {
-  auto middle = mean(xs);
+double deviation(const std::vector<double>& values) {
+  auto middle = mean(values);
   double sum = 0;
-  for (auto x : xs)
+  for (auto x : values)
     sum += (x - middle) * (x - middle);
-  return std::sqrt(sum / static_cast<double>(xs.size()));
+  return std::sqrt(sum / static_cast<double>(values.size()));
 }
 
 /// A temporary trace file.
@@ -83,9 +83,9 @@ struct trace_file {
 TEST_CASE("an ideal link changes nothing", "[link]") {
   link_model link;
   CHECK(link.ideal());
-  auto x = traffic_of(link).send(5s, 1'000'000);
-  CHECK(x.copies == 1);
-  CHECK(x.delays[0] == 0s);
+  auto delivery = traffic_of(link).send(5s, 1'000'000);
+  CHECK(delivery.copies == 1);
+  CHECK(delivery.delays[0] == 0s);
 }
 
 TEST_CASE("any impairment makes a link non-ideal", "[link]") {
@@ -105,25 +105,29 @@ TEST_CASE("any impairment makes a link non-ideal", "[link]") {
 
 TEST_CASE("gaussian latencies have the configured mean and standard deviation",
           "[link]") {
-  auto xs = delays_in_s(traffic_of({.latency = 60ms, .jitter = 5ms}), 20'000);
+  auto delays
+    = delays_in_s(traffic_of({.latency = 60ms, .jitter = 5ms}), 20'000);
   // Five standard errors.
-  CHECK(mean(xs) == Approx(0.06).margin(5 * 0.005 / std::sqrt(20'000)));
-  CHECK(deviation(xs) == Approx(0.005).epsilon(0.03));
+  CHECK(mean(delays) == Approx(0.06).margin(5 * 0.005 / std::sqrt(20'000)));
+  CHECK(deviation(delays) == Approx(0.005).epsilon(0.03));
   // Clamping at 0 affects half of the samples.
-  xs = delays_in_s(traffic_of({.jitter = 5ms}), 20'000);
-  CHECK(*std::min_element(xs.begin(), xs.end()) == 0);
-  auto zeros = static_cast<double>(std::count(xs.begin(), xs.end(), 0.0));
+  delays = delays_in_s(traffic_of({.jitter = 5ms}), 20'000);
+  CHECK(*std::min_element(delays.begin(), delays.end()) == 0);
+  auto zeros
+    = static_cast<double>(std::count(delays.begin(), delays.end(), 0.0));
   CHECK(zeros / 20'000 == Approx(0.5).margin(0.02));
 }
 
 TEST_CASE("uniform latencies fill their range", "[link]") {
-  auto xs = delays_in_s(
+  auto delays = delays_in_s(
     traffic_of({.latency = 60ms, .jitter = 20ms, .distribution = "uniform"}),
     20'000);
-  CHECK(*std::min_element(xs.begin(), xs.end()) == Approx(0.04).margin(1e-4));
-  CHECK(*std::max_element(xs.begin(), xs.end()) == Approx(0.08).margin(1e-4));
-  CHECK(mean(xs) == Approx(0.06).margin(5 * 0.0116 / std::sqrt(20'000)));
-  CHECK(deviation(xs) == Approx(0.02 / std::sqrt(3)).epsilon(0.03));
+  CHECK(*std::min_element(delays.begin(), delays.end())
+        == Approx(0.04).margin(1e-4));
+  CHECK(*std::max_element(delays.begin(), delays.end())
+        == Approx(0.08).margin(1e-4));
+  CHECK(mean(delays) == Approx(0.06).margin(5 * 0.0116 / std::sqrt(20'000)));
+  CHECK(deviation(delays) == Approx(0.02 / std::sqrt(3)).epsilon(0.03));
 }
 
 TEST_CASE("messages of one link queue behind each other", "[link]") {
@@ -140,9 +144,9 @@ TEST_CASE("the slowest link does not overflow time", "[link]") {
   auto traffic
     = traffic_of({.latency = 24h, .bandwidth = 1e-300, .duplicate = 1});
   for (int i = 0; i < 100; ++i) {
-    auto x = traffic.send(i * 1h, size_t{1} << 40);
-    REQUIRE(x.copies == 2);
-    for (auto delay : x.delays)
+    auto delivery = traffic.send(i * 1h, size_t{1} << 40);
+    REQUIRE(delivery.copies == 2);
+    for (auto delay : delivery.delays)
       REQUIRE((delay > 24h * 300 && delay < 24h * 366 * 31));
   }
 }
@@ -157,12 +161,13 @@ TEST_CASE("drops, duplicates and reordering occur at the configured rates",
   constexpr int count = 20'000;
   int lost = 0, twice = 0, held_back = 0, delivered = 0;
   for (int i = 0; i < count; ++i) {
-    auto x = traffic.send(0s, 1);
-    lost += x.copies == 0 ? 1 : 0;
-    delivered += x.copies > 0 ? 1 : 0;
-    twice += x.copies == 2 ? 1 : 0;
-    held_back += x.copies > 0 && x.delays[0] == 51ms ? 1 : 0;
-    REQUIRE((x.copies == 0 || x.delays[0] == 1ms || x.delays[0] == 51ms));
+    auto delivery = traffic.send(0s, 1);
+    lost += delivery.copies == 0 ? 1 : 0;
+    delivered += delivery.copies > 0 ? 1 : 0;
+    twice += delivery.copies == 2 ? 1 : 0;
+    held_back += delivery.copies > 0 && delivery.delays[0] == 51ms ? 1 : 0;
+    REQUIRE((delivery.copies == 0 || delivery.delays[0] == 1ms
+             || delivery.delays[0] == 51ms));
   }
   auto share
     = [](int part, int whole) { return static_cast<double>(part) / whole; };
@@ -187,10 +192,10 @@ TEST_CASE("each message has independent random draws", "[link]") {
   auto a = traffic_of(rarely);
   auto b = traffic_of(often);
   for (int i = 0; i < 1000; ++i) {
-    auto x = a.send(0s, 1);
-    auto y = b.send(0s, 1);
-    REQUIRE(x.delays[0] == y.delays[0]);
-    REQUIRE(y.copies <= x.copies);
+    auto delivery = a.send(0s, 1);
+    auto other_delivery = b.send(0s, 1);
+    REQUIRE(delivery.delays[0] == other_delivery.delays[0]);
+    REQUIRE(other_delivery.copies <= delivery.copies);
   }
 }
 
@@ -214,9 +219,9 @@ TEST_CASE("a latency trace repeats cyclically", "[link]") {
   link.read_trace();
   auto traffic = traffic_of(link);
   for (auto expected : {250ms, 1ms, 0ms, 250ms, 1ms}) {
-    auto x = traffic.send(0s, 0);
-    CHECK(x.delays[0] == expected);
-    CHECK(x.delays[1] == expected);
+    auto delivery = traffic.send(0s, 0);
+    CHECK(delivery.delays[0] == expected);
+    CHECK(delivery.delays[1] == expected);
   }
   link.trace_start = 2;
   CHECK(traffic_of(link).send(0s, 0).delays[0] == 0ms);
@@ -356,16 +361,16 @@ private:
 } // namespace
 
 TEST_CASE("the injector delivers on time and preserves the sender", "[link]") {
-  link_fixture x{{.latency = 30ms}};
-  x.send(1);
-  x.advance(10ms);
-  x.send(2);
-  CHECK(x.arrivals().empty());
-  x.advance(20ms);
-  CHECK(x.arrivals() == std::vector<arrival>{{30ms, 1}});
-  x.finish();
-  CHECK(x.arrivals() == std::vector<arrival>{{30ms, 1}, {40ms, 2}});
-  CHECK(x.all_from_sender());
+  link_fixture fixture{{.latency = 30ms}};
+  fixture.send(1);
+  fixture.advance(10ms);
+  fixture.send(2);
+  CHECK(fixture.arrivals().empty());
+  fixture.advance(20ms);
+  CHECK(fixture.arrivals() == std::vector<arrival>{{30ms, 1}});
+  fixture.finish();
+  CHECK(fixture.arrivals() == std::vector<arrival>{{30ms, 1}, {40ms, 2}});
+  CHECK(fixture.all_from_sender());
 }
 
 TEST_CASE("without jitter messages arrive in order", "[link]") {
@@ -373,58 +378,58 @@ TEST_CASE("without jitter messages arrive in order", "[link]") {
     link_model{.latency = 30ms}, link_model{.latency = 30ms, .bandwidth = 1e5},
     link_model{.bandwidth = 1e5}, link_model{.latency = 30ms, .drop = 0.3},
     link_model{.drop = 0.3}, link_model{.latency = 30ms, .duplicate = 0.3});
-  link_fixture x{link};
+  link_fixture fixture{link};
   caps::random_stream stream{1};
   for (int i = 0; i < 300; ++i) {
-    x.send(i, 1 + stream.below(2000));
+    fixture.send(i, 1 + stream.below(2000));
     if (stream.below(3) == 0)
-      x.advance(duration{static_cast<int64_t>(stream.below(20'000'000))});
+      fixture.advance(duration{static_cast<int64_t>(stream.below(20'000'000))});
   }
-  x.finish();
-  CHECK(x.arrivals().size() >= 150);
-  CHECK(std::is_sorted(x.arrivals().begin(), x.arrivals().end(),
+  fixture.finish();
+  CHECK(fixture.arrivals().size() >= 150);
+  CHECK(std::is_sorted(fixture.arrivals().begin(), fixture.arrivals().end(),
                        [](auto& a, auto& b) { return a.number < b.number; }));
 }
 
 TEST_CASE("jitter reorders messages", "[link]") {
-  link_fixture x{{.latency = 30ms, .jitter = 10ms}};
+  link_fixture fixture{{.latency = 30ms, .jitter = 10ms}};
   for (int i = 0; i < 100; ++i)
-    x.send(i);
-  x.finish();
-  CHECK(x.arrivals().size() == 100);
-  CHECK(!std::is_sorted(x.arrivals().begin(), x.arrivals().end(),
+    fixture.send(i);
+  fixture.finish();
+  CHECK(fixture.arrivals().size() == 100);
+  CHECK(!std::is_sorted(fixture.arrivals().begin(), fixture.arrivals().end(),
                         [](auto& a, auto& b) { return a.number < b.number; }));
 }
 
 TEST_CASE("the injector drops, duplicates and reorders messages", "[link]") {
-  link_fixture x{
+  link_fixture fixture{
     {.drop = 0.2, .duplicate = 0.2, .reorder = 0.2, .reorder_delay = 1s}};
   // The same traffic, without actors.
   auto expected = traffic_of(
     {.drop = 0.2, .duplicate = 0.2, .reorder = 0.2, .reorder_delay = 1s});
   std::vector<arrival> all;
   for (int i = 0; i < 200; ++i) {
-    x.send(i);
+    fixture.send(i);
     auto send_outcome = expected.send(0s, 1);
     for (size_t k = 0; k < send_outcome.copies; ++k)
       all.push_back({send_outcome.delays[k], i});
   }
-  x.finish();
+  fixture.finish();
   std::stable_sort(all.begin(), all.end(),
                    [](auto& a, auto& b) { return a.time < b.time; });
-  CHECK(x.arrivals() == all);
+  CHECK(fixture.arrivals() == all);
 }
 
 TEST_CASE("injected delays are deterministic", "[link]") {
   auto run = [] {
-    link_fixture x{
+    link_fixture fixture{
       {.latency = 30ms, .jitter = 10ms, .bandwidth = 1e6, .drop = 0.1}};
     for (int i = 0; i < 100; ++i) {
-      x.send(i, static_cast<size_t>(100 * i));
-      x.advance(1ms);
+      fixture.send(i, static_cast<size_t>(100 * i));
+      fixture.advance(1ms);
     }
-    x.finish();
-    return x.arrivals();
+    fixture.finish();
+    return fixture.arrivals();
   };
   CHECK(run() == run());
 }

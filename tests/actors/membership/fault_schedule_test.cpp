@@ -54,17 +54,17 @@ TEST_CASE("random faults are seeded and occur at the configured rate",
   fault::duration last{0};
   int differ = 0;
   for (int i = 0; i < count; ++i) {
-    auto x = one.take();
-    auto y = same.take();
-    REQUIRE(x.at == y.at);
-    REQUIRE(x.nodes == y.nodes);
-    REQUIRE(x.at >= last);
-    REQUIRE(x.nodes.size() == 1);
-    REQUIRE(x.lasts == fault::duration{1ms});
-    REQUIRE_FALSE(x.gap);
-    differ += other.take().at != x.at ? 1 : 0;
-    ++fault_counts[x.nodes.front()];
-    last = x.at;
+    auto taken = one.take();
+    auto same_fault = same.take();
+    REQUIRE(taken.at == same_fault.at);
+    REQUIRE(taken.nodes == same_fault.nodes);
+    REQUIRE(taken.at >= last);
+    REQUIRE(taken.nodes.size() == 1);
+    REQUIRE(taken.lasts == fault::duration{1ms});
+    REQUIRE_FALSE(taken.gap);
+    differ += other.take().at != taken.at ? 1 : 0;
+    ++fault_counts[taken.nodes.front()];
+    last = taken.at;
   }
   CHECK(differ > count - 10);
   // Five standard deviations.
@@ -80,11 +80,11 @@ TEST_CASE("one-time faults interleave with random faults", "[fault_schedule]") {
   bool seen = false;
   for (int i = 0; i < 20; ++i) {
     auto next = all.next();
-    auto x = all.take();
-    CHECK(x.at == next);
-    CHECK(x.at >= last);
-    last = x.at;
-    seen |= x.kind == fault_kind::crash;
+    auto taken = all.take();
+    CHECK(taken.at == next);
+    CHECK(taken.at >= last);
+    last = taken.at;
+    seen |= taken.kind == fault_kind::crash;
   }
   CHECK(seen);
 }

@@ -50,10 +50,10 @@ void check_doubly_stochastic(const std::vector<node_edges>& edges,
     const auto& own = edges[static_cast<size_t>(id)];
     auto row = own.self_weight;
     columns[id] += own.self_weight;
-    for (const auto& x : own.in) {
-      CHECK(live_nodes.contains(x.id));
-      row += x.weight;
-      columns[x.id] += x.weight;
+    for (const auto& neighbor : own.in) {
+      CHECK(live_nodes.contains(neighbor.id));
+      row += neighbor.weight;
+      columns[neighbor.id] += neighbor.weight;
     }
     CHECK(row == Approx(1));
   }

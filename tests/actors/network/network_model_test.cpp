@@ -36,15 +36,15 @@ std::shared_ptr<const network_topology>
 network_of(size_t hosts, double capacity, duration latency = 0s,
            double packet_loss = 0, transport_settings transport = {},
            host_costs costs = {}) {
-  network_description x;
+  network_description network;
   for (size_t i = 0; i < hosts; ++i) {
-    x.hosts.push_back({std::to_string(i), {{capacity}, {capacity}}});
-    x.host_of_node.push_back(i);
+    network.hosts.push_back({std::to_string(i), {{capacity}, {capacity}}});
+    network.host_of_node.push_back(i);
   }
-  x.paths = {{unlimited, latency, packet_loss}};
-  x.transport = transport;
-  x.costs = costs;
-  return std::make_shared<const network_topology>(std::move(x));
+  network.paths = {{unlimited, latency, packet_loss}};
+  network.transport = transport;
+  network.costs = costs;
+  return std::make_shared<const network_topology>(std::move(network));
 }
 
 /// Returns the arrival times of all queued messages, by ticket.
@@ -134,12 +134,12 @@ TEST_CASE("local updates give the rates of a global solution",
       for (auto finished : model.finish_next())
         running.erase(finished);
     }
-    const auto& x = running[id]
+    const auto& transfer = running[id]
       = {{stream.below(10), 10 + stream.below(10), 20 + stream.below(10)},
          stream.below(4) == 0 ? 3e5 : unlimited,
          0.5 + stream.uniform()};
-    model.start(id, x.links, 1e7 * (1 + stream.uniform()), x.max_rate,
-                x.weight);
+    model.start(id, transfer.links, 1e7 * (1 + stream.uniform()),
+                transfer.max_rate, transfer.weight);
     model.update_rates(now);
     flow_model fresh{links};
     for (const auto& [i, y] : running)

@@ -14,14 +14,14 @@ struct fixture : test::system_fixture {
   test::sample_actors actors;
 
   template <class T>
-  void check(const T& x) {
+  void check(const T& original) {
     INFO("message type " << caf::type_name<T>::value);
     message_digest digest{system};
     digest.begin();
-    digest.take(x);
+    digest.take(original);
     auto fields = digest.result();
     digest.begin();
-    CHECK_FALSE(digest(const_cast<T&>(x)));
+    CHECK_FALSE(digest(const_cast<T&>(original)));
     CHECK(fields == digest.result());
   }
 };

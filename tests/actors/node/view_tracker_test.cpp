@@ -26,14 +26,14 @@ message_stamp sent_by(node_id source, uint64_t view) {
 node_view view(int64_t number, int64_t from_step,
                const std::vector<node_id>& neighbors,
                const std::vector<node_id>& reset_peers = {}) {
-  node_view x;
-  x.number = number;
-  x.from_step = from_step;
+  node_view made;
+  made.number = number;
+  made.from_step = from_step;
   for (auto id : neighbors)
-    x.in.push_back({id, 0.5});
-  x.out = neighbors;
-  x.reset_peers = reset_peers;
-  return x;
+    made.in.push_back({id, 0.5});
+  made.out = neighbors;
+  made.reset_peers = reset_peers;
+  return made;
 }
 
 } // namespace

@@ -76,9 +76,9 @@ def contenders(name, arguments):
     if arguments.cores:
         workload = dataclasses.replace(workload, cores=arguments.cores)
     return {
-        x: functools.partial(trials.run, workload, x, program=program)
-        for x in workload.frameworks
-        if x in arguments.frameworks
+        framework: functools.partial(trials.run, workload, framework, program=program)
+        for framework in workload.frameworks
+        if framework in arguments.frameworks
     }
 
 

@@ -142,11 +142,11 @@ def without_rates(simulator, run):
 def hivemind(simulator, data):
     """Erben et al., arXiv 2306.03163: the stall at the end of a round."""
     measured = {
-        frozenset((x["from"], x["to"])): (
-            float(x["rtt_ms"]) / 1e3,
-            float(x["one_stream_mbit"]) * 1e6,
+        frozenset((link["from"], link["to"])): (
+            float(link["rtt_ms"]) / 1e3,
+            float(link["one_stream_mbit"]) * 1e6,
         )
-        for x in read(data / "hivemind/links.csv")
+        for link in read(data / "hivemind/links.csv")
     }
     runs = {"A": [], "B": [], "L": []}
     for row in read(data / "hivemind/rounds.csv"):

@@ -94,9 +94,9 @@ void etcd_cluster::expire_lease(const std::string& run, int64_t term) const {
     auto range
       = client.call("kv/range", {{"key", etcd_encode(name + '/')},
                                  {"range_end", etcd_encode(name + '0')}});
-    for (const auto& x : range["kvs"])
-      if (etcd_integer(x, "create_revision") == term)
-        client.call("lease/revoke", {{"ID", x.at("lease")}});
+    for (const auto& entry : range["kvs"])
+      if (etcd_integer(entry, "create_revision") == term)
+        client.call("lease/revoke", {{"ID", entry.at("lease")}});
   });
 }
 

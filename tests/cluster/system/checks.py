@@ -40,19 +40,19 @@ def check_elections(outcome):
 def check_delivered_once(results):
     """No incarnation of a node handles a message or computes a step twice."""
     seen = defaultdict(set)
-    for x in query(results, "SELECT * FROM event ORDER BY sequence"):
-        node = x["destination"]
-        if x["kind"] == "start":
+    for event in query(results, "SELECT * FROM event ORDER BY sequence"):
+        node = event["destination"]
+        if event["kind"] == "start":
             seen[node].clear()
             continue
-        if x["kind"] == "gradient_ready":
-            what = f"its step {x['step']}"
-        elif x["bytes"] > 0 and x["source"] >= 0:
-            what = f"message {x['message']} of node {x['source']}"
+        if event["kind"] == "gradient_ready":
+            what = f"its step {event['step']}"
+        elif event["bytes"] > 0 and event["source"] >= 0:
+            what = f"message {event['message']} of node {event['source']}"
         else:
             continue
         if what in seen[node]:
-            yield f"duplicate: node {node} repeats {what} in event {x['sequence']}"
+            yield f"duplicate: node {node} repeats {what} in event {event['sequence']}"
         seen[node].add(what)
 
 
@@ -60,13 +60,13 @@ def check_applied_once(results):
     """No server applies a gradient twice, even if it restarts and the worker resends."""
     histories = defaultdict(dict)
     sql = "SELECT * FROM event WHERE kind = 'gradient' AND state NOT NULL ORDER BY sequence"
-    for x in query(results, sql):
-        server, version = x["destination"], x["node_step"]
+    for event in query(results, sql):
+        server, version = event["destination"], event["node_step"]
         # A restarted server loses the updates after the version that it recovers.
         history = {k: v for k, v in histories[server].items() if v < version}
-        what = f"step {x['step']} of worker {x['source']} at version {x['version']}"
+        what = f"step {event['step']} of worker {event['source']} at version {event['version']}"
         if what in history:
-            yield f"duplicate: server {server} applies {what} again in event {x['sequence']}"
+            yield f"duplicate: server {server} applies {what} again in event {event['sequence']}"
         histories[server] = {**history, what: version}
 
 

@@ -43,10 +43,11 @@ at::Tensor normal_vector(int64_t n, at::ScalarType type, uint64_t seed = 5) {
   return result.to(type);
 }
 
-at::Tensor decompressed(const compressed_vector& x, const at::Tensor& like) {
+at::Tensor decompressed(const compressed_vector& compressed,
+                        const at::Tensor& like) {
   // Prefill to detect elements that are not overwritten.
-  auto result = at::full({x.numel}, 77, like.options());
-  caps::decompress(x, result);
+  auto result = at::full({compressed.numel}, 77, like.options());
+  caps::decompress(compressed, result);
   return result;
 }
 
@@ -105,11 +106,11 @@ TEST_CASE("random_k sends a seed instead of indices", "[compression]") {
   auto sent = make("random_k", {{"ratio", 0.1}})->compress(x, stream);
   CHECK(caps::size_bytes(sent) == 100 * 8 + 8);
   CHECK(sent.seed == caps::random_stream{1}.next());
-  auto y = decompressed(sent, x);
+  auto restored = decompressed(sent, x);
   auto indices = caps::random_elements(sent.seed, 100, 1000);
   for (auto i : indices)
-    CHECK(y[i].item<double>() == x[i].item<double>());
-  CHECK(y.count_nonzero().item<int64_t>() == 100);
+    CHECK(restored[i].item<double>() == x[i].item<double>());
+  CHECK(restored.count_nonzero().item<int64_t>() == 100);
 }
 
 TEST_CASE("scaled random_k is unbiased", "[compression]") {
@@ -174,10 +175,10 @@ TEST_CASE("quantize8 rounds to the nearest of its levels", "[compression]") {
   auto sent = make("quantize8", {{"block", int64_t{4}}})->compress(x, stream);
   CHECK(at::equal(sent.scales, numbers({127, 2, 0})));
   CHECK(caps::size_bytes(sent) == 9 + 3 * 4);
-  auto y = decompressed(sent, x);
-  CHECK(at::equal(y.narrow(0, 0, 4), numbers({127, -127, 3, -4})));
-  CHECK(largest(y.sub(x).narrow(0, 4, 2)) <= 2.0 / 254 + 1e-6);
-  CHECK(at::equal(y.narrow(0, 6, 3), numbers({0, 0, 0})));
+  auto restored = decompressed(sent, x);
+  CHECK(at::equal(restored.narrow(0, 0, 4), numbers({127, -127, 3, -4})));
+  CHECK(largest(restored.sub(x).narrow(0, 4, 2)) <= 2.0 / 254 + 1e-6);
+  CHECK(at::equal(restored.narrow(0, 6, 3), numbers({0, 0, 0})));
   CHECK(stream.save() == caps::random_stream{1}.save());
 }
 

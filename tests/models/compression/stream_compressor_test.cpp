@@ -28,11 +28,11 @@ using caps::test::option_values;
 /// 1000 + 20 + 300 elements.
 const caps::parameter_layout& layout() {
   static const auto result = [] {
-    caps::parameter_layout x;
-    x.add("a", {100, 10}, caps::parameter_role::matrix);
-    x.add("b", {20}, caps::parameter_role::bias);
-    x.add("c", {300}, caps::parameter_role::matrix);
-    return x;
+    caps::parameter_layout made;
+    made.add("a", {100, 10}, caps::parameter_role::matrix);
+    made.add("b", {20}, caps::parameter_role::bias);
+    made.add("c", {300}, caps::parameter_role::matrix);
+    return made;
   }();
   return result;
 }
@@ -62,9 +62,9 @@ at::Tensor normal_vector(double scale, caps::random_stream& stream) {
   return result;
 }
 
-at::Tensor decompressed(const caps::compressed_vector& x) {
-  auto result = at::full({x.numel}, 77, at::kDouble);
-  caps::decompress(x, result);
+at::Tensor decompressed(const caps::compressed_vector& compressed) {
+  auto result = at::full({compressed.numel}, 77, at::kDouble);
+  caps::decompress(compressed, result);
   return result;
 }
 
@@ -480,13 +480,14 @@ TEST_CASE("compressors report skipped elements and bytes sent",
   }
   const auto& record = sender->record();
   auto share = [&](const char* name) {
-    const auto& x = record.layers.at(name);
-    CHECK(x.elements
+    const auto& counts = record.layers.at(name);
+    CHECK(counts.elements
           == 4
                * (name[0] == 'a'   ? 1000
                   : name[0] == 'b' ? 20
                                    : 300));
-    return static_cast<double>(x.skipped) / static_cast<double>(x.elements);
+    return static_cast<double>(counts.skipped)
+           / static_cast<double>(counts.elements);
   };
   CHECK(share("a") == 0.75);
   CHECK(share("b") == 0);

@@ -76,11 +76,11 @@ TEST_CASE("CIFAR-10 files are read in order", "[cifar]") {
     CHECK(images(data.train).labels
           == std::vector<int64_t>{0, 1, 2, 3, 4, 5, 6, 7, 8, 9});
     CHECK(images(data.test).labels == std::vector<int64_t>{9, 0, 4});
-    const auto& x = images(data.train).pixels;
-    REQUIRE(x.size() == 10 * 3'072);
+    const auto& train_pixels = images(data.train).pixels;
+    REQUIRE(train_pixels.size() == 10 * 3'072);
     for (size_t i : {0u, 1u, 7u, 9u})
       for (size_t k : {0u, 31u, 1'024u, 3'071u})
-        CHECK(x[i * 3'072 + k]
+        CHECK(train_pixels[i * 3'072 + k]
               == static_cast<uint8_t>(k + i / 2 + (i % 2) * 50));
   }
 }
@@ -170,12 +170,12 @@ TEST_CASE("CIFAR-10 has the correct orientation and channel order",
   if (!folder)
     return;
   auto data = load("cifar10", *folder);
-  const auto& x = images(data.test);
+  const auto& test_images = images(data.test);
   // Mean colors of airplanes (0): blue sky above.
   double blue = 0, red = 0, upper = 0, lower = 0;
-  for (size_t i = 0; i < x.labels.size(); ++i)
-    for (size_t k = 0; x.labels[i] == 0 && k < 1'024; ++k) {
-      auto plane = x.pixels.data() + i * 3'072;
+  for (size_t i = 0; i < test_images.labels.size(); ++i)
+    for (size_t k = 0; test_images.labels[i] == 0 && k < 1'024; ++k) {
+      auto plane = test_images.pixels.data() + i * 3'072;
       red += plane[k];
       blue += plane[2'048 + k];
       (k < 512 ? upper : lower) += plane[2'048 + k];

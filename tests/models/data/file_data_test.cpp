@@ -34,10 +34,10 @@ dataset_pair load(const std::string& kind, const std::string& path,
   return factory->make({path, 1});
 }
 
-batch all_of(const dataset& x, at::ScalarType dtype = at::kFloat) {
-  std::vector<int64_t> indices(static_cast<size_t>(x.size()));
+batch all_of(const dataset& data, at::ScalarType dtype = at::kFloat) {
+  std::vector<int64_t> indices(static_cast<size_t>(data.size()));
   std::iota(indices.begin(), indices.end(), 0);
-  return x.gather(indices, dtype);
+  return data.gather(indices, dtype);
 }
 
 std::vector<int64_t> labels_of(const dataset& x) {
@@ -68,14 +68,14 @@ std::string load_error(const std::string& kind, const std::string& path,
 
 TEST_CASE("uint8 arrays behave like built-in image datasets", "[file_data]") {
   temporary_folder folder;
-  auto xs = small_images();
+  auto named_arrays = small_images();
   auto file = (folder / "a.npz").string();
-  write_npz(file, xs);
+  write_npz(file, named_arrays);
   auto data = load("npz", file);
   CHECK(data.train->shape().sample == std::vector<int64_t>{1, 4, 4});
   CHECK(data.train->shape().classes == 3);
   CHECK(labels_of(*data.train) == std::vector<int64_t>{0, 1, 2, 0, 1, 2});
-  auto pixels = xs["x_train"].contiguous();
+  auto pixels = named_arrays["x_train"].contiguous();
   image_set same{1, 4, 4, 3, {}, {0, 1, 2, 0, 1, 2}};
   same.pixels.assign(pixels.data_ptr<uint8_t>(),
                      pixels.data_ptr<uint8_t>() + 96);
@@ -92,15 +92,15 @@ TEST_CASE("uint8 arrays behave like built-in image datasets", "[file_data]") {
 
 TEST_CASE("all array formats load the same data", "[file_data]") {
   temporary_folder folder;
-  auto xs = small_images();
-  xs["x_train"] = xs["x_train"].to(at::kFloat).div(9);
-  xs["x_test"] = xs["x_test"].to(at::kDouble);
-  write_npz(folder / "plain.npz", xs);
-  write_npz(folder / "small.npz", xs, true);
+  auto named_arrays = small_images();
+  named_arrays["x_train"] = named_arrays["x_train"].to(at::kFloat).div(9);
+  named_arrays["x_test"] = named_arrays["x_test"].to(at::kDouble);
+  write_npz(folder / "plain.npz", named_arrays);
+  write_npz(folder / "small.npz", named_arrays, true);
   tensor_file tensors;
-  for (const auto& [name, x] : xs) {
-    folder.write_text("folder/" + name + ".npy", npy_of(x));
-    tensors.tensors.push_back({name, x});
+  for (const auto& [name, array] : named_arrays) {
+    folder.write_text("folder/" + name + ".npy", npy_of(array));
+    tensors.tensors.push_back({name, array});
   }
   write_safetensors(folder / "a.safetensors", tensors);
   auto expected = load("npz", (folder / "plain.npz").string());
@@ -144,10 +144,10 @@ TEST_CASE("split, label and normalization options are applied", "[file_data]") {
   CHECK(data.test->size() == 5);
   CHECK(data.train->shape().classes == 2);
   CHECK(labels_of(*data.test).size() == 5);
-  auto x = all_of(*data.train, at::kDouble);
-  auto row = (x.input.select(1, 0) * 2 + 1) / 2; // original row index
-  CHECK(row.remainder(2).to(at::kLong).equal(x.target));
-  CHECK(at::allclose(x.input.select(1, 1) * 4 + 1, row * 2 + 1));
+  auto samples = all_of(*data.train, at::kDouble);
+  auto row = (samples.input.select(1, 0) * 2 + 1) / 2; // original row index
+  CHECK(row.remainder(2).to(at::kLong).equal(samples.target));
+  CHECK(at::allclose(samples.input.select(1, 1) * 4 + 1, row * 2 + 1));
   CHECK(load("npz", file, {{"regression", true}}).train->shape().classes == 0);
   CHECK_THAT(load_error("npz", file, {{"classes", int64_t{2}}}),
              contains("sample 0 has label -1, expected 0 to 1"));
@@ -161,19 +161,22 @@ TEST_CASE("errors identify the invalid array", "[file_data]") {
     CHECK_THAT(load_error("npz", file),
                starts_with(file) && contains(expected));
   };
-  auto xs = small_images();
-  xs.erase("y_test");
-  check_error(xs, "has no array 'y_test'; it has x_test, x_train, y_train");
-  xs = small_images();
-  xs["y_train"] = at::arange(5);
-  check_error(xs, "x_train: has 6 samples, but there are 5 labels");
-  xs["y_train"] = at::ones({6, 2});
+  auto named_arrays = small_images();
+  named_arrays.erase("y_test");
+  check_error(named_arrays,
+              "has no array 'y_test'; it has x_test, x_train, y_train");
+  named_arrays = small_images();
+  named_arrays["y_train"] = at::arange(5);
+  check_error(named_arrays, "x_train: has 6 samples, but there are 5 labels");
+  named_arrays["y_train"] = at::ones({6, 2});
   check_error(
-    xs, "y_train: has the shape [6, 2], expected one label for each sample");
-  xs = small_images();
-  xs["x_test"] = at::ones({2, 4, 5});
+    named_arrays,
+    "y_train: has the shape [6, 2], expected one label for each sample");
+  named_arrays = small_images();
+  named_arrays["x_test"] = at::ones({2, 4, 5});
   check_error(
-    xs, "training samples have the shape [1, 4, 4], test samples [1, 4, 5]");
+    named_arrays,
+    "training samples have the shape [1, 4, 4], test samples [1, 4, 5]");
   write_npz(file, small_images());
   CHECK_THAT(load_error("npz", file, {{"test_fraction", 0.5}}),
              contains("data.test_fraction"));

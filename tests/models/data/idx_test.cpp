@@ -39,10 +39,10 @@ TEST_CASE("plain and gzip IDX files load identically", "[idx]") {
   CHECK(plain.bytes == pattern(1'200'000));
   // Gzip is detected by content, and its members may be concatenated.
   for (auto packed : {gzip(big), gzip(front) + gzip(back)}) {
-    auto x = read_idx(folder.write("packed", packed), 3);
-    CHECK(x.extents == plain.extents);
-    CHECK(x.bytes == plain.bytes);
-    CHECK(x.checksum == plain.checksum);
+    auto array = read_idx(folder.write("packed", packed), 3);
+    CHECK(array.extents == plain.extents);
+    CHECK(array.bytes == plain.bytes);
+    CHECK(array.checksum == plain.checksum);
   }
   CHECK(plain.checksum == crc32_z(0, big.data(), big.size()));
 }

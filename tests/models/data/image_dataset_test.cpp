@@ -22,30 +22,32 @@ using caps::random_stream;
 namespace {
 
 image_set example_images(int64_t count = 12) {
-  image_set x{2, 5, 7, 4, caps::test::pattern(70u * static_cast<size_t>(count)),
-              {}};
+  image_set images{
+    2, 5, 7, 4, caps::test::pattern(70u * static_cast<size_t>(count)), {}};
   for (int64_t i = 0; i < count; ++i)
-    x.labels.push_back(i * 3 % 4);
-  return x;
+    images.labels.push_back(i * 3 % 4);
+  return images;
 }
 
 /// Reference implementation of zero padding and normalization.
-double normalized(const image_set& x, int64_t i, int64_t c, int64_t row,
+double normalized(const image_set& images, int64_t i, int64_t c, int64_t row,
                   int64_t column) {
   double sum = 0, squares = 0;
-  for (int64_t j = 0; j < x.size(); ++j)
+  for (int64_t j = 0; j < images.size(); ++j)
     for (int64_t k = 0; k < 35; ++k) {
-      auto value = x.pixels[static_cast<size_t>((j * 2 + c) * 35 + k)] / 255.0;
+      auto value
+        = images.pixels[static_cast<size_t>((j * 2 + c) * 35 + k)] / 255.0;
       sum += value;
       squares += value * value;
     }
-  auto n = static_cast<double>(35 * x.size());
+  auto n = static_cast<double>(35 * images.size());
   auto mean = sum / n;
   auto deviation = std::sqrt(squares / n - mean * mean);
   auto inside = row >= 0 && row < 5 && column >= 0 && column < 7;
   auto byte
     = inside
-        ? x.pixels[static_cast<size_t>((i * 2 + c) * 35 + row * 7 + column)]
+        ? images
+            .pixels[static_cast<size_t>((i * 2 + c) * 35 + row * 7 + column)]
         : uint8_t{0};
   return (byte / 255.0 - mean) / deviation;
 }
@@ -53,8 +55,8 @@ double normalized(const image_set& x, int64_t i, int64_t c, int64_t row,
 } // namespace
 
 TEST_CASE("pixels are normalized per channel", "[image_dataset]") {
-  auto x = example_images();
-  image_dataset data{x, caps::measure(x)};
+  auto images = example_images();
+  image_dataset data{images, caps::measure(images)};
   CHECK(data.shape().sample == std::vector<int64_t>{2, 5, 7});
   CHECK(data.shape().classes == 4);
   const std::vector<int64_t> indices{11, 0, 5, 5};
@@ -69,7 +71,7 @@ TEST_CASE("pixels are normalized per channel", "[image_dataset]") {
     for (int64_t c = 0; c < 2; ++c)
       for (int64_t k = 0; k < 35; ++k)
         CHECK(std::abs(doubles.input[n][c][k / 7][k % 7].item<double>()
-                       - normalized(x, i, c, k / 7, k % 7))
+                       - normalized(images, i, c, k / 7, k % 7))
               < 1e-12);
   }
   auto half = data.gather(indices, at::kBFloat16);
@@ -94,11 +96,11 @@ TEST_CASE("a normalized training set has mean 0 and standard deviation 1",
 }
 
 TEST_CASE("a constant channel normalizes to zero", "[image_dataset]") {
-  image_set x{1, 2, 2, 2, caps::test::bytes(12, 51), {0, 1, 0}};
-  auto statistics = caps::measure(x);
+  image_set images{1, 2, 2, 2, caps::test::bytes(12, 51), {0, 1, 0}};
+  auto statistics = caps::measure(images);
   CHECK(statistics[0].mean == Approx(0.2));
   CHECK(statistics[0].deviation == 1);
-  image_dataset data{x, statistics};
+  image_dataset data{images, statistics};
   CHECK(data.gather(std::vector<int64_t>{2}, at::kFloat)
           .input.abs()
           .max()
@@ -107,8 +109,8 @@ TEST_CASE("a constant channel normalizes to zero", "[image_dataset]") {
 }
 
 TEST_CASE("crop and flip follow their formula", "[image_dataset]") {
-  auto x = example_images();
-  image_dataset data{x, caps::measure(x)};
+  auto images = example_images();
+  image_dataset data{images, caps::measure(images)};
   for (auto change :
        {augmentation{3, true}, augmentation{9, false}, augmentation{0, true}}) {
     random_stream stream{5}, same{5};
@@ -131,7 +133,8 @@ TEST_CASE("crop and flip follow their formula", "[image_dataset]") {
         for (int64_t row = 0; row < 5; ++row)
           for (int64_t column = 0; column < 7; ++column) {
             auto from = mirrored ? 6 - column : column;
-            auto expected = normalized(x, n % 12, c, row + down, from + right);
+            auto expected
+              = normalized(images, n % 12, c, row + down, from + right);
             worst = caps::test::max_or_nan(
               worst,
               std::abs(input[n][c][row][column].item<double>() - expected));
@@ -145,9 +148,9 @@ TEST_CASE("crop and flip follow their formula", "[image_dataset]") {
 TEST_CASE("crop offsets and flips are uniformly distributed",
           "[image_dataset]") {
   // A white center pixel reveals the crop offset.
-  image_set x{1, 5, 5, 1, caps::test::bytes(25), {0}};
-  x.pixels[12] = 255;
-  image_dataset data{x, {{0, 1}}};
+  image_set images{1, 5, 5, 1, caps::test::bytes(25), {0}};
+  images.pixels[12] = 255;
+  image_dataset data{images, {{0, 1}}};
   random_stream stream{1};
   std::vector<int64_t> indices(9'000, 0);
   auto input = data.gather(indices, at::kFloat, {1, false}, &stream).input;
@@ -157,9 +160,9 @@ TEST_CASE("crop offsets and flips are uniformly distributed",
     CHECK(std::abs(count[k].item<double>() - (near ? 1'000 : 0))
           <= (near ? 120 : 0));
   }
-  x.pixels[12] = 0;
-  x.pixels[10] = 255;
-  image_dataset left{x, {{0, 1}}};
+  images.pixels[12] = 0;
+  images.pixels[10] = 255;
+  image_dataset left{images, {{0, 1}}};
   input = left.gather(indices, at::kFloat, {0, true}, &stream).input;
   auto mirrored = input.select(3, 4).sum().item<double>();
   CHECK(std::abs(mirrored - 4'500) < 200);

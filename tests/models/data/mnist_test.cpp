@@ -149,14 +149,14 @@ TEST_CASE("Fashion-MNIST has the correct orientation", "[mnist]") {
   // Trousers (class 1) have a waist above and a gap between the legs below;
   // sneakers (7) stand on the ground, most of them in the lower half.
   auto data = load("fashion_mnist", official_folder);
-  const auto& x = images(data.train);
+  const auto& train_images = images(data.train);
   double trousers_gap = 0, trousers_waist = 0, upper = 0, lower = 0;
-  for (size_t i = 0; i < x.labels.size(); ++i) {
-    auto picture = x.pixels.data() + i * 784;
-    if (x.labels[i] == 1) {
+  for (size_t i = 0; i < train_images.labels.size(); ++i) {
+    auto picture = train_images.pixels.data() + i * 784;
+    if (train_images.labels[i] == 1) {
       trousers_waist += picture[3 * 28 + 14];
       trousers_gap += picture[24 * 28 + 14];
-    } else if (x.labels[i] == 7) {
+    } else if (train_images.labels[i] == 7) {
       upper += std::accumulate(picture, picture + 392, 0.0);
       lower += std::accumulate(picture + 392, picture + 784, 0.0);
     }

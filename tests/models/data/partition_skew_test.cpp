@@ -25,7 +25,7 @@ std::string partition_error(const std::string& name, const caps::dataset& data,
 
 /// Returns the mean total variation distance between each node's class
 /// distribution and the global one: 0 for IID, near 1 for disjoint classes.
-double skew(const caps::dataset& data, const shards& xs) {
+double skew(const caps::dataset& data, const shards& node_shards) {
   auto shares = [&](const std::vector<int64_t>& shard) {
     std::vector<double> result;
     for (auto count : caps::class_histogram(data, shard))
@@ -35,21 +35,21 @@ double skew(const caps::dataset& data, const shards& xs) {
   };
   auto overall = shares(all_of(data));
   double sum = 0;
-  for (const auto& x : xs) {
+  for (const auto& x : node_shards) {
     auto own = shares(x);
     for (size_t c = 0; c < own.size(); ++c)
       sum += std::abs(own[c] - overall[c]) / 2;
   }
-  return sum / static_cast<double>(xs.size());
+  return sum / static_cast<double>(node_shards.size());
 }
 
-double size_deviation(const shards& xs) {
+double size_deviation(const shards& node_shards) {
   double sum = 0, squares = 0;
-  for (auto size : sizes(xs)) {
+  for (auto size : sizes(node_shards)) {
     sum += static_cast<double>(size);
     squares += static_cast<double>(size * size);
   }
-  auto n = static_cast<double>(xs.size());
+  auto n = static_cast<double>(node_shards.size());
   return std::sqrt(squares / n - sum / n * sum / n) / (sum / n);
 }
 
@@ -59,16 +59,16 @@ TEST_CASE("labels gives every node its own classes", "[partition_skew]") {
   auto data = labeled(1'003, 10); // some classes have 101 samples
   for (auto name : {"labels", "labels_unscaled"})
     for (int64_t nodes : {1, 2, 5, 10}) {
-      auto xs = partition_data(name, data, nodes);
+      auto node_shards = partition_data(name, data, nodes);
       std::set<int64_t> seen;
-      for (const auto& x : xs) {
+      for (const auto& x : node_shards) {
         auto classes = classes_in(data, x);
         CHECK(std::cmp_equal(classes.size(), 10 / nodes));
         seen.merge(classes);
         CHECK(classes.empty()); // disjoint from all earlier shards
       }
       CHECK(seen.size() == 10);
-      CHECK(partition_data(name, data, nodes) == xs);
+      CHECK(partition_data(name, data, nodes) == node_shards);
     }
   CHECK(classes_in(data, partition_data("labels", data, 5)[0])
         != classes_in(data, partition_data("labels", data, 5, {}, 2)[0]));
@@ -102,10 +102,10 @@ TEST_CASE("labels requires a class count divisible by the node count",
 TEST_CASE("class windows overlap as published", "[partition_skew]") {
   // Three nodes, windows of 8 of 10 classes, 4 apart: places 0-7, 4-11, 8-15.
   auto data = labeled(10'000, 10);
-  auto xs = partition_data("class_windows", data, 3);
-  CHECK(disjoint_and_complete(xs, data));
+  auto node_shards = partition_data("class_windows", data, 3);
+  CHECK(disjoint_and_complete(node_shards, data));
   std::vector<std::set<int64_t>> held;
-  for (const auto& x : xs)
+  for (const auto& x : node_shards)
     held.push_back(classes_in(data, x));
   for (const auto& classes : held)
     CHECK(classes.size() == 8);
@@ -118,18 +118,18 @@ TEST_CASE("class windows overlap as published", "[partition_skew]") {
   CHECK(common(0, 1) == 6); // places 4-7 and 0, 1
   CHECK(common(1, 2) == 6); // places 8, 9, 0, 1 and 4, 5
   CHECK(common(0, 2) == 6); // places 0-5
-  CHECK(partition_data("class_windows", data, 3) == xs);
-  CHECK(partition_data("class_windows", data, 3, {}, 2) != xs);
+  CHECK(partition_data("class_windows", data, 3) == node_shards);
+  CHECK(partition_data("class_windows", data, 3, {}, 2) != node_shards);
 }
 
 TEST_CASE("a shared class is divided with weights", "[partition_skew]") {
   auto data = labeled(10'000, 10);
   double least = 1, most = 0;
   for (uint64_t seed = 0; seed < 50; ++seed) {
-    auto xs = partition_data(
+    auto node_shards = partition_data(
       "class_windows", data, 2,
       {{"classes_per_node", int64_t{10}}, {"lambda", 0.2}}, seed);
-    for (auto count : caps::class_histogram(data, xs[0])) {
+    for (auto count : caps::class_histogram(data, node_shards[0])) {
       least = std::min(least, static_cast<double>(count) / 1'000);
       most = std::max(most, static_cast<double>(count) / 1'000);
     }
@@ -155,10 +155,10 @@ TEST_CASE("class window options are validated", "[partition_skew]") {
   CHECK(contains(partition_error("class_windows", labeled(20, 10), 20),
                  "without a sample"));
   // With one class per node, two classes are unassigned.
-  auto xs
+  auto node_shards
     = partition_data("class_windows", data, 8,
                      {{"classes_per_node", int64_t{1}}, {"shift", int64_t{1}}});
-  CHECK(sizes(xs) == std::vector<int64_t>(8, 100));
+  CHECK(sizes(node_shards) == std::vector<int64_t>(8, 100));
   constexpr auto huge = caps::count_max;
   CHECK(partition_data("class_windows", data, 8, {{"shift", huge}}).size()
         == 8);
@@ -182,10 +182,10 @@ TEST_CASE("Dirichlet skew grows as alpha falls", "[partition_skew]") {
   CHECK(mild < strong);
   CHECK(strong < extreme);
   CHECK(extreme > 0.6);
-  auto xs = partition_data("dirichlet", data, 8);
-  CHECK(disjoint_and_complete(xs, data));
-  CHECK(partition_data("dirichlet", data, 8) == xs);
-  CHECK(partition_data("dirichlet", data, 8, {}, 2) != xs);
+  auto node_shards = partition_data("dirichlet", data, 8);
+  CHECK(disjoint_and_complete(node_shards, data));
+  CHECK(partition_data("dirichlet", data, 8) == node_shards);
+  CHECK(partition_data("dirichlet", data, 8, {}, 2) != node_shards);
 }
 
 TEST_CASE("quantity skew changes sizes, not classes", "[partition_skew]") {

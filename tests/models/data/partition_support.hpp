@@ -13,10 +13,10 @@ namespace caps::test {
 
 /// Returns a dataset of one-pixel images, for tests that use only the labels.
 inline image_dataset labeled(int64_t size, int64_t classes) {
-  image_set x{1, 1, 1, classes, bytes(static_cast<size_t>(size)), {}};
+  image_set images{1, 1, 1, classes, bytes(static_cast<size_t>(size)), {}};
   for (int64_t i = 0; i < size; ++i)
-    x.labels.push_back(i * 7 % classes);
-  return {x, measure(x)};
+    images.labels.push_back(i * 7 % classes);
+  return {images, measure(images)};
 }
 
 inline std::vector<int64_t> all_of(const dataset& data) {
@@ -34,16 +34,16 @@ inline shards partition_data(const std::string& name, const dataset& data,
     ->make({data, samples, nodes}, stream);
 }
 
-inline std::vector<int64_t> sizes(const shards& xs) {
+inline std::vector<int64_t> sizes(const shards& node_shards) {
   std::vector<int64_t> result;
-  for (const auto& x : xs)
+  for (const auto& x : node_shards)
     result.push_back(static_cast<int64_t>(x.size()));
   return result;
 }
 
-inline std::vector<int64_t> joined(const shards& xs) {
+inline std::vector<int64_t> joined(const shards& node_shards) {
   std::vector<int64_t> result;
-  for (const auto& x : xs)
+  for (const auto& x : node_shards)
     result.insert(result.end(), x.begin(), x.end());
   std::sort(result.begin(), result.end());
   return result;

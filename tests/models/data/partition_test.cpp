@@ -19,12 +19,12 @@ using namespace caps::test;
 
 TEST_CASE("iid shards are even, random and complete", "[partition]") {
   auto data = labeled(1'000, 10);
-  auto xs = partition_data("iid", data, 3);
-  CHECK(sizes(xs) == std::vector<int64_t>{334, 333, 333});
-  CHECK(disjoint_and_complete(xs, data));
-  CHECK(partition_data("iid", data, 3) == xs);
-  CHECK(partition_data("iid", data, 3, {}, 2) != xs);
-  for (const auto& x : xs)
+  auto node_shards = partition_data("iid", data, 3);
+  CHECK(sizes(node_shards) == std::vector<int64_t>{334, 333, 333});
+  CHECK(disjoint_and_complete(node_shards, data));
+  CHECK(partition_data("iid", data, 3) == node_shards);
+  CHECK(partition_data("iid", data, 3, {}, 2) != node_shards);
+  for (const auto& x : node_shards)
     CHECK(classes_in(data, x).size() == 10);
   CHECK(partition_data("iid", labeled(3, 2), 3).size() == 3);
 }
@@ -44,19 +44,20 @@ TEST_CASE("the shared partition gives every node all samples", "[partition]") {
 
 TEST_CASE("label shards hold few classes", "[partition]") {
   auto data = labeled(1'000, 10);
-  auto xs = partition_data("shards", data, 10); // runs of 50, classes of 100
-  CHECK(sizes(xs) == std::vector<int64_t>(10, 100));
-  CHECK(disjoint_and_complete(xs, data));
-  for (const auto& x : xs)
+  auto node_shards
+    = partition_data("shards", data, 10); // runs of 50, classes of 100
+  CHECK(sizes(node_shards) == std::vector<int64_t>(10, 100));
+  CHECK(disjoint_and_complete(node_shards, data));
+  for (const auto& x : node_shards)
     CHECK(classes_in(data, x).size() <= 2);
-  CHECK(partition_data("shards", data, 10) == xs);
-  CHECK(partition_data("shards", data, 10, {}, 2) != xs);
+  CHECK(partition_data("shards", data, 10) == node_shards);
+  CHECK(partition_data("shards", data, 10, {}, 2) != node_shards);
   auto one
     = partition_data("shards", data, 10, {{"shards_per_node", int64_t{1}}});
   std::set<int64_t> seen;
-  for (const auto& x : one) {
-    CHECK(classes_in(data, x).size() == 1);
-    seen.merge(classes_in(data, x));
+  for (const auto& shard : one) {
+    CHECK(classes_in(data, shard).size() == 1);
+    seen.merge(classes_in(data, shard));
   }
   CHECK(seen.size() == 10);
 }
@@ -95,18 +96,18 @@ TEST_CASE("more shards than samples are refused", "[partition]") {
 
 TEST_CASE("the validation split is disjoint and deterministic", "[partition]") {
   random_stream stream{4}, same{4}, other{5};
-  auto x = caps::hold_out(100, 20, stream);
-  CHECK(x.validation.size() == 20);
-  CHECK(x.train.size() == 80);
-  CHECK(std::is_sorted(x.train.begin(), x.train.end()));
-  CHECK(std::is_sorted(x.validation.begin(), x.validation.end()));
-  auto all = x.train;
-  all.insert(all.end(), x.validation.begin(), x.validation.end());
+  auto split = caps::hold_out(100, 20, stream);
+  CHECK(split.validation.size() == 20);
+  CHECK(split.train.size() == 80);
+  CHECK(std::is_sorted(split.train.begin(), split.train.end()));
+  CHECK(std::is_sorted(split.validation.begin(), split.validation.end()));
+  auto all = split.train;
+  all.insert(all.end(), split.validation.begin(), split.validation.end());
   std::sort(all.begin(), all.end());
   CHECK(std::unique(all.begin(), all.end()) == all.end());
   CHECK(all.back() == 99);
-  CHECK(caps::hold_out(100, 20, same).validation == x.validation);
-  CHECK(caps::hold_out(100, 20, other).validation != x.validation);
+  CHECK(caps::hold_out(100, 20, same).validation == split.validation);
+  CHECK(caps::hold_out(100, 20, other).validation != split.validation);
   CHECK(caps::hold_out(3, 0, stream).train == std::vector<int64_t>{0, 1, 2});
   CHECK_THROWS_AS(caps::hold_out(10, 10, stream), input_error);
   CHECK_THROWS_AS(caps::hold_out(10, -1, stream), input_error);
@@ -116,10 +117,10 @@ TEST_CASE("each sample is held out in one fold", "[partition]") {
   std::vector<int64_t> all;
   for (int64_t fold = 0; fold < 3; ++fold) {
     caps::random_stream stream{7};
-    auto x = caps::hold_out_fold(100, 3, fold, stream);
-    CHECK(std::ssize(x.train) + std::ssize(x.validation) == 100);
-    CHECK((x.validation.size() == 33 || x.validation.size() == 34));
-    all.insert(all.end(), x.validation.begin(), x.validation.end());
+    auto split = caps::hold_out_fold(100, 3, fold, stream);
+    CHECK(std::ssize(split.train) + std::ssize(split.validation) == 100);
+    CHECK((split.validation.size() == 33 || split.validation.size() == 34));
+    all.insert(all.end(), split.validation.begin(), split.validation.end());
   }
   std::ranges::sort(all);
   for (int64_t i = 0; i < 100; ++i)

@@ -31,9 +31,9 @@ inline bytes gzip(const bytes& content) {
   return result;
 }
 
-inline bytes big_endian(uint32_t x) {
-  return {static_cast<uint8_t>(x >> 24), static_cast<uint8_t>(x >> 16),
-          static_cast<uint8_t>(x >> 8), static_cast<uint8_t>(x)};
+inline bytes big_endian(uint32_t value) {
+  return {static_cast<uint8_t>(value >> 24), static_cast<uint8_t>(value >> 16),
+          static_cast<uint8_t>(value >> 8), static_cast<uint8_t>(value)};
 }
 
 /// An IDX file with these extents.

@@ -62,20 +62,20 @@ TEST_CASE("synthetic images depend on seed and options", "[synthetic]") {
   option_values small{{"train", int64_t{30}},  {"test", int64_t{7}},
                       {"classes", int64_t{3}}, {"channels", int64_t{2}},
                       {"height", int64_t{6}},  {"width", int64_t{9}}};
-  auto x = make("synthetic", small);
-  CHECK(x.train->size() == 30);
-  CHECK(x.test->size() == 7);
-  CHECK(x.train->shape().sample == std::vector<int64_t>{2, 6, 9});
-  CHECK(x.train->shape().classes == 3);
+  auto data = make("synthetic", small);
+  CHECK(data.train->size() == 30);
+  CHECK(data.test->size() == 7);
+  CHECK(data.train->shape().sample == std::vector<int64_t>{2, 6, 9});
+  CHECK(data.train->shape().classes == 3);
   std::vector<int64_t> count(3);
-  for (auto label : x.train->labels())
+  for (auto label : data.train->labels())
     ++count[static_cast<size_t>(label)];
   CHECK(count == std::vector<int64_t>{10, 10, 10});
   auto again = make("synthetic", small);
   auto other = make("synthetic", small, 2);
-  CHECK(all_of(*x.train).input.equal(all_of(*again.train).input));
-  CHECK(all_of(*x.test).input.equal(all_of(*again.test).input));
-  CHECK_FALSE(all_of(*x.train).input.equal(all_of(*other.train).input));
+  CHECK(all_of(*data.train).input.equal(all_of(*again.train).input));
+  CHECK(all_of(*data.test).input.equal(all_of(*again.test).input));
+  CHECK_FALSE(all_of(*data.train).input.equal(all_of(*other.train).input));
   CHECK_THROWS_AS(make("synthetic", {{"classes", int64_t{0}}}),
                   caps::input_error);
 }
@@ -109,10 +109,10 @@ TEST_CASE("a row dataset preserves double precision", "[synthetic]") {
   CHECK(data.labels().empty());
   CHECK(data.shape().classes == 0);
   CHECK(data.shape().sample == std::vector<int64_t>{2});
-  auto x = data.gather(std::vector<int64_t>{2, 0}, at::kDouble);
-  CHECK(x.input[0].equal(rows[2]));
-  CHECK(x.input[1].equal(rows[0]));
-  CHECK(x.target[1].item<double>() == 1.0 / 3);
+  auto samples = data.gather(std::vector<int64_t>{2, 0}, at::kDouble);
+  CHECK(samples.input[0].equal(rows[2]));
+  CHECK(samples.input[1].equal(rows[0]));
+  CHECK(samples.target[1].item<double>() == 1.0 / 3);
   auto floats = data.gather(std::vector<int64_t>{1}, at::kFloat);
   CHECK(floats.input.scalar_type() == at::kFloat);
   CHECK(floats.target.scalar_type() == at::kFloat);
@@ -134,9 +134,9 @@ TEST_CASE("each least-squares group has its own solution", "[synthetic]") {
   CHECK(data.test->size() == 60);
   auto train = all_of(*data.train);
   auto test = all_of(*data.test);
-  auto solve = [](const caps::batch& x, int64_t first, int64_t count) {
-    auto a = x.input.narrow(0, first, count);
-    auto b = x.target.narrow(0, first, count);
+  auto solve = [](const caps::batch& samples, int64_t first, int64_t count) {
+    auto a = samples.input.narrow(0, first, count);
+    auto b = samples.target.narrow(0, first, count);
     return std::get<0>(at::linalg_lstsq(a, b.unsqueeze(1))).squeeze(1);
   };
   std::vector<at::Tensor> solutions;

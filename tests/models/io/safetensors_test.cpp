@@ -59,14 +59,15 @@ TEST_CASE("tensors round-trip bit-exactly", "[safetensors]") {
   auto read = read_safetensors(path, checksums::required);
   CHECK(read.metadata == written.metadata);
   REQUIRE(read.tensors.size() == written.tensors.size());
-  for (const auto& x : written.tensors) {
-    INFO(x.name);
-    auto y = std::find_if(read.tensors.begin(), read.tensors.end(),
-                          [&](const auto& z) { return z.name == x.name; });
-    REQUIRE(y != read.tensors.end());
-    CHECK(y->value.scalar_type() == x.value.scalar_type());
-    CHECK(y->value.sizes() == x.value.sizes());
-    CHECK(at::equal(y->value, x.value));
+  for (const auto& original : written.tensors) {
+    INFO(original.name);
+    auto found
+      = std::find_if(read.tensors.begin(), read.tensors.end(),
+                     [&](const auto& z) { return z.name == original.name; });
+    REQUIRE(found != read.tensors.end());
+    CHECK(found->value.scalar_type() == original.value.scalar_type());
+    CHECK(found->value.sizes() == original.value.sizes());
+    CHECK(at::equal(found->value, original.value));
   }
 }
 
@@ -89,8 +90,8 @@ TEST_CASE("a file in memory is the same as on disk", "[safetensors]") {
 }
 
 TEST_CASE("a file can be read from chunks in memory", "[safetensors]") {
-  auto x = at::arange(1000, at::kFloat);
-  auto bytes = to_safetensors({{{"x", x}}, {{"who", "me"}}});
+  auto tensor = at::arange(1000, at::kFloat);
+  auto bytes = to_safetensors({{{"x", tensor}}, {{"who", "me"}}});
   auto length = GENERATE(size_t{1}, 7, 1000, 100000);
   std::vector<std::string_view> pieces;
   for (size_t at = 0; at < bytes.size(); at += length) {
@@ -99,7 +100,7 @@ TEST_CASE("a file can be read from chunks in memory", "[safetensors]") {
   }
   auto back = from_safetensors(pieces, "pieces");
   REQUIRE(back.tensors.size() == 1);
-  CHECK(at::equal(back.tensors[0].value, x));
+  CHECK(at::equal(back.tensors[0].value, tensor));
   CHECK(back.metadata["who"] == "me");
   pieces.pop_back();
   pieces.pop_back();
@@ -149,9 +150,9 @@ TEST_CASE("files of other programs are read without checksums",
                 R"( "dtype":"F64"}} )";
   auto path = folder.write("x", safetensors(std::string{header}.substr(1),
                                             {0, 0, 0, 0, 0, 0, 0xf8, 0x3f}));
-  auto x = read_safetensors(path).tensors.at(0).value;
-  CHECK(x.dim() == 0);
-  CHECK(x.item<double>() == 1.5);
+  auto tensor = read_safetensors(path).tensors.at(0).value;
+  CHECK(tensor.dim() == 0);
+  CHECK(tensor.item<double>() == 1.5);
   CHECK(message_of<data_error>([&] {
           read_safetensors(path, checksums::required);
         }).find("has no checksums")

@@ -72,35 +72,36 @@ void restore(component& x, tensor_file file) {
 } // namespace
 
 TEST_CASE("state round-trips bit-exactly", "[state_archive]") {
-  auto x = full_component();
-  component y;
-  y.missing = at::ones({1}); // reset by the restore
-  restore(y, saved(x));
-  CHECK(at::equal(y.velocity, x.velocity));
-  CHECK_FALSE(y.missing.defined());
-  CHECK(y.rate == x.rate);
-  CHECK(y.blob == x.blob);
-  CHECK(y.order == x.order);
-  CHECK(y.nested.count == 42);
+  auto original = full_component();
+  component restored;
+  restored.missing = at::ones({1}); // reset by the restore
+  restore(restored, saved(original));
+  CHECK(at::equal(restored.velocity, original.velocity));
+  CHECK_FALSE(restored.missing.defined());
+  CHECK(restored.rate == original.rate);
+  CHECK(restored.blob == original.blob);
+  CHECK(restored.order == original.order);
+  CHECK(restored.nested.count == 42);
 }
 
 TEST_CASE("special floating-point values keep their bits", "[state_archive]") {
   for (auto rate : {-0.0, std::numeric_limits<double>::infinity(),
                     std::bit_cast<double>(0x7ff8000000000123)}) {
-    component x, y;
-    x.rate = rate;
-    restore(y, saved(x));
-    CHECK(std::bit_cast<uint64_t>(y.rate) == std::bit_cast<uint64_t>(rate));
+    component original, restored;
+    original.rate = rate;
+    restore(restored, saved(original));
+    CHECK(std::bit_cast<uint64_t>(restored.rate)
+          == std::bit_cast<uint64_t>(rate));
   }
 }
 
 TEST_CASE("a fresh component is valid state", "[state_archive]") {
-  auto x = full_component();
-  restore(x, saved({}));
-  CHECK_FALSE(x.velocity.defined());
-  CHECK(x.blob.empty());
-  CHECK(x.order.empty());
-  CHECK(x.nested.count == 0);
+  auto original = full_component();
+  restore(original, saved({}));
+  CHECK_FALSE(original.velocity.defined());
+  CHECK(original.blob.empty());
+  CHECK(original.order.empty());
+  CHECK(original.nested.count == 0);
 }
 
 TEST_CASE("names of nested components are joined by dots", "[state_archive]") {
@@ -115,9 +116,9 @@ TEST_CASE("names of nested components are joined by dots", "[state_archive]") {
 TEST_CASE("restoring replaces tensors and never writes into them",
           "[state_archive]") {
   auto file = saved(full_component());
-  component y;
-  auto other_owner = y.velocity = at::ones({2, 3});
-  restore(y, file);
+  component restored;
+  auto other_owner = restored.velocity = at::ones({2, 3});
+  restore(restored, file);
   CHECK(at::equal(other_owner, at::ones({2, 3})));
 }
 
@@ -216,13 +217,14 @@ TEST_CASE("every optimizer resumes bit for bit", "[state_archive]") {
       return test::configured(built_in_optimizers(), name, options)
         ->make(layout, at::TensorOptions{at::kFloat});
     };
-    auto run = [&](optimizer& x, at::Tensor& weights, int first, int last) {
-      for (int i = first; i < last; ++i) {
-        auto next = at::empty({n});
-        x.step(weights, random(static_cast<uint64_t>(i)), next);
-        weights = next;
-      }
-    };
+    auto run
+      = [&](optimizer& stepper, at::Tensor& weights, int first, int last) {
+          for (int i = first; i < last; ++i) {
+            auto next = at::empty({n});
+            stepper.step(weights, random(static_cast<uint64_t>(i)), next);
+            weights = next;
+          }
+        };
     auto weights = random(1000);
     auto original = make();
     original->learning_rate(0.03);

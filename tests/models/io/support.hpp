@@ -27,11 +27,11 @@ inline bytes text_bytes(std::string_view text) {
   return {text.begin(), text.end()};
 }
 
-inline bytes little_endian(uint64_t x) {
+inline bytes little_endian(uint64_t value) {
   bytes result(8);
   for (auto& byte : result) {
-    byte = static_cast<uint8_t>(x);
-    x >>= 8;
+    byte = static_cast<uint8_t>(value);
+    value >>= 8;
   }
   return result;
 }

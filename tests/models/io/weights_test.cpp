@@ -19,11 +19,11 @@ using test::temporary_folder;
 namespace {
 
 parameter_layout small_layout() {
-  parameter_layout x;
-  x.add("fc.weight", {2, 3}, parameter_role::matrix);
-  x.add("fc.bias", {2}, parameter_role::bias);
-  x.add_buffer("bn.running_mean", {4}, 0);
-  return x;
+  parameter_layout layout;
+  layout.add("fc.weight", {2, 3}, parameter_role::matrix);
+  layout.add("fc.bias", {2}, parameter_role::bias);
+  layout.add_buffer("bn.running_mean", {4}, 0);
+  return layout;
 }
 
 /// Exports weights with values 0 to 7 and buffers with values 0 to 3.

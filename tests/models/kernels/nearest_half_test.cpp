@@ -55,9 +55,10 @@ TEST_CASE("NaN and overflowing values do not round into the float16 range",
   CHECK(std::isnan(caps::nearest_half(NAN)));
   CHECK(caps::nearest_half(infinity) == infinity);
   CHECK(caps::nearest_half(-infinity) == -infinity);
-  for (auto x : {65520.0F, 1e5F, 1e38F, std::numeric_limits<float>::max()}) {
-    CHECK(caps::nearest_half(x) >= 65520);
-    CHECK(caps::nearest_half(-x) == -caps::nearest_half(x));
+  for (auto value :
+       {65520.0F, 1e5F, 1e38F, std::numeric_limits<float>::max()}) {
+    CHECK(caps::nearest_half(value) >= 65520);
+    CHECK(caps::nearest_half(-value) == -caps::nearest_half(value));
   }
 }
 

@@ -81,39 +81,39 @@ TEST_CASE("spectral gaps match the closed formulas", "[mixing]") {
 
 TEST_CASE("uniform weights on a chain contract by the eigenvalue", "[mixing]") {
   // Not doubly stochastic, eigenvalues 1, 1/2, -1/6.
-  auto x = caps::uniform_mixing(chain(3));
-  CHECK(caps::contraction_factor(x) == Approx(0.5));
-  CHECK_THROWS_WITH(caps::check_doubly_stochastic(x),
+  auto mixing = caps::uniform_mixing(chain(3));
+  CHECK(caps::contraction_factor(mixing) == Approx(0.5));
+  CHECK_THROWS_WITH(caps::check_doubly_stochastic(mixing),
                     contains("column 1 sums to 1.33"));
 }
 
 TEST_CASE("Metropolis-Hastings weights are doubly stochastic", "[mixing]") {
   // A star with a tail: very uneven degrees.
   caps::adjacency graph{{1, 2, 3, 4}, {0}, {0}, {0}, {0, 5}, {4}};
-  auto x = caps::metropolis_hastings_mixing(graph);
-  CHECK_NOTHROW(caps::check_doubly_stochastic(x));
-  CHECK(x.self[0] == Approx(0.2));
-  CHECK(x.self[1] == Approx(0.8));
-  CHECK(x.neighbors[4][1] == Approx(1.0 / 3));
+  auto mixing = caps::metropolis_hastings_mixing(graph);
+  CHECK_NOTHROW(caps::check_doubly_stochastic(mixing));
+  CHECK(mixing.self[0] == Approx(0.2));
+  CHECK(mixing.self[1] == Approx(0.8));
+  CHECK(mixing.neighbors[4][1] == Approx(1.0 / 3));
   CHECK_THROWS_WITH(caps::metropolis_hastings_mixing(one_way_exponential(8)),
                     contains("undirected"));
 }
 
 TEST_CASE("setting a neighbor weight adjusts the self weight", "[mixing]") {
-  auto x = caps::metropolis_hastings_mixing(chain(3));
-  caps::set_weight(x, 1, 0, 0.5);
-  caps::set_weight(x, 1, 2, 0.25);
-  CHECK(x.self[1] == 0.25);
-  CHECK(x.neighbors[1] == std::vector<double>{0.5, 0.25});
-  CHECK_NOTHROW(caps::check_weights(x));
-  CHECK_THROWS_WITH(caps::check_doubly_stochastic(x), contains("column"));
-  caps::set_weight(x, 0, 1, 0.5);
-  caps::set_weight(x, 2, 1, 0.25);
-  CHECK_NOTHROW(caps::check_doubly_stochastic(x));
-  caps::set_weight(x, 1, 0, 0.8);
-  CHECK_THROWS_WITH(caps::check_weights(x),
+  auto mixing = caps::metropolis_hastings_mixing(chain(3));
+  caps::set_weight(mixing, 1, 0, 0.5);
+  caps::set_weight(mixing, 1, 2, 0.25);
+  CHECK(mixing.self[1] == 0.25);
+  CHECK(mixing.neighbors[1] == std::vector<double>{0.5, 0.25});
+  CHECK_NOTHROW(caps::check_weights(mixing));
+  CHECK_THROWS_WITH(caps::check_doubly_stochastic(mixing), contains("column"));
+  caps::set_weight(mixing, 0, 1, 0.5);
+  caps::set_weight(mixing, 2, 1, 0.25);
+  CHECK_NOTHROW(caps::check_doubly_stochastic(mixing));
+  caps::set_weight(mixing, 1, 0, 0.8);
+  CHECK_THROWS_WITH(caps::check_weights(mixing),
                     contains("node 1") && contains("1.05"));
-  CHECK_THROWS_WITH(caps::set_weight(x, 0, 2, 0.5),
+  CHECK_THROWS_WITH(caps::set_weight(mixing, 0, 2, 0.5),
                     contains("node 2 does not send to node 0"));
 }
 
@@ -155,32 +155,32 @@ TEST_CASE("the smallest eigenvalue matches closed formulas", "[mixing]") {
 }
 
 TEST_CASE("lazy mixing moves every eigenvalue halfway to 1", "[mixing]") {
-  auto x = caps::metropolis_hastings_mixing(chain(10));
-  auto lazy = caps::lazy_mixing(x);
+  auto mixing = caps::metropolis_hastings_mixing(chain(10));
+  auto lazy = caps::lazy_mixing(mixing);
   CHECK_NOTHROW(caps::check_doubly_stochastic(lazy));
   CHECK(caps::smallest_eigenvalue(lazy)
-        == Approx((1 + caps::smallest_eigenvalue(x)) / 2));
-  CHECK(caps::spectral_gap(lazy) == Approx(caps::spectral_gap(x) / 2));
+        == Approx((1 + caps::smallest_eigenvalue(mixing)) / 2));
+  CHECK(caps::spectral_gap(lazy) == Approx(caps::spectral_gap(mixing) / 2));
 }
 
 TEST_CASE("fastest mixing matches known optima", "[mixing]") {
   // On a ring all edges weigh the same, and both ends of the spectrum are
   // equally far from 0: 1 - 2 w (1 - cos(2 pi/n)) = 4 w - 1.
   for (int64_t n : {4, 8, 20}) {
-    auto x = caps::fastest_mixing(ring(n));
-    caps::check_doubly_stochastic(x);
-    caps::check_symmetric(x);
+    auto mixing = caps::fastest_mixing(ring(n));
+    caps::check_doubly_stochastic(mixing);
+    caps::check_symmetric(mixing);
     auto step = 1 - std::cos(2 * std::numbers::pi / static_cast<double>(n));
     auto best = 4 / (2 + step) - 1;
-    CHECK(caps::contraction_factor(x) >= best - 1e-9);
-    CHECK(caps::contraction_factor(x) <= best + 0.05 * (1 - best));
+    CHECK(caps::contraction_factor(mixing) >= best - 1e-9);
+    CHECK(caps::contraction_factor(mixing) <= best + 0.05 * (1 - best));
   }
   // A chain of three: 1/2 each.
   auto three = caps::fastest_mixing(chain(3));
   CHECK(caps::contraction_factor(three) == Approx(0.5).margin(0.01));
-  for (auto x : {complete(6), chain(10), ring(31)})
-    CHECK(caps::contraction_factor(caps::fastest_mixing(x))
-          <= caps::contraction_factor(caps::metropolis_hastings_mixing(x))
+  for (auto graph : {complete(6), chain(10), ring(31)})
+    CHECK(caps::contraction_factor(caps::fastest_mixing(graph))
+          <= caps::contraction_factor(caps::metropolis_hastings_mixing(graph))
                + 1e-12);
 }
 

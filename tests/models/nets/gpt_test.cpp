@@ -12,19 +12,19 @@ using namespace caps;
 const data_shape byte_windows{.sample = {64}, .vocabulary = 256};
 
 TEST_CASE("gpt matches Hugging Face's GPT-2", "[gpt]") {
-  test::gpt_reference x;
-  auto loss = Approx(x.expected.at("loss").item().toDouble()).epsilon(1e-12);
-  auto accuracy = Approx(x.expected.at("accuracy").item().toDouble());
+  test::gpt_reference gpt;
+  auto loss = Approx(gpt.expected.at("loss").item().toDouble()).epsilon(1e-12);
+  auto accuracy = Approx(gpt.expected.at("accuracy").item().toDouble());
   REQUIRE(accuracy != 0);
-  CHECK(x.max_error("logits", x.forward(x.samples.input)) < 1e-12);
-  auto summary = x.backward();
-  CHECK(x.max_error("gradient", x.gradient) < 1e-12);
+  CHECK(gpt.max_error("logits", gpt.forward(gpt.samples.input)) < 1e-12);
+  auto summary = gpt.backward();
+  CHECK(gpt.max_error("gradient", gpt.gradient) < 1e-12);
   CHECK(summary.loss == loss);
   CHECK(summary.metrics.at("accuracy") == accuracy);
   // Enough samples for several forward passes.
   auto sum = evaluate_batch(
-    *x.model, x.weights, x.buffers,
-    {x.samples.input.repeat({60, 1}), x.samples.target.repeat({60, 1})});
+    *gpt.model, gpt.weights, gpt.buffers,
+    {gpt.samples.input.repeat({60, 1}), gpt.samples.target.repeat({60, 1})});
   CHECK(sum.count == 480);
   CHECK(sum.loss / 480 == loss);
   CHECK(sum.metrics.at("accuracy") / 480 == accuracy);
@@ -38,16 +38,16 @@ TEST_CASE("gpt has the published size of GPT-2", "[gpt]") {
 }
 
 TEST_CASE("gpt saves and loads its tied head", "[gpt]") {
-  test::gpt_reference x;
-  auto saved = export_weights(x.model->layout(), x.weights, x.buffers);
+  test::gpt_reference gpt;
+  auto saved = export_weights(gpt.model->layout(), gpt.weights, gpt.buffers);
   std::vector<std::string> names;
   for (const auto& tensor : saved.tensors)
     names.push_back(tensor.name);
-  REQUIRE(join(names) == x.file.metadata.at("names"));
+  REQUIRE(join(names) == gpt.file.metadata.at("names"));
   auto restores = [&] {
-    auto weights = at::zeros(x.weights.sizes(), at::kDouble);
-    import_weights(x.model->layout(), saved, "file", weights, x.buffers);
-    return weights.equal(x.weights);
+    auto weights = at::zeros(gpt.weights.sizes(), at::kDouble);
+    import_weights(gpt.model->layout(), saved, "file", weights, gpt.buffers);
+    return weights.equal(gpt.weights);
   };
   CHECK(restores());
   SECTION("without the head") {
@@ -65,10 +65,13 @@ TEST_CASE("gpt saves and loads its tied head", "[gpt]") {
 }
 
 TEST_CASE("gpt is initialized like nanoGPT", "[gpt]") {
-  test::instance x{make_gpt(byte_windows, {.layers = 2, .bias = true})};
+  test::instance net_instance{
+    make_gpt(byte_windows, {.layers = 2, .bias = true})};
   std::map<std::string, double> rms;
   for (const auto& tensor :
-       export_weights(x.model->layout(), x.weights, x.buffers).tensors)
+       export_weights(net_instance.model->layout(), net_instance.weights,
+                      net_instance.buffers)
+         .tensors)
     rms[tensor.name] = tensor.value.square().mean().sqrt().item().toDouble();
   for (std::string name : {"wte", "wpe", "h.0.attn.c_attn", "h.1.mlp.c_fc"})
     CHECK(rms.at("transformer." + name + ".weight")
@@ -82,13 +85,15 @@ TEST_CASE("gpt is initialized like nanoGPT", "[gpt]") {
 }
 
 TEST_CASE("gpt draws dropout from the node's generator", "[gpt]") {
-  test::instance x{make_gpt(byte_windows, {.width = 8, .dropout = 0.5})};
+  test::instance net_instance{
+    make_gpt(byte_windows, {.width = 8, .dropout = 0.5})};
   test::instance plain{make_gpt(byte_windows, {.width = 8})};
   auto input = at::zeros({2, 7}, at::kLong);
-  auto logits = x.forward(input, true, test::generator(1));
-  CHECK(logits.equal(x.forward(input, true, test::generator(1))));
-  CHECK_FALSE(logits.equal(x.forward(input, true, test::generator(2))));
-  CHECK(x.forward(input).equal(plain.forward(input)));
+  auto logits = net_instance.forward(input, true, test::generator(1));
+  CHECK(logits.equal(net_instance.forward(input, true, test::generator(1))));
+  CHECK_FALSE(
+    logits.equal(net_instance.forward(input, true, test::generator(2))));
+  CHECK(net_instance.forward(input).equal(plain.forward(input)));
 }
 
 TEST_CASE("gpt and text require each other", "[gpt]") {

@@ -27,14 +27,14 @@ std::vector<at::Tensor> draw(const parameter_layout& layout,
 
 /// A layout with one parameter of each kind, large enough for statistics.
 parameter_layout every_kind() {
-  parameter_layout x;
-  x.add("w", {400, 100}, parameter_role::matrix);
-  x.add("b", {4'000}, parameter_role::bias);
-  x.add("n.weight", {5}, parameter_role::norm_weight);
-  x.add("n.bias", {5}, parameter_role::norm_bias);
-  x.add_buffer("n.running_mean", {5}, 0);
-  x.add_buffer("n.running_var", {5}, 1);
-  return x;
+  parameter_layout layout;
+  layout.add("w", {400, 100}, parameter_role::matrix);
+  layout.add("b", {4'000}, parameter_role::bias);
+  layout.add("n.weight", {5}, parameter_role::norm_weight);
+  layout.add("n.bias", {5}, parameter_role::norm_bias);
+  layout.add_buffer("n.running_mean", {5}, 0);
+  layout.add_buffer("n.running_var", {5}, 1);
+  return layout;
 }
 
 } // namespace
@@ -57,13 +57,13 @@ TEST_CASE("uniform weights and biases keep within 1/sqrt(fan_in)",
           "[initialize]") {
   auto layout = every_kind();
   at::Tensor buffers;
-  auto xs = draw(layout, initialization::uniform_fan_in, buffers);
+  auto drawn = draw(layout, initialization::uniform_fan_in, buffers);
   for (size_t i = 0; i < 2; ++i) {
     INFO(layout.entries()[i].name);
-    CHECK(xs[i].abs().max().item<double>() <= 0.1);
-    CHECK(xs[i].abs().max().item<double>() > 0.0999);
-    CHECK(std::abs(xs[i].mean().item<double>()) < 0.003);
-    CHECK(xs[i].std().item<double>()
+    CHECK(drawn[i].abs().max().item<double>() <= 0.1);
+    CHECK(drawn[i].abs().max().item<double>() > 0.0999);
+    CHECK(std::abs(drawn[i].mean().item<double>()) < 0.003);
+    CHECK(drawn[i].std().item<double>()
           == Approx(0.1 / std::sqrt(3)).epsilon(0.02));
   }
 }
@@ -72,19 +72,19 @@ TEST_CASE("He weights have variance 2/fan_in and biases are 0",
           "[initialize]") {
   auto layout = every_kind();
   at::Tensor buffers;
-  auto xs = draw(layout, initialization::he, buffers);
-  CHECK(xs[0].std().item<double>() == Approx(std::sqrt(0.02)).epsilon(0.02));
-  CHECK(std::abs(xs[0].mean().item<double>()) < 0.003);
-  CHECK(xs[1].abs().max().item<double>() == 0);
+  auto drawn = draw(layout, initialization::he, buffers);
+  CHECK(drawn[0].std().item<double>() == Approx(std::sqrt(0.02)).epsilon(0.02));
+  CHECK(std::abs(drawn[0].mean().item<double>()) < 0.003);
+  CHECK(drawn[1].abs().max().item<double>() == 0);
 }
 
 TEST_CASE("normalization layers start as the identity", "[initialize]") {
   auto layout = every_kind();
   for (auto how : {initialization::uniform_fan_in, initialization::he}) {
     at::Tensor buffers;
-    auto xs = draw(layout, how, buffers);
-    CHECK(xs[2].eq(1).all().item<bool>());
-    CHECK(xs[3].eq(0).all().item<bool>());
+    auto drawn = draw(layout, how, buffers);
+    CHECK(drawn[2].eq(1).all().item<bool>());
+    CHECK(drawn[3].eq(0).all().item<bool>());
     CHECK(buffers.narrow(0, 0, 5).eq(0).all().item<bool>());
     CHECK(buffers.narrow(0, 5, 5).eq(1).all().item<bool>());
   }

@@ -20,26 +20,30 @@ void check_gradient(std::shared_ptr<const net> model, const data_shape& data,
                     int coordinates = 20) {
   constexpr int64_t n = 3;
   constexpr double step = 1e-6;
-  instance x{std::move(model), 1, at::kDouble};
+  instance net_instance{std::move(model), 1, at::kDouble};
   batch sample{random_input(data, n, 2, at::kDouble), random_target(data, n)};
-  auto before = x.buffers.clone();
-  auto result = compute_gradient(*x.model, {x.weights, x.gradient, x.buffers},
-                                 sample, generator(5));
+  auto before = net_instance.buffers.clone();
+  auto result = compute_gradient(
+    *net_instance.model,
+    {net_instance.weights, net_instance.gradient, net_instance.buffers}, sample,
+    generator(5));
   auto loss = [&] {
-    x.buffers.copy_(before);
-    return x.model
-      ->loss(x.forward(sample.input, true, generator(5)), sample.target)
+    net_instance.buffers.copy_(before);
+    return net_instance.model
+      ->loss(net_instance.forward(sample.input, true, generator(5)),
+             sample.target)
       .item<double>();
   };
   REQUIRE(result.loss
-          == Approx(x.model->sums_loss() ? loss() / n : loss()).epsilon(1e-12));
-  CHECK(x.gradient.abs().max().item<double>() > 0);
+          == Approx(net_instance.model->sums_loss() ? loss() / n : loss())
+               .epsilon(1e-12));
+  CHECK(net_instance.gradient.abs().max().item<double>() > 0);
   random_stream coordinate{7};
-  auto weights = x.weights.accessor<double, 1>();
-  auto gradient = x.gradient.accessor<double, 1>();
+  auto weights = net_instance.weights.accessor<double, 1>();
+  auto gradient = net_instance.gradient.accessor<double, 1>();
   for (int i = 0; i < coordinates; ++i) {
     auto k = static_cast<int64_t>(
-      coordinate.below(static_cast<uint64_t>(x.weights.numel())));
+      coordinate.below(static_cast<uint64_t>(net_instance.weights.numel())));
     auto w = weights[k];
     weights[k] = w + step;
     auto above = loss();

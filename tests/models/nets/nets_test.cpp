@@ -58,9 +58,11 @@ const std::vector<published> published_nets{
 } // namespace
 
 TEST_CASE("models have the published number of parameters", "[nets]") {
-  for (const auto& x : published_nets) {
-    INFO(x.name << " for samples " << shape_text(x.data.sample));
-    CHECK(make_net(x.name, x.data)->layout().numel() == x.parameters);
+  for (const auto& published : published_nets) {
+    INFO(published.name << " for samples "
+                        << shape_text(published.data.sample));
+    CHECK(make_net(published.name, published.data)->layout().numel()
+          == published.parameters);
   }
 }
 
@@ -75,16 +77,18 @@ TEST_CASE("the list of published models is complete", "[nets]") {
 }
 
 TEST_CASE("evaluation returns logits without side effects", "[nets]") {
-  for (const auto& x : published_nets) {
-    INFO(x.name << " for samples " << shape_text(x.data.sample));
-    instance node{make_net(x.name, x.data)};
-    auto input = random_input(x.data, 2);
+  for (const auto& published : published_nets) {
+    INFO(published.name << " for samples "
+                        << shape_text(published.data.sample));
+    instance node{make_net(published.name, published.data)};
+    auto input = random_input(published.data, 2);
     auto kept = input.clone();
     auto weights = node.weights.clone();
     auto buffers = node.buffers.clone();
     auto scores = node.forward(input); // without a generator
-    auto expected = x.data.classes > 0 ? std::vector<int64_t>{2, x.data.classes}
-                                       : std::vector<int64_t>{2};
+    auto expected = published.data.classes > 0
+                      ? std::vector<int64_t>{2, published.data.classes}
+                      : std::vector<int64_t>{2};
     CHECK(scores.sizes().vec() == expected);
     CHECK(std::isfinite(scores.sum().item<double>()));
     CHECK(at::equal(scores, node.forward(input)));
@@ -113,21 +117,21 @@ TEST_CASE("multiply-adds count convolutions and matrix products", "[nets]") {
 }
 
 TEST_CASE("a model summary counts parameter and buffer bytes", "[nets]") {
-  auto x = summarize(*make_net("resnet18", cifar10), at::kDouble);
-  CHECK(x.parameters == 11'173'962);
-  CHECK(x.buffers == 9'600); // mean and variance of 4,800 channels
-  CHECK(x.parameter_bytes == 8 * 11'173'962);
-  CHECK(x.bytes == 8 * (11'173'962 + 9'600));
-  CHECK(x.multiply_adds == 555'422'720);
+  auto summary = summarize(*make_net("resnet18", cifar10), at::kDouble);
+  CHECK(summary.parameters == 11'173'962);
+  CHECK(summary.buffers == 9'600); // mean and variance of 4,800 channels
+  CHECK(summary.parameter_bytes == 8 * 11'173'962);
+  CHECK(summary.bytes == 8 * (11'173'962 + 9'600));
+  CHECK(summary.multiply_adds == 555'422'720);
 }
 
 TEST_CASE("lenet5 matches LibTorch's modules", "[nets]") {
   // torch::nn::Conv2d and Linear in this order after torch::manual_seed(42),
   // LibTorch 1.13.1.
   instance node{make_net("lenet5", mnist), 42};
-  auto x = parameter_views(node.model->layout(), node.weights);
-  CHECK(x[0].flatten()[0].item<float>() == 0.152907714f);
-  CHECK(x[9].flatten()[-1].item<float>() == 0.0236709844f);
+  auto views = parameter_views(node.model->layout(), node.weights);
+  CHECK(views[0].flatten()[0].item<float>() == 0.152907714f);
+  CHECK(views[9].flatten()[-1].item<float>() == 0.0236709844f);
   auto ramp = at::linspace(-1, 1, 28 * 28).view({1, 1, 28, 28});
   auto scores = node.forward(ramp);
   CHECK(scores[0][0].item<double>() == Approx(0.114740625).epsilon(1e-4));
@@ -136,10 +140,10 @@ TEST_CASE("lenet5 matches LibTorch's modules", "[nets]") {
 
 TEST_CASE("parameter names match the PyTorch state_dict", "[nets]") {
   auto names = [](const std::string& model, size_t first, size_t n) {
-    auto x = make_net(model, cifar10);
+    auto network = make_net(model, cifar10);
     std::vector<std::string> result;
     for (size_t i = first; i < first + n; ++i)
-      result.push_back(x->layout().entries().at(i).name);
+      result.push_back(network->layout().entries().at(i).name);
     return result;
   };
   using list = std::vector<std::string>;

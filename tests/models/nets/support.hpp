@@ -33,10 +33,11 @@ struct instance {
   at::Tensor gradient;
   at::Tensor buffers;
 
-  explicit instance(std::shared_ptr<const net> x, uint64_t seed = 1,
+  explicit instance(std::shared_ptr<const net> network, uint64_t seed = 1,
                     at::ScalarType dtype = at::kFloat,
                     initialization scheme = initialization::uniform_fan_in)
-    : model(std::move(x)), weights(at::empty({model->layout().numel()}, dtype)),
+    : model(std::move(network)),
+      weights(at::empty({model->layout().numel()}, dtype)),
       gradient(at::zeros({model->layout().numel()}, dtype)),
       buffers(at::empty({model->layout().buffer_numel()}, dtype)) {
     initialize(model->layout(), scheme, test::generator(seed), weights,

@@ -19,11 +19,11 @@ optimizer_for(const parameter_layout& parameters, const std::string& name,
 /// The parameters of `model` whose first step differs from AdamW's.
 name_vector orthogonalized(const std::string& model, const data_shape& data,
                            const name_vector& patterns = {}) {
-  test::instance x{test::make_net(model, data)};
-  const auto& parameters = x.model->layout();
+  test::instance net_instance{test::make_net(model, data)};
+  const auto& parameters = net_instance.model->layout();
   auto after_step = [&](const std::unique_ptr<optimizer>& rule) {
-    auto next = x.weights.clone();
-    rule->step(x.weights, x.weights, next);
+    auto next = net_instance.weights.clone();
+    rule->step(net_instance.weights, net_instance.weights, next);
     return parameter_views(parameters, next);
   };
   auto adamw = after_step(optimizer_for(parameters, "adamw"));
@@ -38,15 +38,15 @@ name_vector orthogonalized(const std::string& model, const data_shape& data,
 
 TEST_CASE("muon matches torch.optim.Muon with AdamW", "[muon]") {
   auto error_of = [](const std::string& name, test::option_values options) {
-    test::gpt_reference x;
+    test::gpt_reference gpt;
     options["lr"] = 0.02;
-    auto rule = optimizer_for(x.model->layout(), "muon", options);
+    auto rule = optimizer_for(gpt.model->layout(), "muon", options);
     for (int step = 0; step < 3; ++step) {
-      x.backward();
-      rule->step(x.weights, x.gradient, x.weights);
+      gpt.backward();
+      rule->step(gpt.weights, gpt.gradient, gpt.weights);
       rule->learning_rate(rule->learning_rate() / 2);
     }
-    return x.max_error(name, x.weights);
+    return gpt.max_error(name, gpt.weights);
   };
   CHECK(error_of("muon", {}) < 1e-9);
   CHECK(

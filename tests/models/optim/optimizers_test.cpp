@@ -68,10 +68,10 @@ std::unique_ptr<caps::optimizer> make(const variant& x,
 
 TEST_CASE("optimizers are bit-identical in place and out of place",
           "[optimizers]") {
-  for (const auto& x : variants) {
-    INFO(x.name);
-    auto in_place = make(x);
-    auto out_of_place = make(x);
+  for (const auto& tested : variants) {
+    INFO(tested.name);
+    auto in_place = make(tested);
+    auto out_of_place = make(tested);
     auto w = wave(0, at::kFloat);
     auto v = w.clone();
     for (int step = 1; step <= 3; ++step) {
@@ -89,10 +89,10 @@ TEST_CASE("optimizers work in every precision", "[optimizers]") {
   // bfloat16 uses the tensor-operation fallback.
   auto dtype = GENERATE(at::kFloat, at::kBFloat16);
   auto tolerance = dtype == at::kFloat ? 1e-5 : 0.1;
-  for (const auto& x : variants) {
-    INFO(x.name);
-    auto coarse = make(x, dtype);
-    auto fine = make(x);
+  for (const auto& tested : variants) {
+    INFO(tested.name);
+    auto coarse = make(tested, dtype);
+    auto fine = make(tested);
     auto w = wave(0, dtype);
     auto v = w.to(at::kDouble);
     for (int step = 1; step <= 3; ++step) {
@@ -105,9 +105,9 @@ TEST_CASE("optimizers work in every precision", "[optimizers]") {
 }
 
 TEST_CASE("a restored optimizer continues bit-exactly", "[optimizers]") {
-  for (const auto& x : variants) {
-    INFO(x.name);
-    auto original = make(x);
+  for (const auto& tested : variants) {
+    INFO(tested.name);
+    auto original = make(tested);
     auto w = wave(0, at::kFloat);
     auto step = [&](caps::optimizer& subject, const at::Tensor& at, int k) {
       subject.step(at, wave(k, at::kFloat), at);
@@ -117,7 +117,7 @@ TEST_CASE("a restored optimizer continues bit-exactly", "[optimizers]") {
     original->learning_rate(0.003);
     caps::test::memory_state saved;
     saved.save(*original);
-    auto restored = make(x);
+    auto restored = make(tested);
     saved.load(*restored);
     CHECK(restored->learning_rate() == 0.003);
     auto v = w.clone();
@@ -130,16 +130,16 @@ TEST_CASE("a restored optimizer continues bit-exactly", "[optimizers]") {
 }
 
 TEST_CASE("the learning rate can change between steps", "[optimizers]") {
-  for (const auto& x : variants) {
-    INFO(x.name);
-    auto subject = make(x);
+  for (const auto& tested : variants) {
+    INFO(tested.name);
+    auto subject = make(tested);
     auto w = wave(0, at::kDouble);
     subject->step(w, wave(1, at::kDouble), w);
     auto before = w.clone();
     subject->learning_rate(0);
     subject->step(w, wave(2, at::kDouble), w);
     // Only LARS folds past learning rates into its momentum.
-    if (x.values.empty() || std::string{x.name} != "lars")
+    if (tested.values.empty() || std::string{tested.name} != "lars")
       CHECK(at::equal(w, before));
   }
 }
@@ -260,10 +260,10 @@ TEST_CASE("delayed_nesterov with delay 1 equals Nesterov momentum",
 }
 
 TEST_CASE("optimizers reject vectors of the wrong size", "[optimizers]") {
-  for (const auto& x : variants) {
-    INFO(x.name);
+  for (const auto& tested : variants) {
+    INFO(tested.name);
     auto short_one = wave(0, at::kFloat).slice(0, 0, 100).clone();
-    CHECK_THROWS_AS(make(x)->step(short_one, short_one, short_one),
+    CHECK_THROWS_AS(make(tested)->step(short_one, short_one, short_one),
                     caps::error);
   }
 }

@@ -82,24 +82,24 @@ TEST_CASE("conflicting outer optimizer options are rejected",
 
 TEST_CASE("an outer step updates the weights from the start of the round",
           "[outer_optimizer]") {
-  outer_step x{choice_with({}).make(five_weights(), at::kDouble)};
+  outer_step outer{choice_with({}).make(five_weights(), at::kDouble)};
   auto weights = buffer_of(8);
   auto delta = buffer_of(0);
-  x.begin(weights.read());
+  outer.begin(weights.read());
   // A second `begin` has no effect.
-  x.begin(all(100));
+  outer.begin(all(100));
   auto start = weights.read();
   weights.writable().fill_(6);
-  x.step(weights, delta);
+  outer.step(weights, delta);
   // delta = 2, v = 2.
   CHECK(at::equal(delta.read(), all(2)));
   CHECK(at::equal(weights.read(), all(8 - 0.5 * (2 + 0.75 * 2))));
   CHECK(at::equal(start, all(8)));
   test::memory_state memory;
-  memory.save(x);
+  memory.save(outer);
   auto again = buffer_of(6);
   weights.writable().fill_(5.25);
-  x.step(weights, delta);
+  outer.step(weights, delta);
   CHECK(at::equal(delta.read(), all(1)));
   CHECK(at::equal(weights.read(), all(6.25 - 0.5 * (1 + 0.75 * 2.5))));
   // The starting weights and momentum are restored; the learning rate comes
@@ -114,13 +114,13 @@ TEST_CASE("an outer step updates the weights from the start of the round",
 
 TEST_CASE("outer SGD with learning rate 1 equals averaging",
           "[outer_optimizer]") {
-  outer_step x{std::make_unique<sgd>(sgd_options{.learning_rate = 1})};
+  outer_step outer{std::make_unique<sgd>(sgd_options{.learning_rate = 1})};
   auto weights = buffer_of(8);
   auto delta = buffer_of(0);
-  x.begin(weights.read());
+  outer.begin(weights.read());
   for (auto mean : {6.5, 0.25, -3.0}) {
     weights.writable().fill_(mean);
-    x.step(weights, delta);
+    outer.step(weights, delta);
     CHECK(at::equal(weights.read(), all(mean)));
   }
 }

@@ -32,9 +32,9 @@ using caps::test::vector;
 
 namespace {
 
-at::Tensor numbers(const vector& x) {
-  auto result = at::empty({static_cast<int64_t>(x.size())}, at::kDouble);
-  std::copy(x.begin(), x.end(), result.data_ptr<double>());
+at::Tensor numbers(const vector& values) {
+  auto result = at::empty({static_cast<int64_t>(values.size())}, at::kDouble);
+  std::copy(values.begin(), values.end(), result.data_ptr<double>());
   return result;
 }
 
@@ -44,9 +44,9 @@ double distance(const at::Tensor& x, const at::Tensor& y) {
 
 /// Simulates nodes that alternate local steps and averaging.
 struct cluster {
-  explicit cluster(const caps::test::reference& x)
-    : problem(x), mixing(caps::metropolis_hastings_mixing(x.neighbors)) {
-    for (const auto& start : x.start) {
+  explicit cluster(const caps::test::reference& ref)
+    : problem(ref), mixing(caps::metropolis_hastings_mixing(ref.neighbors)) {
+    for (const auto& start : ref.start) {
       weights.push_back(numbers(start));
       halves.push_back(at::zeros_like(weights.back()));
     }

@@ -15,13 +15,13 @@ using caps::test::vector;
 namespace {
 
 /// The largest difference of two vectors relative to the largest element.
-double relative_error(const vector& x, const vector& expected) {
-  REQUIRE(x.size() == expected.size());
+double relative_error(const vector& actual, const vector& expected) {
+  REQUIRE(actual.size() == expected.size());
   double difference = 0;
   double scale = 0;
-  for (size_t i = 0; i < x.size(); ++i) {
+  for (size_t i = 0; i < actual.size(); ++i) {
     difference
-      = caps::test::max_or_nan(difference, std::abs(x[i] - expected[i]));
+      = caps::test::max_or_nan(difference, std::abs(actual[i] - expected[i]));
     scale = std::max(scale, std::abs(expected[i]));
   }
   return difference / scale;
@@ -33,14 +33,14 @@ TEST_CASE("the rules follow the golden trajectories", "[reference]") {
   auto files = caps::test::reference_files();
   REQUIRE(files.size() >= 41);
   for (const auto& file : files) {
-    auto x = caps::test::read_reference(file);
-    INFO(file.string() << ": " << x.protocol);
-    REQUIRE(x.trajectory.size() > 1);
-    auto last = static_cast<int64_t>(x.trajectory.size()) - 1;
-    caps::test::simulate(x, last, [&](int64_t k, const auto& weights) {
-      for (size_t i = 0; i < x.nodes; ++i) {
+    auto ref = caps::test::read_reference(file);
+    INFO(file.string() << ": " << ref.protocol);
+    REQUIRE(ref.trajectory.size() > 1);
+    auto last = static_cast<int64_t>(ref.trajectory.size()) - 1;
+    caps::test::simulate(ref, last, [&](int64_t k, const auto& weights) {
+      for (size_t i = 0; i < ref.nodes; ++i) {
         INFO("node " << i << " after " << k << " steps");
-        const auto& expected = x.trajectory.at(static_cast<size_t>(k)).at(i);
+        const auto& expected = ref.trajectory.at(static_cast<size_t>(k)).at(i);
         REQUIRE(relative_error(weights[i], expected) <= 1e-9);
       }
     });
@@ -61,12 +61,12 @@ TEST_CASE("the golden files cover the expected rules", "[reference]") {
 
 namespace {
 
-/// Runs `x` for `steps` steps and returns the largest relative distance of a
+/// Runs `ref` for `steps` steps and returns the largest relative distance of a
 /// node from `goal`.
-double distance_after(const caps::test::reference& x, int64_t steps,
+double distance_after(const caps::test::reference& ref, int64_t steps,
                       const vector& goal) {
   double result = 0;
-  caps::test::simulate(x, steps, [&](int64_t k, const auto& weights) {
+  caps::test::simulate(ref, steps, [&](int64_t k, const auto& weights) {
     if (k == steps)
       for (const auto& w : weights)
         result = caps::test::max_or_nan(result, relative_error(w, goal));
@@ -74,21 +74,21 @@ double distance_after(const caps::test::reference& x, int64_t steps,
   return result;
 }
 
-vector equal_weights(const caps::test::reference& x) {
-  return vector(x.nodes, 1.0);
+vector equal_weights(const caps::test::reference& ref) {
+  return vector(ref.nodes, 1.0);
 }
 
 } // namespace
 
 TEST_CASE("C-ADMM reaches the minimizer and consensus", "[reference]") {
   for (auto name : {"ecl_dsgd_ring3", "ecl_dsgd_chain3"}) {
-    auto x = caps::test::built_in_reference(name);
+    auto ref = caps::test::built_in_reference(name);
     INFO(name);
-    x.protocol = "c_admm";
-    x.hyper.mu = 20;
-    x.hyper.rho = 2;
-    auto goal = caps::test::minimizer(x, equal_weights(x));
-    CHECK(distance_after(x, 2000, goal) < 1e-12);
+    ref.protocol = "c_admm";
+    ref.hyper.mu = 20;
+    ref.hyper.rho = 2;
+    auto goal = caps::test::minimizer(ref, equal_weights(ref));
+    CHECK(distance_after(ref, 2000, goal) < 1e-12);
   }
 }
 
@@ -99,26 +99,27 @@ TEST_CASE("both ISVR rules reach the minimizer and consensus", "[reference]") {
                        "ecl_pdmm_isvr_piw05_gcoef_ring3",
                        "ecl_pdmm_isvr_piw05_gcoef_chain3"})) {
     for (auto rule : {"pdmm_isvr", "admm_isvr"}) {
-      auto x = caps::test::built_in_reference(name);
-      x.protocol = rule;
+      auto ref = caps::test::built_in_reference(name);
+      ref.protocol = rule;
       INFO(name << " with " << rule);
-      auto goal = caps::test::minimizer(x, equal_weights(x));
-      CHECK(distance_after(x, 12'000, goal) < 1e-9);
+      auto goal = caps::test::minimizer(ref, equal_weights(ref));
+      CHECK(distance_after(ref, 12'000, goal) < 1e-9);
     }
   }
 }
 
 TEST_CASE("without use_gcoef degrees weight the minimizer", "[reference]") {
-  auto x = caps::test::built_in_reference("ecl_pdmm_isvr_round8_chain3");
+  auto ref = caps::test::built_in_reference("ecl_pdmm_isvr_round8_chain3");
   vector weights;
-  for (const auto& list : x.neighbors)
+  for (const auto& list : ref.neighbors)
     weights.push_back(
       1
-      / caps::isvr_eta({.piw = x.hyper.piw, .steps_per_round = x.round},
-                       x.hyper.learning_rate, list.size()));
-  CHECK(distance_after(x, 6000, caps::test::minimizer(x, weights)) < 1e-9);
-  CHECK(distance_after(x, 6000, caps::test::minimizer(x, equal_weights(x)))
-        > 1e-3);
+      / caps::isvr_eta({.piw = ref.hyper.piw, .steps_per_round = ref.round},
+                       ref.hyper.learning_rate, list.size()));
+  CHECK(distance_after(ref, 6000, caps::test::minimizer(ref, weights)) < 1e-9);
+  CHECK(
+    distance_after(ref, 6000, caps::test::minimizer(ref, equal_weights(ref)))
+    > 1e-3);
 }
 
 } // namespace reference_test

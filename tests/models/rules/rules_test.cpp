@@ -121,10 +121,11 @@ const std::vector<named_rule> rules{
      caps::compensate_delay(x.gradient, x.weights, x.received[0], 2, next);
    }},
   {"push_sum",
-   [](const vectors& x, const at::Tensor& next) {
-     caps::push_sum_mass own{x.weights, 0.75};
+   [](const vectors& operands, const at::Tensor& next) {
+     caps::push_sum_mass own{operands.weights, 0.75};
      caps::push_sum_gather(caps::push_sum_share(own, 2, next),
-                           {{{x.received[0], 0.5}}}, next, x.sent[0]);
+                           {{{operands.received[0], 0.5}}}, next,
+                           operands.sent[0]);
    }},
   {"d_squared",
    [](const vectors& x, const at::Tensor& next) {
@@ -143,10 +144,10 @@ const std::vector<named_rule> rules{
      caps::elastic_pull(x.weights, x.received[0], 0.25, next);
    }},
   {"choco_average",
-   [](const vectors& x, const at::Tensor& next) {
-     std::vector<double> shares(x.received.size(), 0.125);
-     caps::choco_average(x.weights, x.multiplier, x.received, shares, 0.75,
-                         next);
+   [](const vectors& operands, const at::Tensor& next) {
+     std::vector<double> shares(operands.received.size(), 0.125);
+     caps::choco_average(operands.weights, operands.multiplier,
+                         operands.received, shares, 0.75, next);
    }},
 };
 
@@ -161,13 +162,13 @@ void check_close(const at::Tensor& x, const at::Tensor& expected,
 TEST_CASE("rules are bit-identical in place and out of place", "[rules]") {
   // Degrees up to 3 have specialized kernels.
   auto neighbors = GENERATE(1, 2, 3, 4);
-  for (const auto& x : rules) {
-    INFO(x.name << ", " << neighbors << " neighbors");
+  for (const auto& tested_rule : rules) {
+    INFO(tested_rule.name << ", " << neighbors << " neighbors");
     vectors here{at::kFloat, neighbors};
     vectors there{at::kFloat, neighbors};
     auto next = at::zeros_like(there.weights);
-    x.run(here, here.weights);
-    x.run(there, next);
+    tested_rule.run(here, here.weights);
+    tested_rule.run(there, next);
     CHECK(at::equal(here.weights, next));
     for (size_t k = 0; k < here.written().size(); ++k)
       CHECK(at::equal(here.written()[k], there.written()[k]));
@@ -180,14 +181,14 @@ TEST_CASE("rules work in every precision", "[rules]") {
   auto dtype = GENERATE(at::kFloat, at::kBFloat16);
   auto tolerance = dtype == at::kFloat ? 2e-6 : 0.1;
   auto neighbors = GENERATE(1, 2, 3, 4);
-  for (const auto& x : rules) {
-    INFO(x.name << ", " << neighbors << " neighbors");
+  for (const auto& tested_rule : rules) {
+    INFO(tested_rule.name << ", " << neighbors << " neighbors");
     vectors coarse{dtype, neighbors};
     vectors fine{at::kDouble, neighbors};
     auto coarse_next = at::zeros_like(coarse.weights);
     auto fine_next = at::zeros_like(fine.weights);
-    x.run(coarse, coarse_next);
-    x.run(fine, fine_next);
+    tested_rule.run(coarse, coarse_next);
+    tested_rule.run(fine, fine_next);
     check_close(coarse_next, fine_next, tolerance);
     for (size_t k = 0; k < fine.written().size(); ++k)
       check_close(coarse.written()[k], fine.written()[k], tolerance);
@@ -206,10 +207,11 @@ TEST_CASE("low-degree kernels match the general kernel", "[rules]") {
     for (auto x : {many.edges[j].received, many.edges[j].average,
                    many.edges[j].parameters})
       x.zero_();
-  auto step = [&](const vectors& x) {
-    auto next = at::zeros_like(x.weights);
-    caps::run({x.weights, x.gradient, x.edges, next, averaging},
-              {3, next.numel() - 3}, {0.9, -0.1, 0.2, proximity});
+  auto step = [&](const vectors& operands) {
+    auto next = at::zeros_like(operands.weights);
+    caps::run(
+      {operands.weights, operands.gradient, operands.edges, next, averaging},
+      {3, next.numel() - 3}, {0.9, -0.1, 0.2, proximity});
     return next;
   };
   CHECK(at::equal(step(few), step(many)));
@@ -233,15 +235,17 @@ TEST_CASE("gossip can be split into consecutive calls", "[rules]") {
 
 TEST_CASE("in C-ADMM, doubling rho equals duplicating each neighbor",
           "[rules]") {
-  vectors x{at::kDouble, 4}, y{at::kDouble, 2};
-  x.received = {y.received[0], y.received[1], y.received[0], y.received[1]};
-  auto four = at::zeros_like(x.weights), two = at::zeros_like(x.weights);
-  caps::c_admm({.rho = 0.5, .mu = 8}, x.weights, x.gradient, x.received,
-               x.multiplier, four);
-  caps::c_admm({.rho = 1, .mu = 8}, y.weights, y.gradient, y.received,
-               y.multiplier, two);
+  vectors operands{at::kDouble, 4}, two_edges{at::kDouble, 2};
+  operands.received = {two_edges.received[0], two_edges.received[1],
+                       two_edges.received[0], two_edges.received[1]};
+  auto four = at::zeros_like(operands.weights),
+       two = at::zeros_like(operands.weights);
+  caps::c_admm({.rho = 0.5, .mu = 8}, operands.weights, operands.gradient,
+               operands.received, operands.multiplier, four);
+  caps::c_admm({.rho = 1, .mu = 8}, two_edges.weights, two_edges.gradient,
+               two_edges.received, two_edges.multiplier, two);
   check_close(two, four, 1e-14);
-  check_close(y.multiplier, x.multiplier, 1e-14);
+  check_close(two_edges.multiplier, operands.multiplier, 1e-14);
 }
 
 TEST_CASE("gossip skips undefined outputs", "[rules]") {
@@ -275,18 +279,20 @@ TEST_CASE("dual rules skip undefined outputs", "[rules]") {
 }
 
 TEST_CASE("a node without neighbors does an SGD step", "[rules]") {
-  vectors x{at::kDouble};
-  auto expected = x.weights.sub(x.gradient.mul(0.125));
-  auto next = at::zeros_like(x.weights);
-  caps::pdmm_sgd({}, 0.125, layout, x.weights, x.gradient, {}, next);
+  vectors operands{at::kDouble};
+  auto expected = operands.weights.sub(operands.gradient.mul(0.125));
+  auto next = at::zeros_like(operands.weights);
+  caps::pdmm_sgd({}, 0.125, layout, operands.weights, operands.gradient, {},
+                 next);
   check_close(next, expected, 1e-15);
-  caps::admm_isvr({.piw = 2}, 0.125, x.weights, x.gradient, {}, next);
+  caps::admm_isvr({.piw = 2}, 0.125, operands.weights, operands.gradient, {},
+                  next);
   check_close(next, expected, 1e-15);
-  caps::c_admm({.mu = 8}, x.weights, x.gradient, {}, at::zeros_like(x.weights),
-               next);
+  caps::c_admm({.mu = 8}, operands.weights, operands.gradient, {},
+               at::zeros_like(operands.weights), next);
   check_close(next, expected, 1e-15);
-  caps::gossip(x.weights, {}, {}, next);
-  CHECK(at::equal(next, x.weights));
+  caps::gossip(operands.weights, {}, {}, next);
+  CHECK(at::equal(next, operands.weights));
 }
 
 TEST_CASE("delay compensation corrects to first order", "[rules]") {
@@ -310,10 +316,11 @@ TEST_CASE("an elastic pull moves node and center by the same distance",
 }
 
 TEST_CASE("rules refuse parameters out of range", "[rules]") {
-  vectors x{at::kDouble};
+  vectors operands{at::kDouble};
   auto isvr = [&](double piw, int64_t steps, double lr) {
-    caps::pdmm_isvr({.piw = piw, .steps_per_round = steps}, lr, x.weights,
-                    x.gradient, x.edges, x.weights);
+    caps::pdmm_isvr({.piw = piw, .steps_per_round = steps}, lr,
+                    operands.weights, operands.gradient, operands.edges,
+                    operands.weights);
   };
   CHECK_THROWS_WITH(isvr(2, 1, 0.1),
                     contains("piw 2 with 1 steps per round and 4 neighbors")
@@ -326,8 +333,8 @@ TEST_CASE("rules refuse parameters out of range", "[rules]") {
   CHECK_NOTHROW(isvr(2, 8, 0.1));
 
   auto pdmm = [&](caps::pdmm_sgd_options options, double lr) {
-    caps::pdmm_sgd(options, lr, layout, x.weights, x.gradient, x.edges,
-                   x.weights);
+    caps::pdmm_sgd(options, lr, layout, operands.weights, operands.gradient,
+                   operands.edges, operands.weights);
   };
   CHECK_THROWS_WITH(pdmm({.mu = 0}, 0.1), contains("mu is 0"));
   CHECK_THROWS_WITH(pdmm({.eta = -1}, 0.1), contains("eta is -1"));
@@ -337,28 +344,30 @@ TEST_CASE("rules refuse parameters out of range", "[rules]") {
                     contains("rho is 0"));
   CHECK_THROWS_WITH(caps::check(caps::c_admm_options{.mu = -3}),
                     contains("mu is -3"));
-  CHECK_THROWS_AS(
-    caps::compensate_delay(x.gradient, x.weights, x.weights, -1, x.gradient),
-    caps::input_error);
+  CHECK_THROWS_AS(caps::compensate_delay(operands.gradient, operands.weights,
+                                         operands.weights, -1,
+                                         operands.gradient),
+                  caps::input_error);
   for (auto alpha : {0.0, 1.0, -0.5, double{NAN}})
-    CHECK_THROWS_AS(
-      caps::elastic_pull(x.weights, x.received[0], alpha, x.weights),
-      caps::input_error);
+    CHECK_THROWS_AS(caps::elastic_pull(operands.weights, operands.received[0],
+                                       alpha, operands.weights),
+                    caps::input_error);
 }
 
 TEST_CASE("rules reject mismatched vectors", "[rules]") {
-  for (const auto& x : rules) {
-    INFO(x.name);
+  for (const auto& tested_rule : rules) {
+    INFO(tested_rule.name);
     vectors bad{at::kDouble};
     bad.received[0] = bad.edges[0].received = at::zeros({3}, at::kDouble);
-    CHECK_THROWS_AS(x.run(bad, bad.weights), caps::error);
+    CHECK_THROWS_AS(tested_rule.run(bad, bad.weights), caps::error);
   }
-  vectors x{at::kDouble};
+  vectors operands{at::kDouble};
   caps::parameter_layout other;
   other.add("w", {3}, caps::parameter_role::matrix);
-  CHECK_THROWS_WITH(
-    caps::pdmm_sgd({}, 0.1, other, x.weights, x.gradient, x.edges, x.weights),
-    contains("but the model has 3"));
+  CHECK_THROWS_WITH(caps::pdmm_sgd({}, 0.1, other, operands.weights,
+                                   operands.gradient, operands.edges,
+                                   operands.weights),
+                    contains("but the model has 3"));
 }
 
 } // namespace rules_test

@@ -160,12 +160,12 @@ reference built_in_reference(const std::string& name) {
   return read_reference(reference_folder() / (name + ".json"));
 }
 
-vector minimizer(const reference& x, const vector& weights) {
-  auto n = x.start[0].size();
+vector minimizer(const reference& ref, const vector& weights) {
+  auto n = ref.start[0].size();
   // The normal equations of all nodes, the right-hand side as last column.
   std::vector<vector> m(n, vector(n + 1));
-  for (size_t node = 0; node < x.nodes; ++node) {
-    const auto& loss = x.losses[node];
+  for (size_t node = 0; node < ref.nodes; ++node) {
+    const auto& loss = ref.losses[node];
     for (size_t r = 0; r < loss.a.size(); ++r)
       for (size_t i = 0; i < n; ++i) {
         auto factor = weights[node] * loss.a[r][i];

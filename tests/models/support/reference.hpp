@@ -148,10 +148,10 @@ reference built_in_reference(const std::string& name);
 /// `after_step(k, w)` for k = 0 (the initial weights) to `steps`.
 /// @throws std::runtime_error if the protocol is unknown
 void simulate(
-  const reference& x, int64_t steps,
+  const reference& ref, int64_t steps,
   const std::function<void(int64_t, const std::vector<vector>&)>& after_step);
 
 /// The point where sum_i weights[i] grad_i = 0, by Gaussian elimination.
-vector minimizer(const reference& x, const vector& weights);
+vector minimizer(const reference& ref, const vector& weights);
 
 } // namespace caps::test

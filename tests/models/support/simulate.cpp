@@ -27,9 +27,9 @@ at::Device simulated_device() {
   return result;
 }
 
-at::Tensor to_tensor(const vector& x) {
-  auto result = at::empty({static_cast<int64_t>(x.size())}, at::kDouble);
-  std::copy(x.begin(), x.end(), result.data_ptr<double>());
+at::Tensor to_tensor(const vector& values) {
+  auto result = at::empty({static_cast<int64_t>(values.size())}, at::kDouble);
+  std::copy(values.begin(), values.end(), result.data_ptr<double>());
   return result.to(simulated_device());
 }
 
@@ -38,15 +38,15 @@ vector to_vector(const at::Tensor& x) {
   return {here.data_ptr<double>(), here.data_ptr<double>() + here.numel()};
 }
 
-std::unique_ptr<optimizer> make_optimizer(const reference& x) {
-  const auto& h = x.hyper;
-  if (x.runs("lars"))
+std::unique_ptr<optimizer> make_optimizer(const reference& ref) {
+  const auto& h = ref.hyper;
+  if (ref.runs("lars"))
     return std::make_unique<lars>(lars_options{.learning_rate = h.learning_rate,
                                                .momentum = h.momentum,
                                                .weight_decay = h.weight_decay,
                                                .trust_coefficient = h.trust},
-                                  x.layout);
-  if (x.runs("adam") || h.inner == "adamw")
+                                  ref.layout);
+  if (ref.runs("adam") || h.inner == "adamw")
     return std::make_unique<adam>(
       adam_options{.learning_rate = h.learning_rate,
                    .beta1 = h.beta1,
@@ -54,14 +54,14 @@ std::unique_ptr<optimizer> make_optimizer(const reference& x) {
                    .eps = h.eps,
                    .weight_decay = h.weight_decay,
                    .amsgrad = h.amsgrad,
-                   .decoupled_decay = x.runs("adamw") || h.inner == "adamw"},
-      *x.layout);
+                   .decoupled_decay = ref.runs("adamw") || h.inner == "adamw"},
+      *ref.layout);
   return std::make_unique<sgd>(sgd_options{.learning_rate = h.learning_rate,
                                            .momentum = h.momentum,
                                            .dampening = h.dampening,
                                            .weight_decay = h.weight_decay,
                                            .nesterov = h.nesterov},
-                               *x.layout);
+                               *ref.layout);
 }
 
 void compute_gradient(const least_squares& loss, const at::Tensor& weights,
@@ -116,17 +116,17 @@ struct node {
   }
 };
 
-bool is_optimizer(const reference& x) {
-  return x.runs("lars") || x.runs("adam") || x.runs("sgd");
+bool is_optimizer(const reference& ref) {
+  return ref.runs("lars") || ref.runs("adam") || ref.runs("sgd");
 }
 
-node make_node(const reference& x, size_t i) {
+node make_node(const reference& ref, size_t i) {
   node result;
-  result.weights = to_tensor(x.start[i]);
+  result.weights = to_tensor(ref.start[i]);
   result.gradient = at::zeros_like(result.weights);
   result.multiplier = at::zeros_like(result.weights);
-  result.local = make_optimizer(x);
-  result.neighbors = x.neighbors[i];
+  result.local = make_optimizer(ref);
+  result.neighbors = ref.neighbors[i];
   message initial{result.weights, at::zeros_like(result.weights)};
   for (size_t j = 0; j < result.neighbors.size(); ++j) {
     result.received.push_back(initial.copy());
@@ -151,49 +151,49 @@ void dual_step_of(node& self, int64_t id, Sign sign, Rule rule) {
     x.parameters = self.weights.clone();
 }
 
-void local_step(const reference& x, node& self, int64_t id) {
+void local_step(const reference& ref, node& self, int64_t id) {
   auto& w = self.weights;
   const auto& g = self.gradient;
-  const auto& h = x.hyper;
+  const auto& h = ref.hyper;
   auto received = self.received_parameters();
   auto pdmm = pdmm_sgd_options{.mu = h.mu, .eta = h.eta, .rho = h.rho};
   auto isvr = isvr_options{
-    .piw = h.piw, .steps_per_round = x.round, .use_gcoef = h.use_gcoef};
-  if (is_optimizer(x)) {
+    .piw = h.piw, .steps_per_round = ref.round, .use_gcoef = h.use_gcoef};
+  if (is_optimizer(ref)) {
     self.local->step(w, g, w);
-  } else if (x.runs("dsgd")) {
+  } else if (ref.runs("dsgd")) {
     self.local->step(w, g, w);
     average_uniformly(w, received, w);
     for (auto& y : self.prepared)
       y.parameters = w.clone();
-  } else if (x.runs("gossip_sgd")) {
+  } else if (ref.runs("gossip_sgd")) {
     self.local->step(w, g, w);
     std::vector<at::Tensor> sent;
     for (auto& y : self.prepared)
       sent.push_back(y.parameters);
     gossip(w, received, sent, w);
-  } else if (x.runs("c_admm")) {
+  } else if (ref.runs("c_admm")) {
     c_admm({.rho = h.rho, .mu = h.mu}, w, g, received, self.multiplier, w);
     for (auto& y : self.prepared)
       y.parameters = w.clone();
-  } else if (x.runs("pdmm_sgd")) {
+  } else if (ref.runs("pdmm_sgd")) {
     dual_step_of(self, id, pdmm_sgd_sign, [&](const auto& edges) {
-      pdmm_sgd(pdmm, 1 / h.mu, *x.layout, w, g, edges, w);
+      pdmm_sgd(pdmm, 1 / h.mu, *ref.layout, w, g, edges, w);
     });
-  } else if (x.runs("admm_sgd")) {
+  } else if (ref.runs("admm_sgd")) {
     dual_step_of(self, id, pdmm_sgd_sign, [&](const auto& edges) {
-      admm_sgd(pdmm, 1 / h.mu, *x.layout, w, g, edges, w);
+      admm_sgd(pdmm, 1 / h.mu, *ref.layout, w, g, edges, w);
     });
-  } else if (x.runs("pdmm_isvr")) {
+  } else if (ref.runs("pdmm_isvr")) {
     dual_step_of(self, id, isvr_sign, [&](const auto& edges) {
       pdmm_isvr(isvr, h.learning_rate, w, g, edges, w);
     });
-  } else if (x.runs("admm_isvr")) {
+  } else if (ref.runs("admm_isvr")) {
     dual_step_of(self, id, isvr_sign, [&](const auto& edges) {
       admm_isvr(isvr, h.learning_rate, w, g, edges, w);
     });
   } else {
-    throw std::runtime_error(x.name + ": unknown protocol " + x.protocol);
+    throw std::runtime_error(ref.name + ": unknown protocol " + ref.protocol);
   }
 }
 
@@ -206,11 +206,12 @@ void exchange_messages(std::vector<node>& nodes, int64_t i, int64_t j) {
   b.received[at_b] = a.prepared[at_a].copy();
 }
 
-void exchange_all(const reference& x, std::vector<node>& nodes, int64_t step) {
-  for (auto [i, j, c] : x.initiates)
-    if (step % x.round == c)
+void exchange_all(const reference& ref, std::vector<node>& nodes,
+                  int64_t step) {
+  for (auto [i, j, c] : ref.initiates)
+    if (step % ref.round == c)
       exchange_messages(nodes, i, j);
-  if (x.interval == 0 || (step + 1) % x.interval != 0)
+  if (ref.interval == 0 || (step + 1) % ref.interval != 0)
     return;
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto& self = nodes[i];
@@ -230,22 +231,22 @@ std::vector<vector> all_weights(const std::vector<node>& nodes) {
 } // namespace
 
 void simulate(
-  const reference& x, int64_t steps,
+  const reference& ref, int64_t steps,
   const std::function<void(int64_t, const std::vector<vector>&)>& after_step) {
-  if (x.hyper.local_steps > 0) {
-    simulate_paper(x, steps, after_step);
+  if (ref.hyper.local_steps > 0) {
+    simulate_paper(ref, steps, after_step);
     return;
   }
   std::vector<node> nodes;
-  for (size_t i = 0; i < x.nodes; ++i)
-    nodes.push_back(make_node(x, i));
+  for (size_t i = 0; i < ref.nodes; ++i)
+    nodes.push_back(make_node(ref, i));
   after_step(0, all_weights(nodes));
   for (int64_t step = 0; step < steps; ++step) {
     for (size_t i = 0; i < nodes.size(); ++i) {
-      compute_gradient(x.losses[i], nodes[i].weights, nodes[i].gradient);
-      local_step(x, nodes[i], static_cast<int64_t>(i));
+      compute_gradient(ref.losses[i], nodes[i].weights, nodes[i].gradient);
+      local_step(ref, nodes[i], static_cast<int64_t>(i));
     }
-    exchange_all(x, nodes, step);
+    exchange_all(ref, nodes, step);
     after_step(step + 1, all_weights(nodes));
   }
 }

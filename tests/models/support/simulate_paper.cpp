@@ -31,11 +31,11 @@ using tensors = std::vector<at::Tensor>;
 /// Base class for simulations that alternate local steps and synchronization.
 class simulation {
 public:
-  explicit simulation(const reference& x) : x_(x) {
-    for (size_t i = 0; i < x.nodes; ++i) {
-      weights.push_back(to_tensor(x.start[i]));
+  explicit simulation(const reference& ref) : ref_(ref) {
+    for (size_t i = 0; i < ref.nodes; ++i) {
+      weights.push_back(to_tensor(ref.start[i]));
       gradients.push_back(at::zeros_like(weights[i]));
-      inner.push_back(make_optimizer(x));
+      inner.push_back(make_optimizer(ref));
     }
   }
 
@@ -44,7 +44,7 @@ public:
   /// @param step counts from 0
   virtual void step(int64_t step) {
     local_steps();
-    if ((step + 1) % x_.hyper.local_steps == 0)
+    if ((step + 1) % ref_.hyper.local_steps == 0)
       end_round(step);
   }
 
@@ -63,13 +63,14 @@ protected:
   /// Computes the gradient of node `i` and writes its updated weights to
   /// `next`.
   void local_step(size_t i, const at::Tensor& next) {
-    compute_gradient(x_.losses[i], weights[i], gradients[i]);
+    compute_gradient(ref_.losses[i], weights[i], gradients[i]);
     inner[i]->step(weights[i], gradients[i], next);
   }
 
   mixing_matrix mixing() const {
-    return x_.mixing == "uniform" ? uniform_mixing(x_.neighbors)
-                                  : metropolis_hastings_mixing(x_.neighbors);
+    return ref_.mixing == "uniform"
+             ? uniform_mixing(ref_.neighbors)
+             : metropolis_hastings_mixing(ref_.neighbors);
   }
 
   /// Applies the mixing matrix to one vector per node.
@@ -88,13 +89,13 @@ protected:
     return result;
   }
 
-  const reference& x_;
+  const reference& ref_;
 };
 
 /// local_sgd, and with outer optimizers diloco and slowmo.
 class rounds final : public simulation {
 public:
-  explicit rounds(const reference& x) : simulation(x) {
+  explicit rounds(const reference& ref) : simulation(ref) {
     for (const auto& w : weights)
       if (auto rule = outer_rule())
         outer_.emplace_back(std::move(rule)).begin(w.clone());
@@ -102,8 +103,8 @@ public:
 
 private:
   std::unique_ptr<optimizer> outer_rule() const {
-    const auto& h = x_.hyper;
-    if (x_.runs("slowmo"))
+    const auto& h = ref_.hyper;
+    if (ref_.runs("slowmo"))
       return std::make_unique<sgd>(
         sgd_options{.learning_rate = h.slow_lr * h.learning_rate,
                     .momentum = h.slow_momentum});
@@ -112,7 +113,7 @@ private:
                                                  .beta1 = h.outer_beta1,
                                                  .beta2 = h.outer_beta2,
                                                  .eps = h.outer_eps},
-                                    *x_.layout);
+                                    *ref_.layout);
     if (h.outer == "sgd")
       return std::make_unique<sgd>(sgd_options{.learning_rate = h.outer_lr,
                                                .momentum = h.outer_momentum,
@@ -122,7 +123,7 @@ private:
 
   void end_round(int64_t) override {
     weights = average_all(mixing(), weights);
-    auto scale = x_.runs("slowmo") ? 1 / x_.hyper.learning_rate : 1;
+    auto scale = ref_.runs("slowmo") ? 1 / ref_.hyper.learning_rate : 1;
     for (size_t i = 0; i < outer_.size(); ++i) {
       flat_buffer next{weights[i].numel(), weights[i].options()};
       next.writable().copy_(weights[i]);
@@ -137,8 +138,8 @@ private:
 
 class exact_diffusion_steps final : public simulation {
 public:
-  explicit exact_diffusion_steps(const reference& x)
-    : simulation(x), memory_(weights) {
+  explicit exact_diffusion_steps(const reference& ref)
+    : simulation(ref), memory_(weights) {
     for (auto& y : memory_)
       y = y.clone();
   }
@@ -168,8 +169,9 @@ private:
   void end_round(int64_t step) override {
     auto numel = weights[0].numel();
     auto seed = derive_seed(1, -1, fmt::format("elements of step {}", step));
-    auto elements = random_index_tensor(
-      seed, count_for_ratio(x_.hyper.share, numel), numel, simulated_device());
+    auto elements
+      = random_index_tensor(seed, count_for_ratio(ref_.hyper.share, numel),
+                            numel, simulated_device());
     tensors parts;
     for (const auto& w : weights)
       parts.push_back(gather_elements(w, elements));
@@ -181,12 +183,12 @@ private:
 
 class easgd_steps final : public simulation {
 public:
-  explicit easgd_steps(const reference& x)
-    : simulation(x), center_(weights[0].clone()) {}
+  explicit easgd_steps(const reference& ref)
+    : simulation(ref), center_(weights[0].clone()) {}
 
 private:
   void step(int64_t step) override {
-    if ((step + 1) % x_.hyper.local_steps == 0)
+    if ((step + 1) % ref_.hyper.local_steps == 0)
       end_round(step);
     else
       local_steps();
@@ -194,10 +196,10 @@ private:
 
   /// The workers exchange with the center sequentially.
   void end_round(int64_t) override {
-    auto alpha = x_.hyper.moving_rate / static_cast<double>(x_.nodes);
+    auto alpha = ref_.hyper.moving_rate / static_cast<double>(ref_.nodes);
     sgd pull{{.learning_rate = alpha}};
     for (size_t i = 0; i < weights.size(); ++i) {
-      compute_gradient(x_.losses[i], weights[i], gradients[i]);
+      compute_gradient(ref_.losses[i], weights[i], gradients[i]);
       auto gap = at::empty_like(center_);
       difference(center_, weights[i], gap);
       pull.step(center_, gap, center_);
@@ -212,13 +214,13 @@ private:
 /// After each round, the server applies each worker's pseudo-gradient in turn.
 class async_diloco_steps final : public simulation {
 public:
-  explicit async_diloco_steps(const reference& x)
-    : simulation(x), theta_(weights[0].clone()),
-      round_start_(x.nodes, weights[0].clone()),
-      outer_({.learning_rate = x.hyper.outer_lr,
-              .momentum = x.hyper.outer_momentum,
-              .delay = x.hyper.outer_delay,
-              .activation = x.hyper.outer_activation}) {}
+  explicit async_diloco_steps(const reference& ref)
+    : simulation(ref), theta_(weights[0].clone()),
+      round_start_(ref.nodes, weights[0].clone()),
+      outer_({.learning_rate = ref.hyper.outer_lr,
+              .momentum = ref.hyper.outer_momentum,
+              .delay = ref.hyper.outer_delay,
+              .activation = ref.hyper.outer_activation}) {}
 
 private:
   void end_round(int64_t) override {
@@ -241,17 +243,17 @@ private:
 /// `overlap` steps.
 class streaming_diloco_steps final : public simulation {
 public:
-  explicit streaming_diloco_steps(const reference& x)
-    : simulation(x), theta_(weights[0].clone()),
-      last_(static_cast<int64_t>(x.trajectory.size()) - 1) {
-    auto count = x.hyper.fragments;
+  explicit streaming_diloco_steps(const reference& ref)
+    : simulation(ref), theta_(weights[0].clone()),
+      last_(static_cast<int64_t>(ref.trajectory.size()) - 1) {
+    auto count = ref.hyper.fragments;
     for (int64_t i = 0; i < count; ++i) {
       auto first = theta_.numel() * i / count;
       fragments_.push_back({first, theta_.numel() * (i + 1) / count - first,
-                            (i + 1) * x.hyper.local_steps / count,
-                            sgd{{.learning_rate = x.hyper.outer_lr,
-                                 .momentum = x.hyper.outer_momentum,
-                                 .nesterov = x.hyper.outer_nesterov}}});
+                            (i + 1) * ref.hyper.local_steps / count,
+                            sgd{{.learning_rate = ref.hyper.outer_lr,
+                                 .momentum = ref.hyper.outer_momentum,
+                                 .nesterov = ref.hyper.outer_nesterov}}});
     }
   }
 
@@ -269,30 +271,30 @@ private:
   void step(int64_t step) override {
     local_steps();
     auto made = step + 1;
-    for (auto& x : fragments_) {
-      if (made == x.turn)
-        synchronize(x, made);
-      if (made != x.back_at)
+    for (auto& part : fragments_) {
+      if (made == part.turn)
+        synchronize(part, made);
+      if (made != part.back_at)
         continue;
       for (auto& w : weights)
-        average(x.of(w), x_.hyper.mix, std::array{x.of(theta_)},
-                std::array{1 - x_.hyper.mix}, x.of(w));
+        average(part.of(w), ref_.hyper.mix, std::array{part.of(theta_)},
+                std::array{1 - ref_.hyper.mix}, part.of(w));
     }
   }
 
-  void synchronize(fragment& x, int64_t made) {
-    flat_buffer mean{x.numel, theta_.options()};
+  void synchronize(fragment& part, int64_t made) {
+    flat_buffer mean{part.numel, theta_.options()};
     tensors pseudo_gradients;
     for (const auto& w : weights)
-      difference(x.of(theta_), x.of(w),
-                 pseudo_gradients.emplace_back(at::empty_like(x.of(w))));
+      difference(part.of(theta_), part.of(w),
+                 pseudo_gradients.emplace_back(at::empty_like(part.of(w))));
     average_defined(pseudo_gradients,
                     std::vector<int64_t>(pseudo_gradients.size(), 1), mean);
-    x.outer.step(x.of(theta_), mean.read(), x.of(theta_));
-    x.back_at = std::min(made + x_.hyper.overlap, last_);
-    x.turn += x_.hyper.local_steps;
-    if (x.turn + x_.hyper.local_steps > last_)
-      x.turn = last_;
+    part.outer.step(part.of(theta_), mean.read(), part.of(theta_));
+    part.back_at = std::min(made + ref_.hyper.overlap, last_);
+    part.turn += ref_.hyper.local_steps;
+    if (part.turn + ref_.hyper.local_steps > last_)
+      part.turn = last_;
   }
 
   void end_round(int64_t) override {}
@@ -312,7 +314,7 @@ private:
     auto mean = weights[0].clone();
     average_uniformly(weights[0], std::span{weights}.subspan(1), mean);
     for (size_t i = 0; i < weights.size(); ++i) {
-      compute_gradient(x_.losses[i], weights[i], gradients[i]);
+      compute_gradient(ref_.losses[i], weights[i], gradients[i]);
       inner[i]->step(mean, gradients[i], weights[i]);
     }
   }
@@ -320,28 +322,28 @@ private:
   void end_round(int64_t) override {}
 };
 
-std::unique_ptr<simulation> simulation_of(const reference& x) {
-  if (x.runs("exact_diffusion"))
-    return std::make_unique<exact_diffusion_steps>(x);
-  if (x.runs("sparta"))
-    return std::make_unique<sparta_steps>(x);
-  if (x.runs("easgd"))
-    return std::make_unique<easgd_steps>(x);
-  if (x.runs("async_diloco"))
-    return std::make_unique<async_diloco_steps>(x);
-  if (x.runs("streaming_diloco"))
-    return std::make_unique<streaming_diloco_steps>(x);
-  if (x.runs("ad_psgd"))
-    return std::make_unique<ad_psgd_steps>(x);
-  return std::make_unique<rounds>(x);
+std::unique_ptr<simulation> simulation_of(const reference& ref) {
+  if (ref.runs("exact_diffusion"))
+    return std::make_unique<exact_diffusion_steps>(ref);
+  if (ref.runs("sparta"))
+    return std::make_unique<sparta_steps>(ref);
+  if (ref.runs("easgd"))
+    return std::make_unique<easgd_steps>(ref);
+  if (ref.runs("async_diloco"))
+    return std::make_unique<async_diloco_steps>(ref);
+  if (ref.runs("streaming_diloco"))
+    return std::make_unique<streaming_diloco_steps>(ref);
+  if (ref.runs("ad_psgd"))
+    return std::make_unique<ad_psgd_steps>(ref);
+  return std::make_unique<rounds>(ref);
 }
 
 } // namespace
 
 void simulate_paper(
-  const reference& x, int64_t steps,
+  const reference& ref, int64_t steps,
   const std::function<void(int64_t, const std::vector<vector>&)>& after_step) {
-  auto run = simulation_of(x);
+  auto run = simulation_of(ref);
   auto report_step = [&](int64_t step) {
     std::vector<vector> all;
     for (const auto& w : run->weights)

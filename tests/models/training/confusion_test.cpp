@@ -33,31 +33,31 @@ confusion_matrix counted(const std::vector<int64_t>& actual,
 
 TEST_CASE("precision, recall and F1 match scikit-learn", "[confusion]") {
   // The example from the classification_report documentation.
-  auto x = counted({0, 1, 2, 2, 2}, {0, 0, 2, 2, 1}, 3);
-  CHECK(x.total() == 5);
-  CHECK(x.correct() == 3);
-  CHECK(x.actual(2) == 3);
-  CHECK(x.predicted(0) == 2);
-  CHECK(x.count(2, 1) == 1);
-  auto first = class_metrics_of(x, 0);
+  auto matrix = counted({0, 1, 2, 2, 2}, {0, 0, 2, 2, 1}, 3);
+  CHECK(matrix.total() == 5);
+  CHECK(matrix.correct() == 3);
+  CHECK(matrix.actual(2) == 3);
+  CHECK(matrix.predicted(0) == 2);
+  CHECK(matrix.count(2, 1) == 1);
+  auto first = class_metrics_of(matrix, 0);
   CHECK(first.precision == 0.5);
   CHECK(first.recall == 1.);
   CHECK(*first.f1 == Approx(2. / 3));
   CHECK(first.samples == 1);
-  auto second = class_metrics_of(x, 1);
+  auto second = class_metrics_of(matrix, 1);
   CHECK(second.precision == 0.);
   CHECK(second.recall == 0.);
   CHECK(second.f1 == 0.);
-  auto third = class_metrics_of(x, 2);
+  auto third = class_metrics_of(matrix, 2);
   CHECK(third.precision == 1.);
   CHECK(*third.recall == Approx(2. / 3));
   CHECK(*third.f1 == Approx(0.8));
-  auto macro = mean_class_metrics(x, false);
+  auto macro = mean_class_metrics(matrix, false);
   CHECK(*macro.precision == Approx(0.5));
   CHECK(*macro.recall == Approx(5. / 9));
   CHECK(*macro.f1 == Approx(22. / 45));
   CHECK(macro.samples == 5);
-  auto weighted = mean_class_metrics(x, true);
+  auto weighted = mean_class_metrics(matrix, true);
   CHECK(*weighted.precision == Approx(0.7));
   CHECK(*weighted.recall == Approx(0.6));
   CHECK(*weighted.f1 == Approx(0.613333).epsilon(1e-5));
@@ -66,14 +66,14 @@ TEST_CASE("precision, recall and F1 match scikit-learn", "[confusion]") {
 TEST_CASE("metrics of absent classes are undefined", "[confusion]") {
   // Class 1 is never predicted, class 2 has no samples, and class 3 does not
   // occur at all.
-  auto x = counted({0, 1, 1}, {0, 2, 2}, 4);
-  CHECK_FALSE(class_metrics_of(x, 1).precision);
-  CHECK(class_metrics_of(x, 1).recall == 0.);
-  CHECK_FALSE(class_metrics_of(x, 2).recall);
-  CHECK(class_metrics_of(x, 2).f1 == 0.);
-  CHECK_FALSE(class_metrics_of(x, 3).f1);
+  auto matrix = counted({0, 1, 1}, {0, 2, 2}, 4);
+  CHECK_FALSE(class_metrics_of(matrix, 1).precision);
+  CHECK(class_metrics_of(matrix, 1).recall == 0.);
+  CHECK_FALSE(class_metrics_of(matrix, 2).recall);
+  CHECK(class_metrics_of(matrix, 2).f1 == 0.);
+  CHECK_FALSE(class_metrics_of(matrix, 3).f1);
   // The macro average excludes class 3.
-  CHECK(*mean_class_metrics(x, false).f1 == Approx(1. / 3));
+  CHECK(*mean_class_metrics(matrix, false).f1 == Approx(1. / 3));
   CHECK_FALSE(mean_class_metrics(confusion_matrix{4}, false).f1);
 }
 

@@ -49,12 +49,12 @@ struct subject {
 TEST_CASE("evaluation matches directly computed loss and accuracy",
           "[evaluation]") {
   init_math_threads();
-  subject x;
-  auto batch = x.data.train->gather(x.indices, at::kFloat);
-  auto scores = x.net.forward(batch.input);
+  subject fixture;
+  auto batch = fixture.data.train->gather(fixture.indices, at::kFloat);
+  auto scores = fixture.net.forward(batch.input);
   auto loss = at::cross_entropy_loss(scores, batch.target).item<double>();
   auto correct = scores.argmax(1).eq(batch.target).sum().item<int64_t>();
-  auto result = x.run(500);
+  auto result = fixture.run(500);
   CHECK(result.loss == loss);
   CHECK(result.accuracy == static_cast<double>(correct) / 500);
   CHECK(correct > 0);
@@ -63,10 +63,10 @@ TEST_CASE("evaluation matches directly computed loss and accuracy",
 
 TEST_CASE("the chunk size does not matter", "[evaluation]") {
   init_math_threads();
-  subject x;
-  auto whole = x.run(500);
+  subject fixture;
+  auto whole = fixture.run(500);
   for (int64_t chunk : {1, 7, 64, 499, 1'000}) {
-    auto parts = x.run(chunk);
+    auto parts = fixture.run(chunk);
     CHECK(std::abs(parts.loss - whole.loss) < 1e-6);
     CHECK(parts.accuracy == whole.accuracy);
   }
@@ -74,8 +74,8 @@ TEST_CASE("the chunk size does not matter", "[evaluation]") {
 
 TEST_CASE("multi-threaded evaluation is bit-identical", "[evaluation]") {
   init_math_threads();
-  subject x;
-  auto chunks = evaluation_chunks(x.indices, 64);
+  subject fixture;
+  auto chunks = evaluation_chunks(fixture.indices, 64);
   REQUIRE(chunks.size() == 8);
   CHECK(chunks.back().size() == 500 - 7 * 64);
   std::vector<evaluation_sum> sums(chunks.size());
@@ -84,37 +84,39 @@ TEST_CASE("multi-threaded evaluation is bit-identical", "[evaluation]") {
     threads.emplace_back([&, first] {
       init_math_threads();
       for (auto i = first; i < chunks.size(); i += 2)
-        sums[i] = evaluate_chunk(*x.net.model, x.net.weights, x.net.buffers,
-                                 *x.data.train, chunks[i]);
+        sums[i]
+          = evaluate_chunk(*fixture.net.model, fixture.net.weights,
+                           fixture.net.buffers, *fixture.data.train, chunks[i]);
     });
   for (auto& thread : threads)
     thread.join();
-  auto result = to_evaluation(combine(sums), x.data.train->shape());
-  auto expected = x.run(64);
+  auto result = to_evaluation(combine(sums), fixture.data.train->shape());
+  auto expected = fixture.run(64);
   CHECK(result.loss == expected.loss);
   CHECK(result.accuracy == expected.accuracy);
 }
 
 TEST_CASE("top-k accuracy grows with k", "[evaluation]") {
-  subject x;
+  subject fixture;
   auto right = [&](int64_t top) {
-    return evaluate_chunk(*x.net.model, x.net.weights, x.net.buffers,
-                          *x.data.train, x.indices, top)
+    return evaluate_chunk(*fixture.net.model, fixture.net.weights,
+                          fixture.net.buffers, *fixture.data.train,
+                          fixture.indices, top)
       .correct;
   };
-  auto classes = x.data.train->shape().classes;
+  auto classes = fixture.data.train->shape().classes;
   CHECK(right(1) < right(2));
   CHECK(right(classes) == 500);
   CHECK(right(classes + 1) == 500);
 }
 
 TEST_CASE("evaluation leaves weights without gradients", "[evaluation]") {
-  subject x;
-  auto before = x.net.weights.clone();
-  x.net.weights.set_requires_grad(true);
-  x.run(100);
-  CHECK_FALSE(x.net.weights.grad().defined());
-  CHECK(x.net.weights.equal(before));
+  subject fixture;
+  auto before = fixture.net.weights.clone();
+  fixture.net.weights.set_requires_grad(true);
+  fixture.run(100);
+  CHECK_FALSE(fixture.net.weights.grad().defined());
+  CHECK(fixture.net.weights.equal(before));
 }
 
 TEST_CASE("regression has a loss and no accuracy", "[evaluation]") {
@@ -140,9 +142,9 @@ TEST_CASE("regression has a loss and no accuracy", "[evaluation]") {
 }
 
 TEST_CASE("an evaluation needs samples", "[evaluation]") {
-  subject x;
-  x.indices.clear();
-  CHECK_THROWS_AS(x.run(10), input_error);
+  subject fixture;
+  fixture.indices.clear();
+  CHECK_THROWS_AS(fixture.run(10), input_error);
 }
 
 } // namespace evaluation_test

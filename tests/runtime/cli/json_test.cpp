@@ -18,23 +18,23 @@ namespace {
 using ordered = nlohmann::ordered_json;
 
 /// Describes the types in a JSON value; arrays by their first element.
-std::string shape(const ordered& x) {
-  switch (x.type()) {
+std::string shape(const ordered& document) {
+  switch (document.type()) {
     case ordered::value_t::object: {
       std::string result;
-      for (const auto& [key, value] : x.items())
+      for (const auto& [key, value] : document.items())
         result += (result.empty() ? "" : " ") + key + ":" + shape(value);
       return "{" + result + "}";
     }
     case ordered::value_t::array:
-      return x.empty() ? "[]" : "[" + shape(x[0]) + "]";
+      return document.empty() ? "[]" : "[" + shape(document[0]) + "]";
     case ordered::value_t::number_integer:
     case ordered::value_t::number_unsigned:
       return "integer";
     case ordered::value_t::number_float:
       return "number";
     default:
-      return x.type_name();
+      return document.type_name();
   }
 }
 
@@ -136,11 +136,11 @@ TEST_CASE("compare --json reports a failed run", "[json]") {
   auto got = sandbox.caps(
     {"compare", "scenario.toml", "--json", "--set", "optimizer.lr=1e30"});
   CHECK(got.code == 4);
-  auto x = ordered::parse(got.out);
-  CHECK(x["exit_code"] == 4);
-  CHECK(x["scenarios"][0]["mean_test_acc"]
+  auto output = ordered::parse(got.out);
+  CHECK(output["exit_code"] == 4);
+  CHECK(output["scenarios"][0]["mean_test_acc"]
         == ordered{{"runs", 0}, {"mean", nullptr}, {"deviation", nullptr}});
-  CHECK(x["scenarios"][0]["error"].is_string());
+  CHECK(output["scenarios"][0]["error"].is_string());
 }
 
 TEST_CASE("test-protocol as JSON", "[json]") {

@@ -28,14 +28,14 @@ public:
   void notify(const run_event& event) override {
     match(
       event,
-      [&](const evaluation_report& x) {
-        weights[x.stamp.source] = to_tensor(x.weights).clone();
-        steps[x.stamp.source] = x.stamp.step;
+      [&](const evaluation_report& report) {
+        weights[report.stamp.source] = to_tensor(report.weights).clone();
+        steps[report.stamp.source] = report.stamp.step;
       },
       [&](const metrics_row& x) { ends[x.node] = x.time; },
-      [&](const node_metrics& x) {
-        for (const auto& y : x.values)
-          metrics[{x.stamp.source, y.name}] = y.value;
+      [&](const node_metrics& report) {
+        for (const auto& y : report.values)
+          metrics[{report.stamp.source, y.name}] = y.value;
       });
   }
 
@@ -110,18 +110,18 @@ TEST_CASE("pairwise averaging preserves the mean on every graph", "[ad_psgd]") {
 }
 
 TEST_CASE("AD-PSGD does not wait for a straggler", "[ad_psgd]") {
-  auto x = run({"node=[{id=2, slowdown=10}]"});
+  auto run_result = run({"node=[{id=2, slowdown=10}]"});
   // 24 updates of 10 ms.
-  for (auto [node, end] : x.ends)
+  for (auto [node, end] : run_result.ends)
     CHECK(end == Approx(node == 2 ? 2.4 : 0.24).epsilon(0.01));
-  CHECK(x.sum_of("pairs_averaged") > 24);
+  CHECK(run_result.sum_of("pairs_averaged") > 24);
 }
 
 TEST_CASE("AD-PSGD tolerates dropped messages", "[ad_psgd]") {
-  auto x = run({"link.message_loss=0.3", "link.latency=1ms",
-                "communication.timeout=20ms", "link.duplicate=0.2"});
-  CHECK(x.sum_of("pairs_averaged") > 24);
-  CHECK(x.spread() < 1);
+  auto run_result = run({"link.message_loss=0.3", "link.latency=1ms",
+                         "communication.timeout=20ms", "link.duplicate=0.2"});
+  CHECK(run_result.sum_of("pairs_averaged") > 24);
+  CHECK(run_result.spread() < 1);
 }
 
 TEST_CASE("AD-PSGD on a single node is plain SGD", "[ad_psgd]") {

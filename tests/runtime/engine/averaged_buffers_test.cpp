@@ -45,13 +45,13 @@ run_plan plan_with(const words& settings) {
 /// The final state of a run.
 struct result final : run_observer {
   void notify(const run_event& event) override {
-    match(event, [&](const evaluation_report& x) {
-      if (!x.final)
+    match(event, [&](const evaluation_report& report) {
+      if (!report.final)
         return;
-      weights.push_back(to_tensor(x.weights).clone());
-      buffers.push_back(to_tensor(x.buffers).clone());
-      messages += x.messages_sent;
-      bytes += x.bytes_sent;
+      weights.push_back(to_tensor(report.weights).clone());
+      buffers.push_back(to_tensor(report.buffers).clone());
+      messages += report.messages_sent;
+      bytes += report.bytes_sent;
     });
   }
 
@@ -69,11 +69,11 @@ struct result final : run_observer {
 
 result run(const words& settings) {
   auto plan = plan_with(settings);
-  result x;
-  x.end = run_virtual(plan, {}, {x});
-  REQUIRE(x.end.text.empty());
-  REQUIRE(x.buffers.size() == 4);
-  return x;
+  result outcome;
+  outcome.end = run_virtual(plan, {}, {outcome});
+  REQUIRE(outcome.end.text.empty());
+  REQUIRE(outcome.buffers.size() == 4);
+  return outcome;
 }
 
 words operator+(words x, const std::string& y) {
@@ -163,10 +163,10 @@ TEST_CASE("averaging statistics during a gradient computation is deterministic",
                            "node=[{id=2, slowdown=2.7}]"});
     run_settings settings;
     settings.threads = threads;
-    result x;
-    x.end = run_virtual(plan, settings, {x});
-    CHECK(x.end.text == "");
-    return x;
+    result outcome;
+    outcome.end = run_virtual(plan, settings, {outcome});
+    CHECK(outcome.end.text == "");
+    return outcome;
   };
   auto one = with(1);
   for (int i = 0; i < 5; ++i) {

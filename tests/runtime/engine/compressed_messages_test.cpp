@@ -53,22 +53,22 @@ public:
   void notify(const run_event& event) override {
     match(
       event, [&](const node_metrics& x) { metrics[x.stamp.source] = x; },
-      [&](const evaluation_report& x) {
-        if (x.final)
-          weights[x.stamp.source] = to_tensor(x.weights).clone();
+      [&](const evaluation_report& report) {
+        if (report.final)
+          weights[report.stamp.source] = to_tensor(report.weights).clone();
       },
-      [&](const metrics_row& x) {
-        bytes[x.node] = x.bytes_sent;
-        loss[x.node] = x.train.get(loss_metric).value_or(0);
+      [&](const metrics_row& line) {
+        bytes[line.node] = line.bytes_sent;
+        loss[line.node] = line.train.get(loss_metric).value_or(0);
       });
   }
 
   /// Returns a metric's values, keyed by their `of` label.
   std::map<std::string, double> metric(node_id node, const std::string& name) {
     std::map<std::string, double> result;
-    for (const auto& x : metrics[node].values)
-      if (x.name == name)
-        result[x.subject] = x.value;
+    for (const auto& entry : metrics[node].values)
+      if (entry.name == name)
+        result[entry.subject] = entry.value;
     return result;
   }
 
@@ -104,12 +104,12 @@ const settings_list rounded{
   "protocol.block=0",          "protocol.precision=full",
   "protocol.unchange_rate=50", "protocol.adjust_rate=0"};
 
-void check_equal(const recorder& x, const recorder& y) {
-  REQUIRE(!x.weights.empty());
-  REQUIRE(x.weights.size() == y.weights.size());
-  for (const auto& [node, weights] : x.weights) {
+void check_equal(const recorder& one, const recorder& other) {
+  REQUIRE(!one.weights.empty());
+  REQUIRE(one.weights.size() == other.weights.size());
+  for (const auto& [node, weights] : one.weights) {
     INFO("node " << node);
-    CHECK(at::equal(weights, y.weights.at(node)));
+    CHECK(at::equal(weights, other.weights.at(node)));
   }
 }
 
@@ -165,21 +165,21 @@ TEST_CASE("compressors save the bytes that they report",
     settings_list options;
     double share;
   };
-  auto x = GENERATE(
+  auto compression = GENERATE(
     setting{{"protocol.compressor=top_k", "protocol.ratio=0.05"}, 0.07},
     setting{{"protocol.compressor=random_k", "protocol.ratio=0.1"}, 0.11},
     setting{{"protocol.compressor=quantize8"}, 0.27},
     setting{{"protocol.compressor=half"}, 0.51},
     setting{rounded + settings_list{"protocol.precision=half"}, 0.4},
     setting{rounded, 0.8});
-  INFO(protocol << " " << x.options.front());
-  auto less = execute(name + x.options);
+  INFO(protocol << " " << compression.options.front());
+  auto less = execute(name + compression.options);
   for (node_id node = 0; node < 3; ++node) {
     auto before = static_cast<double>(whole.bytes[node]);
     auto now = static_cast<double>(less.bytes[node]);
     // The overhead per message is below 250 bytes.
     auto messages = 3 * 8 * (protocol == "dsgd" ? 2 : 1);
-    CHECK(now < x.share * before + 250 * messages);
+    CHECK(now < compression.share * before + 250 * messages);
     auto saved = less.metric(node, "bytes_saved").at("");
     if (protocol == "dsgd")
       saved *= 2; // two neighbors
@@ -230,7 +230,7 @@ TEST_CASE("dropped pulls are resent in full", "[compressed_messages]") {
 }
 
 TEST_CASE("compressed runs are deterministic", "[compressed_messages]") {
-  auto x = GENERATE(
+  auto compression = GENERATE(
     settings_list{"protocol.compressor=random_k", "protocol.ratio=0.1"},
     settings_list{"protocol.compressor=quantize8",
                   "protocol.rounding=stochastic"},
@@ -238,7 +238,8 @@ TEST_CASE("compressed runs are deterministic", "[compressed_messages]") {
     rounded + settings_list{"protocol.precision=half"});
   auto protocol = GENERATE(as<std::string>{}, "async_sgd", "dsgd");
   auto settings
-    = x + settings_list{"protocol.name=" + protocol, "compute.delay_std=10ms"};
+    = compression
+      + settings_list{"protocol.name=" + protocol, "compute.delay_std=10ms"};
   check_equal(execute(settings), execute(settings));
 }
 

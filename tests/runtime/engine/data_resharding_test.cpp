@@ -42,11 +42,11 @@ at::Tensor solution(const run_plan& plan, const std::vector<node_id>& without) {
     .reshape(-1);
 }
 
-/// Returns the distance from a node's final weights to `x`.
-double distance(const recorded_run& run, node_id id, const at::Tensor& x) {
+/// Returns the distance from a node's final weights to `target`.
+double distance(const recorded_run& run, node_id id, const at::Tensor& target) {
   auto bytes = run.weights.at(id);
-  auto own = at::from_blob(bytes.data(), {x.numel()}, at::kDouble);
-  return (own - x).norm().item<double>();
+  auto own = at::from_blob(bytes.data(), {target.numel()}, at::kDouble);
+  return (own - target).norm().item<double>();
 }
 
 } // namespace

@@ -36,11 +36,11 @@ const list on_real_clock{"clock.kind=real", "training.epochs=40",
 std::vector<run_snapshot> run_snapshots_in(recording_file& file) {
   std::vector<run_snapshot> result;
   for (int64_t before = file.last() + 1;;) {
-    auto x = run_snapshot_before(file, before);
-    if (!x)
+    auto snapshot = run_snapshot_before(file, before);
+    if (!snapshot)
       break;
-    before = x->position;
-    result.insert(result.begin(), std::move(*x));
+    before = snapshot->position;
+    result.insert(result.begin(), std::move(*snapshot));
   }
   return result;
 }

@@ -70,14 +70,16 @@ const std::vector<variant> variants{
 class observed_run final : public run_observer {
 public:
   /// By default, inexact protocols get shards with a common minimizer.
-  observed_run(const variant& x, strings settings, bool non_iid = false) {
-    settings.push_back("protocol.name=" + x.protocol);
-    settings.insert(settings.end(), x.settings.begin(), x.settings.end());
-    if (x.protocol == "dsgd") // needs lr L < 1 + the lowest eigenvalue of W
+  observed_run(const variant& tested, strings settings, bool non_iid = false) {
+    settings.push_back("protocol.name=" + tested.protocol);
+    settings.insert(settings.end(), tested.settings.begin(),
+                    tested.settings.end());
+    if (tested.protocol
+        == "dsgd") // needs lr L < 1 + the lowest eigenvalue of W
       settings.push_back("optimizer.lr=0.008");
-    else if (x.protocol != "c_admm")
+    else if (tested.protocol != "c_admm")
       settings.push_back("optimizer.lr=0.015");
-    if (!x.exact && !non_iid)
+    if (!tested.exact && !non_iid)
       settings.insert(settings.end(), {"data.spread=0", "data.noise=0"});
     auto plan = make_plan(
       parse_scenario(ring, "test", settings, built_in_components()));
@@ -109,13 +111,13 @@ private:
   void notify(const run_event& event) override {
     match(
       event,
-      [&](const node_event& x) {
-        log += x.text + '\n';
-        severity = std::max(severity, x.severity);
+      [&](const node_event& change) {
+        log += change.text + '\n';
+        severity = std::max(severity, change.severity);
       },
-      [&](const evaluation_report& x) {
-        if (x.final)
-          weights_[x.stamp.source] = to_tensor(x.weights).clone();
+      [&](const evaluation_report& report) {
+        if (report.final)
+          weights_[report.stamp.source] = to_tensor(report.weights).clone();
       });
   }
 
@@ -127,21 +129,21 @@ private:
 TEST_CASE("the dropped-neighbor tests cover every peer protocol",
           "[dropped_neighbor]") {
   auto known = built_in_protocols();
-  for (const auto& x : known.entries()) {
-    CAPTURE(x.name);
+  for (const auto& entry : known.entries()) {
+    CAPTURE(entry.name);
     // A ring cannot drop a neighbor. NoLoCo retransmits instead; its lost
     // partners are in test_low_communication.py.
-    if (x.factory()->servers().servers == 0 && !x.factory()->forms_ring()
-        && x.name != "noloco")
-      CHECK(std::ranges::count(variants, x.name, &variant::protocol) > 0);
+    if (entry.factory()->servers().servers == 0
+        && !entry.factory()->forms_ring() && entry.name != "noloco")
+      CHECK(std::ranges::count(variants, entry.name, &variant::protocol) > 0);
   }
 }
 
 TEST_CASE("survivors reach the minimizer of their data", "[dropped_neighbor]") {
-  for (const auto& x : matrix_cases(3, variants)) {
-    CAPTURE(x.protocol, x.settings);
+  for (const auto& tested : matrix_cases(3, variants)) {
+    CAPTURE(tested.protocol, tested.settings);
     // With jitter, timeouts also spread to the edges between survivors.
-    observed_run got{x, {crash, "link.latency=2ms", "link.jitter=1ms"}};
+    observed_run got{tested, {crash, "link.latency=2ms", "link.jitter=1ms"}};
     CHECK(got.error({0, 1, 3}) < 1e-4);
   }
 }
@@ -151,15 +153,15 @@ std::vector<variant> variants_in(const std::string& mode) {
   auto wanted
     = mode == "async" ? communication_mode::async : communication_mode::overlap;
   std::vector<variant> result;
-  for (auto x : variants) {
-    auto settings = x.settings;
-    settings.push_back("protocol.name=" + x.protocol);
+  for (auto tested : variants) {
+    auto settings = tested.settings;
+    settings.push_back("protocol.name=" + tested.protocol);
     auto loaded = parse_scenario(ring, "test", settings, built_in_components());
     auto modes = loaded.scenario.protocol.factory()->modes();
-    x.settings.push_back("communication.mode=" + mode);
+    tested.settings.push_back("communication.mode=" + mode);
     // The other tests cover each protocol's default mode.
     if (modes.front() != wanted && std::ranges::count(modes, wanted) > 0)
-      result.push_back(x);
+      result.push_back(tested);
   }
   REQUIRE(!result.empty());
   return result;
@@ -167,9 +169,9 @@ std::vector<variant> variants_in(const std::string& mode) {
 
 TEST_CASE("a crash is detected without a barrier", "[dropped_neighbor]") {
   std::string mode = GENERATE("async", "overlap");
-  for (const auto& x : matrix_cases(5, variants_in(mode))) {
-    CAPTURE(x.protocol, x.settings);
-    observed_run got{x, {crash}};
+  for (const auto& tested : matrix_cases(5, variants_in(mode))) {
+    CAPTURE(tested.protocol, tested.settings);
+    observed_run got{tested, {crash}};
     CHECK_THAT(got.log, contains("node 3 stops waiting for node 2"));
     CHECK(got.error({0, 1, 3}) < 1e-4);
   }
@@ -203,12 +205,13 @@ TEST_CASE("a responder detects a crashed initiator", "[dropped_neighbor]") {
 
 TEST_CASE("duals recover from a partition without a barrier",
           "[dropped_neighbor]") {
-  for (const auto& x : variants_in(GENERATE_MATRIX(2, "async", "overlap"))) {
-    if (!x.exact)
+  for (const auto& tested :
+       variants_in(GENERATE_MATRIX(2, "async", "overlap"))) {
+    if (!tested.exact)
       continue;
-    CAPTURE(x.protocol, x.settings);
+    CAPTURE(tested.protocol, tested.settings);
     observed_run got{
-      x,
+      tested,
       {"fault=[{kind='partition', nodes=[2], at='45ms', duration='600ms'}]",
        "membership.failure_timeout=1000s"}};
     CHECK(got.error({0, 1, 2, 3}) < 1e-4);
@@ -217,12 +220,12 @@ TEST_CASE("duals recover from a partition without a barrier",
 
 TEST_CASE("a dropped neighbor counts again after it returns",
           "[dropped_neighbor]") {
-  for (const auto& x : matrix_cases(6, variants)) {
+  for (const auto& tested : matrix_cases(6, variants)) {
     auto undisturbed
-      = x.exact ? 0 : observed_run{x, {}, true}.error({0, 1, 2, 3});
+      = tested.exact ? 0 : observed_run{tested, {}, true}.error({0, 1, 2, 3});
     for (std::string kind : {"pause", "partition"}) {
-      CAPTURE(kind, x.protocol, x.settings);
-      observed_run got{x,
+      CAPTURE(kind, tested.protocol, tested.settings);
+      observed_run got{tested,
                        {"fault=[{kind='" + kind
                           + "', nodes=[2], at='45ms', duration='600ms'}]",
                         "membership.failure_timeout=1000s"},
@@ -237,12 +240,14 @@ TEST_CASE("a dropped neighbor counts again after it returns",
 TEST_CASE("lost messages leave no lasting error", "[dropped_neighbor]") {
   std::string loss
     = GENERATE("message_loss=0.3", "message_loss=1, bidirectional=false");
-  for (auto x : matrix_cases(6, variants)) {
-    if (x.protocol == "push_sum") // The published step needs reliable links.
-      x.settings.push_back("protocol.step_on=ratio");
-    CAPTURE(loss, x.protocol, x.settings);
+  for (auto tested : matrix_cases(6, variants)) {
+    if (tested.protocol
+        == "push_sum") // The published step needs reliable links.
+      tested.settings.push_back("protocol.step_on=ratio");
+    CAPTURE(loss, tested.protocol, tested.settings);
     observed_run got{
-      x, {"edge=[{from=1, to=2, " + loss + "}]", "communication.max_missed=5"}};
+      tested,
+      {"edge=[{from=1, to=2, " + loss + "}]", "communication.max_missed=5"}};
     CHECK(got.error({0, 1, 2, 3}) < 1e-4);
   }
 }

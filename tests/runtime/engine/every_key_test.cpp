@@ -151,19 +151,19 @@ public:
   void integer(std::string_view name, int64_t& value,
                const interval<int64_t>& range, std::string_view) override {
     words all;
-    for (auto x : {value + 1, value - 1, value * 2, range.min})
-      if (x != value && range.contains(x) && x >= 0)
-        all.push_back(std::to_string(x));
+    for (auto number : {value + 1, value - 1, value * 2, range.min})
+      if (number != value && range.contains(number) && number >= 0)
+        all.push_back(std::to_string(number));
     add(name, std::move(all));
   }
 
   void real(std::string_view name, double& value, const interval<double>& range,
             std::string_view) override {
     words all;
-    for (auto x : {value / 2, (value + 1) / 2, (value + 3) / 4, value + 0.5,
-                   value * 2 + 1})
-      if (x != value && range.contains(x))
-        all.push_back(fmt::format("{:.6f}", x));
+    for (auto number : {value / 2, (value + 1) / 2, (value + 3) / 4,
+                        value + 0.5, value * 2 + 1})
+      if (number != value && range.contains(number))
+        all.push_back(fmt::format("{:.6f}", number));
     add(name, std::move(all));
   }
 
@@ -175,9 +175,10 @@ public:
               const std::vector<std::string_view>& choices,
               std::string_view) override {
     words all;
-    for (auto x : choices)
-      if (x != value && x != "auto") // which stands for one of the others
-        all.push_back(toml_string(x));
+    for (auto alternative : choices)
+      if (alternative != value
+          && alternative != "auto") // which stands for one of the others
+        all.push_back(toml_string(alternative));
     add(name, std::move(all));
   }
 

@@ -73,10 +73,10 @@ const std::map<std::string_view, words> quantities{
 words extremes(const interval<int64_t>& range) {
   words result;
   // Powers of two become 0 in 32 bits, or when they are multiplied.
-  for (auto x : std::set{range.min + range.min_open, int64_t{1} << 37,
-                         int64_t{1} << 62, range.max - range.max_open})
-    if (range.contains(x))
-      result.push_back(std::to_string(x));
+  for (auto value : std::set{range.min + range.min_open, int64_t{1} << 37,
+                             int64_t{1} << 62, range.max - range.max_open})
+    if (range.contains(value))
+      result.push_back(std::to_string(value));
   return result;
 }
 
@@ -84,9 +84,9 @@ words extremes(const interval<double>& range) {
   auto low = range.min_open ? std::nextafter(range.min, range.max) : range.min;
   auto high = range.max_open ? std::nextafter(range.max, low) : range.max;
   words result;
-  for (auto x : std::set{low, 1e-300, 1e30, high})
-    if (range.contains(x))
-      result.push_back(fmt::format("{:.17e}", x));
+  for (auto value : std::set{low, 1e-300, 1e30, high})
+    if (range.contains(value))
+      result.push_back(fmt::format("{:.17e}", value));
   return result;
 }
 

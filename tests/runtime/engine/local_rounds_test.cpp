@@ -35,9 +35,9 @@ public:
   void notify(const run_event& event) override {
     match(
       event,
-      [&](const evaluation_report& x) {
-        if (x.final)
-          weights[x.stamp.source] = to_tensor(x.weights).clone();
+      [&](const evaluation_report& report) {
+        if (report.final)
+          weights[report.stamp.source] = to_tensor(report.weights).clone();
       },
       [&](const metrics_row& x) { sent[x.node] = x.messages_sent; });
   }
@@ -77,13 +77,14 @@ TEST_CASE("on a full graph all nodes are equal after a round",
   auto dtype = GENERATE("float32", "float64");
   auto protocol = GENERATE("local_sgd", "diloco");
   INFO(dtype << " " << protocol);
-  auto x = run(full
-               + list{fmt::format("model.dtype={}", dtype),
-                      fmt::format("protocol.name={}", protocol),
-                      "protocol.local_steps=6", "optimizer.name=adamw"});
-  REQUIRE(x.weights.size() == 4);
-  for (const auto& [node, weights] : x.weights)
-    CHECK(at::equal(weights, x.weights.at(0)));
+  auto run_result
+    = run(full
+          + list{fmt::format("model.dtype={}", dtype),
+                 fmt::format("protocol.name={}", protocol),
+                 "protocol.local_steps=6", "optimizer.name=adamw"});
+  REQUIRE(run_result.weights.size() == 4);
+  for (const auto& [node, weights] : run_result.weights)
+    CHECK(at::equal(weights, run_result.weights.at(0)));
   // In the middle of a round they are not.
   auto apart
     = run(full
@@ -169,13 +170,13 @@ TEST_CASE("a dropped fragment is resent promptly", "[local_rounds]") {
   // arrive on time.
   auto seed = GENERATE(range(1, 7));
   INFO(seed);
-  auto x
+  auto run_result
     = run({"protocol={name=\"streaming_diloco\", fragments=4, "
            "local_steps=10, overlap=5}",
            "nodes.count=4", "data.groups=4", "training.epochs=100",
            "link.message_loss=0.05", "link.latency=1ms",
            "communication.timeout=adaptive", fmt::format("seed={}", seed)});
-  CHECK(x.weights.size() == 4);
+  CHECK(run_result.weights.size() == 4);
 }
 
 TEST_CASE("local SGD with rounds of one update is D-SGD", "[local_rounds]") {
@@ -194,19 +195,19 @@ TEST_CASE("neighbors that time out are excluded from the average",
   list isolated{"link.message_loss=0.999999", "communication.timeout=1ms",
                 "communication.max_missed=9"};
   list own{"protocol.name=local_sgd", "protocol.local_steps=8"};
-  auto x = run(own + isolated);
+  auto run_result = run(own + isolated);
   auto alone = run({"protocol.name=local_sgd", "protocol.local_steps=25",
                     "protocol.final_sync=false"});
-  for (const auto& [node, weights] : x.weights)
+  for (const auto& [node, weights] : run_result.weights)
     CHECK(at::equal(weights, alone.weights.at(node)));
 }
 
 TEST_CASE("exchange schedules advance once per round", "[local_rounds]") {
   // Six rounds of four updates; every node has a partner in each.
-  auto x = run({"protocol.name=local_sgd", "protocol.local_steps=4",
-                "nodes.count=4", "data.groups=4", "topology.kind=full",
-                "communication.kind=random_matching"});
-  CHECK(x.messages() == 6 * 4);
+  auto run_result = run({"protocol.name=local_sgd", "protocol.local_steps=4",
+                         "nodes.count=4", "data.groups=4", "topology.kind=full",
+                         "communication.kind=random_matching"});
+  CHECK(run_result.messages() == 6 * 4);
 }
 
 TEST_CASE("base_k reaches exact consensus in one round", "[local_rounds]") {
@@ -226,15 +227,15 @@ TEST_CASE("base_k reaches exact consensus in one round", "[local_rounds]") {
           + list{"link.message_loss=0.999999", "communication.timeout=1ms",
                  "communication.max_missed=99"});
   CHECK(distance(apart.weights[3], apart.weights[0]) > 0.1);
-  auto x = run(settings);
-  auto mean = at::zeros_like(x.weights[0]);
+  auto run_result = run(settings);
+  auto mean = at::zeros_like(run_result.weights[0]);
   for (const auto& [node, weights] : apart.weights)
     mean.add_(weights, 1.0 / 7);
   // With the default mix, nodes first receive from all neighbors; check only
   // that they agree.
   if (protocol == std::string{"name=\"dsgd\""})
-    mean = x.weights[0];
-  for (const auto& [node, weights] : x.weights)
+    mean = run_result.weights[0];
+  for (const auto& [node, weights] : run_result.weights)
     CHECK(distance(weights, mean) < 1e-6);
 }
 

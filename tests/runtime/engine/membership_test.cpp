@@ -34,10 +34,10 @@ public:
   void notify(const run_event& event) override {
     match(
       event, [&](const view_row& x) { views.push_back(x); },
-      [&](const evaluation_report& x) {
-        if (x.final)
-          steps[x.stamp.source] = x.stamp.step;
-        last = std::max(last, std::chrono::nanoseconds{x.time});
+      [&](const evaluation_report& report) {
+        if (report.final)
+          steps[report.stamp.source] = report.stamp.step;
+        last = std::max(last, std::chrono::nanoseconds{report.time});
       });
   }
 

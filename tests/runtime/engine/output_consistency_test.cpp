@@ -52,11 +52,11 @@ struct results {
       rounds = read_csv(sandbox / "out/rounds.csv").rows;
     if (std::filesystem::exists(sandbox / "out/protocol.csv"))
       protocol = read_csv(sandbox / "out/protocol.csv").rows;
-    for (const auto& x : metrics) {
-      auto node = parse_integer(x.at("node"));
-      last[node] = x;
-      if (x.at("train_loss") != "")
-        last_train_loss[node] = std::stod(x.at("train_loss"));
+    for (const auto& line : metrics) {
+      auto node = parse_integer(line.at("node"));
+      last[node] = line;
+      if (line.at("train_loss") != "")
+        last_train_loss[node] = std::stod(line.at("train_loss"));
     }
   }
 
@@ -75,9 +75,10 @@ struct results {
   SQLite::Database recording;
 };
 
-void check_epochs(const results& x, int64_t nodes, int64_t steps_per_epoch) {
+void check_epochs(const results& outputs, int64_t nodes,
+                  int64_t steps_per_epoch) {
   std::map<int64_t, row> before;
-  for (const auto& now : x.metrics) {
+  for (const auto& now : outputs.metrics) {
     auto node = parse_integer(now.at("node"));
     auto epoch = parse_integer(now.at("epoch"));
     auto step = parse_integer(now.at("step"));
@@ -90,26 +91,26 @@ void check_epochs(const results& x, int64_t nodes, int64_t steps_per_epoch) {
     if (per_epoch > 0) {
       CHECK(step >= (epoch - 1) * per_epoch);
       CHECK(step <= epoch * per_epoch);
-      if (now != x.last.at(node))
+      if (now != outputs.last.at(node))
         CHECK(step == epoch * per_epoch);
     }
     before[node] = now;
   }
 }
 
-void check_summary(const results& x, int64_t nodes) {
-  REQUIRE(x.summary["nodes"].size() == x.last.size());
+void check_summary(const results& outputs, int64_t nodes) {
+  REQUIRE(outputs.summary["nodes"].size() == outputs.last.size());
   int64_t bytes = 0, messages = 0, steps = 0;
   double time = 0, accuracy = 0;
   size_t measured = 0;
-  for (const auto& own : x.summary["nodes"]) {
-    const auto& line = x.last.at(own["node"]);
+  for (const auto& own : outputs.summary["nodes"]) {
+    const auto& line = outputs.last.at(own["node"]);
     for (auto name : {"epoch", "step", "bytes_sent"})
       CHECK(own[name] == parse_integer(line.at(name)));
     if (own["train_loss"].is_null())
       CHECK(line.at("train_loss") == "");
     else
-      CHECK(own["train_loss"] == x.last_train_loss.at(own["node"]));
+      CHECK(own["train_loss"] == outputs.last_train_loss.at(own["node"]));
     for (auto name : {"test_loss", "test_acc", "lr"})
       CHECK((own[name].is_null() ? line.at(name) == ""
                                  : own[name] == std::stod(line.at(name))));
@@ -123,136 +124,145 @@ void check_summary(const results& x, int64_t nodes) {
     ++measured;
     accuracy += own["test_acc"].get<double>();
   }
-  CHECK(x.summary["bytes_sent"] == bytes);
-  CHECK(x.summary["messages_sent"] == messages);
-  CHECK(x.summary["steps"] == steps);
-  CHECK(x.summary["virtual_seconds"] == time);
+  CHECK(outputs.summary["bytes_sent"] == bytes);
+  CHECK(outputs.summary["messages_sent"] == messages);
+  CHECK(outputs.summary["steps"] == steps);
+  CHECK(outputs.summary["virtual_seconds"] == time);
   if (measured > 0)
-    CHECK(x.summary["mean_test_acc"].get<double>()
+    CHECK(outputs.summary["mean_test_acc"].get<double>()
           == Approx(accuracy / static_cast<double>(measured)));
   for (auto name : {"consensus_distance", "mean_model_test_acc"}) {
     std::string text;
-    for (const auto& line : x.metrics)
+    for (const auto& line : outputs.metrics)
       if (line.at(name) != "")
         text = line.at(name);
-    CHECK((text == "" ? x.summary[name].is_null()
-                      : x.summary[name] == std::stod(text)));
+    CHECK((text == "" ? outputs.summary[name].is_null()
+                      : outputs.summary[name] == std::stod(text)));
   }
 }
 
 /// Checks that per-edge traffic sums to per-node traffic in every epoch.
-void check_edges(const results& x) {
+void check_edges(const results& outputs) {
   std::map<std::pair<int64_t, int64_t>, int64_t> bytes;
   std::map<std::pair<int64_t, int64_t>, int64_t> messages;
-  for (const auto& edge : x.edges) {
+  for (const auto& edge : outputs.edges) {
     std::pair place{parse_integer(edge.at("from")),
                     parse_integer(edge.at("epoch"))};
     bytes[place] += parse_integer(edge.at("bytes_sent"));
     messages[place] += parse_integer(edge.at("messages_sent"));
   }
-  for (const auto& line : x.metrics)
+  for (const auto& line : outputs.metrics)
     CHECK(
       bytes[{parse_integer(line.at("node")), parse_integer(line.at("epoch"))}]
       == parse_integer(line.at("bytes_sent")));
-  for (const auto& own : x.summary["nodes"])
+  for (const auto& own : outputs.summary["nodes"])
     CHECK(messages[{own["node"], own["epoch"]}] == own["messages_sent"]);
 }
 
-void check_protocol(const results& x) {
-  for (const auto& line : x.protocol) {
-    auto same = [&](const row& y) {
-      return y.at("node") == line.at("node")
-             && y.at("epoch") == line.at("epoch");
+void check_protocol(const results& outputs) {
+  for (const auto& line : outputs.protocol) {
+    auto same = [&](const row& other) {
+      return other.at("node") == line.at("node")
+             && other.at("epoch") == line.at("epoch");
     };
-    auto i = std::ranges::find_if(x.metrics, same);
+    auto i = std::ranges::find_if(outputs.metrics, same);
     // The first server reports once all servers have sent their slices.
-    if (i == x.metrics.end())
+    if (i == outputs.metrics.end())
       continue;
     CHECK(i->at("step") == line.at("step"));
     CHECK(i->at("virtual_time") == line.at("virtual_time"));
-    if (*i != x.last.at(parse_integer(line.at("node"))) || line.at("of") != "")
+    if (*i != outputs.last.at(parse_integer(line.at("node")))
+        || line.at("of") != "")
       continue;
-    auto told = x.summary["protocol_metrics"][line.at("node")][line.at("name")];
+    auto told
+      = outputs.summary["protocol_metrics"][line.at("node")][line.at("name")];
     if (told.is_number())
       CHECK(told == std::stod(line.at("value")));
   }
 }
 
-void check_rounds(const results& x) {
-  for (const auto& round : x.rounds) {
+void check_rounds(const results& outputs) {
+  for (const auto& round : outputs.rounds) {
     CHECK(round.at("consensus_distance") != "");
     std::map<std::string, std::vector<row>> epochs;
-    for (const auto& line : x.metrics)
+    for (const auto& line : outputs.metrics)
       epochs[line.at("epoch")].push_back(line);
     for (const auto& [epoch, lines] : epochs)
-      if (std::ranges::all_of(lines, [&](const row& y) {
+      if (std::ranges::all_of(lines, [&](const row& other) {
             // A node that is stopped may have averaged once more.
-            return y.at("step") == round.at("step")
-                   && y != x.last.at(parse_integer(y.at("node")));
+            return other.at("step") == round.at("step")
+                   && other != outputs.last.at(parse_integer(other.at("node")));
           }))
         CHECK(lines.front().at("consensus_distance")
               == round.at("consensus_distance"));
   }
 }
 
-void check_recording(results& x, bool copies) {
+void check_recording(results& outputs, bool copies) {
   for (auto name : {"train_loss", "test_acc", "lr", "consensus_distance",
                     "mean_model_test_acc", "bytes_sent"}) {
     int64_t count = 0;
-    for (const auto& line : x.metrics) {
+    for (const auto& line : outputs.metrics) {
       if (line.at(name) == "")
         continue;
       ++count;
-      auto value = x.ask(fmt::format(
+      auto value = outputs.ask(fmt::format(
         "SELECT value FROM metric WHERE name = '{}' AND node = {} AND epoch = "
         "{} AND step = {}",
         name, line.at("node"), line.at("epoch"), line.at("step")));
       CHECK(value.getDouble() == std::stod(line.at(name)));
     }
-    CHECK(x.ask(fmt::format("SELECT count(*) FROM metric WHERE name = '{}' AND "
-                            "epoch IS NOT NULL",
-                            name))
-            .getInt64()
-          == count);
+    CHECK(
+      outputs
+        .ask(fmt::format("SELECT count(*) FROM metric WHERE name = '{}' AND "
+                         "epoch IS NOT NULL",
+                         name))
+        .getInt64()
+      == count);
   }
-  CHECK(x.ask("SELECT count(*) FROM event WHERE staleness < 0").getInt() == 0);
-  for (const auto& [node, line] : x.last) {
-    CHECK(x.ask(fmt::format("SELECT max(node_step) FROM event WHERE "
-                            "destination = {}",
-                            node))
+  CHECK(outputs.ask("SELECT count(*) FROM event WHERE staleness < 0").getInt()
+        == 0);
+  for (const auto& [node, line] : outputs.last) {
+    CHECK(outputs
+            .ask(fmt::format("SELECT max(node_step) FROM event WHERE "
+                             "destination = {}",
+                             node))
             .getInt64()
           == parse_integer(line.at("step")));
     // Dropped and late messages produce no event.
-    auto came = x.ask(fmt::format("SELECT coalesce(sum(bytes), 0) FROM event "
-                                  "WHERE source = {0} AND destination <> {0}",
-                                  node));
+    auto came
+      = outputs.ask(fmt::format("SELECT coalesce(sum(bytes), 0) FROM event "
+                                "WHERE source = {0} AND destination <> {0}",
+                                node));
     if (!copies)
       CHECK(came.getInt64() <= parse_integer(line.at("bytes_sent")));
   }
-  const auto& lost = x.summary["lost_nodes"];
-  CHECK(x.ask("SELECT count(*) FROM event WHERE kind = 'crash'").getInt64()
-        == static_cast<int64_t>(lost.size()));
+  const auto& lost = outputs.summary["lost_nodes"];
+  CHECK(
+    outputs.ask("SELECT count(*) FROM event WHERE kind = 'crash'").getInt64()
+    == static_cast<int64_t>(lost.size()));
   for (const auto& one : lost) {
     auto of = fmt::format(" FROM event WHERE kind = 'crash' AND destination = "
                           "{}",
                           one["node"].get<int64_t>());
-    CHECK(x.ask("SELECT time" + of).getInt64()
+    CHECK(outputs.ask("SELECT time" + of).getInt64()
           == std::llround(one["virtual_seconds"].get<double>() * 1e9));
-    CHECK(x.ask("SELECT node_step" + of).getInt64() == one["step"]);
-    CHECK(parse_integer(x.last.at(one["node"]).at("step")) == one["step"]);
+    CHECK(outputs.ask("SELECT node_step" + of).getInt64() == one["step"]);
+    CHECK(parse_integer(outputs.last.at(one["node"]).at("step"))
+          == one["step"]);
   }
 }
 
 void check_all(const cli_sandbox& sandbox, int64_t nodes, bool copies) {
-  results x{sandbox};
+  results outputs{sandbox};
   // 300 samples in batches of 20; the largest shard sets the epoch length.
   auto shard = (300 + nodes - 1) / nodes;
-  check_epochs(x, nodes, (shard + 19) / 20);
-  check_summary(x, nodes);
-  check_edges(x);
-  check_protocol(x);
-  check_rounds(x);
-  check_recording(x, copies);
+  check_epochs(outputs, nodes, (shard + 19) / 20);
+  check_summary(outputs, nodes);
+  check_edges(outputs);
+  check_protocol(outputs);
+  check_rounds(outputs);
+  check_recording(outputs, copies);
 }
 
 struct subject {
@@ -292,13 +302,13 @@ const std::vector<subject> subjects{
   {"async_sgd", true, {"protocol.servers=2"}},
 };
 
-std::vector<std::string> with(const subject& x, int64_t nodes) {
+std::vector<std::string> with(const subject& tested, int64_t nodes) {
   std::vector<std::string> result{
     fmt::format("--set=nodes.count={}", nodes),
-    fmt::format("--set=protocol.name={}", x.protocol)};
-  for (const auto& setting : x.more)
+    fmt::format("--set=protocol.name={}", tested.protocol)};
+  for (const auto& setting : tested.more)
     result.push_back("--set=" + setting);
-  if (!x.served)
+  if (!tested.served)
     result.emplace_back("--set=evaluation.rounds=1");
   return result;
 }
@@ -311,10 +321,10 @@ TEST_CASE("all outputs of a run agree", "[output_consistency]") {
     return static_cast<int64_t>(random() % static_cast<uint32_t>(below));
   };
   std::vector<std::tuple<std::vector<std::string>, int64_t, bool>> runs;
-  for (const auto& x : subjects)
+  for (const auto& tested : subjects)
     for (int i = 0; i < 3; ++i) {
       auto nodes = 3 + draw(3);
-      auto settings = with(x, nodes);
+      auto settings = with(tested, nodes);
       auto copies = draw(4) == 0;
       settings.push_back(fmt::format("--set=training.epochs={}", 2 + draw(3)));
       settings.push_back(fmt::format("--set=evaluation.every={}", 1 + draw(2)));
@@ -341,9 +351,9 @@ TEST_CASE("all outputs of a run agree", "[output_consistency]") {
 }
 
 TEST_CASE("all outputs of an interrupted run agree", "[output_consistency]") {
-  for (const auto& x : matrix_cases(21, subjects)) {
+  for (const auto& tested : matrix_cases(21, subjects)) {
     cli_sandbox sandbox{tiny_scenario + random_timing};
-    auto settings = with(x, 4);
+    auto settings = with(tested, 4);
     settings.emplace_back("--set=training.epochs=100000");
     settings.emplace_back("--set=fault=[{node=1, at=\"70ms\"}]");
     auto run = sandbox.start(settings);
@@ -353,7 +363,7 @@ TEST_CASE("all outputs of an interrupted run agree", "[output_consistency]") {
     }));
     run->send_signal(SIGINT);
     auto got = run->wait();
-    INFO(x.protocol);
+    INFO(tested.protocol);
     INFO(got.err);
     CHECK((got.code == 130 || got.code == 4));
     check_all(sandbox, 4, false);

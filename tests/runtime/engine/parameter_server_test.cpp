@@ -58,9 +58,9 @@ public:
       event, [&](const metrics_row& x) { rows.push_back(x); },
       [&](const node_event& x) { events.push_back(x.text); },
       [&](const node_metrics& x) { metrics[x.stamp.source] = x; },
-      [&](const evaluation_report& x) {
-        weights = to_tensor(x.weights).clone();
-        versions.push_back(x.stamp.step);
+      [&](const evaluation_report& report) {
+        weights = to_tensor(report.weights).clone();
+        versions.push_back(report.stamp.step);
       });
   }
 
@@ -74,9 +74,9 @@ public:
   std::map<int64_t, double> histogram(node_id node, const std::string& name,
                                       const std::string& subject) {
     std::map<int64_t, double> result;
-    for (const auto& x : metrics[node].values)
-      if (x.name == name && x.subject == subject)
-        result[x.bin] = x.value;
+    for (const auto& metric : metrics[node].values)
+      if (metric.name == name && metric.subject == subject)
+        result[metric.bin] = metric.value;
     return result;
   }
 
@@ -264,10 +264,10 @@ TEST_CASE("a worker never gets further ahead than max_staleness",
   std::vector<std::string> settings{
     "protocol.name=async_sgd", "training.epochs=40",
     "node=[{id=2, slowdown=6.5}, {id=0, slowdown=1.3}]"};
-  auto furthest = [](recorder& x) {
+  auto furthest = [](recorder& recorded) {
     int64_t result = 0;
     for (auto of : {"0", "1", "2", "3"})
-      for (auto [ahead, count] : x.histogram(4, "steps_ahead", of))
+      for (auto [ahead, count] : recorded.histogram(4, "steps_ahead", of))
         result = std::max(result, ahead);
     return result;
   };

@@ -32,12 +32,12 @@ struct final_model {
 final_model train(const list& settings) {
   auto plan = small_plan(settings);
   final_model result;
-  lambda_observer collect{[&](const evaluation_report& x) {
-    if (!x.final)
+  lambda_observer collect{[&](const evaluation_report& report) {
+    if (!report.final)
       return;
-    result.weights = to_tensor(x.weights).clone();
-    if (!x.buffers.empty())
-      result.buffers = to_tensor(x.buffers).clone();
+    result.weights = to_tensor(report.weights).clone();
+    if (!report.buffers.empty())
+      result.buffers = to_tensor(report.buffers).clone();
   }};
   REQUIRE(run_virtual(plan, {}, {collect}).text == "");
   return result;

@@ -34,9 +34,9 @@ struct step_results final : run_observer {
       [&](const evaluation_report& x) {
         weights = to_tensor(x.weights).clone();
       },
-      [&](const metrics_row& x) {
-        positions[x.node].push_back(x.position);
-        last[x.node] = x;
+      [&](const metrics_row& line) {
+        positions[line.node].push_back(line.position);
+        last[line.node] = line;
       });
   }
 
@@ -70,9 +70,11 @@ std::vector<list> all_protocols() {
   std::vector<list> result{
     rounds + list{"protocol.name=diloco", "protocol.servers=2"}};
   auto known = built_in_protocols();
-  for (const auto& x : known.entries())
-    if (!x.factory()->servers().rounds) // federated protocols count no steps
-      result.push_back(list{"protocol.name=" + x.name} + more[x.name]);
+  for (const auto& entry : known.entries())
+    if (!entry.factory()
+           ->servers()
+           .rounds) // federated protocols count no steps
+      result.push_back(list{"protocol.name=" + entry.name} + more[entry.name]);
   return result;
 }
 
@@ -81,12 +83,15 @@ std::vector<list> all_protocols() {
 TEST_CASE("every protocol makes exactly training.steps steps", "[step_count]") {
   for (const auto& protocol : all_protocols()) {
     INFO(fmt::format("{}", protocol));
-    auto x = train(protocol
-                   + list{"training.steps=17", "evaluation.every_steps=5",
-                          "checkpoint.every_steps=8"});
+    auto run_result
+      = train(protocol
+              + list{"training.steps=17", "evaluation.every_steps=5",
+                     "checkpoint.every_steps=8"});
     // With a shared budget, only the sum over the workers is fixed.
-    CHECK(x.last[0].step + x.last[1].step + x.last[2].step == 3 * 17);
-    CHECK(x.positions.rbegin()->second
+    CHECK(run_result.last[0].step + run_result.last[1].step
+            + run_result.last[2].step
+          == 3 * 17);
+    CHECK(run_result.positions.rbegin()->second
           == std::vector<int64_t>{5, 8, 10, 15, 16, 17});
   }
 }
@@ -130,10 +135,10 @@ TEST_CASE("epochs and steps override each other", "[step_count]") {
 }
 
 TEST_CASE("a schedule in steps ends with an asynchronous run", "[step_count]") {
-  auto x = train(
+  auto run_result = train(
     {"protocol.name=async_sgd", "training.steps=10",
      "lr_schedule={kind='polynomial', power=1, unit='step', length=10}"});
-  CHECK(x.last[3].learning_rate.value() == Approx(0.002 / 10));
+  CHECK(run_result.last[3].learning_rate.value() == Approx(0.002 / 10));
 }
 
 TEST_CASE("accumulation equals a larger batch but takes longer",

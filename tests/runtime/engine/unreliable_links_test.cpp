@@ -49,9 +49,9 @@ public:
       event, [&](const metrics_row& x) { rows.push_back(x); },
       [&](const edge_row& x) { missed[{x.from, x.to}] = x.missed; },
       [&](const node_event& x) { events.push_back(x.text); },
-      [&](const evaluation_report& x) {
-        if (x.final)
-          weights[x.stamp.source] = to_tensor(x.weights).clone();
+      [&](const evaluation_report& report) {
+        if (report.final)
+          weights[report.stamp.source] = to_tensor(report.weights).clone();
       });
   }
 
@@ -116,9 +116,10 @@ std::vector<std::string> settings_of(const std::string& protocol) {
 std::vector<std::string> peer_protocols() {
   std::vector<std::string> result;
   auto known = built_in_protocols();
-  for (const auto& x : known.entries())
-    if (x.factory()->servers().servers == 0 && !x.factory()->forms_ring())
-      result.push_back(x.name);
+  for (const auto& entry : known.entries())
+    if (entry.factory()->servers().servers == 0
+        && !entry.factory()->forms_ring())
+      result.push_back(entry.name);
   return result;
 }
 
@@ -251,10 +252,10 @@ TEST_CASE("every protocol tolerates drops and a straggler",
       CHECK(std::isfinite(x.abs().max().item<double>()));
     // Without waiting, the fast nodes finish long before the straggler.
     if (mode.first == communication_mode::overlap)
-      for (const auto& x : got.rows)
-        CHECK(x.time
-              == Approx(0.01 * static_cast<double>(x.position)
-                        * (x.node == 2 ? 10 : 1)));
+      for (const auto& line : got.rows)
+        CHECK(line.time
+              == Approx(0.01 * static_cast<double>(line.position)
+                        * (line.node == 2 ? 10 : 1)));
   }
 }
 
@@ -307,12 +308,12 @@ TEST_CASE("in async mode only the initiator waits", "[unreliable_links]") {
     {"nodes.count=2", "link.latency=20ms",
      "communication={mode='async', kind='round', positions=[1, 0, 0]}"});
   REQUIRE(got.rows.size() == 2 * 30);
-  for (const auto& x : got.rows) {
-    auto later_steps = static_cast<double>(x.position - 1);
-    if (x.node == 0)
-      CHECK(x.time == Approx(0.01 + 0.01 * later_steps));
-    else if (x.position <= 7) // until node 0 finishes
-      CHECK(x.time == Approx(0.01 + 0.04 * later_steps));
+  for (const auto& line : got.rows) {
+    auto later_steps = static_cast<double>(line.position - 1);
+    if (line.node == 0)
+      CHECK(line.time == Approx(0.01 + 0.01 * later_steps));
+    else if (line.position <= 7) // until node 0 finishes
+      CHECK(line.time == Approx(0.01 + 0.04 * later_steps));
   }
   CHECK(got.timeouts() == 0);
 }

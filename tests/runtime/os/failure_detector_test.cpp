@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 namespace {
 
 /// Returns whether this heartbeat pattern causes a false failure detection.
-bool raises_false_alarm(failure_detector& x, int heartbeats,
+bool raises_false_alarm(failure_detector& detector, int heartbeats,
                         failure_detector::duration every,
                         failure_detector::duration jitter) {
   random_stream random{1, 0, "signs of life"};
@@ -19,9 +19,9 @@ bool raises_false_alarm(failure_detector& x, int heartbeats,
     auto gap = every
                + std::chrono::duration_cast<failure_detector::duration>(
                  random.uniform() * jitter);
-    if (gap > x.limit())
+    if (gap > detector.limit())
       return true;
-    x.record_heartbeat(gap);
+    detector.record_heartbeat(gap);
   }
   return false;
 }
@@ -30,26 +30,26 @@ bool raises_false_alarm(failure_detector& x, int heartbeats,
 
 TEST_CASE("a fixed timeout applies from the first heartbeat",
           "[failure_detector]") {
-  failure_detector x{3s};
-  CHECK(x.fixed() == 3s);
-  CHECK(x.limit() == failure_detector::start_max);
+  failure_detector detector{3s};
+  CHECK(detector.fixed() == 3s);
+  CHECK(detector.limit() == failure_detector::start_max);
   for (int i = 0; i < 100; ++i) {
-    x.record_heartbeat(1ms);
-    CHECK(x.limit() == 3s);
+    detector.record_heartbeat(1ms);
+    CHECK(detector.limit() == 3s);
   }
 }
 
 TEST_CASE("the adaptive timeout is maximal until it has enough samples",
           "[failure_detector]") {
-  failure_detector x;
-  CHECK_FALSE(x.fixed());
-  CHECK(x.limit() == failure_detector::start_max);
+  failure_detector detector;
+  CHECK_FALSE(detector.fixed());
+  CHECK(detector.limit() == failure_detector::start_max);
   for (int i = 0; i < 7; ++i) {
-    x.record_heartbeat(100ms);
-    CHECK(x.limit() == failure_detector::adaptive_max);
+    detector.record_heartbeat(100ms);
+    CHECK(detector.limit() == failure_detector::adaptive_max);
   }
-  x.record_heartbeat(100ms);
-  CHECK(x.limit() == failure_detector::adaptive_min);
+  detector.record_heartbeat(100ms);
+  CHECK(detector.limit() == failure_detector::adaptive_min);
 }
 
 TEST_CASE("the adaptive timeout grows with heartbeat jitter",
@@ -66,22 +66,22 @@ TEST_CASE("the adaptive timeout grows with heartbeat jitter",
 }
 
 TEST_CASE("old heartbeat intervals leave the window", "[failure_detector]") {
-  failure_detector x;
+  failure_detector detector;
   for (int i = 0; i < 100; ++i)
-    x.record_heartbeat(i % 2 == 0 ? 100ms : 900ms);
-  CHECK(x.limit() > 5s);
+    detector.record_heartbeat(i % 2 == 0 ? 100ms : 900ms);
+  CHECK(detector.limit() > 5s);
   for (int i = 0; i < 64; ++i)
-    x.record_heartbeat(100ms);
-  CHECK(x.limit() == failure_detector::adaptive_min);
+    detector.record_heartbeat(100ms);
+  CHECK(detector.limit() == failure_detector::adaptive_min);
 }
 
 TEST_CASE("an already running peer gets no startup grace period",
           "[failure_detector]") {
-  failure_detector x;
-  x.expect_fast_start();
-  CHECK(x.limit() == failure_detector::adaptive_max);
-  x.record_heartbeat(100ms);
-  CHECK(x.limit() == 2500ms);
+  failure_detector detector;
+  detector.expect_fast_start();
+  CHECK(detector.limit() == failure_detector::adaptive_max);
+  detector.record_heartbeat(100ms);
+  CHECK(detector.limit() == 2500ms);
   failure_detector fixed{700ms};
   fixed.expect_fast_start();
   fixed.record_heartbeat(100ms);

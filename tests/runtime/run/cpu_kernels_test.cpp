@@ -45,9 +45,9 @@ bool has_avx2() {
 } // namespace
 
 TEST_CASE("CPU kernel metadata round-trips through JSON", "[cpu_kernels]") {
-  const cpu_kernels x{"SkylakeX", "avx512", "avx512_core_bf16"};
-  CHECK(parse_cpu_kernels(x.json()) == x);
-  CHECK(x.text()
+  const cpu_kernels kernels{"SkylakeX", "avx512", "avx512_core_bf16"};
+  CHECK(parse_cpu_kernels(kernels.json()) == kernels);
+  CHECK(kernels.text()
         == "SkylakeX (OpenBLAS), avx512 (LibTorch), avx512_core_bf16 (oneDNN)");
   CHECK(parse_cpu_kernels(current_cpu_kernels().json())
         == current_cpu_kernels());

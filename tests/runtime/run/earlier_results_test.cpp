@@ -22,9 +22,10 @@ using names = std::set<std::string>;
 /// Returns the relative paths of all files under a directory.
 names files_below(const std::filesystem::path& folder) {
   names result;
-  for (const auto& x : std::filesystem::recursive_directory_iterator{folder})
-    if (!x.is_directory())
-      result.insert(x.path().lexically_relative(folder).string());
+  for (const auto& entry :
+       std::filesystem::recursive_directory_iterator{folder})
+    if (!entry.is_directory())
+      result.insert(entry.path().lexically_relative(folder).string());
   return result;
 }
 

@@ -27,15 +27,15 @@ void check_same(const cli_sandbox& sandbox, const std::string& one,
   CHECK(csv_without(sandbox / (one + "/metrics.csv"), "wall_time")
         == csv_without(sandbox / (other + "/metrics.csv"), "wall_time"));
   size_t compared = 0;
-  for (const auto& x :
+  for (const auto& entry :
        std::filesystem::recursive_directory_iterator{sandbox / one}) {
-    auto name = std::filesystem::relative(x.path(), sandbox / one).string();
-    auto ending = x.path().extension();
+    auto name = std::filesystem::relative(entry.path(), sandbox / one).string();
+    auto ending = entry.path().extension();
     if (name == "metrics.csv"
         || (ending != ".csv" && ending != ".safetensors" && ending != ".toml"))
       continue;
     INFO(name);
-    CHECK(read_text(x.path()) == read_text(sandbox / (other + "/" + name)));
+    CHECK(read_text(entry.path()) == read_text(sandbox / (other + "/" + name)));
     ++compared;
   }
   CHECK(compared >= 4);

@@ -70,10 +70,10 @@ bool wait_for_suspension(pid_t child) {
 }
 
 int64_t steps_in(const cli_sandbox& sandbox, int node) {
-  auto x = caps::read_safetensors(sandbox / "out"
-                                  / fmt::format("{}.safetensors", node));
-  CHECK(x.tensors.size() == 4); // weights and biases of two layers
-  return std::stoll(x.metadata.at("step"));
+  auto checkpoint = caps::read_safetensors(
+    sandbox / "out" / fmt::format("{}.safetensors", node));
+  CHECK(checkpoint.tensors.size() == 4); // weights and biases of two layers
+  return std::stoll(checkpoint.metadata.at("step"));
 }
 
 } // namespace

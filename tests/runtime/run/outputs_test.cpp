@@ -138,40 +138,40 @@ TEST_CASE("summary.json contains the final results", "[outputs]") {
   auto got = sandbox.train({"--json", "--threads", "1"});
   REQUIRE(got.code == 0);
   CHECK(got.out == read_text(sandbox / "out" / "summary.json"));
-  auto x = read_json(sandbox / "out" / "summary.json");
-  CHECK(x["scenario"] == "tiny");
-  CHECK(x["seed"] == 1);
-  CHECK(x["exit_code"] == 0);
-  CHECK(x["error"].is_null());
-  CHECK(x["protocol"] == "dsgd");
-  CHECK(x["model"] == "mlp");
+  auto summary = read_json(sandbox / "out" / "summary.json");
+  CHECK(summary["scenario"] == "tiny");
+  CHECK(summary["seed"] == 1);
+  CHECK(summary["exit_code"] == 0);
+  CHECK(summary["error"].is_null());
+  CHECK(summary["protocol"] == "dsgd");
+  CHECK(summary["model"] == "mlp");
   // 36 pixels, 8 hidden, 10 classes.
-  CHECK(x["parameters"] == 37 * 8 + 9 * 10);
-  CHECK(x["clock"] == "virtual");
-  CHECK(x["threads"] == 1);
-  CHECK(x["processes"] == 1);
-  CHECK(x["steps"] == 30);
-  CHECK(x["virtual_seconds"] == 0.1);
-  CHECK(x["wall_seconds"] > 0);
-  CHECK(x["steps_per_second"] > 0);
-  CHECK(x["peak_memory_bytes"] > 10'000'000);
+  CHECK(summary["parameters"] == 37 * 8 + 9 * 10);
+  CHECK(summary["clock"] == "virtual");
+  CHECK(summary["threads"] == 1);
+  CHECK(summary["processes"] == 1);
+  CHECK(summary["steps"] == 30);
+  CHECK(summary["virtual_seconds"] == 0.1);
+  CHECK(summary["wall_seconds"] > 0);
+  CHECK(summary["steps_per_second"] > 0);
+  CHECK(summary["peak_memory_bytes"] > 10'000'000);
   // The last step of a run sends nothing.
-  CHECK(x["messages_sent"] == 3 * 2 * 9);
-  REQUIRE(x["nodes"].size() == 3);
+  CHECK(summary["messages_sent"] == 3 * 2 * 9);
+  REQUIRE(summary["nodes"].size() == 3);
   auto table = read_csv(sandbox / "out" / "metrics.csv");
   double sum = 0;
   double worst = 1;
   for (size_t i = 0; i < 3; ++i) {
     auto& row = table.rows[3 + i];
-    CHECK(x["nodes"][i]["node"] == i);
-    CHECK(x["nodes"][i]["test_loss"] == std::stod(row["test_loss"]));
-    CHECK(x["nodes"][i]["val_loss"].is_null());
-    CHECK(x["nodes"][i]["bytes_sent"] == std::stoll(row["bytes_sent"]));
+    CHECK(summary["nodes"][i]["node"] == i);
+    CHECK(summary["nodes"][i]["test_loss"] == std::stod(row["test_loss"]));
+    CHECK(summary["nodes"][i]["val_loss"].is_null());
+    CHECK(summary["nodes"][i]["bytes_sent"] == std::stoll(row["bytes_sent"]));
     sum += std::stod(row["test_acc"]);
     worst = std::min(worst, std::stod(row["test_acc"]));
   }
-  CHECK(x["mean_test_acc"].get<double>() == Approx(sum / 3));
-  CHECK(x["worst_test_acc"] == worst);
+  CHECK(summary["mean_test_acc"].get<double>() == Approx(sum / 3));
+  CHECK(summary["worst_test_acc"] == worst);
 }
 
 TEST_CASE("startup_seconds leaves out what a script did before its exec",
@@ -196,14 +196,14 @@ TEST_CASE("weights are saved under the model's parameter names", "[outputs]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train().code == 0);
   for (auto node : {"0", "1", "2"}) {
-    auto x = caps::read_safetensors(sandbox / "out"
-                                    / (std::string{node} + ".safetensors"));
-    CHECK(x.metadata.at("format") == "pt");
-    CHECK(x.metadata.at("scenario") == "tiny");
-    CHECK(x.metadata.at("node") == node);
-    CHECK(x.metadata.at("step") == "10");
+    auto checkpoint = caps::read_safetensors(
+      sandbox / "out" / (std::string{node} + ".safetensors"));
+    CHECK(checkpoint.metadata.at("format") == "pt");
+    CHECK(checkpoint.metadata.at("scenario") == "tiny");
+    CHECK(checkpoint.metadata.at("node") == node);
+    CHECK(checkpoint.metadata.at("step") == "10");
     int64_t numel = 0;
-    for (const auto& tensor : x.tensors)
+    for (const auto& tensor : checkpoint.tensors)
       numel += tensor.value.numel();
     CHECK(numel == 37 * 8 + 9 * 10);
   }
@@ -373,9 +373,9 @@ TEST_CASE("list shows every component of a kind", "[outputs]") {
   auto check = [&](const std::string& kind, const auto& components) {
     auto got = sandbox.caps({"list", kind});
     CHECK(got.code == 0);
-    for (const auto& x : components.entries())
-      CHECK_THAT("\n" + got.out, contains("\n" + x.name + "  ")
-                                   && contains("  " + x.doc + "\n"));
+    for (const auto& entry : components.entries())
+      CHECK_THAT("\n" + got.out, contains("\n" + entry.name + "  ")
+                                   && contains("  " + entry.doc + "\n"));
     // One line each, a blank line, and the hint at the details.
     CHECK(std::ranges::count(got.out, '\n')
           == std::ssize(components.entries()) + 2);

@@ -54,9 +54,9 @@ void check_replays(const cli_sandbox& sandbox, const std::string& recording) {
 
 std::map<std::string, std::string> weights_in(const std::filesystem::path& x) {
   std::map<std::string, std::string> result;
-  for (const auto& y : std::filesystem::directory_iterator{x})
-    if (y.path().extension() == ".safetensors")
-      result[y.path().filename().string()] = read_text(y.path());
+  for (const auto& entry : std::filesystem::directory_iterator{x})
+    if (entry.path().extension() == ".safetensors")
+      result[entry.path().filename().string()] = read_text(entry.path());
   return result;
 }
 

@@ -89,9 +89,9 @@ void truncate_run(const fs::path& results, int64_t last) {
   }
   fs::remove(whole);
   fs::remove(results / "summary.json");
-  for (const auto& x : fs::directory_iterator{results})
-    if (x.path().extension() == ".safetensors")
-      fs::remove(x.path());
+  for (const auto& entry : fs::directory_iterator{results})
+    if (entry.path().extension() == ".safetensors")
+      fs::remove(entry.path());
 }
 
 /// Returns the entries of files.txt that exist. A run that is killed at the
@@ -109,25 +109,26 @@ std::string existing_listed_files(const fs::path& folder) {
 std::map<std::string, std::string> results_in(const fs::path& folder) {
   std::map<std::string, std::string> result;
   if (fs::exists(folder / "checkpoints"))
-    for (const auto& x :
+    for (const auto& entry :
          fs::recursive_directory_iterator{folder / "checkpoints"})
-      if (x.path().extension() == ".safetensors")
-        result[fs::relative(x.path(), folder).string()] = read_text(x.path());
-  for (const auto& x : fs::directory_iterator{folder}) {
-    if (x.is_directory())
+      if (entry.path().extension() == ".safetensors")
+        result[fs::relative(entry.path(), folder).string()]
+          = read_text(entry.path());
+  for (const auto& entry : fs::directory_iterator{folder}) {
+    if (entry.is_directory())
       continue;
-    auto name = x.path().filename().string();
-    auto ending = x.path().extension();
+    auto name = entry.path().filename().string();
+    auto ending = entry.path().extension();
     if (ending == ".tmp") // left by a kill during the last write
       continue;
     if (name == "metrics.csv")
-      result[name] = csv_without(x.path(), "wall_time");
+      result[name] = csv_without(entry.path(), "wall_time");
     else if (name == "files.txt")
       result[name] = existing_listed_files(folder);
     else if (name == "log.txt" || ending == ".caps")
       result[name] = "there";
     else if (name != "summary.json")
-      result[name] = read_text(x.path());
+      result[name] = read_text(entry.path());
   }
   auto summary = nlohmann::json::parse(read_text(folder / "summary.json"));
   for (auto key : {"wall_seconds", "startup_seconds", "steps_per_second",
@@ -140,16 +141,16 @@ std::map<std::string, std::string> results_in(const fs::path& folder) {
 
 /// Checks that two runs have identical output, except for wall times.
 void check_same(const fs::path& one, const fs::path& other) {
-  auto xs = results_in(one);
-  auto ys = results_in(other);
-  CHECK(xs.size() >= 8);
-  for (const auto& [name, content] : xs) {
+  auto one_files = results_in(one);
+  auto other_files = results_in(other);
+  CHECK(one_files.size() >= 8);
+  for (const auto& [name, content] : one_files) {
     INFO(name);
-    CHECK(ys[name] == content);
+    CHECK(other_files[name] == content);
   }
-  for (const auto& [name, content] : ys) {
+  for (const auto& [name, content] : other_files) {
     INFO(name);
-    CHECK(xs.contains(name));
+    CHECK(one_files.contains(name));
   }
   recorded_run a;
   a.file = one / "run.caps";
@@ -165,9 +166,10 @@ void check_same(const fs::path& one, const fs::path& other) {
 /// Returns the contents of all files under a directory, by relative path.
 std::map<std::string, std::string> bytes_in(const fs::path& folder) {
   std::map<std::string, std::string> result;
-  for (const auto& x : fs::recursive_directory_iterator{folder})
-    if (x.is_regular_file())
-      result[fs::relative(x.path(), folder).string()] = read_text(x.path());
+  for (const auto& entry : fs::recursive_directory_iterator{folder})
+    if (entry.is_regular_file())
+      result[fs::relative(entry.path(), folder).string()]
+        = read_text(entry.path());
   return result;
 }
 

@@ -37,9 +37,9 @@ const std::set<std::string> index_columns{"node", "step", "virtual_time",
 /// Returns the rows of one node.
 std::vector<row> rows_of(const csv_table& table, const std::string& node) {
   std::vector<row> result;
-  for (const auto& x : table.rows)
-    if (x.at("node") == node)
-      result.push_back(x);
+  for (const auto& line : table.rows)
+    if (line.at("node") == node)
+      result.push_back(line);
   return result;
 }
 
@@ -56,14 +56,14 @@ void check_column(const std::vector<row>& rows, const std::string& column,
   INFO(column);
   const auto& values = events[tag];
   size_t i = 0;
-  for (const auto& x : rows) {
-    if (x.at(column).empty())
+  for (const auto& line : rows) {
+    if (line.at(column).empty())
       continue;
     REQUIRE(i < values.size());
-    CHECK(values[i].scalar == static_cast<float>(std::stod(x.at(column))));
-    CHECK(values[i].step == std::stoll(x.at("step")));
+    CHECK(values[i].scalar == static_cast<float>(std::stod(line.at(column))));
+    CHECK(values[i].step == std::stoll(line.at("step")));
     CHECK(values[i].wall_time - start
-          == Approx(std::stod(x.at("virtual_time"))).margin(1e-6));
+          == Approx(std::stod(line.at("virtual_time"))).margin(1e-6));
     ++i;
   }
   CHECK(values.size() == i);
@@ -87,9 +87,9 @@ events_by_tag check_node(const fs::path& run, const fs::path& session,
 events_by_tag check_mean(const fs::path& run, const fs::path& session) {
   auto table = read_csv(run / "metrics.csv");
   auto events = read_event_folder(session / "mean");
-  auto train_weight = [&](const row& x) {
-    auto is_server = fs::exists(session / ("server-" + x.at("node")));
-    return is_server ? 0 : std::stod(x.at("train_samples"));
+  auto train_weight = [&](const row& line) {
+    auto is_server = fs::exists(session / ("server-" + line.at("node")));
+    return is_server ? 0 : std::stod(line.at("train_samples"));
   };
   std::map<int, std::vector<row>> epochs;
   for (const auto& x : table.rows)
@@ -103,10 +103,10 @@ events_by_tag check_mean(const fs::path& run, const fs::path& session) {
     size_t i = 0;
     for (const auto& [epoch, rows] : epochs) {
       double sum = 0, count = 0;
-      for (const auto& x : rows)
-        if (!x.at(column).empty()) {
-          auto weight = column.starts_with("train_") ? train_weight(x) : 1;
-          sum += weight * std::stod(x.at(column));
+      for (const auto& line : rows)
+        if (!line.at(column).empty()) {
+          auto weight = column.starts_with("train_") ? train_weight(line) : 1;
+          sum += weight * std::stod(line.at(column));
           count += weight;
         }
       if (count == 0)
@@ -121,11 +121,11 @@ events_by_tag check_mean(const fs::path& run, const fs::path& session) {
   return events;
 }
 
-std::map<int, double> counts_in(const parsed_histogram& x) {
+std::map<int, double> counts_in(const parsed_histogram& histogram) {
   std::map<int, double> result;
-  for (size_t i = 0; i < x.counts.size(); ++i)
-    if (x.counts[i] > 0)
-      result[static_cast<int>(x.limits[i] - 0.5)] = x.counts[i];
+  for (size_t i = 0; i < histogram.counts.size(); ++i)
+    if (histogram.counts[i] > 0)
+      result[static_cast<int>(histogram.limits[i] - 0.5)] = histogram.counts[i];
   return result;
 }
 

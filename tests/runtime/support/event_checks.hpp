@@ -33,7 +33,7 @@ events_by_tag check_mean(const std::filesystem::path& run,
                          const std::filesystem::path& session);
 
 /// Returns the nonzero counts of a histogram, by value.
-std::map<int, double> counts_in(const parsed_histogram& x);
+std::map<int, double> counts_in(const parsed_histogram& histogram);
 
 /// Returns the staleness histogram of a recording's messages.
 std::map<int, double> recorded_staleness(const std::filesystem::path& file);

@@ -47,66 +47,67 @@ Number number_in(std::string_view raw) {
   return result;
 }
 
-const std::string& bytes_of(const wire_field& x) {
-  return std::get<std::string>(x.content);
+const std::string& bytes_of(const wire_field& field) {
+  return std::get<std::string>(field.content);
 }
 
-uint64_t integer_of(const wire_field& x) {
-  return std::get<uint64_t>(x.content);
+uint64_t integer_of(const wire_field& field) {
+  return std::get<uint64_t>(field.content);
 }
 
-double double_of(const wire_field& x) {
-  return number_in<double>(bytes_of(x));
+double double_of(const wire_field& field) {
+  return number_in<double>(bytes_of(field));
 }
 
-std::vector<double> doubles_of(const wire_field& x) {
+std::vector<double> doubles_of(const wire_field& field) {
   std::vector<double> result;
-  std::string_view rest = bytes_of(x);
+  std::string_view rest = bytes_of(field);
   while (!rest.empty())
     result.push_back(number_in<double>(take(rest, 8)));
   return result;
 }
 
-[[noreturn]] void unknown(const wire_field& x, const char* of) {
-  throw std::runtime_error("field " + std::to_string(x.number) + " of " + of);
+[[noreturn]] void unknown(const wire_field& field, const char* of) {
+  throw std::runtime_error("field " + std::to_string(field.number) + " of "
+                           + of);
 }
 
 /// Parses a message without repeated fields.
 std::map<uint32_t, wire_field> single_fields(std::string_view raw) {
   std::map<uint32_t, wire_field> result;
-  for (auto& x : read_message(raw))
-    if (!result.emplace(x.number, x).second)
-      unknown(x, "a message is repeated");
+  for (auto& field : read_message(raw))
+    if (!result.emplace(field.number, field).second)
+      unknown(field, "a message is repeated");
   return result;
 }
 
 parsed_histogram histogram_in(const std::string& raw) {
   parsed_histogram result;
-  for (const auto& x : read_message(raw))
-    switch (x.number) {
+  for (const auto& field : read_message(raw))
+    switch (field.number) {
       case 1:
-        result.min = double_of(x);
+        result.min = double_of(field);
         break;
       case 2:
-        result.max = double_of(x);
+        result.max = double_of(field);
         break;
       case 3:
-        result.count = double_of(x);
+        result.count = double_of(field);
         break;
       case 4:
-        result.sum = double_of(x);
+        result.sum = double_of(field);
         break;
       case 5:
-        result.sum_of_squares = double_of(x);
+        result.sum_of_squares = double_of(field);
         break;
       case 6:
-        result.limits = doubles_of(x);
+        result.limits = doubles_of(field);
         break;
       case 7:
-        result.counts = doubles_of(x);
+        result.counts = doubles_of(field);
         break;
       default:
-        unknown(x, "a histogram");
+        unknown(field, "a histogram");
     }
   return result;
 }
@@ -124,37 +125,40 @@ void check_empty_tensor(const std::string& raw) {
 
 parsed_summary_value value_in(const std::string& raw) {
   parsed_summary_value result;
-  for (const auto& [number, x] : single_fields(raw))
+  for (const auto& [number, field] : single_fields(raw))
     switch (number) {
       case 1:
-        result.tag = bytes_of(x);
+        result.tag = bytes_of(field);
         break;
       case 2:
-        result.scalar = number_in<float>(bytes_of(x));
+        result.scalar = number_in<float>(bytes_of(field));
         break;
       case 5:
-        result.histogram = histogram_in(bytes_of(x));
+        result.histogram = histogram_in(bytes_of(field));
         break;
       case 8:
-        check_empty_tensor(bytes_of(x));
+        check_empty_tensor(bytes_of(field));
         break;
       case 9: {
-        auto data = single_fields(bytes_of(single_fields(bytes_of(x)).at(1)));
+        auto data
+          = single_fields(bytes_of(single_fields(bytes_of(field)).at(1)));
         result.plugin = bytes_of(data.at(1));
         result.content = bytes_of(data.at(2));
         break;
       }
       default:
-        unknown(x, "a value");
+        unknown(field, "a value");
     }
   return result;
 }
 
 /// Returns a field of the HPARAMS plugin data.
-std::string hparams_field(const parsed_summary_value& x, uint32_t number) {
-  if (x.plugin != "hparams")
-    throw std::runtime_error(x.tag + " is for the plugin " + x.plugin);
-  return bytes_of(single_fields(x.content).at(number));
+std::string hparams_field(const parsed_summary_value& summary,
+                          uint32_t number) {
+  if (summary.plugin != "hparams")
+    throw std::runtime_error(summary.tag + " is for the plugin "
+                             + summary.plugin);
+  return bytes_of(single_fields(summary.content).at(number));
 }
 
 } // namespace
@@ -173,25 +177,25 @@ std::vector<wire_field> read_message(std::string_view raw) {
   std::vector<wire_field> result;
   while (!raw.empty()) {
     auto key = take_varint(raw);
-    wire_field x;
-    x.number = static_cast<uint32_t>(key >> 3);
+    wire_field field;
+    field.number = static_cast<uint32_t>(key >> 3);
     switch (key & 7) {
       case 0:
-        x.content = take_varint(raw);
+        field.content = take_varint(raw);
         break;
       case 1:
-        x.content = std::string{take(raw, 8)};
+        field.content = std::string{take(raw, 8)};
         break;
       case 2:
-        x.content = std::string{take(raw, take_varint(raw))};
+        field.content = std::string{take(raw, take_varint(raw))};
         break;
       case 5:
-        x.content = std::string{take(raw, 4)};
+        field.content = std::string{take(raw, 4)};
         break;
       default:
-        unknown(x, "an unknown kind");
+        unknown(field, "an unknown kind");
     }
-    result.push_back(std::move(x));
+    result.push_back(std::move(field));
   }
   return result;
 }
@@ -244,9 +248,9 @@ read_events(const std::filesystem::path& file) {
 
 std::filesystem::path event_file_in(const std::filesystem::path& folder) {
   std::vector<std::filesystem::path> found;
-  for (const auto& x : std::filesystem::directory_iterator{folder})
-    if (x.path().filename().string().starts_with("events.out.tfevents."))
-      found.push_back(x.path());
+  for (const auto& entry : std::filesystem::directory_iterator{folder})
+    if (entry.path().filename().string().starts_with("events.out.tfevents."))
+      found.push_back(entry.path());
   if (found.size() != 1)
     throw std::runtime_error(std::to_string(found.size()) + " event files in "
                              + folder.string());
@@ -264,10 +268,10 @@ read_event_folder(const std::filesystem::path& folder) {
 std::map<std::string, std::string>
 read_session_settings(const parsed_summary_value& start) {
   std::map<std::string, std::string> result;
-  for (const auto& x : read_message(hparams_field(start, 3))) {
-    if (x.number != 1)
+  for (const auto& field : read_message(hparams_field(start, 3))) {
+    if (field.number != 1)
       continue;
-    auto entry = single_fields(bytes_of(x));
+    auto entry = single_fields(bytes_of(field));
     auto held = read_message(bytes_of(entry.at(2))).at(0);
     std::ostringstream text;
     if (held.number == 2)
@@ -286,9 +290,9 @@ read_session_settings(const parsed_summary_value& start) {
 std::map<std::string, uint64_t>
 read_columns(const parsed_summary_value& experiment) {
   std::map<std::string, uint64_t> result;
-  for (const auto& x : read_message(hparams_field(experiment, 2)))
-    if (x.number == 4) {
-      auto column = single_fields(bytes_of(x));
+  for (const auto& field : read_message(hparams_field(experiment, 2)))
+    if (field.number == 4) {
+      auto column = single_fields(bytes_of(field));
       result[bytes_of(column.at(1))] = integer_of(column.at(4));
     }
   return result;
@@ -297,9 +301,9 @@ read_columns(const parsed_summary_value& experiment) {
 std::vector<std::string>
 read_metric_tags(const parsed_summary_value& experiment) {
   std::vector<std::string> result;
-  for (const auto& x : read_message(hparams_field(experiment, 2)))
-    if (x.number == 5) {
-      auto name = single_fields(bytes_of(single_fields(bytes_of(x)).at(1)));
+  for (const auto& field : read_message(hparams_field(experiment, 2)))
+    if (field.number == 5) {
+      auto name = single_fields(bytes_of(single_fields(bytes_of(field)).at(1)));
       result.push_back(bytes_of(name.at(1)) + "/" + bytes_of(name.at(2)));
     }
   return result;

@@ -89,14 +89,15 @@ recorded_run record_as(const std::filesystem::path& file, const run_plan& plan,
       services.events = recording;
   }
   // Collect the results that recording must not affect.
-  all.subscribe([&](const evaluation_report& x) {
-    if (!x.final)
+  all.subscribe([&](const evaluation_report& report) {
+    if (!report.final)
       return;
-    auto& bytes = result.weights[x.stamp.source];
-    bytes.resize(x.weights.size_bytes());
+    auto& bytes = result.weights[report.stamp.source];
+    bytes.resize(report.weights.size_bytes());
     if (!bytes.empty())
-      x.weights.storage()->copy_to(reinterpret_cast<std::byte*>(bytes.data()));
-    result.bytes_sent += x.bytes_sent;
+      report.weights.storage()->copy_to(
+        reinterpret_cast<std::byte*>(bytes.data()));
+    result.bytes_sent += report.bytes_sent;
   });
   result.end = execute(services);
   if (recording != nullptr)
@@ -197,26 +198,26 @@ std::vector<event_row> events_of(const recorded_run& run) {
   };
   std::vector<event_row> result;
   while (rows.executeStep()) {
-    event_row x;
-    x.sequence = *integer(0);
-    x.time = *integer(1);
-    x.wall = *integer(2);
-    x.kind = rows.getColumn(3).getString();
-    x.source = static_cast<node_id>(*integer(4));
-    x.destination = static_cast<node_id>(*integer(5));
-    x.message = *integer(6);
-    x.step = *integer(7);
-    x.version = *integer(8);
-    x.staleness = integer(9);
-    x.bytes = *integer(10);
-    x.digest = *integer(11);
-    x.state = integer(12);
-    x.node_step = *integer(13);
-    x.loss = real(14);
-    x.norm = real(15);
-    x.cause = integer(16);
-    x.sent = integer(17);
-    result.push_back(std::move(x));
+    event_row event;
+    event.sequence = *integer(0);
+    event.time = *integer(1);
+    event.wall = *integer(2);
+    event.kind = rows.getColumn(3).getString();
+    event.source = static_cast<node_id>(*integer(4));
+    event.destination = static_cast<node_id>(*integer(5));
+    event.message = *integer(6);
+    event.step = *integer(7);
+    event.version = *integer(8);
+    event.staleness = integer(9);
+    event.bytes = *integer(10);
+    event.digest = *integer(11);
+    event.state = integer(12);
+    event.node_step = *integer(13);
+    event.loss = real(14);
+    event.norm = real(15);
+    event.cause = integer(16);
+    event.sent = integer(17);
+    result.push_back(std::move(event));
   }
   return result;
 }

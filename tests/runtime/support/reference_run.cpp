@@ -46,7 +46,7 @@ public:
 };
 
 /// "dsgd_round8" is the protocol "dsgd".
-std::string protocol_of(const reference& x) {
+std::string protocol_of(const reference& ref) {
   for (auto name : {"dsgd",
                     "gossip_sgd",
                     "pdmm_sgd",
@@ -69,24 +69,24 @@ std::string protocol_of(const reference& x) {
                     "choco_sgd",
                     "sync_sgd",
                     "async_sgd"})
-    if (x.runs(name))
+    if (ref.runs(name))
       return name;
-  FAIL("no protocol for " << x.protocol);
+  FAIL("no protocol for " << ref.protocol);
   return {};
 }
 
-std::string swaps_of(const reference& x) {
-  if (x.runs("ad_psgd"))
+std::string swaps_of(const reference& ref) {
+  if (ref.runs("ad_psgd"))
     return "";
-  if (x.hyper.local_steps > 0)
+  if (ref.hyper.local_steps > 0)
     return "kind = \"every_step\"\n";
-  if (x.interval > 0)
-    return fmt::format("kind = \"rotation\"\ninterval = {}\n", x.interval);
+  if (ref.interval > 0)
+    return fmt::format("kind = \"rotation\"\ninterval = {}\n", ref.interval);
   std::vector<int64_t> positions;
-  for (auto [i, j, c] : x.initiates)
+  for (auto [i, j, c] : ref.initiates)
     positions.insert(positions.end(), {i, j, c});
   return fmt::format("kind = \"round\"\nsteps = {}\npositions = [{}]\n",
-                     x.round, fmt::join(positions, ", "));
+                     ref.round, fmt::join(positions, ", "));
 }
 
 std::string outer_of(const hyper_parameters& h) {
@@ -108,8 +108,8 @@ std::string outer_of(const hyper_parameters& h) {
                             h.outer_momentum, h.outer_nesterov));
 }
 
-std::string options_of(const reference& x, const std::string& protocol) {
-  const auto& h = x.hyper;
+std::string options_of(const reference& ref, const std::string& protocol) {
+  const auto& h = ref.hyper;
   if (protocol == "dsgd")
     return "mix = \"last\"\n";
   if (protocol == "sparta")
@@ -158,34 +158,35 @@ std::string optimizer_of(const hyper_parameters& h) {
 }
 
 /// Whether the protocol averages with the weights of the graph.
-bool averages(const reference& x, const std::string& protocol) {
+bool averages(const reference& ref, const std::string& protocol) {
   if (protocol == "dsgd")
-    return x.interval == 0;
+    return ref.interval == 0;
   constexpr std::array others{"gossip_sgd", "pdmm_sgd", "admm_sgd", "pdmm_isvr",
                               "admm_isvr",  "c_admm",   "push_sum", "ad_psgd"};
-  return x.hyper.local_steps > 0
+  return ref.hyper.local_steps > 0
          && std::ranges::find(others, protocol) == others.end();
 }
 
 /// Returns the topology and exchange schedule of a peer-to-peer run as TOML.
-std::string graph_of(const reference& x, const std::string& protocol) {
+std::string graph_of(const reference& ref, const std::string& protocol) {
   std::vector<int64_t> ends;
-  for (size_t i = 0; i < x.nodes; ++i)
-    for (auto j : x.neighbors[i])
+  for (size_t i = 0; i < ref.nodes; ++i)
+    for (auto j : ref.neighbors[i])
       if (static_cast<int64_t>(i) < j)
         ends.insert(ends.end(), {static_cast<int64_t>(i), j});
   // Keys that the protocol does not use would be rejected.
-  auto mixing = averages(x, protocol)
-                  ? fmt::format("mixing = \"{}\"\n", x.mixing)
+  auto mixing = averages(ref, protocol)
+                  ? fmt::format("mixing = \"{}\"\n", ref.mixing)
                   : std::string{};
   return fmt::format("[topology]\nkind = \"edges\"\nedges = [{}]\n{}"
                      "[communication]\n{}",
-                     fmt::join(ends, ", "), mixing, swaps_of(x));
+                     fmt::join(ends, ", "), mixing, swaps_of(ref));
 }
 
-std::string scenario_of(const reference& x, int64_t steps) {
-  auto protocol = protocol_of(x);
-  auto optimizer = protocol == "c_admm" ? std::string{} : optimizer_of(x.hyper);
+std::string scenario_of(const reference& ref, int64_t steps) {
+  auto protocol = protocol_of(ref);
+  auto optimizer
+    = protocol == "c_admm" ? std::string{} : optimizer_of(ref.hyper);
   return fmt::format("seed = 1\n[nodes]\ncount = {}\n"
                      "{}"
                      "[data]\nname = \"least_squares\"\n"
@@ -193,8 +194,9 @@ std::string scenario_of(const reference& x, int64_t steps) {
                      "[training]\nepochs = {}\nbatch_size = 0\n"
                      "{}"
                      "[protocol]\nname = \"{}\"\n{}",
-                     x.nodes, x.center.empty() ? graph_of(x, protocol) : "",
-                     steps, optimizer, protocol, options_of(x, protocol))
+                     ref.nodes,
+                     ref.center.empty() ? graph_of(ref, protocol) : "", steps,
+                     optimizer, protocol, options_of(ref, protocol))
          // Pairs average while both compute, not between their updates.
          + (protocol == "ad_psgd" ? "[compute]\nstep_time = \"10ms\"\n"
                                     "[link]\nlatency = \"1ms\"\n"
@@ -202,10 +204,10 @@ std::string scenario_of(const reference& x, int64_t steps) {
 }
 
 /// Combines all losses into one dataset, with a contiguous shard per node.
-void inject_losses(const reference& x, run_plan& plan) {
+void inject_losses(const reference& ref, run_plan& plan) {
   std::vector<double> rows, targets;
-  for (size_t i = 0; i < x.nodes; ++i) {
-    const auto& loss = x.losses[i];
+  for (size_t i = 0; i < ref.nodes; ++i) {
+    const auto& loss = ref.losses[i];
     auto& shard = plan.nodes[i].shard;
     shard.clear();
     for (size_t k = 0; k < loss.b.size(); ++k) {
@@ -224,13 +226,13 @@ void inject_losses(const reference& x, run_plan& plan) {
 }
 
 /// The neighbor order determines the order of averaging and of exchanges.
-void inject_neighbor_order(const reference& x, run_plan& plan) {
-  for (size_t i = 0; i < x.nodes; ++i) {
+void inject_neighbor_order(const reference& ref, run_plan& plan) {
+  for (size_t i = 0; i < ref.nodes; ++i) {
     auto& node = plan.nodes[i];
     auto before = node.in_neighbors;
     node.in_neighbors.clear();
     node.out_neighbors.clear();
-    for (auto j : x.neighbors[i]) {
+    for (auto j : ref.neighbors[i]) {
       auto id = static_cast<node_id>(j);
       node.in_neighbors.push_back(
         *std::ranges::find(before, id, &neighbor::id));
@@ -238,33 +240,33 @@ void inject_neighbor_order(const reference& x, run_plan& plan) {
     }
   }
   plan.training.communication.schedule = with_local_steps(
-    plan.scenario.communication.factory()->make({x.neighbors, false, 1}),
+    plan.scenario.communication.factory()->make({ref.neighbors, false, 1}),
     plan.scenario.protocol.factory()->local_steps());
 }
 
 } // namespace
 
-run_plan plan_of(const reference& x, int64_t steps,
+run_plan plan_of(const reference& ref, int64_t steps,
                  const std::vector<std::string>& settings) {
-  auto plan = make_plan(parse_scenario(scenario_of(x, steps), x.name, settings,
-                                       built_in_components()));
-  plan.model = make_native_task(std::make_shared<flat_regression>(x.layout));
+  auto plan = make_plan(parse_scenario(scenario_of(ref, steps), ref.name,
+                                       settings, built_in_components()));
+  plan.model = make_native_task(std::make_shared<flat_regression>(ref.layout));
   plan.training.model = plan.model;
   plan.facts = derive_facts(plan);
-  inject_losses(x, plan);
-  if (x.center.empty())
-    inject_neighbor_order(x, plan);
+  inject_losses(ref, plan);
+  if (ref.center.empty())
+    inject_neighbor_order(ref, plan);
   auto& servers = plan.training.servers;
   auto count = static_cast<int64_t>(servers.size());
   for (int64_t i = 0; i < count; ++i) {
     auto& server = servers[static_cast<size_t>(i)];
-    auto first = x.layout->numel() * i / count;
-    server.part = {first, x.layout->numel() * (i + 1) / count - first};
+    auto first = ref.layout->numel() * i / count;
+    server.part = {first, ref.layout->numel() * (i + 1) / count - first};
     plan.nodes[static_cast<size_t>(server.server)].part = server.part;
   }
-  for (size_t i = 0; i < x.nodes; ++i)
-    REQUIRE(x.start[i] == x.start[0]);
-  plan.training.start_weights = at::tensor(x.start[0]);
+  for (size_t i = 0; i < ref.nodes; ++i)
+    REQUIRE(ref.start[i] == ref.start[0]);
+  plan.training.start_weights = at::tensor(ref.start[0]);
   plan.training.start_buffers = at::tensor(vector{});
   return plan;
 }
@@ -272,13 +274,13 @@ run_plan plan_of(const reference& x, int64_t steps,
 std::vector<std::vector<vector>> trajectory_of(const run_plan& plan,
                                                size_t threads) {
   std::vector<std::vector<vector>> steps;
-  lambda_observer recorder{[&](const evaluation_report& x) {
-    auto step = static_cast<size_t>(x.stamp.step);
+  lambda_observer recorder{[&](const evaluation_report& report) {
+    auto step = static_cast<size_t>(report.stamp.step);
     if (steps.size() < step)
       steps.resize(step, std::vector<vector>(plan.nodes.size()));
-    auto weights = to_tensor(x.weights).contiguous();
+    auto weights = to_tensor(report.weights).contiguous();
     auto data = weights.data_ptr<double>();
-    steps[step - 1][static_cast<size_t>(x.stamp.source)].assign(
+    steps[step - 1][static_cast<size_t>(report.stamp.source)].assign(
       data, data + weights.numel());
   }};
   run_settings settings;

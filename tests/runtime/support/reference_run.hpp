@@ -9,7 +9,7 @@ namespace caps::test {
 
 /// Builds the plan for a golden trajectory from scenario text, then injects the
 /// trajectory's losses, initial weights and neighbor order.
-run_plan plan_of(const reference& x, int64_t steps,
+run_plan plan_of(const reference& ref, int64_t steps,
                  const std::vector<std::string>& settings = {});
 
 /// Runs `plan` on the virtual clock and returns the parameters as [step][node],

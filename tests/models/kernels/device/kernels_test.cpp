@@ -125,11 +125,12 @@ TEST_CASE("optimizers on a device match the CPU", "[kernels]") {
     INFO(name);
     auto run = [&, &name = name, &values = values](c10::Device device) {
       auto options = at::device(device).dtype(dtype);
-      auto x = caps::test::configured(caps::built_in_optimizers(), name, values)
-                 ->make(layout, options);
+      auto choice
+        = caps::test::configured(caps::built_in_optimizers(), name, values)
+            ->make(layout, options);
       auto weights = wave(n, 0, dtype).to(device);
       for (int k = 1; k < 5; ++k)
-        x->step(weights, wave(n, k, dtype).to(device), weights);
+        choice->step(weights, wave(n, k, dtype).to(device), weights);
       return weights.cpu();
     };
     auto on_device = run(device_to_test());

@@ -31,12 +31,13 @@ struct subject {
   at::Tensor buffers;
   std::vector<int64_t> indices;
 
-  subject(const std::shared_ptr<const net>& x, dataset_pair datasets,
+  subject(const std::shared_ptr<const net>& network, dataset_pair datasets,
           int64_t count, at::ScalarType type = at::kFloat)
-    : data(std::move(datasets)), model(x), indices(static_cast<size_t>(count)) {
-    instance fresh{x, 5, type};
+    : data(std::move(datasets)), model(network),
+      indices(static_cast<size_t>(count)) {
+    instance fresh{network, 5, type};
     random_stream stream{3};
-    const auto& layout = x->layout();
+    const auto& layout = network->layout();
     plane.origin = fresh.weights;
     plane.first = random_direction(layout, fresh.weights, stream);
     plane.second = random_direction(layout, fresh.weights, stream);
@@ -79,12 +80,12 @@ std::shared_ptr<const net> net_for(const std::string& name,
   return make_net(name, data.train->shape());
 }
 
-void check_parity(const subject& x, const plane_losses& losses) {
+void check_parity(const subject& fixture, const plane_losses& losses) {
   for (auto [a, b] : {std::pair{0., 0.}, std::pair{0.7, -0.4},
                       std::pair{-1., 1.}, std::pair{3., 2.}}) {
     INFO(a << ", " << b);
-    auto got = to_evaluation(losses.at(a, b), x.data.train->shape());
-    auto expected = x.plain(a, b);
+    auto got = to_evaluation(losses.at(a, b), fixture.data.train->shape());
+    auto expected = fixture.plain(a, b);
     CHECK(got.loss == Approx(expected.loss).epsilon(2e-6));
     // Nearly tied logits may flip one prediction.
     CHECK(std::abs(*got.accuracy - *expected.accuracy) < 0.011);
@@ -102,22 +103,22 @@ TEST_CASE("plane losses of small models match a plain forward pass",
   auto channels = GENERATE(1, 3);
   INFO(name << " on " << channels << " x " << side << " x " << side);
   auto data = pictures(channels, side);
-  subject x{net_for(name, data), data, 100};
-  auto losses = x.losses();
-  check_parity(x, losses);
+  subject fixture{net_for(name, data), data, 100};
+  auto losses = fixture.losses();
+  check_parity(fixture, losses);
 }
 
 TEST_CASE("plane losses support normalization layers", "[plane_losses]") {
   init_math_threads();
   auto with_buffers = GENERATE(false, true);
   auto data = pictures(3, 32, 40);
-  subject x{with_buffers
-              ? configured(built_in_nets(), "mlp", {{"batch_norm", true}})
-                  ->make(data.train->shape())
-              : net_for("resnet10_gn", data),
-            data, 20};
-  auto losses = x.losses();
-  check_parity(x, losses);
+  subject fixture{with_buffers
+                    ? configured(built_in_nets(), "mlp", {{"batch_norm", true}})
+                        ->make(data.train->shape())
+                    : net_for("resnet10_gn", data),
+                  data, 20};
+  auto losses = fixture.losses();
+  check_parity(fixture, losses);
 }
 
 TEST_CASE("plane losses support strides and odd image sizes",
@@ -130,9 +131,9 @@ TEST_CASE("plane losses support strides and odd image sizes",
     "b", {.filters = 9, .kernel = {.size = 2, .padding = 1}, .bias = false});
   builder.max_pool({.size = 3, .stride = 3}).dropout(0.5).flatten();
   builder.linear("c", 11).relu().linear("d", 10);
-  subject x{builder.finish(), data, 61};
-  auto losses = x.losses();
-  check_parity(x, losses);
+  subject fixture{builder.finish(), data, 61};
+  auto losses = fixture.losses();
+  check_parity(fixture, losses);
 }
 
 TEST_CASE("plane losses support overlapping pooling windows",
@@ -150,11 +151,11 @@ TEST_CASE("plane losses support overlapping pooling windows",
 TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
   init_math_threads();
   auto data = pictures(1, 28, 500);
-  subject x{net_for("lenet5", data), data, 230};
-  auto itself
-    = evaluate(*x.model, x.plane.origin, x.buffers, *x.data.train, x.indices);
-  auto shape = x.data.train->shape();
-  auto origin = to_evaluation(x.losses().at(0, 0), shape);
+  subject fixture{net_for("lenet5", data), data, 230};
+  auto itself = evaluate(*fixture.model, fixture.plane.origin, fixture.buffers,
+                         *fixture.data.train, fixture.indices);
+  auto shape = fixture.data.train->shape();
+  auto origin = to_evaluation(fixture.losses().at(0, 0), shape);
   CHECK(origin.loss == itself.loss);
   CHECK(origin.accuracy == itself.accuracy);
 }
@@ -199,10 +200,10 @@ TEST_CASE("plane losses are bit-identical across threads", "[plane_losses]") {
 TEST_CASE("plane losses preserve non-finite values", "[plane_losses]") {
   init_math_threads();
   auto data = pictures(1, 12);
-  subject x{net_for("lenet5", data), data, 60};
+  subject fixture{net_for("lenet5", data), data, 60};
   for (auto far : {1e30, 1e38}) {
-    auto got = x.losses().at(far, far).loss;
-    auto expected = x.plain(far, far).loss;
+    auto got = fixture.losses().at(far, far).loss;
+    auto expected = fixture.plain(far, far).loss;
     CHECK(std::isfinite(got) == std::isfinite(expected));
   }
 }

@@ -95,10 +95,11 @@ TEST_CASE_METHOD(two_hosts, "no message refers to a superseded payload",
   for (int64_t step = 1; step <= steps; ++step) {
     if (step == steps / 2) // the receiver starts late
       b = end(1);
-    auto x = caf::make_message(message_with({0, step, 0, 0}, {full_of(step)}));
+    auto outgoing
+      = caf::make_message(message_with({0, step, 0, 0}, {full_of(step)}));
     // Node 4 gets the most messages, so they are superseded first.
     for (node_id to = 4; to <= 4 + step % 4; ++to)
-      a->send(x, 0, to);
+      a->send(outgoing, 0, to);
   }
   a->send(caf::make_message(node_finished{}), 1, 4);
   REQUIRE(b->wait([&] {

@@ -40,9 +40,9 @@ protocol_message parameters_of(int64_t step, size_t numel) {
   return message_with({0, step, static_cast<uint64_t>(step), 7}, {weights});
 }
 
-bool holds(const protocol_message& x, int64_t step, size_t numel) {
-  return x.stamp.step == step && x.stamp.version == 7
-         && tensor_in(x) == tensor_in(parameters_of(step, numel));
+bool holds(const protocol_message& msg, int64_t step, size_t numel) {
+  return msg.stamp.step == step && msg.stamp.version == 7
+         && tensor_in(msg) == tensor_in(parameters_of(step, numel));
 }
 
 constexpr size_t large = 100'000;
@@ -58,16 +58,17 @@ wire_limits limits_with(uint32_t slots) {
 data_plane::settings settings_of(size_t other,
                                  std::unique_ptr<byte_stream> stream,
                                  std::string& problems) {
-  data_plane::settings x;
-  x.streams.resize(2);
-  x.streams[other] = std::move(stream);
-  x.limits.assign(2, limits_with(4));
-  x.authorize = [](size_t, node_id from, node_id, const caf::message&) {
+  data_plane::settings options;
+  options.streams.resize(2);
+  options.streams[other] = std::move(stream);
+  options.limits.assign(2, limits_with(4));
+  options.authorize = [](size_t, node_id from, node_id, const caf::message&) {
     return std::string{from == 0 ? "" : "an unauthorized message"};
   };
-  x.broken = [&](size_t, const std::string& text) { problems += text; };
-  x.note = [&](event_severity, const std::string& text) { problems += text; };
-  return x;
+  options.broken = [&](size_t, const std::string& text) { problems += text; };
+  options.note
+    = [&](event_severity, const std::string& text) { problems += text; };
+  return options;
 }
 
 } // namespace
@@ -114,14 +115,15 @@ TEST_CASE_METHOD(system_fixture, "messages of every kind arrive",
   a.send(caf::make_message(message_with({1, 2, 3, 4}, {})));
   a.send(caf::make_message(nested));
   REQUIRE(b.wait([&] { return b.arrived.size() == 3; }));
-  const auto& x = b.arrived[0].get_as<protocol_message>(0);
-  CHECK(tensor_in(x, 0) == big);
-  CHECK(tensor_in(x, 1) == small);
+  const auto& received = b.arrived[0].get_as<protocol_message>(0);
+  CHECK(tensor_in(received, 0) == big);
+  CHECK(tensor_in(received, 1) == small);
   CHECK(b.arrived[1].get_as<protocol_message>(0).stamp.sequence == 3);
-  const auto& y = b.arrived[2].get_as<protocol_message>(0);
-  CHECK(tensor_in(y, 0) == big);
-  CHECK(tensor_in(y, 1).empty());
-  CHECK(y.body.attachments.at(0).get_as<node_report>(0).weights == small);
+  const auto& later_message = b.arrived[2].get_as<protocol_message>(0);
+  CHECK(tensor_in(later_message, 0) == big);
+  CHECK(tensor_in(later_message, 1).empty());
+  CHECK(later_message.body.attachments.at(0).get_as<node_report>(0).weights
+        == small);
 }
 
 TEST_CASE_METHOD(system_fixture, "a message at the sender's limits arrives",
@@ -192,9 +194,9 @@ TEST_CASE_METHOD(system_fixture, "shared-memory slots are reused",
   for (int64_t i = 0; i < 20; ++i) {
     a.send(caf::make_message(parameters_of(i, large)));
     REQUIRE(b.wait([&] { return b.arrived.size() == 1; }));
-    const auto& x = b.arrived[0].get_as<protocol_message>(0);
-    CHECK(holds(x, i, large));
-    places.insert(tensor_in(x).storage()->host_data());
+    const auto& received = b.arrived[0].get_as<protocol_message>(0);
+    CHECK(holds(received, i, large));
+    places.insert(tensor_in(received).storage()->host_data());
     b.drop();
   }
   CHECK(places.size() <= 2);
@@ -209,9 +211,9 @@ TEST_CASE_METHOD(system_fixture, "memory stays bounded if the receiver stalls",
   link_end b{system, over(sockets[1]), limits, false};
   std::weak_ptr<const payload_storage> kept[100];
   for (int64_t i = 0; i < 100; ++i) {
-    auto x = parameters_of(i, large);
-    kept[i] = tensor_in(x).storage();
-    a.send(caf::make_message(std::move(x)));
+    auto outgoing = parameters_of(i, large);
+    kept[i] = tensor_in(outgoing).storage();
+    a.send(caf::make_message(std::move(outgoing)));
   }
   auto alive
     = std::ranges::count_if(kept, [](const auto& x) { return !x.expired(); });
@@ -481,10 +483,10 @@ struct relay_fixture {
       auto own = plane_settings();
       own.streams[head_index] = over(sockets[1]);
       own.head = head_index;
-      own.route = [this](const caf::message& x) {
+      own.route = [this](const caf::message& msg) {
         ++route_messages;
-        if (x.match_elements<relayed_bytes>())
-          caf::anon_send(caf::actor{receiver}, x.get_as<relayed_bytes>(0));
+        if (msg.match_elements<relayed_bytes>())
+          caf::anon_send(caf::actor{receiver}, msg.get_as<relayed_bytes>(0));
       };
       planes[i].emplace(system, std::move(own));
       send(i, peer_started{i, 0, i == 0 ? "a" : "b", "", 1});
@@ -496,18 +498,18 @@ struct relay_fixture {
   }
 
   data_plane::settings plane_settings() {
-    data_plane::settings x;
-    x.streams.resize(3);
-    x.limits.assign(3, limits_with(0));
-    x.authorize = [](size_t, node_id, node_id, const caf::message&) {
+    data_plane::settings options;
+    options.streams.resize(3);
+    options.limits.assign(3, limits_with(0));
+    options.authorize = [](size_t, node_id, node_id, const caf::message&) {
       return std::string{};
     };
-    x.broken
+    options.broken
       = [this](size_t process, const std::string&) { ++broken[process]; };
-    x.note = [this](event_severity, const std::string& text) {
+    options.note = [this](event_severity, const std::string& text) {
       caf::anon_send(caf::actor{receiver}, text);
     };
-    return x;
+    return options;
   }
 
   void send(size_t plane_index, auto message) {

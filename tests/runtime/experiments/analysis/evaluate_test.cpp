@@ -20,9 +20,9 @@ namespace {
 
 std::set<std::string> names_in(const fs::path& folder) {
   std::set<std::string> result;
-  for (const auto& x : fs::directory_iterator{folder})
-    if (x.path().filename() != "files.txt")
-      result.insert(x.path().filename().string());
+  for (const auto& entry : fs::directory_iterator{folder})
+    if (entry.path().filename() != "files.txt")
+      result.insert(entry.path().filename().string());
   return result;
 }
 
@@ -58,17 +58,18 @@ TEST_CASE("evaluating checkpoints reproduces the run's metrics", "[evaluate]") {
     FAIL("no such row");
     return 0.0;
   };
-  for (const auto& x : evaluated(sandbox, {"out/checkpoints"})) {
-    INFO(x);
-    CHECK(x["samples"] == 50);
-    CHECK(x["accuracy"].get<double>() == Approx(recorded(x, "test_acc")));
-    CHECK(x["loss"].get<double>() == Approx(recorded(x, "test_loss")));
+  for (const auto& score : evaluated(sandbox, {"out/checkpoints"})) {
+    INFO(score);
+    CHECK(score["samples"] == 50);
+    CHECK(score["accuracy"].get<double>()
+          == Approx(recorded(score, "test_acc")));
+    CHECK(score["loss"].get<double>() == Approx(recorded(score, "test_loss")));
   }
   // No epoch has a higher accuracy than the best checkpoint.
-  for (const auto& x : evaluated(sandbox, {"out/checkpoints/best"}))
+  for (const auto& score : evaluated(sandbox, {"out/checkpoints/best"}))
     for (const auto& row : rows)
-      if (x["node"] == row.at("node"))
-        CHECK(std::stod(row.at("test_acc")) <= x["accuracy"].get<double>());
+      if (score["node"] == row.at("node"))
+        CHECK(std::stod(row.at("test_acc")) <= score["accuracy"].get<double>());
   // Top-k and other splits are supported; --force removes the checkpoints.
   auto top = evaluated(sandbox, {"out/0.safetensors", "--top-k", "3", "--split",
                                  "train", "--batch-size", "7"});

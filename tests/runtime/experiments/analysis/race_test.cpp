@@ -28,11 +28,11 @@ nlohmann::json races(const cli_sandbox& sandbox,
 }
 
 void check_pairs(const nlohmann::json& all) {
-  for (const auto& x : all["races"]) {
-    CHECK(x["first"]["sequence"] < x["second"]["sequence"]);
-    CHECK(x["first"]["source"] != x["second"]["source"]);
-    if (x["parameters_apart"] > 0.0)
-      CHECK(x["decided"] == true);
+  for (const auto& race : all["races"]) {
+    CHECK(race["first"]["sequence"] < race["second"]["sequence"]);
+    CHECK(race["first"]["source"] != race["second"]["source"]);
+    if (race["parameters_apart"] > 0.0)
+      CHECK(race["decided"] == true);
   }
 }
 
@@ -49,10 +49,10 @@ TEST_CASE("arrival order does not affect synchronous training", "[race]") {
   auto got = races(sandbox, {"--events", "100"});
   CHECK(got["races"].size() > 5);
   check_pairs(got);
-  for (const auto& x : got["races"]) {
-    CHECK(x["parameters_apart"] == 0.0);
-    if (x.contains("losses"))
-      CHECK(x["losses"]["recorded"] == x["losses"]["swapped"]);
+  for (const auto& race : got["races"]) {
+    CHECK(race["parameters_apart"] == 0.0);
+    if (race.contains("losses"))
+      CHECK(race["losses"]["recorded"] == race["losses"]["swapped"]);
   }
 }
 
@@ -73,11 +73,12 @@ TEST_CASE("arrival order affects asynchronous training", "[race]") {
   check_pairs(got);
   REQUIRE(got["decided"] >= 2);
   int played = 0, changed = 0;
-  for (const auto& x : got["races"])
-    if (x.contains("losses")) {
+  for (const auto& race : got["races"])
+    if (race.contains("losses")) {
       ++played;
-      CHECK(x["losses"]["recorded"].size() == 5);
-      changed += x["losses"]["recorded"] != x["losses"]["swapped"] ? 1 : 0;
+      CHECK(race["losses"]["recorded"].size() == 5);
+      changed
+        += race["losses"]["recorded"] != race["losses"]["swapped"] ? 1 : 0;
     }
   CHECK(played == 2);
   CHECK(changed > 0);

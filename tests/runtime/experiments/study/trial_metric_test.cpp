@@ -46,12 +46,12 @@ TEST_CASE("an epoch metric is reported once all nodes are evaluated",
 
 TEST_CASE("samples are formatted as mean and standard deviation",
           "[trial_metric]") {
-  sample x;
-  CHECK(x.text(1, 2) == "-");
-  x.add(0.5);
-  CHECK(x.text(100, 1) == "50.0");
-  x.add(0.7);
-  CHECK(x.text(100, 1) == "60.0 ± 14.1");
+  sample scores;
+  CHECK(scores.text(1, 2) == "-");
+  scores.add(0.5);
+  CHECK(scores.text(100, 1) == "50.0");
+  scores.add(0.7);
+  CHECK(scores.text(100, 1) == "60.0 ± 14.1");
 }
 
 } // namespace trial_metric_test

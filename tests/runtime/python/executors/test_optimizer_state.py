@@ -21,9 +21,10 @@ from executor_client import ExecutorClient, training_batch
 STEPS = 8
 TOKENS = torch.tensor([[0, 1], [2, 3], [1, 4], [5, 0]])
 OPTIMIZERS = [
-    x
-    for _, x in inspect.getmembers(optim, inspect.isclass)
-    if issubclass(x, optim.Optimizer) and x not in (optim.Optimizer, optim.LBFGS, optim.SparseAdam)
+    member
+    for _, member in inspect.getmembers(optim, inspect.isclass)
+    if issubclass(member, optim.Optimizer)
+    and member not in (optim.Optimizer, optim.LBFGS, optim.SparseAdam)
 ]
 
 
@@ -206,13 +207,15 @@ class Quirky(optim.Optimizer):
         self.count = getattr(self, "count", np.float64(0)) + 1
         (group,) = self.param_groups
         group["lr"] *= 0.9
-        for x in (x for x in group["params"] if x.grad is not None):
-            state = self.state[x]
-            state["before"], state["last"] = state.get("last", x.grad), x.grad
+        for parameter in (x for x in group["params"] if x.grad is not None):
+            state = self.state[parameter]
+            state["before"], state["last"] = state.get("last", parameter.grad), parameter.grad
             window = state.setdefault("average", Average()).window
             window.append(group["shape"](state["before"].t().contiguous().t()))
-            noise = torch.randn(x.shape, generator=self.generator) / self.count
-            x -= group["lr"] * (sum(window) + noise + x - self.anchors[id(x)])
+            noise = torch.randn(parameter.shape, generator=self.generator) / self.count
+            parameter -= group["lr"] * (
+                sum(window) + noise + parameter - self.anchors[id(parameter)]
+            )
 
 
 def test_state_outside_of_state():

@@ -177,9 +177,12 @@ def test_a_function_cannot_keep_values_in_the_module(sandbox):
 def test_optimizer_state_can_be_set_before_the_first_step(sandbox, recipe):
     sandbox.train("stages", *recipe, "protocol.python=stages.py:Warm", "training.steps=3")
     optimizer = adamw(model := Stages())
-    for x in model.parameters():
-        moments = {"exp_avg": torch.zeros_like(x), "exp_avg_sq": torch.full_like(x, 1e-3)}
-        optimizer.state[x] = {"step": torch.tensor(0.0), **moments}
+    for parameter in model.parameters():
+        moments = {
+            "exp_avg": torch.zeros_like(parameter),
+            "exp_avg_sq": torch.full_like(parameter, 1e-3),
+        }
+        optimizer.state[parameter] = {"step": torch.tensor(0.0), **moments}
     for batch in itertools.islice(loaders()[0], 3):
         descend(loss(model, batch), optimizer)
     check_weights(sandbox, 0, model)

@@ -95,10 +95,10 @@ def numbers(kind, default):
                 0.0,
             ]
     return [
-        x
-        for x in values
-        if (x > low or (x == low and opening in (">=", "[")))
-        and (x < high or (x == high and closing == "]"))
+        value
+        for value in values
+        if (value > low or (value == low and opening in (">=", "[")))
+        and (value < high or (value == high and closing == "]"))
     ]
 
 

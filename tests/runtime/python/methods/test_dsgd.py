@@ -116,10 +116,10 @@ def test_the_default_consensus_step_size_is_stable(sandbox, compressor):
 @pytest.mark.matrix(3)
 def test_the_mean_takes_the_full_step(sandbox, train, settings):
     (sandbox.path / "by_hand.py").write_text(BY_HAND)
-    x = train(*settings.split())
-    assert_allclose(x.mean(0), MEAN, atol=1e-12)
+    weights = train(*settings.split())
+    assert_allclose(weights.mean(0), MEAN, atol=1e-12)
     alone = (1 - (1 - LR) ** STEPS) * CENTERS
-    assert np.linalg.norm(x - MEAN) < np.linalg.norm(alone - MEAN)
+    assert np.linalg.norm(weights - MEAN) < np.linalg.norm(alone - MEAN)
 
 
 def test_a_directed_graph_needs_one_compressed_message_for_all(sandbox, train):

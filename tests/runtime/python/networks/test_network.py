@@ -85,14 +85,22 @@ def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
     nodes = range(6)
     site = {x: "abc"[x % 3] for x in nodes}
     links = {
-        f"{x} {way}": draw.randrange(200, 2000) * 1000
-        for x in (*nodes, *"abc")
-        for way in ("up", "down", *("abc" if x in list("abc") else ""))
+        f"{host} {way}": draw.randrange(200, 2000) * 1000
+        for host in (*nodes, *"abc")
+        for way in ("up", "down", *("abc" if host in list("abc") else ""))
     }
     routes = {}
-    for x, y in itertools.permutations(nodes, 2):
-        wide_area = [f"{site[x]} up", f"{site[x]} {site[y]}", f"{site[y]} down"]
-        routes[f"{x} {y}"] = [f"{x} up", *(wide_area if site[x] != site[y] else []), f"{y} down"]
+    for source, destination in itertools.permutations(nodes, 2):
+        wide_area = [
+            f"{site[source]} up",
+            f"{site[source]} {site[destination]}",
+            f"{site[destination]} down",
+        ]
+        routes[f"{source} {destination}"] = [
+            f"{source} up",
+            *(wide_area if site[source] != site[destination] else []),
+            f"{destination} down",
+        ]
     rows = [f"{x},{y},{links[f'{x} {y}']}B/s" for x, y in itertools.permutations("abc", 2)]
     (box.path / "matrix.csv").write_text("\n".join(["from,to,bandwidth", *rows]))
 

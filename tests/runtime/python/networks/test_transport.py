@@ -60,11 +60,11 @@ def host_memory(processes):
     """Returns the bytes of the processes: each library once, and the PSS of all other pages."""
     libraries, total = {}, 0
     for process in processes:
-        for x in process.memory_maps():
-            if x.path.startswith("/") and not x.path.startswith("/memfd:"):
-                libraries[x.path] = max(libraries.get(x.path, 0), x.rss)
+        for mapping in process.memory_maps():
+            if mapping.path.startswith("/") and not mapping.path.startswith("/memfd:"):
+                libraries[mapping.path] = max(libraries.get(mapping.path, 0), mapping.rss)
             else:
-                total += x.pss
+                total += mapping.pss
     return total + sum(libraries.values())
 
 

@@ -82,9 +82,9 @@ def train(sandbox, *settings, scenario="blobs"):
 
 def diagnose(sandbox, trust=False):
     result = caps.load(sandbox.path / "out", trust=trust).diagnose(threads=1)
-    for x in result.findings:
-        assert x.summary.startswith("The cause is") == (x.cause != "unknown")
-        assert x.handler is None or x.cause == "unknown"
+    for finding in result.findings:
+        assert finding.summary.startswith("The cause is") == (finding.cause != "unknown")
+        assert finding.handler is None or finding.cause == "unknown"
     return result
 
 

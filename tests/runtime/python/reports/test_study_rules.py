@@ -101,16 +101,16 @@ def test_successive_halving_ranks_configurations_by_their_mean():
     trials = [trial(row=str(i // 2), length=4) for i in range(8)]
     schedule = SuccessiveHalving(trials, ACCURACY, 2)
     assert schedule.due() == trials
-    for i, x in enumerate(trials):
-        x.values[1] = 0.1 * i if i else 0.9  # means: 0.5, 0.25, 0.45, 0.65
+    for i, member in enumerate(trials):
+        member.values[1] = 0.1 * i if i else 0.9  # means: 0.5, 0.25, 0.45, 0.65
     assert schedule.due() == trials[:2] + trials[6:]
     assert trials[2].stopped_at == 1
-    for x in schedule.due():
-        x.values[2] = 0.1 if x is trials[6] else 0.5
+    for member in schedule.due():
+        member.values[2] = 0.1 if member is trials[6] else 0.5
     assert schedule.due() == trials[:2]
     assert trials[7].stopped_at == 2
-    for x in trials[:2]:
-        x.outcome = Outcome(value=0.5)
+    for member in trials[:2]:
+        member.outcome = Outcome(value=0.5)
     assert schedule.due() == []
 
 

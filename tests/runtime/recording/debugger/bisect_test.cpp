@@ -98,12 +98,13 @@ TEST_CASE("blame attributes parameter changes to senders", "[bisect]") {
     sandbox, {"goto end", fmt::format("blame 3 {} last 30", layer)})[1];
   int64_t events = 0;
   double moved = 0;
-  for (const auto& x : at_server["by"]) {
-    CHECK(x["by"].get<std::string>().starts_with("node "));
-    CHECK(x["writes"] == x["events"]);
-    CHECK(x["net"].get<double>() <= x["moved"].get<double>() * 1.0001);
-    events += x["events"].get<int64_t>();
-    moved += x["moved"].get<double>();
+  for (const auto& writer : at_server["by"]) {
+    CHECK(writer["by"].get<std::string>().starts_with("node "));
+    CHECK(writer["writes"] == writer["events"]);
+    CHECK(writer["net"].get<double>()
+          <= writer["moved"].get<double>() * 1.0001);
+    events += writer["events"].get<int64_t>();
+    moved += writer["moved"].get<double>();
   }
   CHECK(at_server["by"].size() == 3);
   CHECK(events == 30);

@@ -55,17 +55,17 @@ TEST_CASE("lines are executed up to the first error", "[prompt]") {
   synthetic_recording made;
   make_ring(made, 2);
   made.commit();
-  opened x{made};
+  opened debugger{made};
   auto text = printed(made, [&](std::FILE* out) {
-    CHECK_THROWS_AS(run_lines(x.walk, {"goto 7", "leap", "goto 9"},
+    CHECK_THROWS_AS(run_lines(debugger.walk, {"goto 7", "leap", "goto 9"},
                               replay_output_format::text, out),
                     input_error);
   });
   CHECK_THAT(text, contains("#7 at 12ms") && !contains("#9"));
-  CHECK(x.walk.place().position() == 7);
+  CHECK(debugger.walk.place().position() == 7);
   std::istringstream lines{"# remark\n\nstep\nquit\nleap\n"};
   text = printed(made, [&](std::FILE* out) {
-    run_lines(x.walk, lines, replay_output_format::text, out);
+    run_lines(debugger.walk, lines, replay_output_format::text, out);
   });
   CHECK_THAT(text, contains("#8 at 12ms"));
 }
@@ -98,11 +98,11 @@ TEST_CASE("a failed write to the output is an error", "[prompt]") {
   synthetic_recording made;
   make_ring(made, 2);
   made.commit();
-  opened x{made};
+  opened debugger{made};
   auto full = std::fopen("/dev/full", "w");
   REQUIRE(full != nullptr);
   CHECK_THROWS_WITH(
-    run_lines(x.walk, {"nodes"}, replay_output_format::text, full),
+    run_lines(debugger.walk, {"nodes"}, replay_output_format::text, full),
     contains("cannot write to standard output"));
   std::fclose(full);
 }

@@ -120,12 +120,12 @@ TEST_CASE_METHOD(fixture, "bisect reports a condition that is false at the end",
 }
 
 TEST_CASE("bisect uses run snapshots to examine fewer states", "[search]") {
-  fixture x;
+  fixture searched;
   for (int64_t at : {9, 18, 27, 36})
-    x.made.snapshot(at, -1, 0, "run", {1});
-  x.made.commit();
-  x.moves = {{{1, 23}, {3, 4}}};
-  auto found = x.ask("bisect norm(1.a) > 4");
+    searched.made.snapshot(at, -1, 0, "run", {1});
+  searched.made.commit();
+  searched.moves = {{{1, 23}, {3, 4}}};
+  auto found = searched.ask("bisect norm(1.a) > 4");
   CHECK(found["position"] == 23);
   // The end, the snapshots at 27 and 18, 18 again, and the write after it.
   CHECK(found["states"] <= 6);

@@ -153,15 +153,15 @@ class all_states final : public node_states {
 public:
   std::optional<node_state> find(state_kind kind, int64_t node,
                                  int64_t position) override {
-    node_state x;
-    x.node = node;
-    x.sequence = position;
-    x.exact = true;
-    x.parts = {{"a", {1}, {static_cast<double>(node + position)}},
-               {"b", {1}, {position >= 9 ? 1.0 : 0.0}}};
+    node_state state;
+    state.node = node;
+    state.sequence = position;
+    state.exact = true;
+    state.parts = {{"a", {1}, {static_cast<double>(node + position)}},
+                   {"b", {1}, {position >= 9 ? 1.0 : 0.0}}};
     if (kind == state_kind::optimizer)
-      x.parts = {{"momentum", {1}, {3}}};
-    return x;
+      state.parts = {{"momentum", {1}, {3}}};
+    return state;
   }
 };
 
@@ -344,10 +344,10 @@ TEST_CASE_METHOD(fixture, "a rejected command changes nothing", "[session]") {
 
 TEST_CASE_METHOD(fixture, "every command has help", "[session]") {
   auto all = text("help");
-  for (const auto& x : replay_commands()) {
-    CHECK_THAT(all, contains(std::string{x.name}));
-    CHECK_THAT(text(fmt::format("help {}", x.name)),
-               contains(std::string{x.usage}));
+  for (const auto& command : replay_commands()) {
+    CHECK_THAT(all, contains(std::string{command.name}));
+    CHECK_THAT(text(fmt::format("help {}", command.name)),
+               contains(std::string{command.usage}));
   }
   CHECK_THAT(text("help conditions"), contains("recording: test_loss"));
   CHECK_THAT(refusal("help stpe"), contains("did you mean 'step'?"));

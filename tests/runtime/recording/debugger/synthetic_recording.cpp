@@ -63,7 +63,7 @@ void synthetic_recording::meta(const std::string& key,
   put.exec();
 }
 
-void synthetic_recording::event(const event_row& x) {
+void synthetic_recording::event(const event_row& entry) {
   if (!put_event_)
     put_event_.emplace(database_,
                        "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, "
@@ -71,22 +71,22 @@ void synthetic_recording::event(const event_row& x) {
   auto& put = *put_event_;
   put.reset();
   int i = 0;
-  for (auto value : {x.sequence, x.time, x.wall})
+  for (auto value : {entry.sequence, entry.time, entry.wall})
     put.bind(++i, value);
-  put.bind(++i, x.kind);
-  for (auto node : {x.source, x.destination})
+  put.bind(++i, entry.kind);
+  for (auto node : {entry.source, entry.destination})
     put.bind(++i, node);
-  for (auto value : {x.message, x.step, x.version})
+  for (auto value : {entry.message, entry.step, entry.version})
     put.bind(++i, value);
-  fill(put, ++i, x.staleness);
-  put.bind(++i, x.bytes);
-  put.bind(++i, x.digest);
-  fill(put, ++i, x.state);
-  put.bind(++i, x.node_step);
-  fill(put, ++i, x.loss);
-  fill(put, ++i, x.norm);
-  fill(put, ++i, x.cause);
-  fill(put, ++i, x.sent);
+  fill(put, ++i, entry.staleness);
+  put.bind(++i, entry.bytes);
+  put.bind(++i, entry.digest);
+  fill(put, ++i, entry.state);
+  put.bind(++i, entry.node_step);
+  fill(put, ++i, entry.loss);
+  fill(put, ++i, entry.norm);
+  fill(put, ++i, entry.cause);
+  fill(put, ++i, entry.sent);
   put.exec();
 }
 
@@ -154,38 +154,38 @@ void make_ring(synthetic_recording& to, int64_t steps) {
   for (int64_t k = 0; k < steps; ++k) {
     auto ready = 9 * k + 4;
     for (node_id i = 0; i < nodes; ++i) {
-      event_row x;
-      x.sequence = ++sequence;
-      x.time = (k + 1) * step_time;
-      x.kind = "gradient_ready";
-      x.source = x.destination = i;
-      x.message = x.step = x.version = k;
-      x.state = 1000 * i + k;
-      x.node_step = k + 1;
-      x.loss = 1.0 / static_cast<double>(k + 1);
-      x.norm = 2;
-      x.cause = k == 0 ? i + 1 : ready - 9 + i;
-      x.sent = k * step_time;
-      to.event(x);
+      event_row entry;
+      entry.sequence = ++sequence;
+      entry.time = (k + 1) * step_time;
+      entry.kind = "gradient_ready";
+      entry.source = entry.destination = i;
+      entry.message = entry.step = entry.version = k;
+      entry.state = 1000 * i + k;
+      entry.node_step = k + 1;
+      entry.loss = 1.0 / static_cast<double>(k + 1);
+      entry.norm = 2;
+      entry.cause = k == 0 ? i + 1 : ready - 9 + i;
+      entry.sent = k * step_time;
+      to.event(entry);
     }
     for (node_id i = 0; i < nodes; ++i)
       for (node_id j = 0; j < nodes; ++j) {
         if (i == j)
           continue;
-        event_row x;
-        x.sequence = ++sequence;
-        x.time = (k + 1) * step_time + link_time;
-        x.kind = "parameters";
-        x.source = i;
-        x.destination = j;
-        x.message = 2 * k + (j > i ? j - 1 : j);
-        x.step = x.version = k + 1;
-        x.staleness = k % 3;
-        x.bytes = 40;
-        x.node_step = k + 1;
-        x.cause = ready + i;
-        x.sent = (k + 1) * step_time;
-        to.event(x);
+        event_row entry;
+        entry.sequence = ++sequence;
+        entry.time = (k + 1) * step_time + link_time;
+        entry.kind = "parameters";
+        entry.source = i;
+        entry.destination = j;
+        entry.message = 2 * k + (j > i ? j - 1 : j);
+        entry.step = entry.version = k + 1;
+        entry.staleness = k % 3;
+        entry.bytes = 40;
+        entry.node_step = k + 1;
+        entry.cause = ready + i;
+        entry.sent = (k + 1) * step_time;
+        to.event(entry);
       }
     if (k % 2 == 1)
       for (node_id i = 0; i < nodes; ++i) {

@@ -30,7 +30,7 @@ public:
   }
 
   void meta(const std::string& key, const std::string& value);
-  void event(const event_row& x);
+  void event(const event_row& entry);
   void metric(int64_t sequence, int64_t time, int64_t node, int64_t epoch,
               const std::string& name, std::optional<double> value);
   /// Adds a float32 snapshot of parameters or buffers.

@@ -36,12 +36,14 @@ TEST_CASE("delta encoding round-trips", "[delta_codec]") {
   };
   auto word = GENERATE(word_size::four, word_size::eight);
   size_t size = GENERATE(0, 1, 3, 4, 7, 8, 15, 1000, 4099, 140001);
-  for (const auto& x : {noise(size), std::string(size, '\0'),
-                        std::string(size, '\xff'), std::string(size, '\x80')})
-    for (const auto& base : {std::string{}, noise(size), x}) {
-      auto packed = delta_encode(bytes_of_text(x), bytes_of_text(base), word);
+  for (const auto& original :
+       {noise(size), std::string(size, '\0'), std::string(size, '\xff'),
+        std::string(size, '\x80')})
+    for (const auto& base : {std::string{}, noise(size), original}) {
+      auto packed
+        = delta_encode(bytes_of_text(original), bytes_of_text(base), word);
       CHECK(delta_decode(bytes_of_text(packed), bytes_of_text(base), word, size)
-            == x);
+            == original);
     }
 }
 
@@ -49,10 +51,10 @@ TEST_CASE("a closer delta base compresses better", "[delta_codec]") {
   random_stream stream{8};
   std::vector<float> first, near, far;
   for (int i = 0; i < 5000; ++i) {
-    auto x = static_cast<float>(stream.below(1000)) / 999 - 0.5F;
-    first.push_back(x);
-    near.push_back(x + 1e-6F * static_cast<float>(stream.below(10)));
-    far.push_back(x + 1e-2F * static_cast<float>(stream.below(10)));
+    auto value = static_cast<float>(stream.below(1000)) / 999 - 0.5F;
+    first.push_back(value);
+    near.push_back(value + 1e-6F * static_cast<float>(stream.below(10)));
+    far.push_back(value + 1e-2F * static_cast<float>(stream.below(10)));
   }
   near[0] = -near[0];
   auto base = text_of_floats(first);

@@ -40,13 +40,13 @@ void exchange(clock_alignment& to, size_t a, const skewed_clock& clock_a,
 }
 
 /// The largest error of a correction, in nanoseconds.
-double error_of(const clock_offset& x, const skewed_clock& own,
+double error_of(const clock_offset& estimate, const skewed_clock& own,
                 const skewed_clock& reference, int64_t length) {
   double result = 0;
   for (int64_t time = 0; time <= length; time += length / 10)
-    result
-      = std::max(result, std::abs(static_cast<double>(x.corrected(own.at(time))
-                                                      - reference.at(time))));
+    result = std::max(
+      result, std::abs(static_cast<double>(estimate.corrected(own.at(time))
+                                           - reference.at(time))));
   return result;
 }
 

@@ -117,11 +117,11 @@ TEST_CASE("a fork diverges only after the fork event", "[fork]") {
   REQUIRE(run.end.text == "");
   auto other = fork(run, folder / "other.caps", 70, {setting});
   REQUIRE(other.end.text == "");
-  auto x = diff_of(run, other);
-  INFO(x.text());
-  CHECK(x.equal >= 70);
-  REQUIRE_FALSE(x.same_events());
-  CHECK(x.equal < 90);
+  auto difference = diff_of(run, other);
+  INFO(difference.text());
+  CHECK(difference.equal >= 70);
+  REQUIRE_FALSE(difference.same_events());
+  CHECK(difference.equal < 90);
   check_replays(other);
 }
 
@@ -148,9 +148,9 @@ TEST_CASE("a fork can change protocol options", "[fork]") {
   REQUIRE(run.end.text == "");
   auto other = fork(run, folder / "other.caps", 60, {setting});
   REQUIRE(other.end.text == "");
-  auto x = diff_of(run, other);
-  CHECK(x.equal >= 60);
-  CHECK_FALSE(x.same_events());
+  auto difference = diff_of(run, other);
+  CHECK(difference.equal >= 60);
+  CHECK_FALSE(difference.same_events());
   check_replays(other);
   // Reapplying the same setting has no effect.
   auto same = fork(other, folder / "same.caps", 90, {setting});
@@ -165,9 +165,9 @@ TEST_CASE("a fork can inject a crash", "[fork]") {
   REQUIRE(other.end.text == "");
   CHECK(diff_of(run, other).equal >= 60);
   int64_t last_of_1 = 0;
-  for (const auto& x : events_of(other))
-    if (x.destination == 1)
-      last_of_1 = x.sequence;
+  for (const auto& event : events_of(other))
+    if (event.destination == 1)
+      last_of_1 = event.sequence;
   CHECK(last_of_1 >= 60);
   CHECK(last_of_1 < 75);
   CHECK(other.outcome.events > 100);
@@ -259,9 +259,9 @@ TEST_CASE("a fork applies the new learning rate", "[fork]") {
     = record(folder / "run.caps", {"nodes.count=1", "optimizer.momentum=0"}, 1);
   auto events = events_of(run);
   auto other = fork(run, folder / "other.caps", 12, {"optimizer.lr=0"});
-  for (const auto& x : events_of(other))
-    if (x.sequence > 13)
-      REQUIRE(x.state == events_of(other)[12].state);
+  for (const auto& event : events_of(other))
+    if (event.sequence > 13)
+      REQUIRE(event.state == events_of(other)[12].state);
 }
 
 TEST_CASE("a fork rejects keys that cannot change mid-run", "[fork]") {
@@ -302,18 +302,18 @@ TEST_CASE("diff reports the first divergent event and the learning curves",
   temporary_folder folder;
   auto a = record(folder / "a.caps", {}, 1);
   auto b = record(folder / "b.caps", {"training.epochs=3"}, 1);
-  auto x = diff_of(a, b);
+  auto difference = diff_of(a, b);
   // The shorter run is a prefix of the longer one.
-  CHECK(x.equal >= b.outcome.events - 6);
-  REQUIRE_FALSE(x.same_events());
-  REQUIRE(x.metrics.at("train_loss").size() == 4);
-  const auto& last = x.metrics.at("train_loss").back();
+  CHECK(difference.equal >= b.outcome.events - 6);
+  REQUIRE_FALSE(difference.same_events());
+  REQUIRE(difference.metrics.at("train_loss").size() == 4);
+  const auto& last = difference.metrics.at("train_loss").back();
   CHECK(last.a);
   CHECK_FALSE(last.b);
-  const auto& first = x.metrics.at("train_loss").front();
+  const auto& first = difference.metrics.at("train_loss").front();
   CHECK(first.a == first.b);
-  CHECK_THAT(x.text(), contains("epoch 4"));
-  CHECK_THAT(x.json(), contains("\"equal_events\""));
+  CHECK_THAT(difference.text(), contains("epoch 4"));
+  CHECK_THAT(difference.json(), contains("\"equal_events\""));
 }
 
 } // namespace fork_test

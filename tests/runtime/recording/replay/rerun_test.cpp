@@ -265,28 +265,29 @@ TEST_CASE("nodes can be inspected after every event", "[rerun]") {
   rerun again{plan, 1, load_rerun_inputs(file, plan)};
   event_reader rows{file};
   std::map<node_id, int64_t> expected;
-  for (event_row x; rows.next(x);) {
-    auto waiting = again.position() > 0 ? again.inbox(x.destination)
+  for (event_row event; rows.next(event);) {
+    auto waiting = again.position() > 0 ? again.inbox(event.destination)
                                         : std::vector<rerun::pending>{};
-    auto found = again.handle(x);
+    auto found = again.handle(event);
     INFO((found ? found->text() : ""));
     REQUIRE_FALSE(found);
-    REQUIRE(again.position() == x.sequence);
+    REQUIRE(again.position() == event.sequence);
     // The message was in the inbox, unless the node sent it to itself.
-    if (x.source >= 0 && x.source != x.destination)
+    if (event.source >= 0 && event.source != event.destination)
       REQUIRE(std::ranges::any_of(waiting, [&](const rerun::pending& y) {
-        return y.kind == x.kind && y.message == x.message && y.cause == x.cause;
+        return y.kind == event.kind && y.message == event.message
+               && y.cause == event.cause;
       }));
-    if (x.state)
-      expected[x.destination] = *x.state;
-    auto& node = again.at(x.destination);
-    REQUIRE(node.step() == x.node_step);
-    if (expected.contains(x.destination))
+    if (event.state)
+      expected[event.destination] = *event.state;
+    auto& node = again.at(event.destination);
+    REQUIRE(node.step() == event.node_step);
+    if (expected.contains(event.destination))
       REQUIRE(digest_of(node.training().vectors().weights().read())
-              == expected[x.destination]);
-    if (x.kind == event_kind::gradient_ready)
+              == expected[event.destination]);
+    if (event.kind == event_kind::gradient_ready)
       REQUIRE(digest_of(node.training().vectors().gradient().read())
-              == x.digest);
+              == event.digest);
   }
   CHECK(again.position() == run.outcome.events);
 }
@@ -313,17 +314,17 @@ TEST_CASE("node states are available at every event, forward and backward",
     return static_cast<int64_t>(checksum(std::as_bytes(std::span{values})));
   };
   auto events = events_of(run);
-  auto check = [&](const event_row& x) {
-    if (!x.state)
+  auto check = [&](const event_row& event) {
+    if (!event.state)
       return;
-    INFO("event " << x.sequence);
-    REQUIRE(digest_at(x.destination, x.sequence) == *x.state);
-    REQUIRE(digest_at(x.destination, x.sequence - 1) != *x.state);
+    INFO("event " << event.sequence);
+    REQUIRE(digest_at(event.destination, event.sequence) == *event.state);
+    REQUIRE(digest_at(event.destination, event.sequence - 1) != *event.state);
     auto gradient
-      = states.find(state_kind::gradient, x.destination, x.sequence);
+      = states.find(state_kind::gradient, event.destination, event.sequence);
     REQUIRE(gradient->parts.front().values.size() == 7);
     auto optimizer
-      = states.find(state_kind::optimizer, x.destination, x.sequence);
+      = states.find(state_kind::optimizer, event.destination, event.sequence);
     REQUIRE(optimizer->parts.size() == 2);
     REQUIRE(optimizer->parts[0].name == "learning_rate");
     REQUIRE(optimizer->parts[0].values.at(0) == 0.002);

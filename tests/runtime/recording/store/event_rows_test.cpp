@@ -37,28 +37,28 @@ event_row row(int64_t sequence) {
     auto x = next();
     return sequence % divisor == 0 ? std::optional{x} : std::nullopt;
   };
-  event_row x;
-  x.sequence = sequence;
-  x.time = next();
-  x.wall = next();
-  x.kind = std::string(static_cast<size_t>(sequence % 97), 'k');
-  x.source = static_cast<node_id>(next() & 1023);
-  x.destination = static_cast<node_id>(next() & 1023);
-  x.message = next();
-  x.step = next();
-  x.version = next();
-  x.staleness = next_if(2);
-  x.bytes = next();
-  x.digest = next();
-  x.state = next_if(3);
-  x.node_step = next();
+  event_row event;
+  event.sequence = sequence;
+  event.time = next();
+  event.wall = next();
+  event.kind = std::string(static_cast<size_t>(sequence % 97), 'k');
+  event.source = static_cast<node_id>(next() & 1023);
+  event.destination = static_cast<node_id>(next() & 1023);
+  event.message = next();
+  event.step = next();
+  event.version = next();
+  event.staleness = next_if(2);
+  event.bytes = next();
+  event.digest = next();
+  event.state = next_if(3);
+  event.node_step = next();
   if (sequence % 4 != 0)
-    x.loss = 1. / static_cast<double>(sequence % 9 - 4);
+    event.loss = 1. / static_cast<double>(sequence % 9 - 4);
   if (sequence % 5 != 0)
-    x.norm = static_cast<double>(sequence % 7 - 3);
-  x.cause = next_if(5);
-  x.sent = next_if(7);
-  return x;
+    event.norm = static_cast<double>(sequence % 7 - 3);
+  event.cause = next_if(5);
+  event.sent = next_if(7);
+  return event;
 }
 
 TEST_CASE("a recording gives back every event as it was", "[event_rows]") {
@@ -77,12 +77,12 @@ TEST_CASE("a recording gives back every event as it was", "[event_rows]") {
 
   recording_file file{path};
   event_reader rows{file};
-  event_row x;
+  event_row event;
   for (int64_t i = 1; i <= events; ++i) {
-    REQUIRE(rows.next(x));
-    REQUIRE(x == row(i));
+    REQUIRE(rows.next(event));
+    REQUIRE(event == row(i));
   }
-  CHECK_FALSE(rows.next(x));
+  CHECK_FALSE(rows.next(event));
   CHECK(check_integrity(file).events == events);
   SQLite::Database plain{path};
   CHECK(plain.execAndGet("PRAGMA integrity_check").getString() == "ok");

@@ -81,10 +81,11 @@ TEST_CASE("compressed snapshots match the digests of their events",
                    "'parameters' AND s.encoding LIKE '%/zstd/%'"};
   int found = 0;
   while (rows.next()) {
-    auto x = read_snapshot(file, *rows.integer(0));
-    CHECK(x.content == type);
-    CHECK(static_cast<int64_t>(checksum(std::as_bytes(std::span{x.bytes})))
-          == rows.integer(1));
+    auto snapshot = read_snapshot(file, *rows.integer(0));
+    CHECK(snapshot.content == type);
+    CHECK(
+      static_cast<int64_t>(checksum(std::as_bytes(std::span{snapshot.bytes})))
+      == rows.integer(1));
     ++found;
   }
   CHECK(found > 3 * 20);

@@ -64,32 +64,33 @@ TEST_CASE("causes precede their effects and match the send time",
   REQUIRE(run.end.text == "");
   std::map<int64_t, event_row> rows;
   std::set<std::string> kinds;
-  for (const auto& x : events_of(run)) {
-    INFO("event " << x.sequence << ", " << x.kind);
-    REQUIRE(x.sequence == static_cast<int64_t>(rows.size()) + 1);
-    kinds.insert(x.kind);
-    if (x.cause) {
-      const auto& cause = rows.at(*x.cause);
-      REQUIRE(x.sent == cause.time);
-      REQUIRE(x.time >= cause.time);
+  for (const auto& event : events_of(run)) {
+    INFO("event " << event.sequence << ", " << event.kind);
+    REQUIRE(event.sequence == static_cast<int64_t>(rows.size()) + 1);
+    kinds.insert(event.kind);
+    if (event.cause) {
+      const auto& cause = rows.at(*event.cause);
+      REQUIRE(event.sent == cause.time);
+      REQUIRE(event.time >= cause.time);
       // This also holds for messages that a node sends to itself.
-      REQUIRE(cause.destination == x.source);
+      REQUIRE(cause.destination == event.source);
     } else {
-      REQUIRE(x.kind == "start");
+      REQUIRE(event.kind == "start");
     }
-    if (x.kind == "gradient")
-      REQUIRE((x.staleness && *x.staleness >= 0 && x.loss));
-    if (x.kind == "gradient_ready")
-      REQUIRE((x.loss && x.norm && *x.norm > 0));
-    rows[x.sequence] = x;
+    if (event.kind == "gradient")
+      REQUIRE((event.staleness && *event.staleness >= 0 && event.loss));
+    if (event.kind == "gradient_ready")
+      REQUIRE((event.loss && event.norm && *event.norm > 0));
+    rows[event.sequence] = event;
   }
   CHECK(kinds
         == std::set<std::string>{"start", "pull", "parameters", "gradient",
                                  "gradient_ready"});
   // A worker that adopts the parameters has the server's state digest.
-  for (const auto& [sequence, x] : rows)
-    if (x.kind == "parameters" && x.state)
-      REQUIRE(rows.at(*x.cause).state.value_or(*x.state) == *x.state);
+  for (const auto& [sequence, event] : rows)
+    if (event.kind == "parameters" && event.state)
+      REQUIRE(rows.at(*event.cause).state.value_or(*event.state)
+              == *event.state);
 }
 
 TEST_CASE("the recording level selects the recorded tables", "[recording]") {

@@ -75,11 +75,11 @@ public:
 
 TEST_CASE("uncommitted events are recovered from the write-ahead log",
           "[write_ahead_log]") {
-  killed_process x;
-  CHECK(recording_file{x.file}.events() == 2);
-  x.put_back();
-  recover_recording(x.file);
-  recording_file whole{x.file};
+  killed_process killed;
+  CHECK(recording_file{killed.file}.events() == 2);
+  killed.put_back();
+  recover_recording(killed.file);
+  recording_file whole{killed.file};
   CHECK(whole.events() == 5);
   query walls{whole, "SELECT wall, loss FROM event ORDER BY sequence"};
   for (int64_t wall : {100, 200, 300, 400, 0}) {
@@ -95,22 +95,22 @@ TEST_CASE("uncommitted events are recovered from the write-ahead log",
   REQUIRE(payloads.next());
   CHECK(payloads.integer(0) == 4);
   for (auto ending : write_ahead_log_suffixes)
-    CHECK_FALSE(std::filesystem::exists(x.file + ending));
+    CHECK_FALSE(std::filesystem::exists(killed.file + ending));
   // Recovery is idempotent.
-  recover_recording(x.file);
-  CHECK(recording_file{x.file}.events() == 5);
+  recover_recording(killed.file);
+  CHECK(recording_file{killed.file}.events() == 5);
 }
 
 TEST_CASE("recovery drops truncated log records", "[write_ahead_log]") {
-  killed_process x;
-  x.put_back();
+  killed_process killed;
+  killed.put_back();
   for (auto ending : write_ahead_log_suffixes) {
-    auto path = x.file + ending;
+    auto path = killed.file + ending;
     if (auto size = std::filesystem::file_size(path); size > 0)
       std::filesystem::resize_file(path, size / 2);
   }
-  recover_recording(x.file);
-  auto events = recording_file{x.file}.events();
+  recover_recording(killed.file);
+  auto events = recording_file{killed.file}.events();
   CHECK(events >= 2);
   CHECK(events < 5);
 }

@@ -60,10 +60,10 @@ std::string refusal(const cli_sandbox& sandbox, const words& arguments,
 
 TEST_CASE("grid axes include both endpoints and zero exactly",
           "[landscape_command]") {
-  caps::grid_axis x{-1, 1, 51};
-  CHECK(x.at(0) == -1);
-  CHECK(x.at(25) == 0);
-  CHECK(x.at(50) == 1);
+  caps::grid_axis axis{-1, 1, 51};
+  CHECK(axis.at(0) == -1);
+  CHECK(axis.at(25) == 0);
+  CHECK(axis.at(50) == 1);
   caps::grid_axis uneven{-3 * 0.1, 7 * 0.1, 11};
   CHECK(uneven.at(3) == 0);
   CHECK(uneven.at(10) == 7 * 0.1);
@@ -72,14 +72,16 @@ TEST_CASE("grid axes include both endpoints and zero exactly",
 TEST_CASE("landscape writes a grid and a trajectory", "[landscape_command]") {
   cli_sandbox sandbox{reported_scenario};
   REQUIRE(sandbox.train().code == 0);
-  auto x = landscape(sandbox, {"out"});
-  CHECK(x["landscape"] == "out/landscape");
-  CHECK(x["files"] == json{"grid.csv", "landscape.json", "trajectory.csv"});
-  for (const auto& file : x["files"])
+  auto output = landscape(sandbox, {"out"});
+  CHECK(output["landscape"] == "out/landscape");
+  CHECK(output["files"]
+        == json{"grid.csv", "landscape.json", "trajectory.csv"});
+  for (const auto& file : output["files"])
     CHECK(std::filesystem::exists(sandbox / "out" / "landscape"
                                   / file.get<std::string>()));
-  CHECK(x["explained"][0] > x["explained"][1]);
-  CHECK(x["explained"][0].get<double>() + x["explained"][1].get<double>()
+  CHECK(output["explained"][0] > output["explained"][1]);
+  CHECK(output["explained"][0].get<double>()
+          + output["explained"][1].get<double>()
         == Approx(1)); // three points lie on a plane
   auto grid = read_csv(sandbox / "out" / "landscape" / "grid.csv");
   CHECK(grid.columns == words{"alpha", "beta", "loss", "accuracy"});
@@ -89,8 +91,8 @@ TEST_CASE("landscape writes a grid and a trajectory", "[landscape_command]") {
   for (const auto& row : grid.rows)
     if (row.at("alpha") == "0" && row.at("beta") == "0") {
       ++centers;
-      CHECK(std::stod(row.at("loss")) == x["loss_at_centre"]);
-      CHECK(std::stod(row.at("accuracy")) == x["accuracy_at_centre"]);
+      CHECK(std::stod(row.at("loss")) == output["loss_at_centre"]);
+      CHECK(std::stod(row.at("accuracy")) == output["accuracy_at_centre"]);
     }
   CHECK(centers == 1);
   auto way = read_csv(sandbox / "out" / "landscape" / "trajectory.csv");
@@ -101,8 +103,8 @@ TEST_CASE("landscape writes a grid and a trajectory", "[landscape_command]") {
   CHECK(std::abs(std::stod(way.rows.back().at("alpha"))) < 1e-6);
   // The trajectory lies within the grid and on the plane.
   for (const auto& row : way.rows) {
-    CHECK(std::stod(row.at("alpha")) >= x["alpha"][0]);
-    CHECK(std::stod(row.at("alpha")) <= x["alpha"][1]);
+    CHECK(std::stod(row.at("alpha")) >= output["alpha"][0]);
+    CHECK(std::stod(row.at("alpha")) <= output["alpha"][1]);
     CHECK(std::stod(row.at("distance")) < 1e-5);
   }
 }
@@ -112,13 +114,14 @@ TEST_CASE("the center of a landscape is the mean model of the run",
   cli_sandbox sandbox{reported_scenario};
   REQUIRE(sandbox.train().code == 0);
   auto source = GENERATE(as<std::string>{}, "out", "out/run.caps");
-  auto x = json::parse(sandbox
-                         .caps({"landscape", source, "--grid", "3", "--samples",
-                                "0", "--split", "test", "--json"},
-                               without_python)
-                         .out);
-  CHECK(x["samples"] == 300);
-  CHECK(x["accuracy_at_centre"]
+  auto output
+    = json::parse(sandbox
+                    .caps({"landscape", source, "--grid", "3", "--samples", "0",
+                           "--split", "test", "--json"},
+                          without_python)
+                    .out);
+  CHECK(output["samples"] == 300);
+  CHECK(output["accuracy_at_centre"]
         == caps::test::summary_of(sandbox)["mean_model_test_acc"]);
 }
 

@@ -67,16 +67,16 @@ TEST_CASE("the status tracker follows the progress of a run", "[metrics]") {
   board.notify(step_progress{1, 3});
   board.notify(step_progress{2, 7});
   board.notify(step_progress{7, 7}); // unknown node
-  auto x = board.current_status();
-  CHECK(x.phase == "running");
-  CHECK(x.behind == std::vector<node_id>{1});
-  CHECK(x.nodes[2].step == 7);
+  auto status = board.current_status();
+  CHECK(status.phase == "running");
+  CHECK(status.behind == std::vector<node_id>{1});
+  CHECK(status.nodes[2].step == 7);
   board.notify(row(1, 4));
   board.notify(node_done{1});
-  x = board.current_status();
-  CHECK(x.nodes[1].step == 4);
-  CHECK(x.nodes[1].finished);
-  CHECK(x.behind == std::vector<node_id>{0});
+  status = board.current_status();
+  CHECK(status.nodes[1].step == 4);
+  CHECK(status.nodes[1].finished);
+  CHECK(status.behind == std::vector<node_id>{0});
   board.notify(run_end{});
   CHECK(board.current_status().phase == "over");
   auto text = status_text(to_json(board.current_status()));

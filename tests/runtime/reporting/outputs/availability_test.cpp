@@ -15,11 +15,11 @@ namespace {
 void report_progress(availability& to, node_id node, int64_t from,
                      int64_t until) {
   for (auto step = from; step <= until; step += 10) {
-    metrics_row x;
-    x.node = node;
-    x.step = step;
-    x.time = static_cast<double>(step) / 100;
-    to.notify(x);
+    metrics_row line;
+    line.node = node;
+    line.step = step;
+    line.time = static_cast<double>(step) / 100;
+    to.notify(line);
   }
 }
 
@@ -42,13 +42,13 @@ TEST_CASE("the updates of an absent node count as missed", "[availability]") {
     report_progress(all, node, 10, 1000);
   report_progress(all, 3, 10, 90);
   report_progress(all, 3, 210, 1000);
-  auto x = all.conclude();
-  CHECK(x.views == 2);
-  CHECK(x.missed_updates == 100);
-  REQUIRE(x.goodput);
-  CHECK(*x.goodput == Approx(3900. / 4000));
-  CHECK_THAT(to_text(x), starts_with("2 views, 100 updates missed, "
-                                     "goodput 97.5 %"));
+  auto summary = all.conclude();
+  CHECK(summary.views == 2);
+  CHECK(summary.missed_updates == 100);
+  REQUIRE(summary.goodput);
+  CHECK(*summary.goodput == Approx(3900. / 4000));
+  CHECK_THAT(to_text(summary), starts_with("2 views, 100 updates missed, "
+                                           "goodput 97.5 %"));
 }
 
 TEST_CASE("a permanently lost node misses all remaining updates",
@@ -58,19 +58,19 @@ TEST_CASE("a permanently lost node misses all remaining updates",
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
   report_progress(all, 3, 10, 500);
-  auto x = all.conclude();
-  CHECK(x.missed_updates == 500);
-  CHECK(x.goodput.value() == Approx(3500. / 4000));
+  auto summary = all.conclude();
+  CHECK(summary.missed_updates == 500);
+  CHECK(summary.goodput.value() == Approx(3500. / 4000));
 }
 
 TEST_CASE("ordinary communication costs no goodput", "[availability]") {
   availability all{1, {}, false, 4, false};
   for (int64_t step = 1; step <= 12; ++step) {
-    metrics_row x;
-    x.node = 0;
-    x.step = step;
-    x.time = static_cast<double>(step + step / 4 * 10);
-    all.notify(x);
+    metrics_row line;
+    line.node = 0;
+    line.step = step;
+    line.time = static_cast<double>(step + step / 4 * 10);
+    all.notify(line);
   }
   CHECK(all.conclude().goodput.value() == Approx(1));
 }
@@ -81,9 +81,9 @@ TEST_CASE("a late joiner misses no updates", "[availability]") {
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
   report_progress(all, 3, 510, 1000);
-  auto x = all.conclude();
-  CHECK(x.missed_updates == 0);
-  CHECK(x.goodput.value() == Approx(1).epsilon(1e-3));
+  auto summary = all.conclude();
+  CHECK(summary.missed_updates == 0);
+  CHECK(summary.goodput.value() == Approx(1).epsilon(1e-3));
 }
 
 TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
@@ -93,16 +93,16 @@ TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
   report_progress(all, 0, 10, 1000);
   report_progress(all, 2, 10, 3000); // the server's versions
   for (int64_t step = 10; step <= 1000; step += 10) {
-    metrics_row x;
-    x.node = 1;
-    x.step = step;
-    x.time = static_cast<double>(step) / 100 + (step > 100 ? 2 : 0);
-    all.notify(x);
+    metrics_row line;
+    line.node = 1;
+    line.step = step;
+    line.time = static_cast<double>(step) / 100 + (step > 100 ? 2 : 0);
+    all.notify(line);
   }
-  auto x = all.conclude();
-  CHECK(x.missed_updates == 0);
+  auto summary = all.conclude();
+  CHECK(summary.missed_updates == 0);
   // Node 0 is idle for the last 2 of 12 s.
-  CHECK(x.goodput.value() == Approx(2000. / 2400));
+  CHECK(summary.goodput.value() == Approx(2000. / 2400));
 }
 
 TEST_CASE("only stalls of training nodes count", "[availability]") {
@@ -114,10 +114,10 @@ TEST_CASE("only stalls of training nodes count", "[availability]") {
   say(1, "stall_seconds", 0.5);
   say(2, "stall_seconds", 7);
   say(1, "state_transfer_seconds", 0.125);
-  auto x = all.conclude();
-  CHECK(x.longest_stall == 0.5);
-  CHECK(x.longest_transfer == 0.125);
-  CHECK(!x.goodput);
+  auto summary = all.conclude();
+  CHECK(summary.longest_stall == 0.5);
+  CHECK(summary.longest_transfer == 0.125);
+  CHECK(!summary.goodput);
 }
 
 } // namespace availability_test

@@ -16,9 +16,9 @@ using namespace caps::test;
 
 namespace {
 
-uint32_t unmasked(uint32_t x) {
-  x -= 0xA282EAD8;
-  return x >> 17 | x << 15;
+uint32_t unmasked(uint32_t masked) {
+  masked -= 0xA282EAD8;
+  return masked >> 17 | masked << 15;
 }
 
 metrics_row row_of(node_id node, int64_t position, double loss) {
@@ -110,14 +110,14 @@ TEST_CASE("events contain values, steps and times", "[event_files]") {
   CHECK(events[2].scalar == std::numeric_limits<float>::infinity());
   CHECK(events[2].step == 1LL << 40);
   REQUIRE(events[3].histogram);
-  const auto& x = *events[3].histogram;
-  CHECK(x.min == -2.5);
-  CHECK(x.max == 5.5);
-  CHECK(x.count == 10);
-  CHECK(x.sum == -6 + 0 + 2 + 5);
-  CHECK(x.sum_of_squares == 12 + 0 + 2 + 25);
-  CHECK(x.limits == std::vector<double>{-1.5, -0.5, 0.5, 1.5, 4.5, 5.5});
-  CHECK(x.counts == std::vector<double>{3, 0, 4, 2, 0, 1});
+  const auto& parsed = *events[3].histogram;
+  CHECK(parsed.min == -2.5);
+  CHECK(parsed.max == 5.5);
+  CHECK(parsed.count == 10);
+  CHECK(parsed.sum == -6 + 0 + 2 + 5);
+  CHECK(parsed.sum_of_squares == 12 + 0 + 2 + 25);
+  CHECK(parsed.limits == std::vector<double>{-1.5, -0.5, 0.5, 1.5, 4.5, 5.5});
+  CHECK(parsed.counts == std::vector<double>{3, 0, 4, 2, 0, 1});
   CHECK(events[4].plugin == "plug-in");
   CHECK(events[4].content == "content\xFF");
   CHECK(events[4].step == -1);

@@ -31,9 +31,9 @@ std::vector<std::string> and_more(const std::vector<std::string>& more) {
 /// Returns the relative paths of all files under a directory.
 std::set<std::string> files_below(const fs::path& folder) {
   std::set<std::string> result;
-  for (const auto& x : fs::recursive_directory_iterator{folder})
-    if (!x.is_directory())
-      result.insert(x.path().lexically_relative(folder).string());
+  for (const auto& entry : fs::recursive_directory_iterator{folder})
+    if (!entry.is_directory())
+      result.insert(entry.path().lexically_relative(folder).string());
   return result;
 }
 
@@ -82,31 +82,31 @@ TEST_CASE("event files contain protocol metrics", "[tensorboard]") {
   using place = std::tuple<std::string, std::string, int64_t>;
   std::map<place, double> numbers;
   std::map<place, std::map<int, double>> counts;
-  for (const auto& x : read_csv(sandbox / "out" / "protocol.csv").rows) {
-    auto name = x.at("name");
+  for (const auto& line : read_csv(sandbox / "out" / "protocol.csv").rows) {
+    auto name = line.at("name");
     auto counted = name == "staleness" || name == "steps_ahead";
     auto tag = (counted ? name : "protocol/" + name)
-               + (x.at("of").empty() ? "" : "/" + x.at("of"));
-    place at{x.at("node"), tag, std::stoll(x.at("step"))};
+               + (line.at("of").empty() ? "" : "/" + line.at("of"));
+    place at{line.at("node"), tag, std::stoll(line.at("step"))};
     if (counted)
-      counts[at][std::stoi(x.at("at"))] = std::stod(x.at("value"));
+      counts[at][std::stoi(line.at("at"))] = std::stod(line.at("value"));
     else
-      numbers[at] = std::stod(x.at("value"));
+      numbers[at] = std::stod(line.at("value"));
   }
   REQUIRE(counts.size() >= 6);
   REQUIRE(numbers.size() >= 6);
   for (auto& [node, events] : rest)
     for (const auto& [tag, values] : events)
-      for (const auto& x : values) {
-        INFO(node << " " << tag << " " << x.step);
-        place at{node, tag, x.step};
-        if (x.histogram) {
+      for (const auto& point : values) {
+        INFO(node << " " << tag << " " << point.step);
+        place at{node, tag, point.step};
+        if (point.histogram) {
           REQUIRE(counts.contains(at));
-          CHECK(counts_in(*x.histogram) == counts[at]);
+          CHECK(counts_in(*point.histogram) == counts[at]);
           counts.erase(at);
         } else {
           REQUIRE(numbers.contains(at));
-          CHECK(x.scalar == static_cast<float>(numbers[at]));
+          CHECK(point.scalar == static_cast<float>(numbers[at]));
           numbers.erase(at);
         }
       }
@@ -160,9 +160,9 @@ TEST_CASE("a run has a row in the HPARAMS table", "[tensorboard]") {
   auto outcomes = read_metric_tags(experiment);
   CHECK(outcomes.size() == 7);
   auto mean = read_event_folder(sandbox / "out" / "tensorboard" / "mean");
-  for (const auto& x : outcomes) {
-    REQUIRE(x.starts_with("mean/"));
-    CHECK(mean.contains(x.substr(5)));
+  for (const auto& outcome : outcomes) {
+    REQUIRE(outcome.starts_with("mean/"));
+    CHECK(mean.contains(outcome.substr(5)));
   }
   CHECK(read_status(events["_hparams_/session_end_info"].at(0)) == 1);
 }

@@ -347,9 +347,9 @@ TEST_CASE_METHOD(fixture, "the first divergence of two runs is found",
   for (auto x : {&other, &same})
     make_ring(*x, 4);
   other.execute("UPDATE event SET loss = 9 WHERE sequence = 22");
-  for (auto x : {&other, &same}) {
-    x->commit();
-    shown.recordings.push_back(x->file());
+  for (auto recording : {&other, &same}) {
+    recording->commit();
+    shown.recordings.push_back(recording->file());
   }
   auto apart = ask("apart", R"({"other": 1})");
   CHECK(apart["event"] == 22);
@@ -386,9 +386,9 @@ TEST_CASE_METHOD(fixture, "a fork is added to the list of recordings",
 TEST_CASE_METHOD(fixture, "a fork opens its parent and no other file",
                  "[viewer_api]") {
   synthetic_recording parent, unrelated;
-  for (auto x : {&parent, &unrelated}) {
-    make_ring(*x, 4);
-    x->commit();
+  for (auto recording : {&parent, &unrelated}) {
+    make_ring(*recording, 4);
+    recording->commit();
   }
   // The same scenario, run at another time.
   unrelated.execute("UPDATE event SET wall = wall + 1");

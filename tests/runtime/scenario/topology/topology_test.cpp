@@ -29,11 +29,11 @@ std::vector<int64_t> list(std::initializer_list<int64_t> xs) {
 /// and symmetric in an undirected graph.
 void check_form(const graph& g) {
   for (int64_t i = 0; i < g.nodes(); ++i) {
-    const auto& xs = g.out[static_cast<size_t>(i)];
-    std::set<int64_t> sorted{xs.begin(), xs.end()};
-    REQUIRE(std::vector<int64_t>(sorted.begin(), sorted.end()) == xs);
+    const auto& neighbors = g.out[static_cast<size_t>(i)];
+    std::set<int64_t> sorted{neighbors.begin(), neighbors.end()};
+    REQUIRE(std::vector<int64_t>(sorted.begin(), sorted.end()) == neighbors);
     REQUIRE(!sorted.contains(i));
-    for (auto j : xs) {
+    for (auto j : neighbors) {
       REQUIRE((j >= 0 && j < g.nodes()));
       const auto& back = g.out[static_cast<size_t>(j)];
       if (!g.directed)
