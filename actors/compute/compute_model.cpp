@@ -60,7 +60,8 @@ void compute_model::describe(option_visitor& visitor) {
                "distribution, and negative ones become 0");
   visitor.real("slowdown", slowdown, positive(),
                "factor on the compute time, on both clocks. For example, 4 "
-               "makes a straggler that takes four times as long");
+               "makes a straggler that takes four times as long. The real "
+               "clock treats a factor below 1 as 1");
   visitor.time("delay", delay,
                "mean extra time that is added to every gradient computation, "
                "on both clocks");
