@@ -10,6 +10,8 @@ sanitizer_packages=(clang-19 libclang-rt-19-dev llvm-19)
 thread_tests='^(actors|cluster|messages|plugins|replay|runtime|web)\.'
 thread_tests+='|^engine\.real_compute$'
 thread_tests+='|^models\.(evaluation|plane_losses|thread_stream)$'
+# Python tasks and protocols whose executors serve several threads.
+thread_tests+='|^python\.(local_steps|protocols)$'
 thread_targets=(caps_runtime_program forking tests_{models,replay,web}
   tests/{actors,cluster,messages,plugins,runtime}/all)
 # Excluded: the out-of-tree plugin build and a plugin that crashes on purpose.
