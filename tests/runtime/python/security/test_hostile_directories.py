@@ -424,12 +424,14 @@ def test_matrix(victim, key):
     every = {*files, *present}
     # A command stops at the first of these that it refuses.
     critical = {x for x in every if re.search(r"files\.txt|\.caps", x)}
+    locks = {x for x in every if x.endswith(".caps-lock")}  # a killed run leaves its lock file
     side_files = [x for x in temporary if x.endswith(tuple(DATABASE_SUFFIXES))]
     groups = [
         sorted(every - critical),
         sorted(set(temporary) - set(side_files)),
         side_files,
-        sorted(critical - manifests(every)),
+        sorted(locks),
+        sorted(critical - locks - manifests(every)),
         sorted(manifests(files)),
     ]
     for names in filter(None, groups):
