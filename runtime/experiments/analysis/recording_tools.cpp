@@ -25,6 +25,7 @@
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
+#include "runtime/reporting/report/run_summary.hpp"
 #include "runtime/run/resource_estimate.hpp"
 
 #include <fmt/format.h>
@@ -36,6 +37,26 @@
 #include <unistd.h>
 
 namespace caps {
+
+namespace {
+
+/// Completes the sentence "the run ...".
+const char* recorded_end_phrase(const std::optional<run_end>& end) {
+  if (!end)
+    return "is in progress or was killed";
+  switch (end->code) {
+    case exit_code::success:
+      return "has finished";
+    case exit_code::diverged:
+      return "has diverged";
+    case exit_code::interrupted:
+      return "was interrupted";
+    default:
+      return "has failed";
+  }
+}
+
+} // namespace
 
 exit_code check_recording_file(const check_recording_options& options) {
   recording_file file{options.recording};
@@ -51,13 +72,12 @@ exit_code check_recording_file(const check_recording_options& options) {
                 {"ended", contents.ended}});
     return exit_code::success;
   }
+  auto end = contents.ended ? read_run_end(file) : std::nullopt;
   print("{}: intact: {} events, {} metrics, {} notes, {} snapshots, {} "
-        "payloads in {} transactions; {}\n",
+        "payloads in {} transactions; the run {}\n",
         options.recording.string(), contents.events, contents.metrics,
         contents.notes, contents.snapshots, contents.payloads,
-        contents.transactions,
-        contents.ended ? "the run has finished"
-                       : "the run is in progress or was killed");
+        contents.transactions, recorded_end_phrase(end));
   flush_standard_output();
   return exit_code::success;
 }

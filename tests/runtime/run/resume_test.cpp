@@ -278,6 +278,8 @@ TEST_CASE("an interrupted run resumes, and a finished run is left unchanged",
   run->send_signal(SIGINT);
   if (run->wait().code != 130)
     return; // a fast machine
+  CHECK_THAT(sandbox.caps({"check-recording", "out"}).out,
+             contains("the run was interrupted"));
   auto before = bytes_in(sandbox / "out");
   REQUIRE(before.contains("0.safetensors"));
   auto reached = events_before_stop(sandbox / "out/run.caps");

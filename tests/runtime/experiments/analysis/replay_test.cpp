@@ -56,6 +56,7 @@ TEST_CASE("a run directory is accepted in place of its recording", "[replay]") {
   auto got = sandbox.caps({"check-recording", "out"});
   CHECK(got.code == 0);
   CHECK_THAT(got.out, contains("out/run.caps: intact"));
+  CHECK_THAT(got.out, contains("the run has finished"));
   got = sandbox.caps({"diff", "out", "out/run.caps"});
   CHECK(got.code == 0);
   // If the directory has no recording, the error names the given path.
