@@ -18,7 +18,7 @@ from .script import (
 )
 from .work import PendingWork
 
-#: Tensors up to this size are metrics or flags, rather than parts of a model.
+#: Tensors up to this size are metrics or flags, unless the model's parameters are just as small.
 _SMALL_BYTES = 64
 
 
@@ -59,9 +59,11 @@ def run_rank(node: Node) -> None:
 
 def _warn_of_idle_rank(node: Node, pending: PendingWork) -> None:
     """Warns if the rank did not train or hardly communicated, so its times would mislead."""
+    exchanged = pending.largest_training_tensor
+    may_be_model = exchanged > _SMALL_BYTES or 0 < node.meter.largest_parameter <= exchanged
     if not node.meter.has_begun_training:
         node.warn("a rank took no training step" + gpu_advice(node.settings, main_source()))
-    elif node.settings.nodes > 1 and pending.largest_training_tensor <= _SMALL_BYTES:
+    elif node.settings.nodes > 1 and not may_be_model:
         node.warn(
             "a rank exchanged almost nothing once training had begun: no tensor had more than "
             f"{_SMALL_BYTES} bytes; only torch.distributed is simulated"

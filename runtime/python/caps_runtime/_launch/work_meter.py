@@ -35,6 +35,7 @@ class WorkMeter:
         steps: The completed steps.
         step_flops: The FLOPs that count as one step; 0 until a step with FLOPs has ended.
         has_optimizer: Whether the program has created a torch.optim optimizer.
+        largest_parameter: The bytes of the largest tensor that the first step trained.
     """
 
     def __init__(
@@ -53,6 +54,7 @@ class WorkMeter:
     def reset(self, settings: Settings, known_step_flops: float = 0) -> None:
         """Forgets everything. `known_step_flops` is the unit if no step follows."""
         self.steps, self.step_flops, self.has_optimizer = 0, 0.0, False
+        self.largest_parameter = 0
         self._settings, self._known_step_flops = settings, known_step_flops
         self._is_step_unreported = self._is_update_in_backward = self._has_gradients = False
         #: The backward passes of the current step.

@@ -92,13 +92,22 @@ def test_mpi4py_is_refused_at_its_first_use(sandbox):
 def test_idle_ranks_and_entropy_get_warnings(sandbox):
     source = """
         if rank == 0:
-            torch.ones(1, requires_grad=True).backward()
+            torch.ones(17, requires_grad=True).sum().backward()
         dist.all_reduce(torch.tensor(list(os.urandom(8))))
     """
     launch_code(sandbox, source)
     for text in "no training step", "almost nothing", "script.py:5 uses the system's entropy":
         assert warnings(sandbox).count(text) == 1
     assert "entropy" in sandbox.command("replay", "--verify", "out", "--trust", code=1)
+
+
+def test_a_tiny_model_is_not_taken_for_a_metric(sandbox):
+    source = """
+        model = torch.nn.parallel.DistributedDataParallel(torch.nn.Linear(2, 1))
+        model(torch.ones(2)).backward()
+    """
+    launch_code(sandbox, source)
+    assert "almost nothing" not in warnings(sandbox)
 
 
 def test_doubtful_results_get_warnings(sandbox):

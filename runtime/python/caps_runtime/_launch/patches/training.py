@@ -6,7 +6,7 @@ For the versions that were tested, see `hooks.PYTORCH`.
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import torch
@@ -23,6 +23,9 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
             meter.warn("a thread outside the simulation computed, which took no simulated time")
         if not is_simulated() or meter.thread.is_in_backward:
             return original(*arguments, **options)
+        if not meter.steps:
+            outputs = arguments[0] if arguments else options.get("tensors", options.get("outputs"))
+            meter.largest_parameter = max([meter.largest_parameter, *_parameter_bytes(outputs)])
         accumulates = original.__name__ == "backward"
         with meter.backward_pass(
             accumulates, _losses(*arguments, **options) if accumulates else []
@@ -68,6 +71,20 @@ def _scale(original: Function, scaler: Any, outputs: Any) -> Any:
         if result is not output and isinstance(result, torch.Tensor):
             vars(result)["_caps_unscaled"] = output.detach()
     return results
+
+
+def _parameter_bytes(outputs: Any) -> Iterator[int]:
+    """Yields the size of each leaf in the autograd graph of `outputs`."""
+    pending = [getattr(output, "grad_fn", None) for output in _as_list(outputs)]
+    visited: set[Any] = set()
+    while pending:
+        function = pending.pop()
+        if function is None or function in visited:
+            continue
+        visited.add(function)
+        pending += [source for source, _ in function.next_functions]
+        if isinstance(leaf := getattr(function, "variable", None), torch.Tensor):
+            yield leaf.numel() * leaf.element_size()
 
 
 def _losses(tensors: Any, grad_tensors: Any = None, *_: Any, **__: Any) -> list[float]:
