@@ -88,9 +88,9 @@ directory_lock::directory_lock(const std::filesystem::path& folder) {
     else if (attempt < lock_attempts_max)
       std::this_thread::sleep_for(attempt_interval);
     else
-      throw error(fmt::format(
-        "{}: in use by {}; wait for it to end, or choose another directory",
-        folder.string(), lock_holder_of(file)));
+      throw error(
+        fmt::format("{}: in use by {}; wait for it to end, or stop it",
+                    folder.string(), lock_holder_of(file)));
   }
   open_lock_files.insert(path_);
 }

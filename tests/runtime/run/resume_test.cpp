@@ -457,7 +457,7 @@ TEST_CASE("resume rejects an active run", "[resume]") {
   CHECK(got.code == 1);
   CHECK(got.err
         == fmt::format("error: out: in use by process {}; wait for it to end, "
-                       "or choose another directory\n",
+                       "or stop it\n",
                        run->pid()));
   run->send_signal(SIGKILL);
 }

@@ -15,7 +15,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from .. import _files
-from .._errors import InputError
+from .._errors import RunError
 
 # A POSIX lock does not exclude the threads of its own process, so each file also has a mutex.
 _MUTEXES: dict[Path, threading.Lock] = {}
@@ -23,10 +23,10 @@ _MUTEXES: dict[Path, threading.Lock] = {}
 
 @contextmanager
 def directory_lock(folder: Path) -> Iterator[None]:
-    """Create `folder` and lock it. Raises InputError if another command holds the lock."""
+    """Create `folder` and lock it. Raises RunError if another command holds the lock."""
     folder.mkdir(parents=True, exist_ok=True)
     file = _files.beneath(folder.resolve(), ".caps-lock")
-    in_use = InputError(f"{folder}: in use by another command; choose another directory with --out")
+    in_use = RunError(f"{folder}: in use by another command; wait for it to end, or stop it")
     with ExitStack() as cleanup:
         mutex = _MUTEXES.setdefault(file, threading.Lock())
         if not mutex.acquire(blocking=False):

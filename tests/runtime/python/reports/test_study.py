@@ -206,7 +206,7 @@ def test_a_study_locks_its_directory(finished):
     with directory_lock(Path("runs/steps")):
         with pytest.raises(caps.RunError, match="in use by another command"):
             caps.study("steps.study.toml")
-        assert "in use by another command" in finished.command(*COMMAND, code=2)
+        assert "in use by another command" in finished.command(*COMMAND, code=1)
     assert not Path("runs/steps/.caps-lock").exists()
 
 
