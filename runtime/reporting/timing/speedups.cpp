@@ -157,9 +157,10 @@ speedup_table find_speedups(const run_plan& plan, const measured_run& run,
 }
 
 speedup_table without_speedups(std::string_view reason) {
-  return {
-    {},
-    {fmt::format("No cause of the run's time is named, because {}.", reason)}};
+  return {{},
+          {fmt::format("The savings from faster hardware are not estimated for "
+                       "this run, because {}.",
+                       reason)}};
 }
 
 } // namespace caps

@@ -85,15 +85,15 @@ def test_python_task_is_retimed_only_with_trust(box):
     )
 
 
-def test_real_run_gets_no_cause(box):
+def test_real_run_gets_no_savings(box):
     seconds(box, "clock.kind=real", "link.latency=1ms")
     table = speedups(box)
     assert table["rows"] == []
-    assert "real clock" in table["notes"][0]
+    assert "not estimated for this run, because it used the real clock" in table["notes"][0]
 
 
 @pytest.mark.long
-def test_no_cause_unless_the_control_reproduces_the_run(box):
+def test_no_savings_unless_the_control_reproduces_the_run(box):
     seconds(box, SLOW, "recording.level=off")
     saved = box.path / "out/scenario.toml"
     saved.write_text(saved.read_text().replace("1Mbit/s", "2Mbit/s"))
