@@ -38,12 +38,14 @@
 #include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/part_merging.hpp"
 #include "runtime/run/resource_estimate.hpp"
+#include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <cmath>
 #include <cstdio>
 #include <ranges>
@@ -445,13 +447,24 @@ void log_plan_warnings(const run_plan& plan, const report_options& options,
   }
 }
 
+/// Whether a fork's change may alter how much the links carry.
+bool may_change_capacity(const scenario_change& change) {
+  for (const auto& setting : change.settings)
+    for (const auto& table : tables_of_setting(setting))
+      if (table == "link" || table == "edge" || table == "network"
+          || table == "host" || table == "site")
+        return true;
+  return false;
+}
+
 /// Enables the warnings that depend on how the run goes.
 void watch_run(const run_plan& plan, const report_options& options,
                status_tracker& status) {
   watch_faults(plan, status);
   watch_stragglers(plan, status);
   watch_time_budget(plan, status);
-  if (options.changes.empty()) // a fork may have changed the bandwidths
+  // The backlog is computed from one capacity per link for the whole run.
+  if (std::ranges::none_of(options.changes, may_change_capacity))
     status.watch_link_backlog(
       std::bind_front(measured_link_backlog, std::cref(plan)));
 }
