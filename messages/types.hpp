@@ -78,18 +78,18 @@ struct privacy_event {
 struct evaluation_report {
   message_stamp stamp;
   /// The completed epoch, step or interval, or the one in which the node ends.
-  /// 0 before the first step; unique among a node's snapshots.
+  /// 0 before the first step; unique among a node's reports.
   int64_t position = 0;
-  /// Whether this is the node's last snapshot.
+  /// Whether this is the node's last report.
   bool final = false;
   /// Whether the node crashed: counters are valid, but parameters and buffers
   /// are empty.
   bool crashed = false;
   /// Simulated or elapsed nanoseconds since training started.
   int64_t time = 0;
-  /// Mean training loss since the last snapshot; NaN when there was no step.
+  /// Mean training loss since the last report; NaN when there was no step.
   double train_loss = 0;
-  /// Fraction of training samples since the last snapshot that were classified
+  /// Fraction of training samples since the last report that were classified
   /// correctly before their update; NaN for regression.
   double train_accuracy = 0;
   /// Learning rate of the last step; NaN if the node applies no optimizer.
@@ -106,7 +106,7 @@ struct evaluation_report {
   int64_t train_samples = 0;
   /// Perplexity and task-defined metrics of the same samples.
   std::vector<training_metric> train_metrics{};
-  /// Nanoseconds of gradient computation since the last snapshot.
+  /// Nanoseconds of gradient computation since the last report.
   int64_t compute_time = 0;
   /// Mini-batches that the node has trained on since then.
   int64_t batches = 0;
@@ -138,7 +138,7 @@ inline constexpr int64_t unscored_reports_max = 2;
 
 /// Tells a node on the real clock whether the evaluator keeps up.
 struct evaluator_status {
-  /// Whether the node's oldest unconfirmed snapshot has been scored.
+  /// Whether the node's oldest unconfirmed report has been scored.
   bool confirms_report = false;
   /// Whether all nodes must suspend training.
   bool must_wait = false;
@@ -186,14 +186,14 @@ struct metric_value {
 /// A node's protocol metrics since training started.
 struct node_metrics {
   message_stamp stamp;
-  /// Position of the accompanying snapshot.
+  /// Position of the accompanying report.
   int64_t position = 0;
   /// Simulated or elapsed nanoseconds since training started.
   int64_t time = 0;
   std::vector<metric_value> values;
 };
 
-/// A node made its last step; its last snapshot has been sent before.
+/// A node made its last step; its last report has been sent before.
 struct node_finished {
   message_stamp stamp;
 };
@@ -316,15 +316,14 @@ typename Inspector::result_type inspect(Inspector& f, privacy_event& message) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f,
-                                        evaluation_report& snapshot) {
-  return f(
-    caf::meta::type_name("evaluation_report"), snapshot.stamp,
-    snapshot.position, snapshot.final, snapshot.crashed, snapshot.time,
-    double_bits{snapshot.train_loss}, double_bits{snapshot.train_accuracy},
-    double_bits{snapshot.learning_rate}, snapshot.bytes_sent,
-    snapshot.messages_sent, snapshot.edges, snapshot.weights, snapshot.buffers,
-    snapshot.train_samples, snapshot.train_metrics, snapshot.compute_time,
-    snapshot.batches, snapshot.privacy_events, snapshot.is_budget_spent);
+                                        evaluation_report& report) {
+  return f(caf::meta::type_name("evaluation_report"), report.stamp,
+           report.position, report.final, report.crashed, report.time,
+           double_bits{report.train_loss}, double_bits{report.train_accuracy},
+           double_bits{report.learning_rate}, report.bytes_sent,
+           report.messages_sent, report.edges, report.weights, report.buffers,
+           report.train_samples, report.train_metrics, report.compute_time,
+           report.batches, report.privacy_events, report.is_budget_spent);
 }
 
 template <class Inspector>

@@ -146,8 +146,8 @@ void peer_cuts::close(int64_t position, position_record& record) {
   stop_if_due(position, record);
 }
 
-evaluation_report peer_cuts::final_snapshot(const position_record& record,
-                                            node_id id) {
+evaluation_report peer_cuts::final_report(const position_record& record,
+                                          node_id id) {
   const auto& row = record.rows.at(id);
   evaluation_report result;
   result.stamp.source = id;
@@ -172,7 +172,7 @@ void peer_cuts::repeat_final_rows(int64_t position,
     row.train = {};
     row.train_samples = row.batches = 0;
     row.compute_time = {};
-    notify(snapshot_evaluated{final_snapshot(record, id), row});
+    notify(snapshot_evaluated{final_report(record, id), row});
   }
 }
 
@@ -208,10 +208,10 @@ void peer_cuts::stop_if_due(int64_t position, const position_record& record) {
   }
   uint64_t model_steps = 0;
   for (const auto& row : rows)
-    model_steps += final_snapshot(record, row.node).stamp.version;
+    model_steps += final_report(record, row.node).stamp.version;
   if (stopping().stops_after(rows, model_steps, is_last(position)))
     for (const auto& row : rows)
-      notify(final_snapshot(record, row.node));
+      notify(final_report(record, row.node));
 }
 
 metric_set

@@ -75,8 +75,8 @@ private:
   /// Reads back the models that `keep` has moved to disk.
   static void load(std::map<node_id, vectors>& models);
   /// Returns a node's model in a cut, as its final one.
-  static evaluation_report final_snapshot(const position_record& record,
-                                          node_id id);
+  static evaluation_report final_report(const position_record& record,
+                                        node_id id);
   /// With evaluations by time, adds the final rows and models of the nodes that
   /// finished earlier, so that every cut covers all nodes.
   void repeat_final_rows(int64_t position, position_record& record) const;

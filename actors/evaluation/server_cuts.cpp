@@ -247,9 +247,9 @@ void server_cuts::close(evaluation_report whole) {
   whole.final = true;
   notify(whole);
   for (auto& [id, model] : personal_models_) {
-    model.snapshot.final = true;
+    model.report.final = true;
     if (!offline_.contains(id))
-      notify(model.snapshot);
+      notify(model.report);
   }
   // Without [stopping], no personal models were kept. After a stop by a privacy
   // budget or a callback, they come with the workers' final reports.
@@ -318,7 +318,7 @@ void server_cuts::visit_state(state_visitor& visitor,
             [&](evaluation_report& report) { visit_field("report", report); });
   visit_map(visitor, "personal_models", personal_models_,
             [&](snapshot_evaluated& model) {
-              visit_field("report", model.snapshot);
+              visit_field("report", model.report);
               visit_value(visitor, "row", model.row);
             });
   visit_value(visitor, "reported", reported_);

@@ -79,27 +79,27 @@ bool node_reporter::reports_own_model() const {
          && !training_.is_reset();
 }
 
-void node_reporter::add_model(trigger when, evaluation_report& snapshot) {
+void node_reporter::add_model(trigger when, evaluation_report& report) {
   // A worker or client may report only its private tensors. In final and timed
   // reports, the evaluator combines those with the servers' parameters.
-  auto uses_server_model = snapshot.final || when == trigger::interval;
+  auto uses_server_model = report.final || when == trigger::interval;
   auto is_due = uses_server_model || config_.duties.reports_every_round
                 || training_.is_evaluation_due(training_.step());
   if (!reports_model() && !(reports_own_model() && is_due))
     return;
   auto model = select_model(when);
   if (model.weights.defined()) {
-    snapshot.weights = to_payload(model.weights);
-    snapshot.stamp.version = static_cast<uint64_t>(model.step);
+    report.weights = to_payload(model.weights);
+    report.stamp.version = static_cast<uint64_t>(model.step);
   }
-  if (!reports_model() && snapshot.weights.empty()) {
+  if (!reports_model() && report.weights.empty()) {
     auto steps = training_.idles() ? model.step : training_.step();
     if (environment_.layout().private_numel() == 0 || steps == 0)
       return;
     if (!uses_server_model)
-      snapshot.weights = to_payload(training_.vectors().weights().read());
+      report.weights = to_payload(training_.vectors().weights().read());
   }
-  snapshot.buffers
+  report.buffers
     = to_payload(model.local.numel() > 0 ? at::cat({model.buffers, model.local})
                                          : model.buffers);
 }
@@ -130,11 +130,11 @@ reported_model node_reporter::select_model(trigger when) {
   return models_.own_model();
 }
 
-void node_reporter::add_privacy_steps(evaluation_report& snapshot,
+void node_reporter::add_privacy_steps(evaluation_report& report,
                                       privacy_budget& privacy) {
   try {
-    snapshot.privacy_events = privacy.events();
-    snapshot.is_budget_spent = privacy.is_spent();
+    report.privacy_events = privacy.events();
+    report.is_budget_spent = privacy.is_spent();
   } catch (const std::exception& problem) {
     status_.fail_in_report(
       fmt::format("node {}: {}", config_.id, message_of(problem)));
@@ -177,52 +177,51 @@ bool node_reporter::joins_cut(int64_t position) const {
 void node_reporter::send_results(trigger when, batch_metrics& batches,
                                  privacy_budget* privacy) {
   const auto& links = messenger_.links();
-  evaluation_report snapshot;
-  snapshot.stamp = next_stamp();
+  evaluation_report report;
+  report.stamp = next_stamp();
   auto was_idle = training_.units_begun() <= reported_;
-  snapshot.position = reported_ = next_position(when);
+  report.position = reported_ = next_position(when);
   reported_activity_ = activity();
-  snapshot.crashed = when == trigger::crash;
+  report.crashed = when == trigger::crash;
   auto has_ended = when == trigger::end_of_training || when == trigger::stop;
-  snapshot.final = has_ended || snapshot.crashed;
+  report.final = has_ended || report.crashed;
   if (has_ended && training_.is_reset() && config_.duties.reports_model) {
-    snapshot.crashed = true;
+    report.crashed = true;
     degrade(fmt::format("node {} has no final model: it was reset, and has "
                         "neither trained nor recovered its state since",
                         config_.id));
   }
-  snapshot.time = messenger_.now().count();
+  report.time = messenger_.now().count();
   // Training metrics cover the time since the last report, whereas traffic
   // counters cover the whole run.
-  batches.move_to(snapshot, environment_.train_shape());
+  batches.move_to(report, environment_.train_shape());
   if (privacy != nullptr && privacy->config().adds_noise(config_.id))
-    add_privacy_steps(snapshot, *privacy);
+    add_privacy_steps(report, *privacy);
   if (environment_.is_timing_only) {
-    snapshot.train_loss = snapshot.train_accuracy
+    report.train_loss = report.train_accuracy
       = std::numeric_limits<double>::quiet_NaN();
-    snapshot.train_metrics.clear();
+    report.train_metrics.clear();
   }
-  snapshot.bytes_sent = links.bytes_sent();
-  snapshot.messages_sent = links.messages_sent();
-  snapshot.edges = links.records();
-  snapshot.learning_rate = config_.duties.applies_optimizer
-                             ? training_.last_rate()
-                             : std::numeric_limits<double>::quiet_NaN();
-  if (!snapshot.crashed)
-    add_model(when, snapshot);
+  report.bytes_sent = links.bytes_sent();
+  report.messages_sent = links.messages_sent();
+  report.edges = links.records();
+  report.learning_rate = config_.duties.applies_optimizer
+                           ? training_.last_rate()
+                           : std::numeric_limits<double>::quiet_NaN();
+  if (!report.crashed)
+    add_model(when, report);
   // The final model of an idle client is a result of the whole run.
-  if (training_.idles() && was_idle && snapshot.has_model()
+  if (training_.idles() && was_idle && report.has_model()
       && !environment_.times.is_enabled())
-    snapshot.position = environment_.length();
+    report.position = environment_.length();
   // Filter the finished report, so that no field bypasses the release policy.
-  snapshot = disclosures_.release(std::move(snapshot));
-  if (evaluator_ == evaluation_queue_ && snapshot.needs_confirmation())
+  report = disclosures_.release(std::move(report));
+  if (evaluator_ == evaluation_queue_ && report.needs_confirmation())
     gate_.count_report();
-  has_reported_spent_budget_ = snapshot.is_budget_spent;
+  has_reported_spent_budget_ = report.is_budget_spent;
   auto ends_run = when == trigger::stop
-                  || (when == trigger::interval && snapshot.is_budget_spent);
-  caf::anon_send(ends_run ? evaluation_queue_ : evaluator_,
-                 std::move(snapshot));
+                  || (when == trigger::interval && report.is_budget_spent);
+  caf::anon_send(ends_run ? evaluation_queue_ : evaluator_, std::move(report));
 }
 
 bool node_reporter::is_round_due(int64_t step) const {

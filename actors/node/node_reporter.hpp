@@ -155,9 +155,9 @@ private:
   bool is_byzantine() const;
   /// Returns the model to evaluate and save.
   reported_model select_model(trigger when);
-  void add_privacy_steps(evaluation_report& snapshot, privacy_budget& privacy);
+  void add_privacy_steps(evaluation_report& report, privacy_budget& privacy);
   /// Sets the weights and buffers of a report, if the node has any to report.
-  void add_model(trigger when, evaluation_report& snapshot);
+  void add_model(trigger when, evaluation_report& report);
 
   const node_environment& environment_;
   const node_config& config_;

@@ -179,7 +179,7 @@ struct node_failure {
 
 /// A node's model has been evaluated. Not replayed on resume.
 struct snapshot_evaluated {
-  evaluation_report snapshot;
+  evaluation_report report;
   /// Lacks the cross-node columns. The complete row follows as its own event
   /// once the other nodes have reported.
   metrics_row row;
@@ -189,7 +189,7 @@ struct snapshot_evaluated {
 /// The same model follows as an `evaluation_report`, unless one of those
 /// evaluations stops the run early.
 struct last_model {
-  evaluation_report snapshot;
+  evaluation_report report;
 };
 
 /// The time for which training was suspended until the evaluator had caught up;

@@ -12,6 +12,7 @@
 #include "runtime/engine/planning/run_length.hpp"
 #include "runtime/scenario/writer.hpp"
 
+#include <c10/util/accumulate.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -291,12 +292,8 @@ void warn_of_frozen_copies(const run_plan& plan, source_map& locations) {
       || plan.scenario.checkpoint_tensors != "all")
     return;
   double frozen_values = 0;
-  for (const auto& entry : plan.training.layout().frozen()) {
-    double entry_values = 1;
-    for (auto extent : entry.shape)
-      entry_values *= static_cast<double>(extent);
-    frozen_values += entry_values;
-  }
+  for (const auto& entry : plan.training.layout().frozen())
+    frozen_values += static_cast<double>(c10::multiply_integers(entry.shape));
   auto has_several_files = (plan.scenario.nodes > 1 && plan.result.includes(0))
                            || plan.scenario.checkpoint_every > 0
                            || plan.scenario.checkpoint_every_steps > 0

@@ -69,8 +69,8 @@ void observation_log::notify(const run_event& event) {
   };
   // An `evaluation_report` carries a node's model. A resumed run needs only
   // those that are marked as final.
-  auto snapshot = std::get_if<evaluation_report>(&event);
-  if (!stopped_ && (snapshot == nullptr || snapshot->final))
+  auto evaluation = std::get_if<evaluation_report>(&event);
+  if (!stopped_ && (evaluation == nullptr || evaluation->final))
     std::visit(buffer, event);
   next_.notify(event);
 }

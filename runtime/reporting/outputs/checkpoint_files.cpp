@@ -62,18 +62,17 @@ int64_t number_in(const std::map<std::string, std::string>& entries,
 } // namespace
 
 void write_weights(const std::filesystem::path& folder, const task& model,
-                   const evaluation_report& snapshot,
+                   const evaluation_report& report,
                    std::map<std::string, std::string> more,
                    fsync_mode sync_mode) {
-  auto contents = model.state_dict(to_tensor(snapshot.weights).cpu(),
-                                   to_tensor(snapshot.buffers).cpu());
+  auto contents = model.state_dict(to_tensor(report.weights).cpu(),
+                                   to_tensor(report.buffers).cpu());
   contents.metadata.merge(std::move(more));
-  contents.metadata["node"] = std::to_string(snapshot.stamp.source);
-  contents.metadata["step"] = std::to_string(snapshot.stamp.version);
-  if (snapshot.stamp.version != static_cast<uint64_t>(snapshot.stamp.step))
-    contents.metadata[node_step_key] = std::to_string(snapshot.stamp.step);
-  write_safetensors(folder
-                      / fmt::format("{}.safetensors", snapshot.stamp.source),
+  contents.metadata["node"] = std::to_string(report.stamp.source);
+  contents.metadata["step"] = std::to_string(report.stamp.version);
+  if (report.stamp.version != static_cast<uint64_t>(report.stamp.step))
+    contents.metadata[node_step_key] = std::to_string(report.stamp.step);
+  write_safetensors(folder / fmt::format("{}.safetensors", report.stamp.source),
                     contents, sync_mode);
 }
 
@@ -87,8 +86,8 @@ void add_weights_files(observers& all, const std::filesystem::path& folder,
     bool has_stopped_early = false;
   };
   auto saved = std::make_shared<saved_models>();
-  auto write = [=](const evaluation_report& snapshot) {
-    write_weights(folder, *model, snapshot, run_metadata, fsync_mode::later);
+  auto write = [=](const evaluation_report& report) {
+    write_weights(folder, *model, report, run_metadata, fsync_mode::later);
   };
   // Save each node's last model as soon as it arrives. The final report, which
   // follows the evaluation, is written only if the node has no file yet or an
@@ -97,17 +96,17 @@ void add_weights_files(observers& all, const std::filesystem::path& folder,
     [=](const last_model& last) {
       if (saved->has_stopped_early)
         return;
-      write(last.snapshot);
-      saved->nodes.insert(last.snapshot.stamp.source);
+      write(last.report);
+      saved->nodes.insert(last.report.stamp.source);
     },
     [=](const stopping_report& report) {
       saved->has_stopped_early = !report.reason.empty();
     },
-    [=](const evaluation_report& snapshot) {
-      if (snapshot.final
-          && (saved->nodes.erase(snapshot.stamp.source) == 0
+    [=](const evaluation_report& report) {
+      if (report.final
+          && (saved->nodes.erase(report.stamp.source) == 0
               || saved->has_stopped_early))
-        write(snapshot);
+        write(report);
     },
     [=](const run_end&) {
       if (saved->has_stopped_early) // these were not in the deciding cut
@@ -137,11 +136,11 @@ void checkpoint_files::notify(const run_event& event) {
       if (!earlier_.empty())
         steps_[progress.node] = progress.step;
     },
-    [&](const evaluation_report& snapshot) {
-      if (!earlier_.empty() && snapshot.final)
-        ended_.insert(snapshot.stamp.source);
+    [&](const evaluation_report& report) {
+      if (!earlier_.empty() && report.final)
+        ended_.insert(report.stamp.source);
     },
-    [&](const snapshot_evaluated& x) { save(x.snapshot, x.row); });
+    [&](const snapshot_evaluated& x) { save(x.report, x.row); });
 }
 
 void checkpoint_files::copy_earlier() {
@@ -207,14 +206,14 @@ bool checkpoint_files::is_due(int64_t position) const {
          && position / options_.every > before / options_.every;
 }
 
-void checkpoint_files::save(const evaluation_report& snapshot,
+void checkpoint_files::save(const evaluation_report& report,
                             const metrics_row& row) {
   // Workers keep no parameters of their own.
-  if (snapshot.weights.empty())
+  if (report.weights.empty())
     return;
-  if (snapshot.position > 0 && is_due(snapshot.position)) {
-    saved_positions_.insert(snapshot.position);
-    write(folder_ / name_of(snapshot.position), snapshot, {});
+  if (report.position > 0 && is_due(report.position)) {
+    saved_positions_.insert(report.position);
+    write(folder_ / name_of(report.position), report, {});
     drop_old();
   }
   // Replace the node's best checkpoint if its score has improved.
@@ -224,10 +223,10 @@ void checkpoint_files::save(const evaluation_report& snapshot,
   if (!options_.best || !value)
     return;
   auto score = objective.score(*value);
-  auto [best, first] = best_.try_emplace(snapshot.stamp.source, score);
+  auto [best, first] = best_.try_emplace(report.stamp.source, score);
   if (first || score > best->second) {
     best->second = score;
-    write(folder_ / best_name, snapshot,
+    write(folder_ / best_name, report,
           {{"metric", objective.name}, {score_key, to_text(score)}});
   }
 }
@@ -252,15 +251,15 @@ void checkpoint_files::create_folder(const fs::path& folder) const {
 }
 
 void checkpoint_files::write(const fs::path& folder,
-                             const evaluation_report& snapshot,
+                             const evaluation_report& report,
                              metadata more) const {
   create_folder(folder);
-  if (snapshot.final)
+  if (report.final)
     more[last_key] = "yes";
   more.insert(run_metadata_.begin(), run_metadata_.end());
   if (options_.unit == progress_unit::epoch)
-    more["epoch"] = std::to_string(snapshot.position);
-  write_weights(folder, *model_, snapshot, std::move(more));
+    more["epoch"] = std::to_string(report.position);
+  write_weights(folder, *model_, report, std::move(more));
 }
 
 void checkpoint_files::drop_old() {

@@ -17,7 +17,7 @@ namespace caps {
 /// Writes a node's parameters and buffers to "<node>.safetensors" under their
 /// `state_dict` names. The metadata holds node, step and the entries of `more`.
 void write_weights(const std::filesystem::path& folder, const task& model,
-                   const evaluation_report& snapshot,
+                   const evaluation_report& report,
                    std::map<std::string, std::string> more,
                    fsync_mode sync_mode = fsync_mode::now);
 
@@ -75,7 +75,7 @@ private:
   using metadata = std::map<std::string, std::string>;
 
   void copy_earlier();
-  void save(const evaluation_report& snapshot, const metrics_row& row);
+  void save(const evaluation_report& report, const metrics_row& row);
   std::string name_of(int64_t position) const;
   bool is_due(int64_t position) const;
   /// Whether a checkpoint of the earlier run predates the resume point.
@@ -85,7 +85,7 @@ private:
   /// Creates a checkpoint directory if necessary.
   void create_folder(const std::filesystem::path& folder) const;
   void write(const std::filesystem::path& folder,
-             const evaluation_report& snapshot, metadata more) const;
+             const evaluation_report& report, metadata more) const;
   void drop_old();
   /// Writes the manifest, so that checkpoints are replaced with the other
   /// results.

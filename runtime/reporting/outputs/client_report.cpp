@@ -76,9 +76,9 @@ private:
 } // namespace
 
 void client_report::notify(const run_event& event) {
-  match(event, [&](const evaluation_report& snapshot) {
-    if (snapshot.final)
-      models_[snapshot.stamp.source] = snapshot;
+  match(event, [&](const evaluation_report& report) {
+    if (report.final)
+      models_[report.stamp.source] = report;
   });
 }
 

@@ -187,11 +187,11 @@ void status_tracker::notify(const run_event& event) {
       lost_.insert(loss.report.stamp.source);
       record(event_severity::degraded, loss.report.text);
     },
-    [&](const evaluation_report& snapshot) {
-      if (snapshot.final) {
-        finished_.insert(snapshot.stamp.source);
-        model_step_ = std::max(snapshot.stamp.version, model_step_.value_or(0));
-        auto weights = to_tensor(snapshot.weights);
+    [&](const evaluation_report& report) {
+      if (report.final) {
+        finished_.insert(report.stamp.source);
+        model_step_ = std::max(report.stamp.version, model_step_.value_or(0));
+        auto weights = to_tensor(report.weights);
         final_norm_
           = std::max(final_norm_, caps::norm(weights, {0, weights.numel()}));
       }

@@ -173,9 +173,9 @@ void summary::notify(const run_event& event) {
     [&](const run_resumed&) { steps_before_ = steps(); },
     [&](const step_progress& x) { count_steps(x.node, x.step); },
     [&](const metrics_row& x) { add_row(x); },
-    [&](const evaluation_report& snapshot) {
-      if (snapshot.final && run_.result.includes(snapshot.stamp.source))
-        result_nodes_.insert(snapshot.stamp.source);
+    [&](const evaluation_report& report) {
+      if (report.final && run_.result.includes(report.stamp.source))
+        result_nodes_.insert(report.stamp.source);
     },
     [&](const node_loss& x) { lost_.push_back(x.report); },
     [&](const node_metrics& x) { metrics_[x.stamp.source] = x; },

@@ -74,10 +74,10 @@ TEST_CASE("a node's lead keeps only two of its models in memory",
   state.start(two_peers(seen));
   std::vector<std::weak_ptr<const payload_storage>> models;
   auto report = [&](node_id node, int64_t position, int64_t value) {
-    auto snapshot = periodic(node, position);
-    snapshot.weights = to_payload(at::full({10'000}, value, at::kFloat));
-    models.push_back(snapshot.weights.storage());
-    state.take(std::move(snapshot));
+    auto evaluation = periodic(node, position);
+    evaluation.weights = to_payload(at::full({10'000}, value, at::kFloat));
+    models.push_back(evaluation.weights.storage());
+    state.take(std::move(evaluation));
   };
   for (int64_t position = 1; position <= 20; ++position)
     report(0, position, position);

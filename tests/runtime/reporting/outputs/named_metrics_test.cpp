@@ -80,10 +80,10 @@ TEST_CASE("a metric is averaged over the batches that report it",
   state_reader reader{writer.contents(), "snapshot"};
   restored.visit_state(reader);
   restored.add({5, 0, 1, {{"accuracy", 0}}});
-  evaluation_report snapshot;
-  restored.move_to(snapshot, text_shape);
-  CHECK(snapshot.train_metrics.size() == 3);
-  for (const auto& [name, mean] : snapshot.train_metrics)
+  evaluation_report report;
+  restored.move_to(report, text_shape);
+  CHECK(report.train_metrics.size() == 3);
+  for (const auto& [name, mean] : report.train_metrics)
     CHECK(evaluated.get(name).value() == Approx(mean));
 }
 
