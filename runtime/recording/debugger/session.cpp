@@ -16,7 +16,7 @@ namespace caps {
 
 namespace {
 
-const replay_command& command_of(const std::string& name) {
+const replay_command& command_of(std::string_view name) {
   std::vector<std::string> names;
   for (const auto& command : replay_commands()) {
     if (command.name == name)
