@@ -42,8 +42,10 @@ std::optional<int> gpu_number(std::string_view name) {
 }
 
 std::string describe_gpus() {
-  if (!at::hasCUDA())
-    return "LibTorch was built without CUDA or found no GPU";
+  if (!at::detail::getCUDAHooks().hasCUDART())
+    return "this build has no CUDA (see models/README.md#gpus)";
+  if (count_gpus() == 0)
+    return "CUDA found no GPU (check nvidia-smi and CUDA_VISIBLE_DEVICES)";
   return fmt::format("this machine has {} GPU{}", count_gpus(),
                      count_gpus() == 1 ? "" : "s");
 }
