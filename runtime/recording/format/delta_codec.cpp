@@ -133,13 +133,17 @@ template <class Word>
 void append_planes(std::span<const std::byte> bytes,
                    std::span<const std::byte> base, frame_writer& frame) {
   auto words = bytes.size() / sizeof(Word);
-  std::array<std::byte, piece_bytes> piece;
+  // The replicas of a synchronous run are equal, so their planes are all zeros.
+  auto is_unchanged
+    = !base.empty() && std::memcmp(bytes.data(), base.data(), base.size()) == 0;
+  std::array<std::byte, piece_bytes> piece{};
   for (unsigned shift = 0; shift < 8 * sizeof(Word); shift += 8)
     for (size_t first = 0; first < words; first += piece.size()) {
       auto count = std::min(piece.size(), words - first);
-      for (size_t i = 0; i < count; ++i)
-        piece[i] = static_cast<std::byte>(
-          difference_at<Word>(bytes, base, first + i) >> shift);
+      if (!is_unchanged)
+        for (size_t i = 0; i < count; ++i)
+          piece[i] = static_cast<std::byte>(
+            difference_at<Word>(bytes, base, first + i) >> shift);
       frame.append({piece.data(), count});
     }
   frame.append(bytes.subspan(words * sizeof(Word)));
