@@ -101,6 +101,22 @@ def test_stopping_keeps_the_personal_models_that_met_the_target(box, name):
     assert summary["stopping"]["best"]["value"] == approx(summary["mean_test_loss"])
 
 
+@pytest.mark.parametrize(
+    ("setting", "is_late"),
+    [
+        ("evaluation.every=1", True),
+        ("evaluation.every=2", False),
+        ("evaluation.every_steps=8", False),
+        ("evaluation.interval=80ms", False),
+    ],
+)
+def test_evaluating_a_server_within_rounds_warns(box, setting, is_late):
+    # An epoch has four steps, which is half a round.
+    served = "protocol={name='local_sgd', servers=1, local_steps=8}"
+    box.train("built_in", served, EPOCHS, "training.batch_size=50", setting)
+    assert ("one round late" in (box.path / "out/log.txt").read_text()) == is_late
+
+
 def test_a_study_target_is_not_reached_by_one_client(box):
     box.train("built_in", *DITTO, "protocol.clients_per_round=1")
     run = read_metrics(box.path / "out")
