@@ -120,7 +120,8 @@ private:
             ? "no fork tells corrupt data from code that fails on valid data"
             : ""},
          {.dropped_samples = dropped},
-         "Repair or remove the data."});
+         "Repair or remove these samples, unless they are valid and only "
+         "unusual."});
     return verdict;
   }
 
