@@ -354,7 +354,8 @@ bool node_stepper::ensure_finite(const std::string& when) {
       || !parts_.disclosures.allows(disclosure::model))
     return true;
   if (!parts_.training.are_finite()) {
-    parts_.status.diverge("parameters are not finite " + when);
+    // The check uses their norm, which overflows before they do.
+    parts_.status.diverge("parameters are too large or not finite " + when);
     return false;
   }
   // The training loss does not depend on running statistics.

@@ -86,8 +86,10 @@ TEST_CASE("divergence in the last step is detected", "[failure]") {
     = sandbox.train({"--set", "training.epochs=1", "--set",
                      "training.batch_size=100", "--set", "optimizer.lr=1e39"});
   CHECK(got.code == 4);
-  CHECK_THAT(got.err, contains("diverged: its parameters are not finite after "
-                               "its last step"));
+  CHECK_THAT(
+    got.err,
+    contains("diverged: its parameters are too large or not finite after "
+             "its last step"));
 }
 
 TEST_CASE("a full disk is reported and does not stop training", "[failure]") {
