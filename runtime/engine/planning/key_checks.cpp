@@ -347,8 +347,9 @@ void warn_of_epochs_within_rounds(const run_plan& plan, source_map& locations) {
     return;
   auto round = training.protocol->local_steps();
   auto units = intervals_of(plan).evaluation;
-  if (units < training.length()
-      && units * training.steps_per_unit() % round != 0)
+  auto steps = units * training.steps_per_unit();
+  // If the interval divides a round, the last row of each time is current.
+  if (units < training.length() && steps % round != 0 && round % steps != 0)
     locations.warn(
       "evaluation.every",
       fmt::format("an evaluation within a round scores the server's previous "

@@ -104,8 +104,9 @@ def test_stopping_keeps_the_personal_models_that_met_the_target(box, name):
 @pytest.mark.parametrize(
     ("setting", "is_late"),
     [
-        ("evaluation.every=1", True),
+        ("evaluation.every=1", False),
         ("evaluation.every=2", False),
+        ("evaluation.every=3", True),
         ("evaluation.every_steps=8", False),
         ("evaluation.interval=80ms", False),
     ],
