@@ -260,6 +260,9 @@ void node_membership::join_with(const state_transfer& transfer) {
 }
 
 void node_membership::join_with_own_state() {
+  // The other nodes finish before this view takes effect, so no step is left.
+  if (parts_.views.joining_view()->from_step >= parts_.training.steps_total())
+    return;
   auto checkpoint = parts_.joining.open_checkpoint(*parts_.environment->states);
   if (!checkpoint) {
     request_rejoin();

@@ -491,3 +491,18 @@ def test_leaving_node_may_compute_nan(sandbox):
 def test_run_diverges_if_all_nodes_compute_nan(sandbox, name):
     train_poisoned(sandbox, "nodes=[0, 1, 2], samples=16", *protocol(name), code=4)
     assert summary(sandbox)["status"] == "diverged"
+
+
+@pytest.mark.parametrize("away", range(35, 75, 10))
+def test_a_node_that_restores_its_file_near_the_end_keeps_the_budget(sandbox, away):
+    (sandbox.path / "late.toml").write_text(f"""
+        nodes.count = 4
+        data = {{ name = "synthetic", train = 96, test = 12 }}
+        model.name = "logistic"
+        protocol.name = "dsgd"
+        training = {{ batch_size = 8, steps = 16 }}
+        membership.state_from = "file"
+        fault = [{{ kind = "restart", at = "96ms", nodes = [1], duration = "{away}ms" }}]
+    """)
+    sandbox.train("late")
+    assert max(int(row["step"]) for row in sandbox.metrics("out")) == 16
