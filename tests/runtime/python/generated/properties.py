@@ -292,7 +292,9 @@ def prefix(case):
             return False
         case.expect(code)
         rows = case.results(out)["metrics.csv"]
-        earlier[out] = [x for x in rows if int(x["interval"]) < 3]
+        # A task's training metrics get their columns only once a step has reported them.
+        filled = [{column: cell for column, cell in row.items() if cell} for row in rows]
+        earlier[out] = [row for row in filled if int(row["interval"]) < 3]
         last[out] = {x["node"]: x for x in rows if int(x["interval"]) == 3}
     assert earlier["short"] == earlier["long"], "out/short and out/long differ before the last cut"
     result = case.summary("short")["result"]
@@ -334,7 +336,10 @@ def evaluations(case):
     if case.code != 0 or case.has(DECIDING) or not case.weights("first"):
         return False
     interval = f"{1 + int(case.summary()['virtual_seconds'] * 1e6 / 23)}us"
-    code = case.train_variant("often", CUTS, {"evaluation.interval": interval})
+    settings = {"evaluation.interval": interval}
+    if case.has("checkpoint.tensors"):  # both runs must save the same tensors
+        settings["checkpoint.tensors"] = case.scenario["checkpoint.tensors"]
+    code = case.train_variant("often", CUTS, settings)
     if case.is_refused(code, "often"):
         return False
     case.expect(code)
