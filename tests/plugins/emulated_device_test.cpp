@@ -50,15 +50,19 @@ TEST_CASE("a device run produces the same output as a CPU run",
   INFO(more.front());
   cli_sandbox sandbox;
   auto here = train(sandbox, "here", more);
-  REQUIRE(here.err == "");
+  // Momentum on stale gradients is the only setting that deserves a warning.
+  if (more.front() == "protocol.name=async_sgd")
+    REQUIRE(here.err.starts_with("warning: async_sgd may be unstable"));
+  else
+    REQUIRE(here.err == "");
   auto mixed = more;
   more.push_back(on_device);
   auto there = train(sandbox, "there", more);
-  CHECK(there.err == "");
+  CHECK(there.err == here.err);
   REQUIRE(there.code == 0);
   mixed.push_back("node=[{id=1, device=\"privateuseone\"}]");
   auto both = train(sandbox, "both", mixed);
-  CHECK(both.err == "");
+  CHECK(both.err == here.err);
   REQUIRE(both.code == 0);
   for (auto other : {"there", "both"}) {
     INFO(other);

@@ -59,7 +59,10 @@ def test_an_executor_that_dies_after_its_writes_changes_no_bit(sandbox, protocol
     whole = train(sandbox, protocol)
     repeated = train(sandbox, protocol, f"task.options.dies_after={methods}", out="lost")
     assert len(repeated) > len(whole) + 2
-    assert_close(sandbox.weights("lost"), sandbox.weights(), rtol=0, atol=0)
+    nodes = [file.stem for file in sandbox.path.glob("out/*.safetensors")]
+    assert nodes
+    for node in nodes:
+        assert_close(sandbox.weights("lost", node), sandbox.weights("out", node), rtol=0, atol=0)
 
 
 @pytest.mark.parametrize("width", [3, 300])

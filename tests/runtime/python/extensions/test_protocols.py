@@ -196,7 +196,7 @@ assert abs(node.average(0.0, "x") - (node.id != 0) * j.weight) < 1e-9
         (code("self.m = 1"), 1, "cannot set self.m"),
         (code("type(self).shared += 1"), 1, "changed Faulty.shared"),
         (code("self.cache[node.id] = 1"), 1, "changed self.cache[0]"),
-        (code("global calls; calls += 1"), 1, "changed calls"),
+        (code("Faulty.update.__globals__['calls'] += 1"), 1, "changed calls"),
         (code("history['weights'].append(node.weights)"), 1, "changed history['weights']"),
         (code("history['sum'][1] = 1"), 1, "changed history['sum']"),
         (code("j.message['weights'].mul_(2)"), 1, ").message['weights'] is read-only"),
