@@ -22,7 +22,9 @@ def prepare_devices(executor_index: int) -> None:
     for backend in map(_backend, ("cuda", "xpu", extension)):
         if executor_index and hasattr(backend, "_lazy_call") and backend not in _prepared:
             _prepared.add(backend)
-            backend._lazy_call(lambda x=backend: x.set_device(executor_index % x.device_count()))
+            backend._lazy_call(
+                lambda chosen=backend: chosen.set_device(executor_index % chosen.device_count())
+            )
 
 
 def make_current(device: torch.device) -> None:
@@ -34,9 +36,9 @@ def make_current(device: torch.device) -> None:
 def read_scalars(scalars: Iterable[torch.Tensor]) -> list[Any]:
     """Like ``item`` for each, but waits for a device only once."""
     values = list(scalars)
-    if len({x.device for x in values}) == 1:
+    if len({value.device for value in values}) == 1:
         return torch.stack(values).tolist()
-    return [x.item() for x in values]
+    return [value.item() for value in values]
 
 
 def _backend(device_type: str) -> Any:

@@ -23,13 +23,15 @@ def format_error(error: BaseException, role: str = "task") -> str:
         return str(error)
     report = traceback.TracebackException.from_exception(error)
     internal = (os.path.dirname(os.path.dirname(__file__)) + os.sep, "<frozen ")
-    report.stack[:] = [x for x in report.stack if not x.filename.startswith(internal)]
+    report.stack[:] = [frame for frame in report.stack if not frame.filename.startswith(internal)]
     if isinstance(error, ProtocolError):
-        return "".join(f"{x.filename}:{x.lineno}: " for x in report.stack[-1:]) + str(error)
+        return "".join(f"{frame.filename}:{frame.lineno}: " for frame in report.stack[-1:]) + str(
+            error
+        )
     return f"the {role} raised {type(error).__name__}\n" + "".join(report.format()).rstrip()
 
 
 def list_names(names: Sequence[str], shown: int = 4) -> str:
     """Quotes the first names and counts the others."""
     more = f" and {len(names) - shown} more" if len(names) > shown else ""
-    return ", ".join(f"'{x}'" for x in names[:shown]) + more
+    return ", ".join(f"'{name}'" for name in names[:shown]) + more

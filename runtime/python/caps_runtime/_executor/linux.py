@@ -115,7 +115,7 @@ def _umask(process: int) -> int:
 def writable_mappings() -> set[str]:
     """Returns the paths of the files that this process can change through memory."""
     with open("/proc/self/maps", "rb") as lines:
-        return {os.fsdecode(x[:-1].split(maxsplit=5)[-1]) for x in lines if b" rw-s " in x}
+        return {os.fsdecode(line[:-1].split(maxsplit=5)[-1]) for line in lines if b" rw-s " in line}
 
 
 def prefault(memory: mmap.mmap, start: int, size: int) -> None:

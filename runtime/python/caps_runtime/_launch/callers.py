@@ -60,7 +60,7 @@ def is_program_code(frame: FrameType | None) -> bool:
     if frame is None or is_user_code(frame):
         return True
     uses_torch = "torch" in frame.f_globals or any(
-        x is sys.modules["torch.distributed"] for x in list(frame.f_globals.values())
+        value is sys.modules["torch.distributed"] for value in list(frame.f_globals.values())
     )
     return uses_torch and not module_of(frame).startswith(_TORCH_INFRASTRUCTURE)
 

@@ -84,8 +84,10 @@ class FileUse:
         """Returns the reads and writes. Paths are escaped, as they need not be valid UTF-8."""
         written = self._written.copy() if self._is_training else {}
         return wire.FileReport(
-            written=[ascii(x) for x, old in written.items() if not old or old != _version(x)],
-            read={ascii(x): line for x, line in self._read.copy().items()},
+            written=[
+                ascii(path) for path, old in written.items() if not old or old != _version(path)
+            ],
+            read={ascii(path): line for path, line in self._read.copy().items()},
         )
 
 

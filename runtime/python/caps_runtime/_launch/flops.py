@@ -19,7 +19,7 @@ Formula = Callable[..., int]
 
 def formulas() -> dict[str, Formula]:
     """Returns the formulas by the name of their ATen operator, if this PyTorch has it."""
-    return {name: x for name, x in _FORMULAS.items() if hasattr(torch.ops.aten, name)}
+    return {name: formula for name, formula in _FORMULAS.items() if hasattr(torch.ops.aten, name)}
 
 
 def _product(left: Tensor, right: Tensor, *_: Any, **__: Any) -> int:
@@ -93,5 +93,5 @@ _FORMULAS: dict[str, Formula] = {
     **dict.fromkeys(_FUSED_ATTENTION, _attention),
     **{f"{name}_backward": _attention_backward for name in _FUSED_ATTENTION},
     "mkldnn_rnn_layer": _recurrent,
-    "mkldnn_rnn_layer_backward": lambda *x, **_: 2 * _recurrent(*x),
+    "mkldnn_rnn_layer_backward": lambda *arguments, **_: 2 * _recurrent(*arguments),
 }

@@ -58,7 +58,7 @@ def _check_version() -> None:
     except importlib.metadata.PackageNotFoundError:
         version = ""
     if not OLDEST <= tuple(map(int, re.findall(r"\d+", version)[:2])) <= NEWEST:
-        oldest, newest = ("{}.{}".format(*x) for x in (OLDEST, NEWEST))
+        oldest, newest = ("{}.{}".format(*limit) for limit in (OLDEST, NEWEST))
         raise TaskError(
             f"--flower needs Flower {oldest} to {newest}, but {sys.executable} has "
             f"{version or 'none'}; run `pip install 'flwr=={newest}.*'`, or set CAPS_PYTHON to "

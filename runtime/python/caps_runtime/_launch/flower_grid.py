@@ -115,15 +115,17 @@ class SimulatedGrid(Grid):
                 f"the strategy keeps waiting for more than the {clients - len(absent)} of "
                 f"{clients} clients that are available; lower its minimum, or increase nodes.count"
             )
-        return [FIRST_NODE_ID + x for x in range(clients) if x not in absent]
+        return [FIRST_NODE_ID + client for client in range(clients) if client not in absent]
 
     def push_messages(self, messages: Iterable[Message]) -> list[str]:
-        return [self._push(x) for x in messages]
+        return [self._push(message) for message in messages]
 
     def pull_messages(self, message_ids: Iterable[str]) -> list[Message]:
         # The ids are often a set.
         pending = sorted(self._requests.keys() & set(message_ids), key=self._operation)
-        is_any_ready = any(self._operation(x) in self._node.results for x in pending)
+        is_any_ready = any(
+            self._operation(message_id) in self._node.results for message_id in pending
+        )
         return self._receive(pending, 0 if is_any_ready else _PULL_SECONDS)
 
     def send_and_receive(
@@ -173,7 +175,11 @@ class SimulatedGrid(Grid):
         self._node.wait(map(self._operation, message_ids), "the reply to a message", seconds)
         self._rounds.receive()
         self._polls.clear()
-        return [self._take(x) for x in message_ids if self._operation(x) in self._node.results]
+        return [
+            self._take(message_id)
+            for message_id in message_ids
+            if self._operation(message_id) in self._node.results
+        ]
 
     def _take(self, message_id: str) -> Message:
         """Removes a completed request, and returns its reply, or an error reply if it has none."""

@@ -55,7 +55,11 @@ class Rounds:
             self.close()
         self.is_open, self._number = True, number
         self._node.log(
-            {_column(split, name): x for name, x in metrics.items() if isinstance(x, numbers.Real)}
+            {
+                _column(split, name): value
+                for name, value in metrics.items()
+                if isinstance(value, numbers.Real)
+            }
         )
 
 

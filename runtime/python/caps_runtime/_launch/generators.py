@@ -39,7 +39,9 @@ GENERATORS = {
     "numpy": Generator(np.random.seed, np.random.get_state, np.random.set_state),
     "torch": _of_torch(torch.default_generator),
     "gpu": _of_torch(GPU, GPU_SEED_MASK),
-    "seeds": Generator(lambda x: SEEDS.seed(f"generators {x}"), SEEDS.getstate, SEEDS.setstate),
+    "seeds": Generator(
+        lambda seed: SEEDS.seed(f"generators {seed}"), SEEDS.getstate, SEEDS.setstate
+    ),
 }
 
 
@@ -52,7 +54,7 @@ def seed_generators(*context: int, names: Iterable[str] = GENERATORS) -> None:
 
 @contextlib.contextmanager
 def restoring_generators() -> Iterator[None]:
-    states = [(x, x.get_state()) for x in GENERATORS.values()]
+    states = [(generator, generator.get_state()) for generator in GENERATORS.values()]
     yield
     for generator, state in states:
         generator.set_state(state)

@@ -47,9 +47,9 @@ class Locations:
         One operand on the GPU is enough, because CUDA operators accept scalars from the host.
         """
         operands = arguments[0] if arguments and type(arguments[0]) in (list, tuple) else arguments
-        if not any(isinstance(x, Tensor) for x in operands[:2]):
+        if not any(isinstance(operand, Tensor) for operand in operands[:2]):
             return self.is_gpu_default
-        known = {self.is_on_gpu(x) for x in operands if isinstance(x, Tensor)}
+        known = {self.is_on_gpu(operand) for operand in operands if isinstance(operand, Tensor)}
         if True in known:
             return True
         return None if None in known else False
@@ -60,7 +60,11 @@ class Locations:
             self._known[storage._cdata] = StorageWeakRef(storage), is_on_gpu
             # Drop freed storages only when the table has doubled, so that marking stays cheap.
             if len(self._known) > self._size_max:
-                self._known = {k: x for k, x in list(self._known.items()) if not x[0].expired()}
+                self._known = {
+                    address: entry
+                    for address, entry in list(self._known.items())
+                    if not entry[0].expired()
+                }
                 self._size_max = 1024 + 2 * len(self._known)
         return tensor
 

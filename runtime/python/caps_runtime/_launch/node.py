@@ -104,7 +104,9 @@ class Node:
     def wait(self, operations: Iterable[int], call: str, seconds: float | None = None) -> None:
         """Returns once all operations are in `results`, or after `seconds` of simulated time."""
         ids = list(operations)
-        self.wait_until(lambda: all(x in self.results for x in ids), call, seconds, ids)
+        self.wait_until(
+            lambda: all(operation in self.results for operation in ids), call, seconds, ids
+        )
 
     def wait_until(
         self,
@@ -268,7 +270,9 @@ class Node:
         """Ends the node. Its last row of metrics.csv covers the uncounted steps."""
         self.charge()
         self.scheduler.stop()
-        if of_daemons := [x for x in self._computations if x not in self.results]:
+        if of_daemons := [
+            operation for operation in self._computations if operation not in self.results
+        ]:
             self._link.wait(of_daemons)
         self.watchdog.check_children()
         self._log_backward_loss()

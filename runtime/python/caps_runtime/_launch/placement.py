@@ -57,10 +57,14 @@ class Placement:
     def of(cls, settings: Settings) -> Placement:
         """Places this rank. A node that no [[host]] lists gets a host of its own."""
         alone = set(range(settings.nodes)).difference(*settings.hosts)
-        hosts = sorted([*(sorted(x) for x in settings.hosts if x), *([x] for x in alone)])
+        hosts = sorted(
+            [*(sorted(ranks) for ranks in settings.hosts if ranks), *([node] for node in alone)]
+        )
         rank = settings.node
-        own = next(x for x in hosts if rank in x)
-        return cls(rank, settings.nodes, own.index(rank), len(own), hosts.index(own), hosts)
+        own_host = next(ranks for ranks in hosts if rank in ranks)
+        return cls(
+            rank, settings.nodes, own_host.index(rank), len(own_host), hosts.index(own_host), hosts
+        )
 
     @property
     def hosts(self) -> int:
@@ -92,7 +96,7 @@ class Placement:
 
     def export(self, environment: MutableMapping[str, str], emulates_cuda: bool) -> None:
         """Sets the variables of all launchers, and removes those that would contradict them."""
-        for name in [x for x in environment if x.startswith(_OF_OUTER_JOB)]:
+        for name in [variable for variable in environment if variable.startswith(_OF_OUTER_JOB)]:
             del environment[name]
         environment.update(_CONSTANTS)
         for field, names in _VARIABLES.items():

@@ -91,7 +91,11 @@ class ProcessGroup(_Backend):
         **details: Any,
     ) -> Work:
         """Reduces `inputs` over all ranks. Output i gets the result of input `first` + i."""
-        term = _flat(inputs[0]) if len(inputs) == 1 else torch.cat([_flat(x) for x in inputs])
+        term = (
+            _flat(inputs[0])
+            if len(inputs) == 1
+            else torch.cat([_flat(tensor) for tensor in inputs])
+        )
         dtype, rank, size = term.dtype, self._rank, self._size
         # The runtime's ring handles the common reductions. For the others, each rank gathers all
         # terms and reduces them itself.
@@ -105,8 +109,8 @@ class ProcessGroup(_Backend):
 
         def finish(received: dict[str, Tensor]) -> list[Tensor]:
             terms = [received["sum"]] if "sum" in slots else self._by_rank(slots | received)
-            parts = self._combine(terms, dtype, op).split([x.numel() for x in inputs])
-            return [_assign(x, part) for x, part in zip(outputs, parts[first:])]
+            parts = self._combine(terms, dtype, op).split([tensor.numel() for tensor in inputs])
+            return [_assign(output, part) for output, part in zip(outputs, parts[first:])]
 
         return self._collective(kind, inputs, {"op": op, **details}, algorithm, slots, finish)
 
@@ -127,7 +131,7 @@ class ProcessGroup(_Backend):
         return self.reduce_scatter([output], [self._split(input)], opts)
 
     def _combine(self, terms: list[Tensor], dtype: torch.dtype, op: str) -> Tensor:
-        total = functools.reduce(_REDUCTIONS[op], (x.view(dtype) for x in terms))
+        total = functools.reduce(_REDUCTIONS[op], (term.view(dtype) for term in terms))
         return total / self._size if op == "AVG" else total
 
     # -- other collectives
@@ -183,7 +187,7 @@ class ProcessGroup(_Backend):
         root, rank, slots = opts.rootRank, self._rank, {}
         if rank == root:
             self._require_one_per_rank("scatter", inputs[0])
-            slots = {str(i): _bytes(x) for i, x in enumerate(inputs[0])}
+            slots = {str(i): _bytes(part) for i, part in enumerate(inputs[0])}
             _assign(outputs[0], slots.pop(str(rank)).clone())
 
         def finish(received: dict[str, Tensor]) -> list[Tensor]:
@@ -197,7 +201,7 @@ class ProcessGroup(_Backend):
             self._require_one_per_rank("all_to_all", tensors)
 
         def finish(parts: list[Tensor]) -> list[Tensor]:
-            return [_assign(x, part) for x, part in zip(outputs, parts)]
+            return [_assign(output, part) for output, part in zip(outputs, parts)]
 
         return self._exchange("all_to_all", inputs, [], {"dtype": inputs[0].dtype}, finish)
 
@@ -222,11 +226,16 @@ class ProcessGroup(_Backend):
         finish: Callable[[list[Tensor]], list[Tensor]],
     ) -> Work:
         """Sends input i to rank i. `finish` gets the bytes from each rank."""
-        slots = {f"to {i}": _bytes(x) for i, x in enumerate(inputs)}
+        slots = {f"to {i}": _bytes(part) for i, part in enumerate(inputs)}
         own = {str(self._rank): slots.pop(f"to {self._rank}").clone()}
         schedule = self._schedule(schedules.all_to_all(self._rank, self._size))
         return self._collective(
-            kind, compared, details, schedule, slots, lambda x: finish(self._by_rank(own | x))
+            kind,
+            compared,
+            details,
+            schedule,
+            slots,
+            lambda received: finish(self._by_rank(own | received)),
         )
 
     def barrier(self, opts: Any = None) -> Work:
@@ -241,17 +250,19 @@ class ProcessGroup(_Backend):
     def allgather_coalesced(
         self, outputs: list[list[Tensor]], inputs: list[Tensor], opts: Any = None
     ) -> Work:
-        return [self.allgather([list(x)], [own]) for x, own in zip(zip(*outputs), inputs)][-1]
+        return [self.allgather([list(parts)], [own]) for parts, own in zip(zip(*outputs), inputs)][
+            -1
+        ]
 
     def all_gather_single_coalesced(
         self, outputs: list[Tensor], inputs: list[Tensor], opts: Any = None
     ) -> Work:
-        return [self.all_gather_single(*x) for x in zip(outputs, inputs)][-1]
+        return [self.all_gather_single(*pair) for pair in zip(outputs, inputs)][-1]
 
     def reduce_scatter_single_coalesced(
         self, outputs: list[Tensor], inputs: list[Tensor], opts: Any = None
     ) -> Work:
-        return [self.reduce_scatter_single(*x, opts) for x in zip(outputs, inputs)][-1]
+        return [self.reduce_scatter_single(*pair, opts) for pair in zip(outputs, inputs)][-1]
 
     # The names of earlier releases.
     _allgather_base = all_gather_single
@@ -348,7 +359,7 @@ class ProcessGroup(_Backend):
         tensors in `compared`.
         """
         self._collectives += 1
-        signature = repr([kind, details, [(x.dtype, x.numel()) for x in compared]])
+        signature = repr([kind, details, [(tensor.dtype, tensor.numel()) for tensor in compared]])
         call = wire.RankCall(
             key=_key(self._key, self._collectives),
             kind=kind,
@@ -436,5 +447,8 @@ def _call_site(name: str, line: str) -> str:
 
 def _describe(name: str, tensors: list[Tensor], details: dict[str, Any]) -> str:
     """Returns the call with its innermost source line outside PyTorch."""
-    arguments = [*dict.fromkeys(map(_shape, tensors)), *(f"{k}={v}" for k, v in details.items())]
+    arguments = [
+        *dict.fromkeys(map(_shape, tensors)),
+        *(f"{key}={value}" for key, value in details.items()),
+    ]
     return f"{name}({', '.join(arguments)}) at {source_line()}"

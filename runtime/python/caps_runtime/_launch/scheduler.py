@@ -116,9 +116,14 @@ class Scheduler:
     def _await_event(self) -> None:
         """Waits for anything that may unblock a thread, or fails the run on a deadlock."""
         link, waits = self._link, self._waits
-        operations = [x for wait in waits for x in wait.operations if not link.is_complete(x)]
-        deadlines = [x.deadline for x in waits if x.deadline is not None]
-        calls = " and ".join(x.call for x in waits if x.call)
+        operations = [
+            operation
+            for wait in waits
+            for operation in wait.operations
+            if not link.is_complete(operation)
+        ]
+        deadlines = [wait.deadline for wait in waits if wait.deadline is not None]
+        calls = " and ".join(wait.call for wait in waits if wait.call)
         if operations or deadlines:
             # Let the simulation advance until operations complete or the earliest deadline passes.
             before = link.status.now
@@ -129,8 +134,8 @@ class Scheduler:
         elif any(map(self._may_release_a_lock, threading.enumerate())):
             # Only a library's thread can end a wait now, and such threads run in real time.
             select.select((), (), (), 0.001)
-        elif not any(x.is_over() for x in waits):
-            lines = "".join(f"\n  {x.thread.name}: {x.call}" for x in waits)
+        elif not any(wait.is_over() for wait in waits):
+            lines = "".join(f"\n  {wait.thread.name}: {wait.call}" for wait in waits)
             link.fail(f"deadlock: each thread waits for another one{lines}")
 
     def _may_release_a_lock(self, thread: threading.Thread) -> bool:
@@ -140,8 +145,12 @@ class Scheduler:
     def _check_idleness(self, has_completed: bool) -> None:
         """Fails the run if one thread has long been blocked while the others only slept."""
         now, waits = self._link.now(), self._waits
-        stuck = [x.call for x in waits if x.deadline is None and x.call and not x.thread.daemon]
-        is_computing = any(x.deadline is None and not x.call for x in waits)
+        stuck = [
+            wait.call
+            for wait in waits
+            if wait.deadline is None and wait.call and not wait.thread.daemon
+        ]
+        is_computing = any(wait.deadline is None and not wait.call for wait in waits)
         self._idle_timers += 1
         if has_completed or is_computing or not stuck:
             self._idle_timers, self._idle_since = 0, now
@@ -156,7 +165,7 @@ class Scheduler:
 
     def _check_progress(self, has_time_passed: bool, calls: str) -> None:
         """Fails the run if a thread loops over calls that take no simulated time."""
-        if has_time_passed or all(x.call and x.deadline is None for x in self._waits):
+        if has_time_passed or all(wait.call and wait.deadline is None for wait in self._waits):
             self._instant_waits = 0
         elif self.is_concurrent:
             self._instant_waits += 1

@@ -28,8 +28,8 @@ def sync_batch_norm(layer: torch.nn.SyncBatchNorm, input: torch.Tensor) -> torch
         return super(torch.nn.SyncBatchNorm, layer).forward(input)
     # One all-reduce carries each channel's sum and sum of squares, and the number of values.
     rows = input.transpose(0, 1).flatten(1).double()
-    own = torch.cat([rows.sum(1), rows.square().sum(1), rows.new_tensor([rows.shape[1]])])
-    sums, squares, count = _SumOverRanks.apply(own, layer.process_group).split(len(rows))
+    local_sums = torch.cat([rows.sum(1), rows.square().sum(1), rows.new_tensor([rows.shape[1]])])
+    sums, squares, count = _SumOverRanks.apply(local_sums, layer.process_group).split(len(rows))
     mean = sums / count
     variance = squares / count - mean.square()
     if layer.track_running_stats:

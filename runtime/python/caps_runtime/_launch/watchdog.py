@@ -77,9 +77,18 @@ class Watchdog:
 def _may_poll(frame: FrameType) -> bool:
     """Whether the frame is at the end of a loop that assigns only local variables."""
     position, code = frame.f_lasti, list(dis.get_instructions(frame.f_code))
-    start = next((x.argval for x in code if x.offset == position and "JUMP" in x.opname), None)
+    start = next(
+        (
+            instruction.argval
+            for instruction in code
+            if instruction.offset == position and "JUMP" in instruction.opname
+        ),
+        None,
+    )
     return start is not None and not any(
-        x.opname in _PROGRESS for x in code if start <= x.offset <= position
+        instruction.opname in _PROGRESS
+        for instruction in code
+        if start <= instruction.offset <= position
     )
 
 

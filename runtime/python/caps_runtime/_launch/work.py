@@ -121,7 +121,9 @@ class PendingWork(Background):
         return bool(self._unwritten)
 
     def write_outputs(self) -> None:
-        for operation in sorted(x for x in self._unwritten if x in self.node.results):
+        for operation in sorted(
+            number for number in self._unwritten if number in self.node.results
+        ):
             self._unwritten.remove(operation)
             result = self.node.results[operation]
             self._pending[operation].write_outputs(result)
@@ -131,7 +133,7 @@ class PendingWork(Background):
         if self.node.meter.thread.is_in_backward:
             return []
         others = set(self.node.scheduler.threads) - {threading.current_thread()}
-        return [x.id for x in self._with_futures(None) if x.thread not in others]
+        return [work.id for work in self._with_futures(None) if work.thread not in others]
 
     def run_callbacks(self, operations: Sequence[int]) -> None:
         for operation in operations:
@@ -140,7 +142,7 @@ class PendingWork(Background):
 
     def note_sizes(self, tensors: dict[str, torch.Tensor]) -> None:
         if self.node.meter.has_begun_training:
-            sizes = (x.numel() * x.element_size() for x in tensors.values())
+            sizes = (tensor.numel() * tensor.element_size() for tensor in tensors.values())
             self.largest_training_tensor = max([self.largest_training_tensor, *sizes])
 
     def wait(self, work: Work, seconds: float | None = None) -> bool:
@@ -168,7 +170,8 @@ class PendingWork(Background):
     def finish_collectives(self) -> None:
         """Completes collectives that the script never waited for; other ranks may need them."""
         while work := next(
-            (x for x in self._pending.values() if x.group and not x.thread.daemon), None
+            (other for other in self._pending.values() if other.group and not other.thread.daemon),
+            None,
         ):
             self.wait(work)
 
@@ -185,8 +188,8 @@ class PendingWork(Background):
         """
 
         def finish() -> None:
-            while own := self._with_futures(threading.current_thread()):
-                self.wait(own[0])
+            while works := self._with_futures(threading.current_thread()):
+                self.wait(works[0])
 
         if self.is_waiting_in_cpp:
             return finish()
@@ -203,4 +206,4 @@ class PendingWork(Background):
 
     def _with_futures(self, thread: threading.Thread | None) -> list[Work]:
         works = self._pending.values()
-        return [x for x in works if x.future is not None and thread in (None, x.thread)]
+        return [work for work in works if work.future is not None and thread in (None, work.thread)]

@@ -73,7 +73,7 @@ def open_splits(
 def _open_train(
     parts: list[Any], first: NodeDataset | None, settings: Settings
 ) -> tuple[Split | StreamSplit, list[str]]:
-    streams = [is_stream(x) for x in parts]
+    streams = [is_stream(part) for part in parts]
     split: Split | StreamSplit
     if all(streams):
         split = StreamSplit(parts, first is not None, settings)
@@ -96,11 +96,12 @@ class Split:
     def __init__(self, name: str, parts: Sequence[Any], per_node: bool, nodes: int) -> None:
         self._name, self.parts = name, parts
         self._dataset = ConcatDataset(self.parts) if per_node else parts[0]
-        self.node_sizes = [len(x) for x in self.parts] if per_node else []
+        self.node_sizes = [len(part) for part in self.parts] if per_node else []
         self.size = len(self._dataset)
         self._shard_size = max(1, self.node_sizes[0] if per_node else -(-self.size // nodes))
         self._has_plain_tensors = all(
-            type(x) is TensorDataset and all(map(_is_plain_tensor, x.tensors)) for x in parts
+            type(part) is TensorDataset and all(map(_is_plain_tensor, part.tensors))
+            for part in parts
         )
         if self.size == 0:
             raise TaskError(f"Task.{name} has no samples")
@@ -145,7 +146,7 @@ class Split:
                 return None
             indices = [index - start for index in indices]
         rows = torch.frombuffer(array.array("q", indices), dtype=torch.int64)
-        return [x.index_select(0, rows) for x in dataset.tensors]
+        return [tensor.index_select(0, rows) for tensor in dataset.tensors]
 
     def digest(self, seed: Callable[[int], None]) -> tuple[int | None, list[str]]:
         """Hashes the data (see runtime/python/tasks.md); returns the hash and warnings.
@@ -155,7 +156,7 @@ class Split:
 
         def digest_of(indices: Iterable[int], value: int) -> int:
             seed(value)
-            return digest([digest(x) for x in self._read(indices)])
+            return digest([digest(sample) for sample in self._read(indices)])
 
         # Read a few samples twice with the same seed, because a hash of data that does not repeat
         # would be useless.
@@ -173,7 +174,10 @@ class Split:
         # which avoids running the transforms.
         if self.size <= MAX_READ_SAMPLES and total_bytes <= MAX_READ_BYTES:
             return digest_of(range(self.size), 0), []
-        stored = [_stored_values(x) for x in {id(x): x for x in _sources(self._dataset)}.values()]
+        stored = [
+            _stored_values(source)
+            for source in {id(found): found for found in _sources(self._dataset)}.values()
+        ]
         warning = (
             f"Task.{self._name} is too large to read at startup, so resume and hosts detect "
             f"changes in only {len(probes)} of its {self.size} samples"
@@ -232,15 +236,17 @@ class PrivateSplit:
 
     def prepare(self, indices: Sequence[int], seed: int) -> None:
         """Builds the datasets of a batch and seeds the generators that they own."""
-        for node in sorted({self._node_of(x) for x in indices}):
+        for node in sorted({self._node_of(index) for index in indices}):
             self._load(node)[1].seed(digest(seed, node))
 
     def fetch(self, indices: Sequence[int]) -> Any:
         batches = [
-            self._load(node)[0].fetch([x - self._starts[node] for x in group])
+            self._load(node)[0].fetch([index - self._starts[node] for index in group])
             for node, group in itertools.groupby(indices, self._node_of)
         ]
-        return batches[0] if len(batches) == 1 else [x for batch in batches for x in batch]
+        return (
+            batches[0] if len(batches) == 1 else [sample for batch in batches for sample in batch]
+        )
 
     def digest(self, _: Callable[[int], None]) -> tuple[None, list[str]]:
         """Returns no hash, because hosts have no samples in common; see `node_digest`."""
@@ -278,14 +284,14 @@ class PrivateSplit:
         # The dataset must not depend on what this executor has computed so far.
         Generators([self._source], self._device).seed(digest(self._settings.seed, node))
         name, size = f"train({node})", self.node_sizes[node]
-        own = NodeDataset("train", functools.partial(self._source, node))
-        dataset = _checked(name, own.value)
+        built = NodeDataset("train", functools.partial(self._source, node))
+        dataset = _checked(name, built.value)
         stream = node_stream(dataset, node, self._settings) if is_stream(dataset) else None
         found = len(dataset) if stream is None else stream.size
         if found != size:
             raise TaskError(f"Task.{name} has {found} samples, but data.node_sizes lists {size}")
         sizes = self.node_sizes[:node] + self.node_sizes[node + 1 :]
-        self._warnings[node] = own.warnings(stream, other_sizes=sizes) if sizes else []
+        self._warnings[node] = built.warnings(stream, other_sizes=sizes) if sizes else []
         if self.overlap is not None:
             self._warnings[node] = self.overlap.add({node: dataset}, self._warnings[node])
         if stream is None:
@@ -349,7 +355,7 @@ def _stored_values(dataset: Any) -> list[Any]:
     if type(dataset) in (list, tuple, range, np.ndarray, torch.Tensor):
         return [dataset]
     # Private attributes may be caches, and strings may be paths that differ between hosts.
-    public = [x for name, x in getattr(dataset, "__dict__", {}).items() if name[0] != "_"]
+    public = [member for name, member in getattr(dataset, "__dict__", {}).items() if name[0] != "_"]
     arrays = [
         value
         for value in public
@@ -357,7 +363,7 @@ def _stored_values(dataset: Any) -> list[Any]:
     ]
     if not len(dataset) <= content_size(arrays) <= _MAX_ARRAY_BYTES:
         return []
-    return arrays + [x for x in public if is_number_list(x)]
+    return arrays + [member for member in public if is_number_list(member)]
 
 
 def collate(task: Task, samples: Any) -> Any:
@@ -405,13 +411,15 @@ def to_device(batch: Any, device: torch.device) -> Any:
     if callable(getattr(batch, "to", None)):
         return batch.to(device)
     if isinstance(batch, (list, tuple)):
-        return getattr(batch, "_make", type(batch))(to_device(x, device) for x in batch)
+        return getattr(batch, "_make", type(batch))(to_device(item, device) for item in batch)
     if isinstance(batch, MutableMapping):
         batch = copy.copy(batch)
-        batch.update({key: to_device(x, device) for key, x in batch.items()})
+        batch.update({key: to_device(item, device) for key, item in batch.items()})
     elif dataclasses.is_dataclass(batch):
         batch = copy.copy(batch)  # `replace` would run __post_init__ again
-        names = getattr(batch, "__dict__", None) or [x.name for x in dataclasses.fields(batch)]
+        names = getattr(batch, "__dict__", None) or [
+            field.name for field in dataclasses.fields(batch)
+        ]
         for name in names:
             object.__setattr__(batch, name, to_device(getattr(batch, name), device))
     return batch

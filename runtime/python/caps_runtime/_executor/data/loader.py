@@ -89,7 +89,8 @@ class Loader:
         is_stream = self._split.reader(request.node) is not None
         if self._prefetcher is None:
             self._prefetcher = Prefetcher(
-                lambda x: (self._read(x, generators), generators.state()), self._task.prefetch
+                lambda wanted: (self._read(wanted, generators), generators.state()),
+                self._task.prefetch,
             )
         later = [Request(request.node, tuple(batch.samples), batch.seed) for batch in upcoming]
         result, state = self._prefetcher.read(request, later, is_stream)
@@ -114,8 +115,8 @@ def _check_fields(task: Task, is_stream: bool) -> None:
             f"Task.prefetch is {task.prefetch!r}, expected a number of processes from 0 to "
             f"{_MAX_PROCESSES}"
         )
-    samplers = {x: getattr(task, x) for x in ("sampler", "batch_sampler")}
-    samplers = {name: x for name, x in samplers.items() if x is not None}
+    samplers = {name: getattr(task, name) for name in ("sampler", "batch_sampler")}
+    samplers = {name: sampler for name, sampler in samplers.items() if sampler is not None}
     for name, value in samplers.items():
         if not callable(value):
             raise TaskError(

@@ -65,9 +65,11 @@ class OverlapCheck:
                 "Task.train is a stream, but DP-SGD draws its batches by Poisson sampling; use a "
                 "map-style dataset"
             )
-        added = {node: self._keys(x) for node, x in datasets.items()}
+        added = {node: self._keys(dataset) for node, dataset in datasets.items()}
         keys = np.concatenate([self._known, *added.values()])
-        owners = np.concatenate([self._owners, *(np.full_like(x, i) for i, x in added.items())])
+        owners = np.concatenate(
+            [self._owners, *(np.full_like(node_keys, i) for i, node_keys in added.items())]
+        )
         warnings = [_IN_TEST_SET] if np.isin(keys[len(self._known) :], self._test).any() else []
         # Sorting puts equal keys next to each other.
         order = np.argsort(keys, kind="stable")
@@ -87,7 +89,7 @@ class OverlapCheck:
         for text in shard_warnings[:1]:
             raise TaskError(f"a sample could spend the privacy budgets of several nodes: {text}")
         self._known, self._owners = keys, owners
-        leaves = (leaf for x in datasets.values() for leaf, _ in _leaves(x))
+        leaves = (leaf for dataset in datasets.values() for leaf, _ in _leaves(dataset))
         if self._per_sample and any(map(_has_windows, leaves)):
             warnings.append(_OVERLAPPING_WINDOWS)
         return warnings
@@ -95,8 +97,8 @@ class OverlapCheck:
     def _keys(self, dataset: Any) -> np.ndarray:
         keys, origins = [_NO_KEYS], set()
         for leaf, indices in _leaves(dataset):
-            origins.update(own := self._origins_of(leaf))
-            keys += [np.uint64(x) + indices.astype(np.uint64) for x in own]
+            origins.update(leaf_origins := self._origins_of(leaf))
+            keys += [np.uint64(origin) + indices.astype(np.uint64) for origin in leaf_origins]
             if not is_stream(leaf):
                 self._seed(0)
                 keys.append(np.array(_addresses(leaf, indices), np.uint64))
@@ -150,7 +152,7 @@ def _addresses(dataset: Any, indices: np.ndarray) -> Sequence[int]:
     with contextlib.suppress(Exception):  # reported by the step that needs the sample
         for index in indices[:_MAX_LOCATED_SAMPLES].tolist():
             sample, again = dataset[index], dataset[index]
-            places = [_first_array(x).ctypes.data for x in (sample, again)]
+            places = [_first_array(reading).ctypes.data for reading in (sample, again)]
             if places[0] != places[1]:  # each read creates a new array
                 break
             result.append(digest(places[0], sample))

@@ -61,21 +61,21 @@ class Prefetcher:
         """Returns `read(request)`, and starts on the same node's `upcoming` requests."""
         node, wanted = request.node, [request, *upcoming]
         self._served += 1
-        _, own = self._pending.pop(node, (0, {}))
-        for stale in own.keys() - wanted:
-            _LoaderProcess.discard(*own.pop(stale))
+        _, pending = self._pending.pop(node, (0, {}))
+        for stale in pending.keys() - wanted:
+            _LoaderProcess.discard(*pending.pop(stale))
         # A stream is read in order, so all its batches go to one process.
         if is_stream and node not in self._homes:
             self._homes[node] = next(self._turns)
         # Submit as many batches as the limit allows, but always the one that is needed now.
         room = max(_MAX_PENDING, len(wanted)) - self._make_room()
         for batch in wanted[: max(1, room)]:
-            if batch not in own:
+            if batch not in pending:
                 loader = self._homes.get(node) or next(self._turns)
-                own[batch] = loader, loader.submit(batch)
-        loader, ticket = own.pop(request)
-        if own:
-            self._pending[node] = self._served, own
+                pending[batch] = loader, loader.submit(batch)
+        loader, ticket = pending.pop(request)
+        if pending:
+            self._pending[node] = self._served, pending
         return loader.result(ticket)
 
     def close(self) -> None:
@@ -178,7 +178,7 @@ def _classes() -> dict[int, type]:
     while stack:
         found = stack.pop()
         result[id(found)] = found
-        stack += [x for x in type.__subclasses__(found) if id(x) not in result]
+        stack += [subclass for subclass in type.__subclasses__(found) if id(subclass) not in result]
     return result
 
 

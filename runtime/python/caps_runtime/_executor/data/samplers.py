@@ -137,7 +137,7 @@ class Samplers:
 
     def _indices(self, item: Any) -> list[int]:
         try:
-            indices = [operator.index(x) for x in (item if self._forms_batches else [item])]
+            indices = [operator.index(index) for index in (item if self._forms_batches else [item])]
         except TypeError:
             indices = []
         if not indices:

@@ -41,7 +41,7 @@ def overlap_warnings(parts: Sequence[Any]) -> list[str]:
     """Compares the nodes' training samples. Each part is a map-style dataset or a `Stream`."""
     if len(parts := parts[:_MAX_NODES]) < 2:
         return []
-    if not _share_samples([_probe(x, len(parts)) for x in parts]):
+    if not _share_samples([_probe(part, len(parts)) for part in parts]):
         return []
     return [
         "the datasets of Task.train(node) overlap: given the same random numbers, several nodes "
@@ -91,17 +91,19 @@ class NodeDataset:
         return [warning] if is_selected else []
 
     def _stream_selects(self, stream: Stream, others: Sequence[Stream]) -> bool:
-        own = stream.prefix()
-        if not (self.is_random or own.draws_at_start or own.draws_later):
+        prefix = stream.prefix()
+        if not (self.is_random or prefix.draws_at_start or prefix.draws_later):
             return False
         second = Stream(stream.name, self._build() if self.is_random else self.value, 0)
-        other = second.prefix()
-        if set(own.digests) == set(other.digests) or _is_own_source(stream, second, others):
+        second_prefix = second.prefix()
+        if set(prefix.digests) == set(second_prefix.digests) or _is_own_source(
+            stream, second, others
+        ):
             return False
         # Two shuffles of a long stream may begin without a common sample. Unlike a stream of
         # synthetic samples, they draw their random numbers in advance.
-        is_shuffled = not own.is_complete and not own.draws_later
-        return is_shuffled or _share_samples([own.digests, other.digests])
+        is_shuffled = not prefix.is_complete and not prefix.draws_later
+        return is_shuffled or _share_samples([prefix.digests, second_prefix.digests])
 
 
 def _is_own_source(first: Any, second: Any, others: Sequence[Any]) -> bool:
@@ -111,7 +113,7 @@ def _is_own_source(first: Any, second: Any, others: Sequence[Any]) -> bool:
     """
     if not (others := others[:_MAX_NODES]):
         return False
-    foreign = {x for other in others for x in _probe(other, len(others))}
+    foreign = {hashed for other in others for hashed in _probe(other, len(others))}
     probes = _probe(first), _probe(second)
     if not all(map(foreign.isdisjoint, probes)):
         return False
@@ -135,28 +137,28 @@ def _have_one_source(first: Any, second: Any) -> bool:
 def _are_selections(first: Any, second: Any) -> bool:
     """Whether two map-style datasets are different parts of one source."""
     if type(first) is type(second) is Subset:
-        indices = [np.sort(_source_indices(x)) for x in (first, second)]
+        indices = [np.sort(_source_indices(subset)) for subset in (first, second)]
         if not np.array_equal(indices[0], indices[1]):
             return True
     probes = _probe(first), _probe(second)
-    own, other = map(set, probes)
+    first_hashes, second_hashes = map(set, probes)
     if len(probes[1]) < len(second) and isinstance(_canonical_order(second), range):
         # The probes of two permutations have this many samples in common. Those of two parts of
         # a larger source have at most half as many.
-        permuted = len(own) * len(probes[1]) / len(second)
-        if len(own & other) > 0.75 * permuted:
+        permuted = len(first_hashes) * len(probes[1]) / len(second)
+        if len(first_hashes & second_hashes) > 0.75 * permuted:
             return False
-    return own != other and _share_samples(probes)
+    return first_hashes != second_hashes and _share_samples(probes)
 
 
 def _share_samples(probes: Sequence[list[int]]) -> bool:
     """Whether datasets have more samples in common than the duplicates within each explain."""
     # A sample that repeats within one dataset is no evidence, and shows how often samples are equal
     # by chance.
-    repeated = {x for probe in probes for x, count in Counter(probe).items() if count > 1}
-    others = [x for probe in probes for x in probe if x not in repeated]
+    repeated = {hashed for probe in probes for hashed, count in Counter(probe).items() if count > 1}
+    unique = [hashed for probe in probes for hashed in probe if hashed not in repeated]
     by_chance = (len(probes) - 1) * (len(repeated) + 1)
-    return len(others) - len(set(others)) > _CHANCE_MARGIN * by_chance
+    return len(unique) - len(set(unique)) > _CHANCE_MARGIN * by_chance
 
 
 def _probe(dataset: Any, parts: int = 1) -> list[int]:

@@ -161,7 +161,9 @@ class Stream:
 
     def _copy(self, dataset: Any) -> Any:
         try:
-            return copy.deepcopy(dataset, {id(x): x for x in _read_only_arrays(dataset, set())})
+            return copy.deepcopy(
+                dataset, {id(array): array for array in _read_only_arrays(dataset, set())}
+            )
         except Exception as error:
             raise TaskError(
                 f"Task.{self.name} cannot be copied for each node ({error}); open files and "
@@ -234,8 +236,8 @@ class StreamSplit:
         nodes = settings.nodes
         self.parts, self.size, self.node_sizes = parts, nodes, [1] * nodes
         if is_per_node:
-            self.streams = [node_stream(x, i, settings) for i, x in enumerate(parts)]
-            self._readers = [StreamReader(x, settings) for x in self.streams]
+            self.streams = [node_stream(part, i, settings) for i, part in enumerate(parts)]
+            self._readers = [StreamReader(stream, settings) for stream in self.streams]
         else:
             self.streams = [Stream("train", parts[0], settings.seed)]
             if 0 < (size := self.streams[0].size or 0) < nodes:
@@ -245,7 +247,7 @@ class StreamSplit:
             self._readers = [
                 StreamReader(self.streams[0], settings, i, nodes) for i in range(nodes)
             ]
-        self.stream_sizes = [x.size for x in self._readers]
+        self.stream_sizes = [reader.size for reader in self._readers]
 
     def reader(self, node: int) -> StreamReader:
         return self._readers[node]
@@ -280,9 +282,9 @@ def streams_digest(name: str, streams: Sequence[Stream]) -> tuple[int, list[str]
     probed = streams[:: -(-len(streams) // _PROBES)]
     for stream in probed:
         _check_reproducible(stream)
-    prefixes = [x.prefix(len(probed)) for x in probed]
-    digests = [x.digests for x in prefixes]
-    if len(probed) == len(streams) and all(x.is_complete for x in prefixes):
+    prefixes = [stream.prefix(len(probed)) for stream in probed]
+    digests = [prefix.digests for prefix in prefixes]
+    if len(probed) == len(streams) and all(prefix.is_complete for prefix in prefixes):
         return digest(digests), []
     return digest(digests), [
         f"Task.{name} is too large to read at startup, so resume and hosts detect changes in "

@@ -27,7 +27,7 @@ class Accumulator:
         self._metric = metric.to(device) if hasattr(metric, "to") else metric
         modules = list(metric.modules()) if isinstance(metric, torch.nn.Module) else []
         # The batch size bounds the memory of a metric that runs a network, such as LPIPS.
-        self._has_network = any(True for x in modules for _ in x.parameters())
+        self._has_network = any(True for module in modules for _ in module.parameters())
         self._detects_logits = any(map(_is_classification_metric, modules))
         self._taken_for_probabilities: set[bool] = set()
         self._pending: list[tuple[torch.Tensor, torch.Tensor]] = []
@@ -41,19 +41,19 @@ class Accumulator:
         # Collect rows for as long as they can be concatenated.
         pair = torch.atleast_1d(predictions.clone(), targets.clone())
         if self._pending and any(
-            a.shape[1:] != b.shape[1:] for a, b in zip(pair, self._pending[0])
+            new.shape[1:] != old.shape[1:] for new, old in zip(pair, self._pending[0])
         ):
             self._flush()
         self._pending.append(pair)
         self._pending_rows += len(pair[0])
         rows = max(1, _ELEMENTS_PER_UPDATE // max(1, pair[0].shape[1:].numel()))
         if self._pending_rows >= 2 * rows:  # the last part must not be small
-            parts = list(zip(*(x.split(rows) for x in self._take_pending())))
-            complete = sum(len(x) == rows for x, _ in parts)
+            parts = list(zip(*(tensor.split(rows) for tensor in self._take_pending())))
+            complete = sum(len(part) == rows for part, _ in parts)
             for part in parts[: complete - 1]:
                 self._update(*part)
             self._pending = parts[complete - 1 :]
-            self._pending_rows = sum(len(x) for x, _ in self._pending)
+            self._pending_rows = sum(len(part) for part, _ in self._pending)
 
     def compute(self) -> Any:
         self._flush()
@@ -61,7 +61,7 @@ class Accumulator:
 
     def _take_pending(self) -> list[torch.Tensor]:
         pending, self._pending, self._pending_rows = self._pending, [], 0
-        return [torch.cat(x) for x in zip(*pending)]
+        return [torch.cat(tensors) for tensors in zip(*pending)]
 
     def _flush(self) -> None:
         if self._pending:
@@ -79,12 +79,14 @@ class Accumulator:
 
 
 def _is_classification_metric(metric: Any) -> bool:
-    return any(x.__module__.startswith("torchmetrics.classification") for x in type(metric).mro())
+    return any(
+        base.__module__.startswith("torchmetrics.classification") for base in type(metric).mro()
+    )
 
 
-def _have_same_rows(a: Any, b: Any) -> bool:
-    are_tensors = torch.is_tensor(a) and torch.is_tensor(b)
-    return are_tensors and len(torch.atleast_1d(a)) == len(torch.atleast_1d(b))
+def _have_same_rows(predictions: Any, targets: Any) -> bool:
+    are_tensors = torch.is_tensor(predictions) and torch.is_tensor(targets)
+    return are_tensors and len(torch.atleast_1d(predictions)) == len(torch.atleast_1d(targets))
 
 
 def _has_real_values(values: Any) -> bool:

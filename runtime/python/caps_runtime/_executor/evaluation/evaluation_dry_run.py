@@ -43,14 +43,18 @@ class EvaluationDryRun:
 
     def directions(self) -> dict[str, bool]:
         """See `WholeSetMetrics.directions`."""
-        return self._whole_set.directions(x for x, _ in self._batches(self._batch_size, seed=0))
+        return self._whole_set.directions(
+            batch for batch, _ in self._batches(self._batch_size, seed=0)
+        )
 
     def warnings(self) -> list[str]:
         """Names the metrics that change with the batch size, unless they are random anyway."""
         size = self._batch_size
         other_size = 2 if size == 1 else math.ceil(size / 3)
         values, others = self._evaluate(size), self._evaluate(other_size)
-        names = [x for x in values if x in others and self._differ(values[x], others[x])]
+        names = [
+            name for name in values if name in others and self._differ(values[name], others[name])
+        ]
         reseeded = self._evaluate(size, seed=1) if names else {}
         return [
             f"'{name}' depends on evaluation.batch_size: on {len(self._samples)} samples, it is "
@@ -69,15 +73,15 @@ class EvaluationDryRun:
         for slot in unsaved:
             slot.assign(slot.tensor() + 1)
         others = self._evaluate(self._batch_size)
-        if not any(self._differ(values[x], others[x]) for x in values if x in others):
+        if not any(self._differ(values[name], others[name]) for name in values if name in others):
             return []
         return [
             "saved models will not reproduce their scores, which depend on values outside "
-            f"state_dict(); make {list_names([x.name for x in unsaved])} persistent buffers"
+            f"state_dict(); make {list_names([slot.name for slot in unsaved])} persistent buffers"
         ]
 
-    def _differ(self, a: float, b: float) -> bool:
-        return not math.isclose(a, b, rel_tol=self._objective.tolerance(), abs_tol=1e-6)
+    def _differ(self, first: float, second: float) -> bool:
+        return not math.isclose(first, second, rel_tol=self._objective.tolerance(), abs_tol=1e-6)
 
     def _batches(self, size: int, seed: int) -> Iterator[tuple[Any, float]]:
         for first in range(0, len(self._samples), size):
@@ -88,7 +92,9 @@ class EvaluationDryRun:
         with contextlib.suppress(Exception):
             result.update(self._means(size, seed))
             if self._whole_set:
-                result.update(self._whole_set.compute(x for x, _ in self._batches(size, seed)))
+                result.update(
+                    self._whole_set.compute(batch for batch, _ in self._batches(size, seed))
+                )
         return result
 
     def _means(self, size: int, seed: int) -> dict[str, float]:

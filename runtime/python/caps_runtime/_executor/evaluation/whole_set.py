@@ -49,7 +49,7 @@ class WholeSetMetrics:
         for name, metric in declaring:
             names = [name]
             with contextlib.suppress(Exception):  # it may be undefined for few samples
-                pairs = pairs or [self._predict(x) for x in batches]
+                pairs = pairs or [self._predict(batch) for batch in batches]
                 names = list(self._compute({name: metric}, pairs))
             result.update(dict.fromkeys(names, metric.higher_is_better))
         return result
@@ -157,9 +157,9 @@ def _to_host(values: Any) -> np.ndarray | list[Any]:
 
 
 def _concatenate(parts: list[Any]) -> np.ndarray | list[Any]:
-    if not all(isinstance(x, np.ndarray) for x in parts):
+    if not all(isinstance(part, np.ndarray) for part in parts):
         return [item for part in parts for item in part]
-    if len(shapes := {x.shape[1:] for x in parts}) > 1:
+    if len(shapes := {part.shape[1:] for part in parts}) > 1:
         raise TaskError(
             f"predictions or targets of shapes {sorted(shapes)[:2]} per sample cannot be "
             "concatenated; flatten them in Task.predict, or return lists"

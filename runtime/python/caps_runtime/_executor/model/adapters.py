@@ -41,7 +41,9 @@ class Adapter:
         """Loads PEFT's file, which must set all trained parameters. Returns warnings."""
         import peft
 
-        trained = {name: x for name, x in self.model.named_parameters() if x.requires_grad}
+        trained = {
+            name: tensor for name, tensor in self.model.named_parameters() if tensor.requires_grad
+        }
         for parameter in trained.values():
             parameter.data.fill_(math.nan)  # reveals what PEFT does not load
         try:
@@ -53,9 +55,9 @@ class Adapter:
             reason = " ".join(format_error(error).split())
             raise TaskError(f"{path} does not match the model's adapter: {reason}") from None
         problems = []
-        if missing := [name for name, x in trained.items() if x.isnan().any()]:
+        if missing := [name for name, tensor in trained.items() if tensor.isnan().any()]:
             problems.append(f"it has no values for {list_names(missing)}")
-        if unknown := [x for x in result.unexpected_keys if x not in known]:
+        if unknown := [key for key in result.unexpected_keys if key not in known]:
             problems.append(f"it has the unexpected tensors {list_names(unknown)}")
         if problems:
             raise TaskError(f"{path} does not match the model's adapter: {'; '.join(problems)}")
@@ -72,8 +74,8 @@ class Adapter:
                 f"{folder} may lack {list_names(names)}, which training changes outside the "
                 "adapter; use Run.state_dict to reproduce the run's scores"
             ]
-        own = self.model.state_dict()
-        added = {name: own[name].cpu().contiguous().clone() for name in names}
+        state_dict = self.model.state_dict()
+        added = {name: state_dict[name].cpu().contiguous().clone() for name in names}
         save_file(added | load(file.read_bytes()), file, {"format": "pt"})
         return []
 

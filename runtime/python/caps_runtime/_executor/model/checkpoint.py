@@ -40,9 +40,11 @@ def extra_state(state_dict: Mapping[str, Any]) -> dict[str, Any]:
 def split_state_dict(state_dict: Mapping[str, Any], extra: set[str]) -> tuple[dict, Tensors]:
     """Returns safetensors metadata, which holds the entries named in `extra`, and tensors."""
     metadata = {"format": "pt"}
-    if literals := {name: x for name, x in extra_state(state_dict).items() if name in extra}:
+    if literals := {
+        name: value for name, value in extra_state(state_dict).items() if name in extra
+    }:
         metadata["extra_state"] = repr(literals)
-    return metadata, {name: x for name, x in state_dict.items() if is_storable(x)}
+    return metadata, {name: value for name, value in state_dict.items() if is_storable(value)}
 
 
 def join_state_dict(metadata: Mapping[str, str], tensors: Tensors) -> dict[str, Any]:
@@ -72,17 +74,23 @@ class FrozenTensors:
     """The entries of a state dictionary that all nodes share, and that a file may thus omit."""
 
     def __init__(self, model: torch.nn.Module, constants: list[Slot]) -> None:
-        shared = {_identity(x.value) for x in constants if torch.is_tensor(x.value)}
-        own = model.state_dict(keep_vars=True)
+        shared = {_identity(slot.value) for slot in constants if torch.is_tensor(slot.value)}
+        entries = model.state_dict(keep_vars=True)
         self._model, self._adapter = model, find_adapter(model)
-        self.names = {name for name, x in own.items() if is_storable(x) and _identity(x) in shared}
+        self.names = {
+            name
+            for name, value in entries.items()
+            if is_storable(value) and _identity(value) in shared
+        }
         self._digest = ""
 
     def describe(self, tensors: Tensors) -> dict[str, str]:
         """Returns the metadata that `SavedModel.complete_adapter` needs."""
         if not self._adapter:
             return {}
-        names = [x for x in tensors if x not in self.names and not self._adapter.owns(x)]
+        names = [
+            name for name in tensors if name not in self.names and not self._adapter.owns(name)
+        ]
         return {_OUTSIDE_ADAPTER: json.dumps(names)}
 
     def omit(self, metadata: dict[str, str], tensors: Tensors) -> tuple[dict[str, str], Tensors]:
@@ -113,7 +121,9 @@ class SavedModel:
         if _FROZEN_PARAMETERS in self._metadata:  # the runtime checks what this file omits
             load_state_dict(model, omitted | dict(self._given), self._origin)
             return
-        self._omitted = {name: x for name, x in omitted.items() if not x.requires_grad}
+        self._omitted = {
+            name: tensor for name, tensor in omitted.items() if not tensor.requires_grad
+        }
         load_state_dict(model, self._omitted | dict(self._given), self._origin)
         saved = self._metadata.get(_FROZEN_TENSORS)
         if saved is not None and self._omitted and saved != _digest_of(self._omitted):
@@ -139,8 +149,10 @@ class SavedModel:
 
     def check_omitted(self, frozen: Collection[str]) -> None:
         """Call after loading. A file from elsewhere must have all `frozen` tensors or none."""
-        is_partial = _FROZEN_TENSORS in self._metadata or not any(x in self._given for x in frozen)
-        if missing := [x for x in self._omitted if not (is_partial and x in frozen)]:
+        is_partial = _FROZEN_TENSORS in self._metadata or not any(
+            name in self._given for name in frozen
+        )
+        if missing := [name for name in self._omitted if not (is_partial and name in frozen)]:
             raise TaskError(
                 f"{self._origin} does not match the model: it is missing {list_names(missing)}; "
                 "a file may omit only the frozen tensors, and then all of them"
@@ -149,11 +161,15 @@ class SavedModel:
 
 def _omitted(model: torch.nn.Module, given: Mapping[str, Any]) -> Tensors:
     """Returns the model's tensors that are not in `given` under any of their names."""
-    own = {name: x for name, x in model.state_dict(keep_vars=True).items() if is_storable(x)}
-    present = {_identity(x) for name, x in own.items() if name in given}
+    tensors = {
+        name: value
+        for name, value in model.state_dict(keep_vars=True).items()
+        if is_storable(value)
+    }
+    present = {_identity(tensor) for name, tensor in tensors.items() if name in given}
     return {
         name: tensor
-        for name, tensor in own.items()
+        for name, tensor in tensors.items()
         if _identity(tensor) not in present and not name.endswith("num_batches_tracked")
     }
 
@@ -168,26 +184,30 @@ def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: st
     Safetensors files commonly lack some entries, which may therefore be missing: further names of a
     tied tensor, ``num_batches_tracked``, and values that are not dense tensors.
     """
-    own = model.state_dict(keep_vars=True)
+    entries = model.state_dict(keep_vars=True)
     source: dict[Hashable, str] = {}  # for each tensor of the model, its first name in the file
-    for name in (x for x in own if is_storable(own[x]) and torch.is_tensor(given.get(x))):
-        first = source.setdefault(_identity(own[name]), name)
-        if first != name and not have_same_bits(*(given[x].to(own[x]) for x in (first, name))):
+    for name in (
+        key for key in entries if is_storable(entries[key]) and torch.is_tensor(given.get(key))
+    ):
+        first = source.setdefault(_identity(entries[name]), name)
+        if first != name and not have_same_bits(
+            *(given[key].to(entries[key]) for key in (first, name))
+        ):
             raise TaskError(
                 f"{origin} has different values for '{first}' and '{name}', which the model ties; "
                 "remove one of them, or untie them in the model"
             )
     # Fill in the tied names. Remove other missing tensors, so that PyTorch reports them.
-    for name, value in list(own.items()):
+    for name, value in list(entries.items()):
         if not is_storable(value) or name.endswith("num_batches_tracked"):
             continue
         if _identity(value) in source:
-            own[name] = given[source[_identity(value)]]
+            entries[name] = given[source[_identity(value)]]
         else:
-            del own[name]
-    own.update(given)
+            del entries[name]
+    entries.update(given)
     try:
-        model.load_state_dict(own, strict=True)
+        model.load_state_dict(entries, strict=True)
     except RuntimeError as error:
         raise TaskError(
             f"{origin} does not match the model: {' '.join(str(error).split())}"
@@ -212,7 +232,9 @@ def check_constants(constants: list[Slot], given: Mapping[str, Any], origin: str
 
 def checkpoint_warnings(model: torch.nn.Module, extra: set[str]) -> list[str]:
     omitted = [
-        name for name, x in model.state_dict().items() if not (is_storable(x) or name in extra)
+        name
+        for name, value in model.state_dict().items()
+        if not (is_storable(value) or name in extra)
     ]
     if not omitted:
         return []

@@ -49,7 +49,7 @@ class Inventory:
     def unsaved_state(self) -> list[Slot]:
         """Lists the non-boolean `state` that checkpoints omit, even from their extra state."""
         suffix = "_extra_state"
-        owners = tuple(x[: -len(suffix)] for x in self.persistent if x.endswith(suffix))
+        owners = tuple(key[: -len(suffix)] for key in self.persistent if key.endswith(suffix))
         return [
             slot
             for slot in self.state
@@ -60,12 +60,15 @@ class Inventory:
 
     def describe_buffers(self) -> list[Buffer]:
         return [
-            Buffer(x.name, list(x.shape), x in self.local, x.is_averageable()) for x in self.state
+            Buffer(slot.name, list(slot.shape), slot in self.local, slot.is_averageable())
+            for slot in self.state
         ]
 
     def describe_frozen(self) -> list[FrozenTensor]:
         return [
-            FrozenTensor(x.name, list(x.shape)) for x in self.constants if x.name in self.persistent
+            FrozenTensor(slot.name, list(slot.shape))
+            for slot in self.constants
+            if slot.name in self.persistent
         ]
 
 
@@ -77,9 +80,9 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
     """
     model = objective.model
     parameters = parameter_slots(model)
-    trainable = [x for x in parameters if x.value.requires_grad]
+    trainable = [slot for slot in parameters if slot.value.requires_grad]
     _check_trainable(model, trainable)
-    registered = [x for x in parameters if not x.value.requires_grad] + buffer_slots(model)
+    registered = [slot for slot in parameters if not slot.value.requires_grad] + buffer_slots(model)
     attributes = attribute_slots(model)
     shapes = _state_dict_shapes(model)
 
@@ -87,7 +90,7 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
         loss = dry_run_pass(batch)
         if resized := shapes.items() ^ _state_dict_shapes(model).items():
             raise TaskError(
-                f"the forward pass creates or resizes '{min(x for x, _ in resized)}'; "
+                f"the forward pass creates or resizes '{min(name for name, _ in resized)}'; "
                 "call the model once before returning the task"
             )
         return loss
@@ -98,30 +101,34 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
     queues = dry_run.find_queues(checked_pass)
     # A view of a parameter changes with the weights, so it is neither state nor a constant.
     views = _views_of(trainable, registered + attributes)
-    registered, attributes = ([x for x in xs if x not in views] for xs in (registered, attributes))
+    registered, attributes = (
+        [slot for slot in slots if slot not in views] for slots in (registered, attributes)
+    )
     aliased = {*views.values(), *viewed_parameters(trainable)}
     result = Inventory(trainable, [], [], set(shapes), aliased, warnings)
     # A module with state of its own may count steps and change anything else at a later one.
-    counting = {x.module for x in dry_run.changed if not isinstance(x.module, _NormBase)}
+    stateful = {slot.module for slot in dry_run.changed if not isinstance(slot.module, _NormBase)}
     for slot in filter(Slot.has_original_shape, registered):
-        likely = slot.name in shapes and _resembles_statistic(slot, slot.module in counting)
-        is_state = (likely and not is_private) or slot in dry_run.changed
+        is_statistic = slot.name in shapes and _resembles_statistic(slot, slot.module in stateful)
+        is_state = (is_statistic and not is_private) or slot in dry_run.changed
         (result.state if is_state else result.constants).append(slot)
     # Such a module may also change a setting of a submodule later, such as a dropout rate. Listing
     # the setting as a constant makes `ConstantGuard` detect that.
-    nested = {x for module in counting for x in module.modules()}
+    nested = {inner for module in stateful for inner in module.modules()}
     for slot in filter(Slot.has_original_shape, attributes):
         is_setting = slot.module in nested and isinstance(slot.value, (bool, float))
         if slot in dry_run.changed:
             result.state.append(slot)
-        elif (slot.module in counting or is_setting or is_private) and not dry_run.has_written(
+        elif (slot.module in stateful or is_setting or is_private) and not dry_run.has_written(
             slot
         ):
             result.constants.append(slot)
-    result.state += flag_slots(model, counting)
+    result.state += flag_slots(model, stateful)
     # By default, nodes average only finite floats that are in checkpoints and are not queues.
     result.local = {
-        x for x in result.state if not x.is_averageable() or x.name not in shapes or x in queues
+        slot
+        for slot in result.state
+        if not slot.is_averageable() or slot.name not in shapes or slot in queues
     }
     result.state.sort(key=result.local.__contains__)
     return result
@@ -135,7 +142,7 @@ class _DryRun:
     ) -> None:
         self._trainable, self._registered, self._attributes = trainable, registered, attributes
         self._initial = _copy_values(trainable + registered + attributes)
-        self._fingerprints = {x: x.fingerprint() for x in registered + attributes}
+        self._fingerprints = {slot: slot.fingerprint() for slot in registered + attributes}
         self.changed: set[Slot] = set()
 
     def run(self, dry_run_pass: DryRunPass, objective: Objective) -> list[str]:
@@ -152,7 +159,9 @@ class _DryRun:
         hidden = changed_paths(reachable, reachable_values(roots))
         after_second = _copy_values(list(after_first))
         self.changed.update(
-            x for x, y in after_second.items() if not have_same_bits(y, after_first[x])
+            slot
+            for slot, value in after_second.items()
+            if not have_same_bits(value, after_first[slot])
         )
         # If all state was found, restoring it reproduces the first loss, whatever ran in between.
         last = self._after_another_node(dry_run_pass)
@@ -162,7 +171,7 @@ class _DryRun:
             last = self._after_another_node(dry_run_pass)
         # What remains has changed where nodes cannot have their own copy. That is an error if it
         # affects the loss, and otherwise a warning.
-        hidden -= {f"model.{x.name}" for x in [*self.changed, *self._trainable]}
+        hidden -= {f"model.{slot.name}" for slot in [*self.changed, *self._trainable]}
         if hidden:  # values that follow from a node's state are back at their first value
             hidden &= changed_paths(reachable, reachable_values(roots))
         self._restore()
@@ -186,11 +195,13 @@ class _DryRun:
 
         Their module has a write position, and successive passes change different elements.
         """
-        counting = {x.module for x in self.changed if not x.tensor().is_floating_point()}
+        with_position = {
+            slot.module for slot in self.changed if not slot.tensor().is_floating_point()
+        }
         slots = [
             slot
             for slot in self.changed
-            if slot.module in counting
+            if slot.module in with_position
             and not isinstance(slot.module, _NormBase)
             and slot.is_averageable()
         ]
@@ -201,8 +212,15 @@ class _DryRun:
         dry_run_pass(0)
         second = _copy_values(list(first))
         self._restore()
-        writes = {x: (first[x] != self._initial[x], second[x] != first[x]) for x in second}
-        return {x for x, (a, b) in writes.items() if a.any() and b.any() and not (a & b).any()}
+        writes = {
+            slot: (first[slot] != self._initial[slot], second[slot] != first[slot])
+            for slot in second
+        }
+        return {
+            slot
+            for slot, (in_first, in_second) in writes.items()
+            if in_first.any() and in_second.any() and not (in_first & in_second).any()
+        }
 
     def has_written(self, slot: Slot) -> bool:
         return slot.fingerprint() != self._fingerprints[slot] or not have_same_bits(
@@ -210,7 +228,9 @@ class _DryRun:
         )
 
     def _keep_written(self, slots: list[Slot]) -> None:
-        self.changed.update(x for x in slots if x.has_original_shape() and self.has_written(x))
+        self.changed.update(
+            slot for slot in slots if slot.has_original_shape() and self.has_written(slot)
+        )
 
     def _after_another_node(self, dry_run_pass: DryRunPass) -> torch.Tensor:
         """Repeats the first pass after one with other weights and samples."""
@@ -235,34 +255,41 @@ class _DryRun:
             slot.value.requires_grad = True
 
 
-def _is_same_loss(a: torch.Tensor, b: torch.Tensor, objective: Objective) -> bool:
+def _is_same_loss(first: torch.Tensor, second: torch.Tensor, objective: Objective) -> bool:
     """Some kernels of a device round differently in each call."""
     if objective.device.type == "cpu":
-        return have_same_bits(a, b)
-    return torch.allclose(a.cpu(), b.cpu(), objective.tolerance(), atol=1e-5, equal_nan=True)
+        return have_same_bits(first, second)
+    return torch.allclose(
+        first.cpu(), second.cpu(), objective.tolerance(), atol=1e-5, equal_nan=True
+    )
 
 
 def _views_of(parameters: list[Slot], others: list[Slot]) -> dict[Slot, Slot]:
     """Maps those of `others` that share memory with a parameter to that parameter."""
-    owners = {x: x.addresses() for x in parameters}
-    starts = {x: x.value.data_ptr() for x in others if is_storable(x.value)}
-    return {x: y for x, start in starts.items() for y, owned in owners.items() if start in owned}
+    owners = {slot: slot.addresses() for slot in parameters}
+    starts = {slot: slot.value.data_ptr() for slot in others if is_storable(slot.value)}
+    return {
+        view: owner
+        for view, start in starts.items()
+        for owner, owned in owners.items()
+        if start in owned
+    }
 
 
 def _named(slots: list[Slot], names: Sequence[str]) -> list[Slot]:
-    if unknown := set(names) - {x.name for x in slots}:
+    if unknown := set(names) - {slot.name for slot in slots}:
         raise TaskError(
             f"Task.state: '{min(unknown)}' is not a buffer, frozen parameter or numeric attribute"
         )
-    return [x for x in slots if x.name in names]
+    return [slot for slot in slots if slot.name in names]
 
 
 def _copy_values(slots: list[Slot]) -> dict[Slot, torch.Tensor]:
-    return {x: x.tensor().clone() for x in slots if x.has_original_shape()}
+    return {slot: slot.tensor().clone() for slot in slots if slot.has_original_shape()}
 
 
 def _state_dict_shapes(model: torch.nn.Module) -> dict[str, torch.Size | None]:
-    return {name: getattr(x, "shape", None) for name, x in model.state_dict().items()}
+    return {name: getattr(value, "shape", None) for name, value in model.state_dict().items()}
 
 
 def _resembles_statistic(slot: Slot, has_changing_sibling: bool) -> bool:
@@ -287,10 +314,10 @@ def _check_trainable(model: torch.nn.Module, trainable: list[Slot]) -> None:
             )
     if not trainable:
         raise TaskError("the model has no parameters with requires_grad = True")
-    ordered = sorted(trainable, key=lambda x: x.value.data_ptr())
-    for a, b in zip(ordered, ordered[1:]):
-        if b.value.data_ptr() in a.addresses():
+    ordered = sorted(trainable, key=lambda slot: slot.value.data_ptr())
+    for lower, upper in zip(ordered, ordered[1:]):
+        if upper.value.data_ptr() in lower.addresses():
             raise TaskError(
-                f"the distinct parameters '{a.name}' and '{b.name}' overlap in memory; "
+                f"the distinct parameters '{lower.name}' and '{upper.name}' overlap in memory; "
                 "to tie them, use the same nn.Parameter for both"
             )

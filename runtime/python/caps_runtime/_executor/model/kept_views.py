@@ -34,8 +34,8 @@ def viewed_parameters(parameters: Sequence[Slot]) -> set[Slot]:
 
     def search() -> set[Slot]:
         storages = {_storage_id(slot.value) for slot in owners}
-        own = {id(slot.value) for slot in owners}
-        spans = [_span(view) for view in _tensors_in(storages) if id(view) not in own]
+        parameter_ids = {id(slot.value) for slot in owners}
+        spans = [_span(view) for view in _tensors_in(storages) if id(view) not in parameter_ids]
         return {
             slot
             for slot, memory in owners.items()

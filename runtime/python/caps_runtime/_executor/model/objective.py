@@ -51,7 +51,8 @@ class Objective:
         self._takes_number = task.step and "step" in inspect.signature(task.step).parameters
         #: A dry run also sets this if the task turns out to use autocast itself.
         self.is_half_precision = autocast != "none" or any(
-            x.dtype in (torch.bfloat16, torch.float16) for x in self.model.parameters()
+            parameter.dtype in (torch.bfloat16, torch.float16)
+            for parameter in self.model.parameters()
         )
         if autocast == "float16":
             _require_float16_autocast(self.device)
@@ -126,7 +127,7 @@ class Objective:
     @contextlib.contextmanager
     def preserved_modes(self) -> Iterator[None]:
         """Undoes calls of ``eval`` and ``train``."""
-        modes = [(x, x.training) for x in self.model.modules()]
+        modes = [(module, module.training) for module in self.model.modules()]
         try:
             yield
         finally:
@@ -155,8 +156,10 @@ class Objective:
 
 def foreign_parameters(nodes: list[Any], model: torch.nn.Module) -> set[torch.nn.Parameter]:
     """Returns the parameters in an autograd graph that are outside the model."""
-    leaves = (getattr(x, "variable", None) for x in nodes)
-    return {x for x in leaves if isinstance(x, torch.nn.Parameter)} - set(model.parameters())
+    leaves = (getattr(node, "variable", None) for node in nodes)
+    return {leaf for leaf in leaves if isinstance(leaf, torch.nn.Parameter)} - set(
+        model.parameters()
+    )
 
 
 def describe_value(value: Any) -> str:
@@ -188,8 +191,8 @@ def _kept_in_eval(model: torch.nn.Module) -> set[torch.nn.Module]:
             # With prompt tuning, the base of a PEFT model has no trainable parameter.
             base_of = getattr(type(module), "get_base_model", None)
             loaded += [module, base_of(module)] if base_of else [module]
-    released = {x for root in loaded if not root.training for x in root.modules()}
-    return {x for x in model.modules() if not x.training} - released
+    released = {module for root in loaded if not root.training for module in root.modules()}
+    return {module for module in model.modules() if not module.training} - released
 
 
 def _may_be_in_eval_by_accident(module: torch.nn.Module) -> bool:
@@ -202,7 +205,7 @@ def _may_be_in_eval_by_accident(module: torch.nn.Module) -> bool:
 
 
 def _is_trainable(module: torch.nn.Module) -> bool:
-    return any(x.requires_grad for x in module.parameters())
+    return any(parameter.requires_grad for parameter in module.parameters())
 
 
 def _checked_count(count: Any) -> float:

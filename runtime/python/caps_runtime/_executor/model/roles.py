@@ -36,7 +36,7 @@ def autograd_nodes(loss: torch.Tensor) -> list[Any]:
             result.append(node)
         elif node is not None and node not in seen:
             seen.add(node)
-            pending += [(node, True), *((x, False) for x, _ in node.next_functions)]
+            pending += [(node, True), *((operand, False) for operand, _ in node.next_functions)]
     return result
 
 
@@ -53,11 +53,13 @@ def _second_operands(nodes: list[Any]) -> set[Any]:
 
 def _operands(node: Any) -> list[Any]:
     has_bias = re.search(r"^(Addmm|Baddbmm)", node.name())
-    return [x for x, _ in node.next_functions[1 if has_bias else 0 :]]
+    return [operand for operand, _ in node.next_functions[1 if has_bias else 0 :]]
 
 
 def _suggested_role(node: Any) -> str:
-    return next((x for x, y in _OPERATIONS.items() if re.search(y, node.name())), "other")
+    return next(
+        (role for role, pattern in _OPERATIONS.items() if re.search(pattern, node.name())), "other"
+    )
 
 
 class ParameterUses:
@@ -82,15 +84,22 @@ class ParameterUses:
         self._factors: dict[Any, set[torch.Tensor]] = {}
         # Walk from the inputs to the loss to find the layers, and then back to find the last ones.
         second_operands = _second_operands(nodes)
-        layers = {x: self._visit(x, x in second_operands) for x in nodes}
+        layers = {node: self._visit(node, node in second_operands) for node in nodes}
         following: dict[Any, int] = collections.Counter()  # layers on the longest path to the loss
         for node in reversed(nodes):
             for operand, _ in node.next_functions:
                 following[operand] = max(following[operand], following[node] + layers[node])
-        self.outputs = {x.variable for x in nodes if hasattr(x, "variable") and following[x] == 1}
-        self.hides_output = any(layers[x] > 1 and following[x] == 0 for x in nodes)
-        fewest = min((following[x] for x in self._factors), default=0)
-        self.last = {y for x, ys in self._factors.items() if following[x] == fewest for y in ys}
+        self.outputs = {
+            node.variable for node in nodes if hasattr(node, "variable") and following[node] == 1
+        }
+        self.hides_output = any(layers[node] > 1 and following[node] == 0 for node in nodes)
+        fewest = min((following[node] for node in self._factors), default=0)
+        self.last = {
+            weight
+            for node, weights in self._factors.items()
+            if following[node] == fewest
+            for weight in weights
+        }
         del self._weights, self._combined, self._factors  # frees the graph
 
     def _visit(self, node: Any, is_second_operand: bool) -> int:
@@ -99,7 +108,7 @@ class ParameterUses:
             self._weights[node] = {node.variable} if node.variable.dim() > 1 else set()
             return 0
         name, inputs = node.name(), _operands(node)
-        weights = set().union(*(self._weights.get(x, ()) for x in inputs))
+        weights = set().union(*(self._weights.get(operand, ()) for operand in inputs))
         is_custom = isinstance(node, torch.autograd.function.BackwardCFunction)
         # The graph does not show what is within these operations, so estimate their layers.
         if "Checkpoint" in name:
@@ -107,15 +116,15 @@ class ParameterUses:
         if (is_custom and len(inputs) > 1) or "DifferentiableGraph" in name:
             return len(weights)
         role = _suggested_role(node)
-        if re.search(_LOOKUP, name) and any(x.dim() == 2 for x in weights):
+        if re.search(_LOOKUP, name) and any(weight.dim() == 2 for weight in weights):
             role = "embedding"
         combines = re.search(_COMBINATION, name)
         is_product = role in _PRODUCTS
         # The second operand of a product is taken for the weight.
-        others = [x for i, x in enumerate(inputs) if not (is_product and i == 1)]
-        combined = set().union(*(self._combined[x] for x in others))
+        others = [operand for i, operand in enumerate(inputs) if not (is_product and i == 1)]
+        combined = set().union(*(self._combined[operand] for operand in others))
         # An operation on weights alone, such as a transpose, gives another weight.
-        if (role == "other" or combines) and all(x in self._weights for x in inputs):
+        if (role == "other" or combines) and all(operand in self._weights for operand in inputs):
             self._weights[node] = weights
             self._combined[node] = weights if combines else combined
             return 0
@@ -132,7 +141,7 @@ class ParameterUses:
         if is_product and weights - combined:
             self._factors[node] = weights - combined
         # A product of two activations, as in attention or a contrastive loss, is not a layer.
-        return is_product and any(x in self._weights for x in inputs)
+        return is_product and any(operand in self._weights for operand in inputs)
 
 
 def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUses) -> list[str]:
@@ -140,7 +149,7 @@ def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUs
     modules = dict(model.named_modules())
     result, has_output = [], False
     for slot in slots:
-        roles = [_role(slot, *_owner(x, modules), uses) for x in (slot.name, *slot.aliases)]
+        roles = [_role(slot, *_owner(name, modules), uses) for name in (slot.name, *slot.aliases)]
         has_output |= {"embedding", "matrix"} <= set(roles)
         if "embedding" in roles:
             result.append("embedding")
@@ -151,15 +160,15 @@ def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUs
     if has_output or "output" in result:
         return result
     # The graph has shown no output layer, so fall back on weaker evidence.
-    layers = [i for i, x in enumerate(result) if x in ("matrix", "convolution")]
+    layers = [i for i, role in enumerate(result) if role in ("matrix", "convolution")]
     if uses.hides_output:
         outputs = layers[-1:]  # the graph cannot tell, so take the last in definition order
-    elif all(x.requires_grad or x.dim() < 2 for x in model.parameters()):
+    elif all(tensor.requires_grad or tensor.dim() < 2 for tensor in model.parameters()):
         # No frozen head follows, only products with data, such as an adjacency matrix.
         outputs = [i for i in layers if slots[i].value in uses.last]
     else:
         outputs = []
-    return ["output" if i in outputs else x for i, x in enumerate(result)]
+    return ["output" if i in outputs else role for i, role in enumerate(result)]
 
 
 def _owner(name: str, modules: dict[str, torch.nn.Module]) -> tuple[str, str]:
@@ -167,7 +176,7 @@ def _owner(name: str, modules: dict[str, torch.nn.Module]) -> tuple[str, str]:
     name = re.sub(r"parametrizations\.(\w+)\.original\d*$|(\w+)\.\d+$", r"\1\2", name)
     path, _, key = name.rpartition(".")
     module = modules[path]
-    classes = [x.__name__ for x in type(module).__mro__]
+    classes = [base.__name__ for base in type(module).__mro__]
     return " ".join([getattr(module, "original_name", ""), *classes]), key
 
 
@@ -185,7 +194,7 @@ def _role(slot: Slot, classes: str, key: str, uses: ParameterUses) -> str:
             return "norm_bias" if re.search("bias|beta|shift", key) else "norm_weight"
         if "bias" in key:
             return "bias"
-        if sum(x > 1 for x in slot.shape) < 2 or used_as == {"other"}:
+        if sum(extent > 1 for extent in slot.shape) < 2 or used_as == {"other"}:
             return "other"
         if "embedding" in used_as:
             return "embedding"

@@ -141,22 +141,22 @@ def buffer_slots(model: torch.nn.Module) -> list[Slot]:
 def attribute_slots(model: torch.nn.Module) -> list[Slot]:
     """Lists the numbers and tensors in plain attributes and in short lists and dictionaries."""
     inherited = vars(torch.nn.Module())
-    result = [x for x in _slots(model, "__dict__") if x.key not in inherited]
+    result = [slot for slot in _slots(model, "__dict__") if slot.key not in inherited]
     for prefix, module in model.named_modules():
         for name, table in vars(module).items():
             if name in inherited or type(table) not in (list, dict) or len(table) > _MAX_ENTRIES:
                 continue
             result += [
                 Slot(f"{prefix}.{name}".lstrip("."), module, _Entries(module, name), key)
-                for key, x in (table.items() if isinstance(table, dict) else enumerate(table))
-                if _is_numeric(x) and not isinstance(x, torch.nn.Parameter)
+                for key, entry in (table.items() if isinstance(table, dict) else enumerate(table))
+                if _is_numeric(entry) and not isinstance(entry, torch.nn.Parameter)
             ]
     return result
 
 
 def flag_slots(model: torch.nn.Module, roots: set[torch.nn.Module]) -> list[Slot]:
     """Lists ``training`` of the modules within `roots`, and ``requires_grad`` where it is set."""
-    modules = {x for root in roots for x in root.modules()}
+    modules = {module for root in roots for module in root.modules()}
     modes = [
         Slot(name, module, _Properties(module), "training")
         for name, module in model.named_modules()
@@ -170,7 +170,7 @@ def flag_slots(model: torch.nn.Module, roots: set[torch.nn.Module]) -> list[Slot
 
 
 def total_numel(slots: list[Slot]) -> int:
-    return sum(x.shape.numel() for x in slots)
+    return sum(slot.shape.numel() for slot in slots)
 
 
 class _Properties:

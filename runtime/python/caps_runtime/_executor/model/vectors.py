@@ -56,7 +56,11 @@ class SharedVectors:
             for slot, view in zip(slots, self._selected.views)
         }
         self.names = list(self.parameters)
-        self._copied = [x for x in self.parameters.values() if isinstance(x, CopiedParameter)]
+        self._copied = [
+            parameter
+            for parameter in self.parameters.values()
+            if isinstance(parameter, CopiedParameter)
+        ]
         self.buffers = Buffers(inventory.state, dtype)
         self._buffer_vector = torch.empty(self.buffers.numel, dtype=dtype, device="cpu")
         self.store()
@@ -220,13 +224,13 @@ class SharedParameter:
 
     def absorb(self) -> None:
         """Takes over values that the user's code has assigned with ``parameter.data = ...``."""
-        own = self.tensor
-        if self._slot.value is not own or own.shape != self._slot.shape:
+        parameter = self.tensor
+        if self._slot.value is not parameter or parameter.shape != self._slot.shape:
             raise TaskError(
                 f"the model replaced the parameter '{self._slot.name}'; modify it in place instead"
             )
-        if own.data_ptr() != self._address:
-            own.data = self._data.copy_(own.data)
+        if parameter.data_ptr() != self._address:
+            parameter.data = self._data.copy_(parameter.data)
 
     def load_gradient(self, shared: torch.Tensor) -> torch.Tensor:
         return shared
@@ -237,11 +241,11 @@ class SharedParameter:
         self.tensor.grad = gradient
 
     def end_update(self) -> None:
-        own = self.tensor
-        own.grad = None
-        if own.data_ptr() != self._address:
-            self.value.copy_(own.data)
-            own.data = self._data
+        parameter = self.tensor
+        parameter.grad = None
+        if parameter.data_ptr() != self._address:
+            self.value.copy_(parameter.data)
+            parameter.data = self._data
         self.commit()
 
 
@@ -337,16 +341,16 @@ class DeviceParameter(CopiedParameter):
 
 def _share(slot: Slot, weights: torch.Tensor, is_aliased: bool) -> SharedParameter:
     """Moves a parameter's values to `weights`, which has its shape."""
-    own = slot.value
-    weights.copy_(own.data)
+    parameter = slot.value
+    weights.copy_(parameter.data)
     if (
-        own.is_cpu
-        and (own.dtype, own.stride()) == (weights.dtype, weights.stride())
+        parameter.is_cpu
+        and (parameter.dtype, parameter.stride()) == (weights.dtype, weights.stride())
         and not is_aliased
     ):
         result = SharedParameter(slot, weights)
     else:
-        result = (CopiedParameter if own.is_cpu else DeviceParameter)(slot, weights)
+        result = (CopiedParameter if parameter.is_cpu else DeviceParameter)(slot, weights)
     result.point_at(weights)
     result.load()
     return result
@@ -379,7 +383,7 @@ class PrivacyGuard:
 
     def __init__(self, inventory: Inventory, model: torch.nn.Module) -> None:
         self._model = model
-        self._values = {x: _bits(x).clone() for x in inventory.constants}
+        self._values = {slot: _bits(slot).clone() for slot in inventory.constants}
         self._entries = self._saved_entries()
 
     def check(self) -> None:
@@ -400,8 +404,8 @@ class PrivacyGuard:
     def _saved_entries(self) -> dict[str, Any]:
         """Returns the shapes of a checkpoint's tensors, and its extra state."""
         saved = self._model.state_dict()
-        shapes = {name: getattr(x, "shape", None) for name, x in saved.items()}
-        return shapes | {name: repr(x) for name, x in extra_state(saved).items()}
+        shapes = {name: getattr(value, "shape", None) for name, value in saved.items()}
+        return shapes | {name: repr(value) for name, value in extra_state(saved).items()}
 
 
 def _bits(slot: Slot) -> torch.Tensor:

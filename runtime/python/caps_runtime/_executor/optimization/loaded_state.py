@@ -27,21 +27,24 @@ class LoadedState:
         `containers` are all mutable containers of the state. `parts` lists the tensors of each
         vector, each with a flag that is True for a view of the vector and False for a copy.
         """
-        self._containers = [*containers, *(x.values() for x in containers if isinstance(x, dict))]
+        self._containers = [
+            *containers,
+            *(table.values() for table in containers if isinstance(table, dict)),
+        ]
         self._sizes = list(map(len, self._containers))
         self._items = list(itertools.chain(*self._containers))
         self._parts = parts
         self._splitters: dict[str, Splitter] = {}
-        self._tensors = [tensor for own in parts.values() for tensor, _ in own]
+        self._tensors = [tensor for entries in parts.values() for tensor, _ in entries]
         self._formats = self._current_formats()
         self._addresses = self._current_addresses()
         self._kinds_with_copies = [
-            kind for kind, own in parts.items() if not all(is_view for _, is_view in own)
+            kind for kind, entries in parts.items() if not all(is_view for _, is_view in entries)
         ]
 
     def point_at(self, vectors: Mapping[str, torch.Tensor]) -> None:
-        for kind, own in self._parts.items():
-            for (tensor, is_view), part in zip(own, self._split(kind, vectors[kind])):
+        for kind, entries in self._parts.items():
+            for (tensor, is_view), part in zip(entries, self._split(kind, vectors[kind])):
                 if is_view:
                     tensor.data = part
                 else:
@@ -75,4 +78,4 @@ class LoadedState:
         return list(map(torch.Tensor.data_ptr, self._tensors))
 
     def _current_formats(self) -> list[tuple[Any, ...]]:
-        return [(x.numel(), x.stride(), x.requires_grad) for x in self._tensors]
+        return [(tensor.numel(), tensor.stride(), tensor.requires_grad) for tensor in self._tensors]

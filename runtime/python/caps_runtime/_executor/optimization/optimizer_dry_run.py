@@ -44,15 +44,17 @@ class OptimizerDryRun:
         is_split = is_split and not self._optimizer.has_custom_step
         optimizers = self._train(1)
         _, tensor_lists = optimizers.state.save(self._optimizer.parameters)
-        size = sum(_master_bytes(x) for tensors in tensor_lists.values() for x in tensors)
-        vector = sum(map(_master_bytes, self._trainable))
-        names = {name for x in self._trainable for name in optimizers.state.entries_of(x)}
+        state_bytes = sum(
+            _master_bytes(tensor) for tensors in tensor_lists.values() for tensor in tensors
+        )
+        weight_bytes = sum(map(_master_bytes, self._trainable))
+        names = {name for tensor in self._trainable for name in optimizers.state.entries_of(tensor)}
         # The test suite covers PyTorch's own, and further steps would delay each executor's start.
         if not optimizers.is_stock():
             self._refuse_hidden_state()
         couples_tensors = is_split and not optimizers.is_stock() and self._couples_tensors()
         self._reset()
-        return self._optimizer.describe(size / vector, sorted(names), couples_tensors)
+        return self._optimizer.describe(state_bytes / weight_bytes, sorted(names), couples_tensors)
 
     def restart_warnings(self) -> list[str]:
         """Warns if a custom step needs the gradients that a restart of the optimizer drops."""
@@ -68,8 +70,14 @@ class OptimizerDryRun:
 
         def values(steps: int, flips_gradients: bool = False) -> list[list[torch.Tensor]]:
             weights = self._train(steps, flips_gradients=flips_gradients).parameters()
-            gradients = [torch.zeros_like(x) if x.grad is None else x.grad for x in weights]
-            return [[x.detach().to_dense().clone() for x in xs] for xs in (weights, gradients)]
+            gradients = [
+                torch.zeros_like(weight) if weight.grad is None else weight.grad
+                for weight in weights
+            ]
+            return [
+                [tensor.detach().to_dense().clone() for tensor in tensors]
+                for tensors in (weights, gradients)
+            ]
 
         # Adam would ignore a mere change of scale, and two flips can cancel.
         result = any(
@@ -83,11 +91,11 @@ class OptimizerDryRun:
     def _refuse_hidden_state(self) -> None:
         """Raises `TaskError` if saving and restoring the state between steps changes the result."""
         self._train(_STEPS)
-        expected = [x.detach().clone() for x in self._trainable]
+        expected = [tensor.detach().clone() for tensor in self._trainable]
         self._reset()
-        travelled = _distance(self._trainable, expected)
+        traveled = _distance(self._trainable, expected)
         self._train(_STEPS, moves_state=True)
-        if _distance(self._trainable, expected) > _TOLERANCE * travelled:
+        if _distance(self._trainable, expected) > _TOLERANCE * traveled:
             raise TaskError(
                 f"Task.{self._optimizer.field} has state that cannot be kept per node: a copy of "
                 "its state, parameter groups and attributes continued differently; keep the state "
@@ -97,7 +105,7 @@ class OptimizerDryRun:
     def _couples_tensors(self) -> bool:
         """Whether one tensor's update depends on the gradient of another."""
         self._train(_STEPS)
-        expected = {x: x.detach().clone() for x in self._trainable}
+        expected = {tensor: tensor.detach().clone() for tensor in self._trainable}
 
         def affects_others(tensors: Sequence[torch.Tensor], factor: float | None) -> bool:
             factors = dict.fromkeys(tensors, factor)
@@ -111,7 +119,9 @@ class OptimizerDryRun:
         # indices differ in some bit, so a logarithmic number of runs separates every pair.
         count = len(self._trainable)
         for bit, value in itertools.product(range((count - 1).bit_length()), (0, 1)):
-            tensors = [x for i, x in enumerate(self._trainable) if (i >> bit) & 1 == value]
+            tensors = [
+                tensor for i, tensor in enumerate(self._trainable) if (i >> bit) & 1 == value
+            ]
             try:
                 is_coupled = affects_others(tensors, _LARGE_FACTOR)
             except RuntimeError:  # a matrix decomposition may fail at that scale
@@ -162,7 +172,7 @@ class OptimizerDryRun:
         """Passes the state to new optimizers, as to another executor."""
         data, tensor_lists = optimizers.state.save(self._optimizer.parameters)
         vectors = {
-            kind: torch.cat([x.detach().cpu().flatten() for x in tensors])
+            kind: torch.cat([tensor.detach().cpu().flatten() for tensor in tensors])
             for kind, tensors in tensor_lists.items()
         }
         result = self._optimizer.create()
@@ -175,5 +185,8 @@ def _master_bytes(tensor: torch.Tensor) -> int:
     return tensor.numel() * max(tensor.element_size(), 4 if tensor.is_floating_point() else 1)
 
 
-def _distance(a: Sequence[torch.Tensor], b: Sequence[torch.Tensor]) -> float:
-    return sum(float(torch.dist(x.detach().double(), y.double(), p=1)) for x, y in zip(a, b))
+def _distance(first: Sequence[torch.Tensor], second: Sequence[torch.Tensor]) -> float:
+    return sum(
+        float(torch.dist(left.detach().double(), right.double(), p=1))
+        for left, right in zip(first, second)
+    )

@@ -23,9 +23,9 @@ from .loaded_state import LoadedState
 TensorLists = dict[str, list[torch.Tensor]]
 
 _CPU = torch.device("cpu")
-_SEQUENCES = {x.__name__: x for x in (list, tuple, torch.Size)}
-_DICTIONARIES = {x.__name__: x for x in (dict, collections.OrderedDict)}
-_DEFAULTS = {x.__name__: x for x in (dict, list, int, float)}
+_SEQUENCES = {kind.__name__: kind for kind in (list, tuple, torch.Size)}
+_DICTIONARIES = {kind.__name__: kind for kind in (dict, collections.OrderedDict)}
+_DEFAULTS = {kind.__name__: kind for kind in (dict, list, int, float)}
 
 
 def nested_optimizers(value: Any) -> list[Optimizer]:
@@ -36,17 +36,21 @@ def nested_optimizers(value: Any) -> list[Optimizer]:
         if isinstance(candidate, Optimizer) and candidate not in result:
             result.append(candidate)
             pending += [
-                y for name, y in vars(candidate).items() if name not in ("state", "param_groups")
+                attribute
+                for name, attribute in vars(candidate).items()
+                if name not in ("state", "param_groups")
             ]
         elif isinstance(candidate, (list, tuple, Mapping)):
             items = candidate.values() if isinstance(candidate, Mapping) else candidate
-            pending += [y for y in items if isinstance(y, Optimizer)]
+            pending += [item for item in items if isinstance(item, Optimizer)]
     return result
 
 
 def parameter_groups(optimizers: Sequence[Optimizer]) -> list[dict[str, Any]]:
     """Lists each group once, although a wrapper shares its groups with the inner optimizer."""
-    return list({id(group): group for x in optimizers for group in x.param_groups}.values())
+    return list(
+        {id(group): group for optimizer in optimizers for group in optimizer.param_groups}.values()
+    )
 
 
 class OptimizerState:
@@ -69,9 +73,11 @@ class OptimizerState:
         """
         self._keeps_gradients = keeps_gradients
         self._optimizers, self._parameters, self._classes = optimizers, parameters, classes
-        self._names = {id(x): name for name, x in parameters.items()}
-        self._device = next((x.device for x in parameters.values() if x.requires_grad), _CPU)
-        self._tables = [vars(x) for x in optimizers] + parameter_groups(optimizers)
+        self._names = {id(tensor): name for name, tensor in parameters.items()}
+        self._device = next(
+            (tensor.device for tensor in parameters.values() if tensor.requires_grad), _CPU
+        )
+        self._tables = [vars(optimizer) for optimizer in optimizers] + parameter_groups(optimizers)
         #: The keys of each table that the last saved or loaded state had; `load` removes them.
         self._keys: list[Collection[str]] = [() for _ in self._tables]
 
@@ -81,7 +87,9 @@ class OptimizerState:
         others = {key for key, name in self._names.items() if name not in names}
         try:
             states = [
-                encoder.encode({key: x for key, x in state.items() if id(key) not in others})
+                encoder.encode(
+                    {key: value for key, value in state.items() if id(key) not in others}
+                )
                 for state in self._states()
             ]
         except _UnsupportedError as error:
@@ -89,13 +97,13 @@ class OptimizerState:
                 f"the optimizer's state contains a {error}, which a node cannot keep; only dense "
                 "tensors, numbers, strings and containers of them are supported"
             ) from None
-        tables = [encoder.encode_table(x) for x in self._tables]
-        self._keys = [x.keys() for x in tables]
+        tables = [encoder.encode_table(table) for table in self._tables]
+        self._keys = [table.keys() for table in tables]
         data: dict[str, Any] = {"states": states, "tables": tables}
         if self._device != _CPU:
             data["is_from_device"] = True
         if self._keeps_gradients:
-            gradients = [(x, _parts_of(x.grad)) for x in self._parameters.values()]
+            gradients = [(tensor, _parts_of(tensor.grad)) for tensor in self._parameters.values()]
             data["gradients"] = encoder.encode(gradients, "grad")
         return data, encoder.tensor_lists()
 
@@ -119,8 +127,8 @@ class OptimizerState:
                 table.pop(key, None)
             if any(_is_structure(key) for key in saved):
                 raise TaskError("the saved optimizer state is corrupt")
-            table.update({key: decoder.decode(x) for key, x in saved.items()})
-        self._keys = [x.keys() for x in data["tables"]]
+            table.update({key: decoder.decode(value) for key, value in saved.items()})
+        self._keys = [table.keys() for table in data["tables"]]
         for parameter, parts in decoder.decode(data["gradients"]) if self._keeps_gradients else ():
             is_sparse = isinstance(parts, tuple)
             parameter.grad = (
@@ -137,7 +145,7 @@ class OptimizerState:
 
     def entries_of(self, parameter: torch.Tensor) -> dict[str, torch.Tensor]:
         """Returns a parameter's state that has one value per element, such as "exp_avg"."""
-        tables = (x.get(parameter) for x in self._states())
+        tables = (state.get(parameter) for state in self._states())
         return {
             name: entry
             for table in tables
@@ -150,7 +158,9 @@ class OptimizerState:
         }
 
     def _states(self) -> Iterator[dict[Any, Any]]:
-        return iter({id(x.state): x.state for x in self._optimizers}.values())
+        return iter(
+            {id(optimizer.state): optimizer.state for optimizer in self._optimizers}.values()
+        )
 
 
 def state_by_name(data: Any, vectors: Mapping[str, torch.Tensor]) -> dict[Any, Any]:
@@ -229,9 +239,9 @@ class _Encoder:
         if kind is int:  # addresses differ between executors
             return ["id", self._names[value]] if value in self._names else value
         if kind in _SEQUENCES.values():
-            return ["sequence", kind.__name__, [self.encode(y, label) for y in value]]
+            return ["sequence", kind.__name__, [self.encode(item, label) for item in value]]
         if kind is collections.deque:
-            return ["deque", value.maxlen, [self.encode(y, label) for y in value]]
+            return ["deque", value.maxlen, [self.encode(item, label) for item in value]]
         if kind in _DICTIONARIES.values():
             return ["dictionary", kind.__name__, self._items(value, label)]
         if kind is collections.defaultdict and value.default_factory in _DEFAULTS.values():
@@ -323,7 +333,7 @@ class _Decoder:
         return result
 
     def _decode_sequence(self, kind: str, items: list[Any]) -> Any:
-        return _SEQUENCES[kind]([self.decode(x) for x in items])
+        return _SEQUENCES[kind]([self.decode(item) for item in items])
 
     def _decode_deque(self, limit: int | None, items: list[Any]) -> collections.deque:
         return collections.deque(map(self.decode, items), limit)
@@ -354,7 +364,7 @@ class _Decoder:
         return result
 
     def _pairs(self, items: list[Any]) -> list[tuple[Any, Any]]:
-        return [(self.decode(key), self.decode(x)) for key, x in items]
+        return [(self.decode(key), self.decode(value)) for key, value in items]
 
 
 class _PlainDecoder(_Decoder):

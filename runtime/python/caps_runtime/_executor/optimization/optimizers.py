@@ -38,17 +38,17 @@ class OptimizerSet:
         #: The members and the optimizers that they wrap.
         self.nested = nested_optimizers(self.members)
         self.groups = parameter_groups(self.nested)
-        sparse = [x for x in self.nested if isinstance(x, torch.optim.SparseAdam)]
+        sparse = [member for member in self.nested if isinstance(member, torch.optim.SparseAdam)]
         self._sparse_groups = parameter_groups(sparse)
         self.state = OptimizerState(self.nested, parameters, classes, keeps_gradients)
 
     def parameters(self) -> list[torch.Tensor]:
-        return [x for group in self.groups for x in group["params"]]
+        return [parameter for group in self.groups for parameter in group["params"]]
 
     def is_stock(self) -> bool:
         """Whether a step runs only PyTorch's own code, without hooks or replaced methods."""
         module = sys.modules[torch.optim.Optimizer.__module__]
-        hooks = [getattr(module, f"_global_optimizer_{x}_hooks", ()) for x in ("pre", "post")]
+        hooks = [getattr(module, f"_global_optimizer_{when}_hooks", ()) for when in ("pre", "post")]
         return not any(hooks) and all(
             type(optimizer).__module__.startswith("torch.optim")
             and "step" not in vars(optimizer)
@@ -94,7 +94,7 @@ class TaskOptimizer:
     def __init__(self, task: Task, field: str, model: torch.nn.Module) -> None:
         self.field = field
         self.parameters = dict(model.named_parameters())
-        self.trainable = [x for x in self.parameters.values() if x.requires_grad]
+        self.trainable = [tensor for tensor in self.parameters.values() if tensor.requires_grad]
         self._model = model
         self._make = getattr(task, field)
         self._scheduler_field = field.replace("optimizer", "scheduler")
@@ -114,7 +114,7 @@ class TaskOptimizer:
     def create(self) -> OptimizerSet:
         """Returns new optimizers for the model's current weights."""
         # The last step may have frozen parameters, which the task would then leave out.
-        paused = [x.requires_grad_() for x in self.trainable if not x.requires_grad]
+        paused = [tensor.requires_grad_() for tensor in self.trainable if not tensor.requires_grad]
         result = OptimizerSet(
             self._make(self._model), self.parameters, self._classes, self.has_custom_step
         )
@@ -133,7 +133,7 @@ class TaskOptimizer:
             for group in member.param_groups
         ]
         return OptimizerDescription(
-            name=" and ".join(type(x).__name__ for x in self._unused.members),
+            name=" and ".join(type(member).__name__ for member in self._unused.members),
             rate=self._reference(self._unused)[1],
             is_plain=self._is_plain(self._unused),
             sgd_momentum=max(sgd_momenta, default=0.0),
@@ -159,8 +159,11 @@ class TaskOptimizer:
         unchanged = plain_value(optimizers.groups[index].get("lr"))
         is_plain = self._is_plain(optimizers)
         rows = tabulate(self._make_scheduler, optimizers.value, steps, self._scheduler_field)
-        rates = [next((x[2] for x in row if x[:2] == (index, "lr")), unchanged) for row in rows]
-        factors = [1.0 if x is None else x / base_rate for x in rates]
+        rates = [
+            next((change[2] for change in row if change[:2] == (index, "lr")), unchanged)
+            for row in rows
+        ]
+        factors = [1.0 if rate is None else rate / base_rate for rate in rates]
         for step, factor in enumerate(factors):
             if not abs(factor) < float("inf"):
                 raise TaskError(
@@ -174,9 +177,9 @@ class TaskOptimizer:
 
     def _reference(self, optimizers: OptimizerSet) -> tuple[int, float]:
         """Returns the group whose rate protocols and logs see, and that rate; 1 if it has none."""
-        rates = [plain_value(x.get("lr")) for x in optimizers.groups]
+        rates = [plain_value(group.get("lr")) for group in optimizers.groups]
         default = 0.0 if rates[0] == 0 and not self._make_scheduler else 1.0
-        return next(((i, float(x)) for i, x in enumerate(rates) if x), (0, default))
+        return next(((i, float(rate)) for i, rate in enumerate(rates) if rate), (0, default))
 
     def _is_plain(self, optimizers: OptimizerSet) -> bool:
         """Whether a step is exactly w - lr g."""
@@ -185,7 +188,7 @@ class TaskOptimizer:
             type(optimizers.members[0]) is torch.optim.SGD
             and optimizers.is_stock()
             and not (others or self.has_custom_step or self.warnings())
-            and not any(group.get(x) for x in ("momentum", "weight_decay", "maximize"))
+            and not any(group.get(key) for key in ("momentum", "weight_decay", "maximize"))
         )
 
     def _check(self, optimizers: OptimizerSet) -> None:
@@ -209,7 +212,7 @@ class TaskOptimizer:
                 f"{field} has a parameter outside Task.model, of which nodes cannot have their "
                 "own copies; add it to the model"
             )
-        if len(devices := sorted({str(x.device) for x in self.trainable})) > 1:
+        if len(devices := sorted({str(tensor.device) for tensor in self.trainable})) > 1:
             raise TaskError(
                 f"{field} needs all trained parameters on one device, but they are on "
                 f"{' and '.join(devices)}; set Task.device, or use [optimizer]"

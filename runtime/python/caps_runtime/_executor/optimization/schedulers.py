@@ -44,7 +44,7 @@ def tabulate(
             for scheduler in schedulers if step > 0 else ():
                 scheduler.step()
             current = ((i, key, plain_value(groups[i][key])) for i, key, _ in initial)
-            result.append([x for x, before in zip(current, initial) if x != before])
+            result.append([entry for entry, before in zip(current, initial) if entry != before])
     return result
 
 
@@ -78,7 +78,7 @@ def overriding(
 def plain_value(value: Any) -> Any:
     """Converts tensors, NumPy values and tuples to Python's numbers and lists."""
     if isinstance(value, (list, tuple)):
-        return [plain_value(y) for y in value]
+        return [plain_value(item) for item in value]
     return value.tolist() if hasattr(value, "tolist") else value
 
 
@@ -115,7 +115,9 @@ def _checked_schedulers(value: Any, groups: list[dict[str, Any]], field: str) ->
                 "a schedule that depends on the step alone; use one such as CosineAnnealingLR or "
                 "LambdaLR"
             )
-        own = parameter_groups(nested_optimizers(getattr(scheduler, "optimizer", None)))
-        if not {*map(id, own)} <= {*map(id, groups)}:
+        scheduled_groups = parameter_groups(
+            nested_optimizers(getattr(scheduler, "optimizer", None))
+        )
+        if not {*map(id, scheduled_groups)} <= {*map(id, groups)}:
             raise TaskError(f"Task.{field} must create the {name} for the optimizer that it gets")
     return schedulers

@@ -44,7 +44,7 @@ class SharedOptimizer:
     ) -> None:
         self._source, self._vectors, self._untrained, self._seed = source, vectors, untrained, seed
         self._optimizers = source.create()
-        self._is_on_device = not any(x.is_cpu for x in source.trainable)
+        self._is_on_device = not any(tensor.is_cpu for tensor in source.trainable)
         #: The JSON structure of the most recent state; empty for none.
         self._structure = b""
         #: The decoded objects of that state, if the next request can reuse them.
@@ -73,30 +73,33 @@ class SharedOptimizer:
         if self._loaded is not None:
             self._loaded.point_at(vectors)
         elif resident is not None and all(
-            have_same_memory(x, vectors[k]) for k, x in resident.items()
+            have_same_memory(saved, vectors[kind]) for kind, saved in resident.items()
         ):
             for name, gradient in gradients.items():
                 self._source.parameters[name].grad = gradient
         elif structure:
             # The counters of a state on a device stay on the host, and outlive the request.
-            own = _cloned(vectors) if self._is_on_device else vectors
+            state_vectors = _cloned(vectors) if self._is_on_device else vectors
             aligns = not self._source.is_stock
-            self._loaded = self._optimizers.state.load(json.loads(structure), own, aligns)
+            self._loaded = self._optimizers.state.load(json.loads(structure), state_vectors, aligns)
 
     def step(self, gradients: Gradients, rates: StepRates) -> None:
         """Updates the parameters of the optimizer. The optimizer may modify `gradients`."""
-        own = {name: gradients.get(name) for name in self.names}
-        if not own:
+        own_gradients = {name: gradients.get(name) for name in self.names}
+        if not own_gradients:
             return
         if self._source.is_stock and not self._is_new:
-            self._apply(own, rates)
+            self._apply(own_gradients, rates)
             return
         if not self._source.is_stock:  # it may assign to the ``data`` of a cached view
-            own = {name: x if x is None else aligned(x.detach()) for name, x in own.items()}
+            own_gradients = {
+                name: tensor if tensor is None else aligned(tensor.detach())
+                for name, tensor in own_gradients.items()
+            }
         # All nodes get the same random numbers, so that replicas stay equal.
         self._seed(digest(self._source.field, rates.position, self._steps))
-        with self._confined(own):
-            self._apply(own, rates)
+        with self._confined(own_gradients):
+            self._apply(own_gradients, rates)
 
     @contextlib.contextmanager
     def scheduled(self, rates: StepRates) -> Iterator[OptimizerSet]:
@@ -121,7 +124,9 @@ class SharedOptimizer:
         }
 
     def write(self, name: str, values: Tensors) -> None:
-        if absent := [k for k, x in self.read(name).items() if x is None and values[k].any()]:
+        if absent := [
+            key for key, entry in self.read(name).items() if entry is None and values[key].any()
+        ]:
             self._initialize(name, absent)
         for key, entry in self.read(name).items():
             if entry is not None:
@@ -147,16 +152,20 @@ class SharedOptimizer:
         if not self._is_on_device:
             self._optimizers.state.clear()
         needed = {
-            kind: Place(own[0].dtype, sum(map(torch.numel, own))) for kind, own in tensors.items()
+            kind: Place(parts[0].dtype, sum(map(torch.numel, parts)))
+            for kind, parts in tensors.items()
         }
-        if needed != {kind: Place(x.dtype, x.numel()) for kind, x in self._state_vectors.items()}:
+        if needed != {
+            kind: Place(vector.dtype, vector.numel())
+            for kind, vector in self._state_vectors.items()
+        }:
             result.needed_vectors = needed
             return result, tensors
         _store(tensors, self._state_vectors)
         if self._is_on_device:
             self._resident = _cloned(self._state_vectors)
             if source.has_custom_step:
-                self._gradients = {name: x.grad for name, x in source.parameters.items()}
+                self._gradients = {name: tensor.grad for name, tensor in source.parameters.items()}
         return result, {}
 
     def _apply(self, gradients: Gradients, rates: StepRates) -> None:
@@ -181,7 +190,7 @@ class SharedOptimizer:
 
         This overwrites the parameters, so call `SharedVectors.isolate` first.
         """
-        kinds = {type(x).__name__ for x in self._optimizers.nested}
+        kinds = {type(optimizer).__name__ for optimizer in self._optimizers.nested}
         if (
             not (self._source.is_stock and kinds <= {*_STARTS_AT_ZERO})
             or self._source.has_custom_step
@@ -190,13 +199,13 @@ class SharedOptimizer:
                 f"cannot set the optimizer's '{name}' of '{keys[0]}' before its first step; take "
                 f"a step first, or use one of {', '.join(_STARTS_AT_ZERO)} without Task.step"
             )
-        own: Gradients = dict.fromkeys(self.names)
+        gradients: Gradients = dict.fromkeys(self.names)
         for key in keys:
             parameter = self._vectors.parameters[key]
             if self._is_new or not self._optimizers.state.entries_of(parameter.tensor):
-                own[key] = parameter.value.zero_().clone()
+                gradients[key] = parameter.value.zero_().clone()
         try:
-            self._vectors.begin_update(own)
+            self._vectors.begin_update(gradients)
             self._create_if_new()
             self._optimizers.step()
             for optimizer in self._optimizers.nested:
@@ -204,13 +213,17 @@ class SharedOptimizer:
                     if tensor.grad is not None and "step" in state:
                         state["step"] *= 0
         finally:
-            self._vectors.end_update(own)
+            self._vectors.end_update(gradients)
 
     @contextlib.contextmanager
     def _confined(self, own: Gradients) -> Iterator[None]:
         """Keeps a user's optimizer from changing anything but the parameters in `own`."""
         parameters = self._vectors.parameters
-        others = [(x, x.value.clone()) for name, x in parameters.items() if name not in own]
+        others = [
+            (parameter, parameter.value.clone())
+            for name, parameter in parameters.items()
+            if name not in own
+        ]
         before = Fingerprints(self._untrained)
         yield
         for slot in before.changed():
@@ -288,8 +301,8 @@ def _store(tensors: TensorLists, vectors: Tensors) -> None:
     # Clone the tensors that lie elsewhere in the vectors first, because a write could destroy them.
     state_addresses = [addresses_of(vector) for vector in vectors.values()]
     moves = []
-    for kind, own in tensors.items():
-        for part, tensor in zip(views_like(vectors[kind], own), own):
+    for kind, of_kind in tensors.items():
+        for part, tensor in zip(views_like(vectors[kind], of_kind), of_kind):
             address = tensor.data_ptr() if tensor.is_cpu else 0
             if address != part.data_ptr() or not tensor.is_contiguous():
                 may_be_overwritten = any(address in memory for memory in state_addresses)

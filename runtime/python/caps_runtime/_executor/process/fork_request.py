@@ -31,8 +31,8 @@ class Launch(NamedTuple):
     def read(cls, archive_fd: int, launch_fd: int) -> Launch:
         """The launch file separates by null bytes: directory, arguments, "", variables."""
         directory, _, rest = _content(launch_fd).partition(b"\0")
-        command, variables = (x.split(b"\0") for x in rest.split(b"\0\0", 1))
-        environment = dict(x.partition(b"=")[::2] for x in variables)
+        command, variables = (part.split(b"\0") for part in rest.split(b"\0\0", 1))
+        environment = dict(variable.partition(b"=")[::2] for variable in variables)
         paths = [command[0]]
         for name in (b"PYTHONPATH", b"PYTHONHOME", b"LD_LIBRARY_PATH"):
             if value := environment.get(name):

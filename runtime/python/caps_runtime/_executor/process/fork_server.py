@@ -83,7 +83,9 @@ class _Libraries:
             )
         except Exception as error:
             self._failure = error
-        files = (getattr(x, "__dict__", {}).get("__file__") for x in list(sys.modules.values()))
+        files = (
+            getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())
+        )
         self._paths = [*site.getsitepackages(), site.getusersitepackages(), *filter(None, files)]
         self._times = self._modification_times()
         gc.freeze()

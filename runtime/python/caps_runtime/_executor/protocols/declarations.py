@@ -20,8 +20,8 @@ from .handlers import CALLBACKS, describe_handlers, is_name
 
 #: The runtime's own base classes. A protocol may derive from those of the installed package.
 _BASES = {
-    x._kind: x
-    for x in (
+    base._kind: base
+    for base in (
         protocol.PeerProtocol,
         protocol.FederatedProtocol,
         protocol.Protocol,
@@ -76,7 +76,7 @@ def load_protocol(entry_point: str) -> tuple[type, list[bytes]]:
         raise TaskError(f"{source} has no class '{name}'")
     cls = getattr(module, name)
     if not hasattr(cls, "protocol_version") or not hasattr(cls, "_kind"):
-        bases = " or ".join(f"caps_runtime.{x.__name__}" for x in _BASES.values())
+        bases = " or ".join(f"caps_runtime.{base.__name__}" for base in _BASES.values())
         raise TaskError(f"{name} must derive from {bases}")
     check_version(cls.protocol_version, protocol.PeerProtocol.protocol_version)
     for method in _REQUIRED_METHODS.get(kind_of(cls), ()):
@@ -106,12 +106,14 @@ def handlers_of(cls: type[Any]) -> list[wire.Handler]:
 
 def own_classes(cls: type[Any]) -> list[type]:
     """Returns the class and its bases, except for those of this package."""
-    base = next(x for x in reversed(cls.__mro__) if "_kind" in vars(x))
-    return [x for x in cls.__mro__ if x not in base.__mro__]
+    base = next(parent for parent in reversed(cls.__mro__) if "_kind" in vars(parent))
+    return [parent for parent in cls.__mro__ if parent not in base.__mro__]
 
 
 def own_attributes(cls: type[Any]) -> dict[str, Any]:
-    return {name: x for base in reversed(own_classes(cls)) for name, x in vars(base).items()}
+    return {
+        name: member for base in reversed(own_classes(cls)) for name, member in vars(base).items()
+    }
 
 
 def describe_options(cls: type[Any]) -> list[wire.Option]:
@@ -160,7 +162,7 @@ def describe_instance(instance: Any) -> wire.InstanceDescription:
 
 
 def _traits_of(base: type) -> list[str]:
-    return [name for x in reversed(base.__mro__[:-1]) for name in x.__annotations__]
+    return [name for parent in reversed(base.__mro__[:-1]) for name in parent.__annotations__]
 
 
 def _field_sizes(sizes: Any) -> list[tuple[str, str]]:
@@ -197,10 +199,12 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
     for attribute in ("state", "server_state", "site_state"):
         if not isinstance(fields := values[attribute], Mapping):
             continue  # `_state` reports it
-        own = {name: x for name, x in fields.items() if type(x).__name__ == "Optimizer"}
-        optimizers += [_optimizer(attribute, *x) for x in own.items()]
-        values[attribute] = {k: x for k, x in fields.items() if k not in own}
-    _assign_keys(optimizers, [x.name for x in describe_options(cls)])
+        declared = {
+            name: field for name, field in fields.items() if type(field).__name__ == "Optimizer"
+        }
+        optimizers += [_optimizer(attribute, *entry) for entry in declared.items()]
+        values[attribute] = {name: field for name, field in fields.items() if name not in declared}
+    _assign_keys(optimizers, [option.name for option in describe_options(cls)])
     if "async" in _trait("modes", values["modes"], ()) and "answer_neighbor" not in own_attributes(
         cls
     ):
@@ -210,7 +214,8 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
         )
     for key in ("reported_weights", "reported_buffers"):
         if (name := values[key]) != "" and not any(
-            x.name == name and not x.per_neighbor for x in _state("state", values["state"])
+            field.name == name and not field.per_neighbor
+            for field in _state("state", values["state"])
         ):
             raise TaskError(f"'{key}' must name a per-node entry of 'state': {name!r}")
     reported = values["reported_weights"]
@@ -223,8 +228,8 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
         )
     messages = _messages(values.pop("messages"))
     compressed = values.pop("compressed_messages")
-    kinds = [*messages, *(x.name for x in handlers_of(cls) if x.is_remote)]
-    if not isinstance(compressed, (list, tuple)) or any(x not in kinds for x in compressed):
+    kinds = [*messages, *(handler.name for handler in handlers_of(cls) if handler.is_remote)]
+    if not isinstance(compressed, (list, tuple)) or any(kind not in kinds for kind in compressed):
         raise TaskError(f"'compressed_messages' must list some of {kinds}, not {compressed!r}")
     return {"optimizers": optimizers, "messages": messages, "compressed_messages": compressed}
 
@@ -246,7 +251,7 @@ def _assign_keys(optimizers: list[wire.Optimizer], options: list[str]) -> None:
         return
     for optimizer in optimizers:
         key = optimizer.key
-        for other in [*options, *(x.name for x in optimizers if x is not optimizer)]:
+        for other in [*options, *(rival.name for rival in optimizers if rival is not optimizer)]:
             if f"{other}_".startswith(f"{key}_"):
                 raise TaskError(
                     f"the optimizer '{key}' of '{optimizer.attribute}' has the keys "
@@ -261,14 +266,17 @@ def _messages(messages: Any) -> dict[str, list[wire.MessageField] | None]:
     result: dict[str, list[wire.MessageField] | None] = {"post": None, "reply": None}
     for kind, fields in messages.items():
         is_valid = isinstance(fields, Mapping) and all(
-            isinstance(name, str) and type(x).__name__ == "Field" for name, x in fields.items()
+            isinstance(name, str) and type(field).__name__ == "Field"
+            for name, field in fields.items()
         )
         if not is_name(kind) or not (fields is None or is_valid):
             raise TaskError(
                 f"messages[{kind!r}] needs a name of letters, digits and underscores, and None or "
                 f'fields as in {{"delta": caps_runtime.Field()}}, but is {fields!r}'
             )
-        result[kind] = fields if fields is None else [_field(kind, *x) for x in fields.items()]
+        result[kind] = (
+            fields if fields is None else [_field(kind, *entry) for entry in fields.items()]
+        )
     return result
 
 
@@ -309,14 +317,14 @@ def _check_spelling(cls: type[Any]) -> None:
 
 def _check_option(name: str, option: Any) -> None:
     is_number = _is_finite(option.default)
-    bounds = [y for y in (option.min, option.max) if y is not None]
+    bounds = [bound for bound in (option.min, option.max) if bound is not None]
     if not (name.isascii() and isinstance(option.doc, str)):
         problem = "its name must be ASCII and its description a string"
     elif not is_number and type(option.default) not in (bool, str):
         problem = f"the default must be a bool, finite number or string, not {option.default!r}"
     elif bounds and not (is_number and all(map(_is_finite, bounds))):
         problem = "min and max must be finite numbers, and apply only to numbers"
-    elif type(option.default) is int and any(type(y) is not int for y in bounds):
+    elif type(option.default) is int and any(type(bound) is not int for bound in bounds):
         problem = f"an integer needs integer bounds; for a real number, write {option.default}.0"
     elif option.choices and (
         option.default not in option.choices or {*map(type, option.choices)} != {str}
@@ -338,7 +346,9 @@ def _trait(name: str, value: Any, default: Any) -> Any:
     choices = _CHOICES.get(name, ())
     if isinstance(default, tuple):
         expected = f"a list of one or more of {choices}"
-        is_valid = isinstance(value, (list, tuple)) and value and all(x in choices for x in value)
+        is_valid = (
+            isinstance(value, (list, tuple)) and value and all(item in choices for item in value)
+        )
     elif choices:
         expected, is_valid = f"one of {choices}", value in choices
     elif default is None:
@@ -359,7 +369,7 @@ def _trait(name: str, value: Any, default: Any) -> Any:
 
 def _state(attribute: str, fields: Any) -> list[wire.StateField]:
     if not hasattr(fields, "items") or not all(
-        isinstance(name, str) and type(x).__name__ == "State" for name, x in fields.items()
+        isinstance(name, str) and type(field).__name__ == "State" for name, field in fields.items()
     ):
         raise TaskError(
             f"'{attribute}' must map names to declarations, as in "

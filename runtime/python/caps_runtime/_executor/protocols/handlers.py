@@ -28,7 +28,7 @@ def describe_handlers(classes: list[type]) -> list[wire.Handler]:
 
     `classes` are the protocol's own, the most derived first.
     """
-    members = {name: x for cls in reversed(classes) for name, x in vars(cls).items()}
+    members = {name: member for cls in reversed(classes) for name, member in vars(cls).items()}
     result = []
     for name, member in members.items():
         is_remote = any(hasattr(vars(cls).get(name), "_is_remote") for cls in classes)
@@ -46,7 +46,9 @@ def _count_arguments(member: Any) -> int | None:
     if type(member) is not FunctionType:
         return None
     kinds = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
-    return sum(x.kind in kinds for x in inspect.signature(member).parameters.values())
+    return sum(
+        parameter.kind in kinds for parameter in inspect.signature(member).parameters.values()
+    )
 
 
 def is_name(name: Any) -> bool:
@@ -63,9 +65,11 @@ class Handlers:
         self.steps_per_round: int = traits.steps_per_round
         self.optimizers = traits.optimizers
         self._kinds = list(traits.messages)
-        self._names = {getattr(instance, x.name): x.name for x in reversed(handlers)}
-        self._remote = {x.name for x in handlers if x.is_remote}
-        self._with_event = {x.name for x in handlers if x.takes_event}
+        self._names = {
+            getattr(instance, handler.name): handler.name for handler in reversed(handlers)
+        }
+        self._remote = {handler.name for handler in handlers if handler.is_remote}
+        self._with_event = {handler.name for handler in handlers if handler.takes_event}
 
     def takes_event(self, name: str) -> bool:
         return name in self._with_event

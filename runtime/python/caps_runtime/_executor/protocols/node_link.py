@@ -60,7 +60,7 @@ class NodeLink:
         # The node has stored a copy, so `finish` reports a later change of the original.
         if torch.is_tensor(value) and value.data_ptr() not in self._read and value.dim() > 0:
             version = 0 if value.is_inference() else value._version
-            self._assigned = [x for x in self._assigned if x[2] != label]
+            self._assigned = [entry for entry in self._assigned if entry[2] != label]
             self._assigned.append((value, version, label))
 
     def put(self, name: str, value: Any) -> wire.Place:

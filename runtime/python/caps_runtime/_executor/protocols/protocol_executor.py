@@ -120,7 +120,7 @@ class ProtocolInstance:
             self.target = compression.Codec(self.protocol)
         if isinstance(traits := self.description.traits, wire.RoleTraits):
             self.handlers = Handlers(self.protocol, declarations.handlers_of(cls), traits)
-        classes = [(x.__name__, x) for x in declarations.own_classes(cls)]
+        classes = [(base.__name__, base) for base in declarations.own_classes(cls)]
         self._watch = ChangeWatch([("self", self.protocol), *classes])
         self.generators = Generators(self._watch.generators, torch.device("cpu"))
 

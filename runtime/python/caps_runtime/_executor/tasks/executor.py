@@ -122,7 +122,7 @@ class Executor(RequestHandler):
             raise TaskError(f"in a dry run before training: {reason}") from None
         # Now that each node's values are known, they can be laid out in flat vectors.
         parameters = self._inventory.parameters
-        is_double = any(x.value.dtype == torch.float64 for x in parameters)
+        is_double = any(slot.value.dtype == torch.float64 for slot in parameters)
         dtype = "float64" if is_double else self._settings.dtype
         self._vectors = SharedVectors(self._heap, self._inventory, getattr(torch, dtype))
         self._reset_guard()
@@ -133,7 +133,10 @@ class Executor(RequestHandler):
             lambda: self._guard.check(),
             self._uses_float16,
         )
-        optimizers = {k: self._try_optimizer(x, batch) for k, x in self._optimizers.items()}
+        optimizers = {
+            field: self._try_optimizer(optimizer, batch)
+            for field, optimizer in self._optimizers.items()
+        }
         self._check_overlap()
         self._prepare_clipper()
         # Accept the constants as the dry runs have left them, except in a private run.
@@ -215,12 +218,12 @@ class Executor(RequestHandler):
         vectors.point_at(vectors.vector(request.weights))
         vectors.clear_gradients()
         (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
-        own = [vectors.parameters[name] for name in optimizer.names]
-        for parameter in own:
+        parameters = [vectors.parameters[name] for name in optimizer.names]
+        for parameter in parameters:
             parameter.load()
         stepped = [name for name, skip in zip(optimizer.names, request.skipped) if not skip]
         optimizer.step({**vectors.load_gradients(request.gradient, stepped)}, request.rates)
-        for parameter in own:
+        for parameter in parameters:
             parameter.store()
         vectors.input_gradient.note_writes()
         return self._optimizer_pool.return_state()[0]
@@ -231,7 +234,7 @@ class Executor(RequestHandler):
     def read_optimizer_state(self, request: wire.ReadOptimizerState) -> None:
         self._vectors.isolate()
         state = self._optimizer_pool.load_state(request.optimizer_state)[0].read(request.name)
-        on_host = {name: x if x is None else x.cpu() for name, x in state.items()}
+        on_host = {name: entry if entry is None else entry.cpu() for name, entry in state.items()}
         self._vectors.store_gradients(on_host, self._vectors.vector(request.values))
 
     def write_optimizer_state(self, request: wire.WriteOptimizerState) -> wire.OptimizerOutput:
@@ -534,7 +537,7 @@ class Executor(RequestHandler):
 
         cached = functools.cache(read)
         cached(0)  # may create generators
-        datasets = [part for x in self._splits.values() for part in x.parts]
+        datasets = [part for split in self._splits.values() for part in split.parts]
         self._generators = Generators([self._task, *datasets], self._objective.device)
         return copy_of
 
@@ -566,12 +569,16 @@ class Executor(RequestHandler):
         self._warnings += self._optimizer_warnings()
         # Extra state that the dry run could not restore belongs to the executor, not to a node.
         restored = checkpoint.extra_state(self._model.state_dict())
-        self._extra_state = {name for name, x in extra_state.items() if restored.get(name) == x}
+        self._extra_state = {
+            name for name, value in extra_state.items() if restored.get(name) == value
+        }
         self._warnings += checkpoint.checkpoint_warnings(self._model, self._extra_state)
 
     def _optimizer_warnings(self) -> list[str]:
         task, device = self._task, self._objective.device
-        if task.step and any(x.value.dtype == torch.bfloat16 for x in self._inventory.parameters):
+        if task.step and any(
+            slot.value.dtype == torch.bfloat16 for slot in self._inventory.parameters
+        ):
             return [
                 "Task.step updates bfloat16 parameters without master weights, so small updates "
                 "round to zero; keep them in float32, and use torch.autocast in the step"
@@ -638,19 +645,19 @@ class Executor(RequestHandler):
         result = {}
         for name, split in self._splits.items():
             content, warnings = split.digest(self._generators.seed)
-            own = digest(split.size, split.node_sizes, content)
-            result[name] = wire.SplitDescription(split.size, own, split.node_sizes)
+            split_digest = digest(split.size, split.node_sizes, content)
+            result[name] = wire.SplitDescription(split.size, split_digest, split.node_sizes)
             self._warnings += warnings
         train = result["train"]
         data: dict[str, Any] = {"size": train.size, "digest": train.digest}
         if self._task.labels is not None:
             data["train.labels"] = train.labels = class_indices(self._task.labels, train.size)
         # Executors, hosts and resumed runs compare this digest, so it covers the whole task.
-        values = [x.value for x in self._inventory.parameters + self._inventory.constants]
+        values = [slot.value for slot in self._inventory.parameters + self._inventory.constants]
         train.digest = digest(data, self._source_code, values)
         return result
 
 
 def _lazy_names(model: torch.nn.Module) -> list[str]:
     tensors = [*model.named_parameters(), *model.named_buffers()]
-    return [name for name, x in tensors if torch.nn.parameter.is_lazy(x)]
+    return [name for name, tensor in tensors if torch.nn.parameter.is_lazy(tensor)]

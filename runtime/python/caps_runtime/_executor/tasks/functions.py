@@ -43,7 +43,7 @@ class FunctionCall:
         instance, function, takes_values = _find(request.locator)
         objective, vectors = self._trainer.objective, self._trainer.vectors
         seed(instance)
-        drawn = [self._trainer.read(x) for x in self._step.batches]
+        drawn = [self._trainer.read(batch) for batch in self._step.batches]
         local = LocalModel(
             id=request.node,
             step=self._step.number,
@@ -54,7 +54,10 @@ class FunctionCall:
             device=objective.device,
             task=objective.task,
         )
-        values = {k: x.to(local.device) if x.dim() else x.item() for k, x in arguments.items()}
+        values = {
+            name: tensor.to(local.device) if tensor.dim() else tensor.item()
+            for name, tensor in arguments.items()
+        }
         self._clear()
         attributes = _attributes(objective.model)
         with objective.preserved_modes(), torch.enable_grad():
@@ -63,7 +66,9 @@ class FunctionCall:
         self._check_attributes(attributes)
         self._trainer.check()
         vectors.store()
-        return self._reply(function.__name__, returned, sum(x for _, x in drawn) if drawn else 1)
+        return self._reply(
+            function.__name__, returned, sum(count for _, count in drawn) if drawn else 1
+        )
 
     def _check_attributes(self, before: dict[str, str]) -> None:
         """Refuses changes to attributes that are not state, since all nodes would share them."""
@@ -88,7 +93,7 @@ class FunctionCall:
             raise ProtocolError("a function has no loss scaling for float16; use bfloat16")
         trainer.vectors.absorb()
         gradients = trainer.vectors.take_gradients()
-        missing = [x is None for x in gradients.values()]
+        missing = [gradient is None for gradient in gradients.values()]
         if all(missing):
             raise ProtocolError("no parameter has a gradient; call backward() before each step()")
         self._norm = clip(gradients, self._step)
@@ -101,14 +106,16 @@ class FunctionCall:
     def _reply(self, name: str, returned: Any, count: float) -> FunctionValues:
         if returned is not None and not isinstance(returned, Mapping):
             raise TaskError(f"{name} returned {describe_value(returned)}, expected a dict or None")
-        values = {key: as_tensor(key, x) for key, x in (returned or {}).items()}
+        values = {key: as_tensor(key, value) for key, value in (returned or {}).items()}
         result = StepResult(norm=self._norm or 0)
         if "loss" in values:
             if values["loss"].dim() > 0:
                 raise TaskError(
                     f"the 'loss' of {name} must be a number; take its mean, or rename it"
                 )
-            metrics = checked_metrics({k: x for k, x in values.items() if k == "accuracy"})
+            metrics = checked_metrics(
+                {key: value for key, value in values.items() if key == "accuracy"}
+            )
             result.scores.append((Scores(values["loss"], metrics), count))
         return FunctionValues(values, self._norm is not None, result.report(), optimizer_states=[])
 
@@ -139,7 +146,7 @@ def _find(locator: bytes) -> tuple[ProtocolInstance, Callable[..., Any], bool]:
 def _instantiate(
     entry_point: str, digests: tuple[tuple[str, str], ...], options: str
 ) -> ProtocolInstance:
-    for path in [x for x, expected in digests if SOURCES.digest(x) != expected]:
+    for path in [file for file, expected in digests if SOURCES.digest(file) != expected]:
         raise TaskError(f"{path} has changed since it was loaded; do not edit it during a run")
     seed_generators(0)
     return ProtocolInstance(load_protocol(entry_point)[0], json.loads(options))

@@ -27,8 +27,10 @@ UNSCALED_STEP = (
 def uses_float16(model: torch.nn.Module, nodes: list[Any]) -> bool:
     """Whether a model's parameters, or the autograd `nodes` of its loss, are in float16."""
     # Nodes do not tell their dtypes in PyTorch 1.13.
-    gradients = (x for node in nodes for x in getattr(node, "_input_metadata", ()))
-    return any(x.dtype == torch.float16 for x in itertools.chain(model.parameters(), gradients))
+    gradients = (metadata for node in nodes for metadata in getattr(node, "_input_metadata", ()))
+    return any(
+        tensor.dtype == torch.float16 for tensor in itertools.chain(model.parameters(), gradients)
+    )
 
 
 def scaled_backward(
@@ -39,12 +41,18 @@ def scaled_backward(
     Only the backward pass is repeated. If no scale helps, the gradient is not finite, which the
     runtime reports as divergence.
     """
-    if any(x.grad is not None for x in model.parameters() if x.requires_grad):
+    if any(
+        parameter.grad is not None for parameter in model.parameters() if parameter.requires_grad
+    ):
         raise TaskError(
             "Task.loss calls backward(), which bypasses the loss scaling of float16; "
             "return the sum of the losses instead"
         )
-    scales = [x for x in SCALES if x <= torch.finfo(loss.dtype).max] if loss.isfinite() else [1.0]
+    scales = (
+        [scale for scale in SCALES if scale <= torch.finfo(loss.dtype).max]
+        if loss.isfinite()
+        else [1.0]
+    )
     state = vectors.buffers.copies()
     for attempt, scale in enumerate(scales):
         if attempt > 0:  # activation checkpointing updates buffers in each backward pass
@@ -52,7 +60,11 @@ def scaled_backward(
             vectors.buffers.assign(state)
         loss.backward(torch.full_like(loss, scale), retain_graph=True)
         gradients = vectors.take_gradients()
-        finite = [x.div_(scale).isfinite().all() for x in gradients.values() if x is not None]
+        finite = [
+            gradient.div_(scale).isfinite().all()
+            for gradient in gradients.values()
+            if gradient is not None
+        ]
         if all(read_scalars(finite)):
             break
     return gradients

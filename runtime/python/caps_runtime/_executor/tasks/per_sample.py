@@ -32,9 +32,9 @@ _COUPLED_SAMPLES = (
 
 def is_prepared_by_opacus(model: torch.nn.Module) -> bool:
     """Opacus wraps the model, or only adds hooks and marks the parameters."""
-    classes = {x.__name__ for module in model.modules() for x in type(module).__mro__}
-    return any("GradSampleModule" in x for x in classes) or any(
-        hasattr(x, "grad_sample") for x in model.parameters()
+    classes = {base.__name__ for module in model.modules() for base in type(module).__mro__}
+    return any("GradSampleModule" in name for name in classes) or any(
+        hasattr(parameter, "grad_sample") for parameter in model.parameters()
     )
 
 
@@ -57,12 +57,12 @@ def unwrap_opacus(make_task: Callable[[], Task]) -> tuple[Task, dict[str, float]
             "Task.model has parts that Opacus has prepared; pass the plain model, and set "
             'privacy.level = "sample"'
         )
-    optimizers = {id(x.args[0]): x.args[0] for x in spy.call_args_list}
+    optimizers = {id(call.args[0]): call.args[0] for call in spy.call_args_list}
     if len(optimizers) != 1 or type(only := optimizers.popitem()[1]) is not DPOptimizer:
         return task, None
     settings = {"noise_multiplier": only.noise_multiplier, "clip_norm": only.max_grad_norm}
-    is_valid = all(1e-30 <= x <= 1e6 for x in settings.values())
-    return task, {k: float(x) for k, x in settings.items()} if is_valid else None
+    is_valid = all(1e-30 <= value <= 1e6 for value in settings.values())
+    return task, {name: float(value) for name, value in settings.items()} if is_valid else None
 
 
 class PerSampleClipper:
@@ -78,8 +78,8 @@ class PerSampleClipper:
 
     def __init__(self, objective: Objective) -> None:
         self._objective, self._model = objective, objective.model
-        self._parameters = [x for x in self._model.parameters() if x.requires_grad]
-        self._size = sum(x.numel() for x in self._parameters)
+        self._parameters = [tensor for tensor in self._model.parameters() if tensor.requires_grad]
+        self._size = sum(parameter.numel() for parameter in self._parameters)
 
     def clipped_sum(
         self, read: BatchReader, samples: Sequence[int], clip_norm: float
@@ -136,8 +136,8 @@ class PerSampleClipper:
         with self._without_dropout(), self._watching_precision():
             together, apart, scale = gradient(spread), self._zeros(), 0.0
             for sample in spread:
-                apart += (own := gradient([sample]))
-                scale += float(own.norm())
+                apart += (of_sample := gradient([sample]))
+                scale += float(of_sample.norm())
             repeated = gradient(spread, draw=1)
         tolerance = self._objective.tolerance() * scale + 1e-5
         # A random layer draws other values for a single sample, which leaves nothing to compare.
@@ -150,8 +150,8 @@ class PerSampleClipper:
 
     def _split(self, vector: torch.Tensor) -> list[torch.Tensor]:
         """Returns a view of `vector` [P] for each parameter."""
-        parts = vector.split([x.numel() for x in self._parameters])
-        return [part.view(x.shape) for part, x in zip(parts, self._parameters)]
+        parts = vector.split([parameter.numel() for parameter in self._parameters])
+        return [part.view(parameter.shape) for part, parameter in zip(parts, self._parameters)]
 
     def _backward(self, loss: torch.Tensor, parts: Sequence[torch.Tensor]) -> None:
         """Overwrites `parts` with the gradients of the parameters."""
@@ -179,7 +179,7 @@ class PerSampleClipper:
     @contextlib.contextmanager
     def _without_dropout(self) -> Iterator[None]:
         """Leaves the layers with parameters in training mode, which some need for a gradient."""
-        modes = {x: x.training for x in self._model.modules()}
+        modes = {module: module.training for module in self._model.modules()}
         for module in modes:
             module.training &= next(module.parameters(recurse=False), None) is not None
         try:

@@ -58,5 +58,8 @@ class PrivateClientTrainer(Trainer):
         self.vectors.take_gradients()
         return StepResult(
             [(Scores(torch.zeros(())), 1) for _ in step.batches],
-            {name: torch.zeros_like(x.value) for name, x in self.vectors.parameters.items()},
+            {
+                name: torch.zeros_like(parameter.value)
+                for name, parameter in self.vectors.parameters.items()
+            },
         )

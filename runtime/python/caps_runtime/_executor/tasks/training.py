@@ -41,7 +41,9 @@ class StepResult:
 
     def report(self) -> StepReport:
         batches = [scores.report(count) for scores, count in self.scores]
-        return StepReport(batches, self.norm, [x is None for x in self.gradients.values()])
+        return StepReport(
+            batches, self.norm, [gradient is None for gradient in self.gradients.values()]
+        )
 
 
 @dataclass(frozen=True)
@@ -82,9 +84,9 @@ class Trainer:
         `optimizers` returns a context that yields an `OptimizerSet`.
         """
         batch, count = self.read(step.batches[0])
-        old = {name: x.value.clone() for name, x in self.vectors.parameters.items()}
-        with optimizers() as own:
-            scores = self.objective.step_scores(batch, own.value, step.number)
+        old = {name: parameter.value.clone() for name, parameter in self.vectors.parameters.items()}
+        with optimizers() as optimizer_set:
+            scores = self.objective.step_scores(batch, optimizer_set.value, step.number)
         self.check()
         self.vectors.absorb()
         changes: Gradients = {}
@@ -147,7 +149,9 @@ class Session:
         else:
             self.update(result.gradients, rates)
         if self._drift and rates is not None:
-            self._subtract((name, x * rates.learning_rate) for name, x in self._drift.items())
+            self._subtract(
+                (name, drift * rates.learning_rate) for name, drift in self._drift.items()
+            )
         return report
 
     def update(self, gradients: Gradients, rates: StepRates | None) -> None:
@@ -155,9 +159,9 @@ class Session:
         parameters = self._vectors.parameters
         # Add the gradient of the proximal term, mu * (weights - center), as in FedProx.
         for name, center in self._center.items():
-            pull, own = (parameters[name].value - center).mul_(self._mu), gradients[name]
-            if own is not None or pull.any():
-                gradients[name] = pull.add_(0 if own is None else own)
+            pull, gradient = (parameters[name].value - center).mul_(self._mu), gradients[name]
+            if gradient is not None or pull.any():
+                gradients[name] = pull.add_(0 if gradient is None else gradient)
         if rates is None:
             self._store(gradients)
             self._vectors.store_weights()
@@ -192,9 +196,12 @@ class Session:
         """Splits a vector of the shared parameters, and moves it to their device."""
         if place is None:
             return {}
-        values = {x: self._vectors.parameters[x].value for x in self.optimizers[0].names}
-        parts = heap.at(place).split([x.numel() for x in values.values()])
-        return {k: part.view(x.shape).to(x.device) for (k, x), part in zip(values.items(), parts)}
+        values = {name: self._vectors.parameters[name].value for name in self.optimizers[0].names}
+        parts = heap.at(place).split([value.numel() for value in values.values()])
+        return {
+            name: part.view(value.shape).to(value.device)
+            for (name, value), part in zip(values.items(), parts)
+        }
 
 
 def clip(gradients: Gradients, step: TrainingStep) -> float:
@@ -202,7 +209,11 @@ def clip(gradients: Gradients, step: TrainingStep) -> float:
     if not (step.max_grad_norm or step.measures_norm):
         return 0
     frozen, personal = set(step.frozen), set(step.personal)
-    trained = {i: x for i, x in enumerate(gradients.values()) if x is not None and i not in frozen}
+    trained = {
+        i: gradient
+        for i, gradient in enumerate(gradients.values())
+        if gradient is not None and i not in frozen
+    }
     if not trained:
         return 0
     norms = _norms(list(trained.values()))
@@ -213,7 +224,7 @@ def clip(gradients: Gradients, step: TrainingStep) -> float:
             gradient.mul_(scale)
     else:
         scale = 1
-    return scale * sum(x for index, x in squares.items() if index not in personal) ** 0.5
+    return scale * sum(square for index, square in squares.items() if index not in personal) ** 0.5
 
 
 def _norms(tensors: list[torch.Tensor]) -> list[float]:
@@ -223,7 +234,7 @@ def _norms(tensors: list[torch.Tensor]) -> list[float]:
 
 
 def _present(gradients: Gradients) -> list[torch.Tensor]:
-    return [x for x in gradients.values() if x is not None]
+    return [gradient for gradient in gradients.values() if gradient is not None]
 
 
 def _mix(mean: Gradients, added: Gradients, fraction: float) -> Gradients:
@@ -232,6 +243,8 @@ def _mix(mean: Gradients, added: Gradients, fraction: float) -> Gradients:
         gradient.mul_(1 - fraction)
     for name, term in added.items():
         if term is not None:
-            own = mean[name]
-            mean[name] = term.mul_(fraction) if own is None else own.add_(term, alpha=fraction)
+            current = mean[name]
+            mean[name] = (
+                term.mul_(fraction) if current is None else current.add_(term, alpha=fraction)
+            )
     return mean

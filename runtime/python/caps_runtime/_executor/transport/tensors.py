@@ -53,7 +53,7 @@ def as_array(tensor: torch.Tensor) -> np.ndarray:
         "data": (data.data_ptr(), False),
         "typestr": dtype.str,
         "shape": tuple(data.shape),
-        "strides": tuple(x * dtype.itemsize for x in data.stride()),
+        "strides": tuple(stride * dtype.itemsize for stride in data.stride()),
     }
     return np.asarray(SimpleNamespace(__array_interface__=interface, owner=data))
 
@@ -68,8 +68,8 @@ def raw_bytes(tensor: torch.Tensor) -> np.ndarray:
     return as_array(tensor.cpu()).ravel().view(np.uint8)
 
 
-def have_same_bits(a: torch.Tensor, b: torch.Tensor) -> bool:
-    return np.array_equal(raw_bytes(a), raw_bytes(b))
+def have_same_bits(first: torch.Tensor, second: torch.Tensor) -> bool:
+    return np.array_equal(raw_bytes(first), raw_bytes(second))
 
 
 def read_safetensors(content: bytearray) -> tuple[dict[str, str], Tensors]:

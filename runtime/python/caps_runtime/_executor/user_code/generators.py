@@ -70,7 +70,7 @@ class Generators:
 
     def own_state(self) -> list[Any]:
         """Like `state`, without the global generators."""
-        return [None if _is_global(x) else _state_of(x) for x in self._own]
+        return [None if _is_global(generator) else _state_of(generator) for generator in self._own]
 
     def restore_own(self, states: list[Any]) -> None:
         for generator, state in zip(self._own, states):
@@ -82,7 +82,7 @@ def _is_global(generator: Any) -> bool:
     """Whether this is a global generator, as reached through ``from random import shuffle``."""
     methods: list[Any] = [random.random, np.random.rand]
     known = [*(method.__self__ for method in methods), torch.default_generator]
-    return any(generator is x for x in known)
+    return any(generator is candidate for candidate in known)
 
 
 def _state_of(generator: Any) -> Any:
@@ -125,7 +125,7 @@ def _find_generators(roots: Iterable[Any]) -> Iterator[Any]:
             yield value
         else:
             found = itertools.islice(_references(value), _MAX_ITEMS)
-            queue.extend(x for x in found if not issubclass(type(x), _LEAVES))
+            queue.extend(item for item in found if not issubclass(type(item), _LEAVES))
 
 
 def _references(value: Any) -> Iterable[Any]:
@@ -134,7 +134,7 @@ def _references(value: Any) -> Iterable[Any]:
     if type(value) is not FunctionType:
         return gc.get_referents(value)
     result = [value.__closure__, value.__defaults__, value.__kwdefaults__]
-    return result + [value.__globals__.get(x) for x in global_names(value)]
+    return result + [value.__globals__.get(name) for name in global_names(value)]
 
 
 def _names(code: CodeType) -> Iterator[str]:

@@ -47,7 +47,7 @@ def reachable_values(roots: Iterable[tuple[str, Any]]) -> dict[str, Any]:
             if (array := _as_numeric_array(value)) is not None:
                 result[path] = _sample(array)
             else:
-                queue.extend((f"{path}.{name}", x) for name, x in _members(value))
+                queue.extend((f"{path}.{name}", member) for name, member in _members(value))
     return result
 
 
@@ -77,8 +77,10 @@ class ChangeWatch:
             contents = _contents(value)
             if type(value) is not tuple:
                 self._watched.append((path, value, contents))
-            own = ((name, x) for name, x in contents.items() if not _is_foreign(x))
-            queue.extend((_path(path, value, name), x) for name, x in own)
+            members_to_watch = (
+                (name, member) for name, member in contents.items() if not _is_foreign(member)
+            )
+            queue.extend((_path(path, value, name), member) for name, member in members_to_watch)
         self._data = [entry for entry in self._watched if not _is_namespace(*entry[1:])]
         self._namespaces = _NamespaceWatch(
             [value for _, value, members in self._watched if _is_namespace(value, members)]
@@ -165,7 +167,11 @@ def _contents(value: Any) -> dict[Any, Any]:
         defaults = {"__defaults__": value.__defaults__, "__kwdefaults__": value.__kwdefaults__}
         return dict(_members(value), **vars(value), **defaults)
     if isinstance(value, (type, ModuleType)):
-        return {k: x for k, x in vars(value).items() if k[:2] != "__" or type(x) is FunctionType}
+        return {
+            name: member
+            for name, member in vars(value).items()
+            if name[:2] != "__" or type(member) is FunctionType
+        }
     if isinstance(value, property):
         return {"fget": value.fget}
     if isinstance(value, (staticmethod, classmethod)):

@@ -77,7 +77,9 @@ def may_be_entry_point(function: Any) -> bool:
         file = Path(path).resolve(strict=not SOURCES.is_kept(path))
     except (TypeError, OSError):  # built into the interpreter
         return False
-    if any((x / "_executor/user_code/loading.py").exists() for x in list(file.parents)[:3]):
+    if any(
+        (folder / "_executor/user_code/loading.py").exists() for folder in list(file.parents)[:3]
+    ):
         return False  # this package
     return not is_library_file(str(file)) or b"caps_runtime" in (SOURCES.content(path) or b"")
 
@@ -105,7 +107,9 @@ def provide_package() -> None:
     ]:
         module = importlib.import_module(f"...{name}", __package__)
         sys.modules[f"caps_runtime.{name}"] = module
-        vars(package).update(x for x in vars(module).items() if not x[0].startswith("_"))
+        vars(package).update(
+            entry for entry in vars(module).items() if not entry[0].startswith("_")
+        )
 
 
 def _import_file(path: str) -> ModuleType:
@@ -169,10 +173,12 @@ def source_code(module: ModuleType, root: str) -> list[bytes]:
     root = source_directory(module, root)
     files = [getattr(module, "__file__", None) or ""]
     entries = os.listdir(root) if os.path.isdir(root) else []
-    local = {x.removesuffix(".py") for x in entries} - {"caps_runtime"} | SOURCES.packages
+    local = {entry.removesuffix(".py") for entry in entries} - {"caps_runtime"} | SOURCES.packages
     for name, other in sorted(sys.modules.items()):
         package = name.partition(".")[0]
         file = getattr(other, "__file__", None) if package in local else None
         if file and file.startswith(os.path.join(root, package)):
             files.append(file)
-    return [x for x in map(SOURCES.content, dict.fromkeys(files)) if x is not None]
+    return [
+        content for content in map(SOURCES.content, dict.fromkeys(files)) if content is not None
+    ]

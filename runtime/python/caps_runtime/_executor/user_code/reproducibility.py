@@ -59,7 +59,8 @@ def digest(*values: Any) -> int:
 def content_size(value: Any) -> int:
     """Returns the number of bytes that `digest` hashes."""
     return sum(
-        x.numel() * x.element_size() if torch.is_tensor(x) else x.nbytes for x in _chunks(value)
+        chunk.numel() * chunk.element_size() if torch.is_tensor(chunk) else chunk.nbytes
+        for chunk in _chunks(value)
     )
 
 
@@ -93,4 +94,6 @@ def _chunks(value: Any) -> Iterator[memoryview | np.ndarray | torch.Tensor]:
     elif hasattr(value, "__array_interface__") and not np.asarray(value).dtype.hasobject:
         yield np.asarray(value)
     elif dataclasses.is_dataclass(type(value)):
-        yield from _chunks([getattr(value, x.name, None) for x in dataclasses.fields(value)])
+        yield from _chunks(
+            [getattr(value, field.name, None) for field in dataclasses.fields(value)]
+        )

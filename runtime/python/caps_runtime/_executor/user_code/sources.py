@@ -47,7 +47,7 @@ class Sources:
         self, kept: dict[str, bytes], run_directory: str, report: Callable[[str, bytes], None]
     ) -> None:
         """Starts to call `report` with each file that is loaded and not in `kept`."""
-        self._contents = {os.path.abspath(path): x for path, x in kept.items()}
+        self._contents = {os.path.abspath(path): content for path, content in kept.items()}
         self._kept = set(self._contents)
         self.run_directory, self._report = run_directory, report
         self._installed = set(map(os.path.abspath, sys.path))
@@ -77,7 +77,7 @@ class Sources:
 
     def digests(self) -> dict[str, str]:
         """Returns the digest of each file that was loaded from disk, by path."""
-        return {x: self.digest(x) for x in self._contents if x not in self._kept}
+        return {path: self.digest(path) for path in self._contents if path not in self._kept}
 
     def load(self, path: str) -> bytes:
         """Returns the kept copy, or reads and reports the file. Raises OSError."""
@@ -92,7 +92,7 @@ class Sources:
         content = self.load(path)
         code = compile(content, path, "exec", dont_inherit=True)
         # Tracebacks and TorchScript read these lines. An entry without a time never expires.
-        lines = [x + "\n" for x in importlib.util.decode_source(content).split("\n")]
+        lines = [line + "\n" for line in importlib.util.decode_source(content).split("\n")]
         linecache.cache[path] = len(content), None, lines, path
         return code
 
@@ -101,8 +101,10 @@ class Sources:
         package, stem = name.partition(".")[0], name.rpartition(".")[2]
         if package == "caps_runtime" or (path is not None and package not in self.packages):
             return None
-        folders = [x for x in (sys.path if path is None else path) if isinstance(x, str)]
-        bases = [os.path.join(x or os.getcwd(), stem) for x in folders]
+        folders = [
+            entry for entry in (sys.path if path is None else path) if isinstance(entry, str)
+        ]
+        bases = [os.path.join(folder or os.getcwd(), stem) for folder in folders]
         files = (base + suffix for base in bases for suffix in ("/__init__.py", ".py"))
         # Prefer a saved copy, since the file on disk may have changed or been deleted.
         if copy := next(filter(self.is_kept, files), None):
@@ -123,7 +125,7 @@ class Sources:
 
     def _has_copies_in(self, folder: str) -> bool:
         prefix = os.path.abspath(folder) + os.sep
-        return any(x.startswith(prefix) for x in self._kept)
+        return any(path.startswith(prefix) for path in self._kept)
 
     def _is_own(self, place: str | None) -> bool:
         """Whether the file or directory of the top-level module being imported is the user's."""

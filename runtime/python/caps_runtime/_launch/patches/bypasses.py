@@ -46,7 +46,8 @@ def install(node: Node) -> None:
 
     refused_packages.install(node.refuse)
     sitecustomize.AfterImport(
-        "torch.distributed.rpc", lambda x: setattr(x, "init_rpc", refusing("torch.distributed.rpc"))
+        "torch.distributed.rpc",
+        lambda module: setattr(module, "init_rpc", refusing("torch.distributed.rpc")),
     )
     sitecustomize.AfterImport("flwr.simulation", refuse_simulations)
     for name in ("ProcessGroupGloo", "ProcessGroupNCCL", "ProcessGroupMPI"):

@@ -74,7 +74,7 @@ def install(
         sleep(float(seconds))
 
     functions = {"sleep": checked_sleep, **_clocks(read), **_calendar_functions()}
-    _replace_everywhere([_Replacement(*x, is_simulated) for x in functions.items()])
+    _replace_everywhere([_Replacement(*entry, is_simulated) for entry in functions.items()])
     _replace_datetime()
     # Log records have times relative to `_startTime`, which is in nanoseconds since Python 3.13.
     is_in_ns = isinstance(PYTHON.require(logging, "_startTime"), int)
@@ -119,7 +119,10 @@ def _clocks(read: Callable[[], int]) -> dict[str, Function]:
     }
     result: dict[str, Function] = {}
     for name, clock in nanoseconds.items():
-        result |= {f"{name}_ns": clock, name: lambda *x, clock=clock: clock(*x) / 1e9}
+        result |= {
+            f"{name}_ns": clock,
+            name: lambda *arguments, clock=clock: clock(*arguments) / 1e9,
+        }
     return result
 
 
@@ -131,7 +134,7 @@ def _calendar_functions() -> dict[str, Function]:
 
     asctime, strftime = time.asctime, time.strftime
     return {
-        **{x: of_seconds(getattr(time, x)) for x in ("ctime", "gmtime", "localtime")},
+        **{name: of_seconds(getattr(time, name)) for name in ("ctime", "gmtime", "localtime")},
         "asctime": lambda moment=None: asctime(moment or time.localtime()),
         "strftime": lambda pattern, moment=None: strftime(pattern, moment or time.localtime()),
     }
@@ -139,13 +142,19 @@ def _calendar_functions() -> dict[str, Function]:
 
 def _replace_everywhere(replacements: list[_Replacement]) -> None:
     """Replaces the real functions in all imported modules, as after `from time import sleep`."""
-    by_id = {id(x.real): x for x in replacements}
-    for members in [vars(x) for x in list(sys.modules.values()) if type(x) is ModuleType]:
+    by_id = {id(replacement.real): replacement for replacement in replacements}
+    for members in [
+        vars(module) for module in list(sys.modules.values()) if type(module) is ModuleType
+    ]:
         if not by_id.keys().isdisjoint(map(id, members.values())):
-            members.update({name: by_id[id(x)] for name, x in members.items() if id(x) in by_id})
+            members.update(
+                {name: by_id[id(value)] for name, value in members.items() if id(value) in by_id}
+            )
     # These captured the real clock as a default argument.
     for function in (timeit.timeit, timeit.repeat, timeit.Timer.__init__, sched.scheduler.__init__):
-        function.__defaults__ = tuple(by_id.get(id(x), x) for x in function.__defaults__ or ())
+        function.__defaults__ = tuple(
+            by_id.get(id(value), value) for value in function.__defaults__ or ()
+        )
 
 
 def _replace_datetime() -> None:

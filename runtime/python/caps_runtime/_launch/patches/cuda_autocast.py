@@ -113,7 +113,11 @@ def _register_rules() -> None:
     rules |= dict.fromkeys(_WIDEST.split(), _in_widest_dtype)
     rules |= dict.fromkeys(_UNCHANGED.split(), _in_input_dtype)
     registered = PYTORCH.require(torch._C, "_dispatch_get_registrations_for_dispatch_key")
-    names = {x.removeprefix("aten::") for x in registered("AutocastCUDA") if x.startswith("aten::")}
+    names = {
+        name.removeprefix("aten::")
+        for name in registered("AutocastCUDA")
+        if name.startswith("aten::")
+    }
     _libraries.append(library := torch.library.Library("aten", "IMPL"))
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # that the CPU's own rules are replaced
@@ -142,7 +146,9 @@ def _in_low_precision(operator: Function, /, *arguments: Any, **options: Any) ->
 
 
 def _in_widest_dtype(operator: Function, /, *arguments: Any, **options: Any) -> Any:
-    has_float32 = any(isinstance(x, Tensor) and x.dtype == torch.float32 for x in arguments)
+    has_float32 = any(
+        isinstance(argument, Tensor) and argument.dtype == torch.float32 for argument in arguments
+    )
     return (_in_float32 if has_float32 else _in_low_precision)(operator, *arguments, **options)
 
 

@@ -46,7 +46,7 @@ def install(locations: Locations) -> None:
             _swap_generators()
 
     for owner, names in _OPERATORS.items():
-        for name in (x for x in names.split() if hasattr(owner, x)):
+        for name in (candidate for candidate in names.split() if hasattr(owner, candidate)):
             wrap_operator(owner, name, functools.partial(draw, (True, None)))
     for name in _INITIALIZERS.split():
         PYTORCH.wrap(Tensor, name, functools.partial(draw, (True,)))

@@ -83,7 +83,7 @@ def _replace_factories(locations: Locations) -> None:
             wrap_operator(torch, name, functools.partial(create, derives))
     for name in ("fftfreq", "rfftfreq"):
         wrap_operator(torch.fft, name, functools.partial(create, False))
-    PYTORCH.wrap(torch, "from_numpy", lambda convert, x: locations.mark(convert(x), False))
+    PYTORCH.wrap(torch, "from_numpy", lambda convert, array: locations.mark(convert(array), False))
     for name in _DERIVING_METHODS.split():
         PYTORCH.wrap(Tensor, name, functools.partial(create, True))
 
@@ -108,7 +108,11 @@ def _replace_default_device(locations: Locations) -> None:
         return original(*arguments)
 
     PYTORCH.require(_device, "_device_constructors")()  # caches the original factories
-    PYTORCH.wrap(_device.DeviceContext, "__init__", lambda f, x, device: f(x, on_cpu(device)))
+    PYTORCH.wrap(
+        _device.DeviceContext,
+        "__init__",
+        lambda original, context, device: original(context, on_cpu(device)),
+    )
     PYTORCH.wrap(torch, "set_default_device", set_default_device)
     PYTORCH.wrap(torch.device, "__enter__", enter)
     PYTORCH.wrap(torch.device, "__exit__", leave)
@@ -165,9 +169,9 @@ def _replace_transfers(locations: Locations) -> None:
     PYTORCH.wrap(Tensor, "type_as", type_as)
     PYTORCH.wrap(Tensor, "cpu", cpu)
     PYTORCH.replace(Tensor, "cuda", cuda)
-    PYTORCH.replace(Tensor, "pin_memory", lambda x, *_: locations.mark(x.clone(), False))
+    PYTORCH.replace(Tensor, "pin_memory", lambda tensor, *_: locations.mark(tensor.clone(), False))
     PYTORCH.replace(Tensor, "record_stream", lambda *_: None)
-    PYTORCH.replace(torch.UntypedStorage, "cuda", lambda x, *_, **__: x)
+    PYTORCH.replace(torch.UntypedStorage, "cuda", lambda storage, *_, **__: storage)
     PYTORCH.wrap(torch.serialization, "default_restore_location", restore)
 
 
@@ -185,8 +189,10 @@ def _replace_module_transfers(locations: Locations) -> None:
         return module
 
     PYTORCH.wrap(torch.nn.Module, "to", to)
-    PYTORCH.wrap(torch.nn.Module, "cpu", lambda cpu, x: move(cpu(x), False))
-    PYTORCH.wrap(torch.nn.Module, "cuda", lambda cuda, x, device=None: move(cuda(x), True))
+    PYTORCH.wrap(torch.nn.Module, "cpu", lambda cpu, module: move(cpu(module), False))
+    PYTORCH.wrap(
+        torch.nn.Module, "cuda", lambda cuda, module, device=None: move(cuda(module), True)
+    )
 
 
 def _replace_legacy_types(locations: Locations) -> None:
@@ -212,7 +218,7 @@ def _replace_legacy_types(locations: Locations) -> None:
         original(cpu_types.get(kind, kind))
         locations.is_gpu_default = kind in cpu_types
 
-    for name in (f"{x}Tensor" for x in _LEGACY_TYPES.split()):
+    for name in (f"{prefix}Tensor" for prefix in _LEGACY_TYPES.split()):
         cpu_type = PYTORCH.require(torch, name)
         gpu_type = stand_in(cpu_type, functools.partial(create, cpu_type))
         cpu_types[gpu_type] = cpu_types[f"torch.cuda.{name}"] = cpu_type
@@ -241,9 +247,9 @@ def _replace_attributes(locations: Locations, current_device: Callable[[], int])
 
     attributes = {
         "device": property(device),
-        "is_cuda": property(lambda x: device(x, 2).type == "cuda"),
-        "is_cpu": property(lambda x: device(x, 2).type == "cpu"),
-        "get_device": lambda x: current_device() if device(x, 2).type == "cuda" else -1,
+        "is_cuda": property(lambda tensor: device(tensor, 2).type == "cuda"),
+        "is_cpu": property(lambda tensor: device(tensor, 2).type == "cpu"),
+        "get_device": lambda tensor: current_device() if device(tensor, 2).type == "cuda" else -1,
         "grad": property(gradient, real_gradient.__set__, real_gradient.__delete__),
     }
     for name, attribute in attributes.items():

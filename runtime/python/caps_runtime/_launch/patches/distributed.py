@@ -49,7 +49,7 @@ def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None
         options.store.set_timeout(timedelta(seconds=1))  # no other rank could set a key
         # A name such as "cpu:gloo,cuda:nccl" has a backend for each device.
         preferred = ("nccl", "gloo") if node.settings.emulate_cuda else ("gloo", "nccl")
-        backend = next((x for x in preferred if x in requested), requested)
+        backend = next((name for name in preferred if name in requested), requested)
         return ProcessGroup(pending, nodes, options.group_rank, counts[nodes], backend)
 
     def new_group(

@@ -51,14 +51,16 @@ def install(settings: Settings, fail: Callable[[str], None]) -> Callable[[], Non
 def _watch_threads(report: Callable[[BaseException, str], None]) -> None:
     def unraisable(original: Function, failure: Any) -> None:
         original(failure)
-        if any(is_user_code(x) for x, _ in traceback.walk_tb(failure.exc_traceback)):
+        if any(is_user_code(frame) for frame, _ in traceback.walk_tb(failure.exc_traceback)):
             for role in ("atexit callback", "thread"):
                 if f"in {role}" in (failure.err_msg or ""):
                     report(failure.exc_value, role)
 
     PYTHON.wrap(sys, "unraisablehook", unraisable)
     PYTHON.replace(
-        threading, "excepthook", lambda x: report(x.exc_value, f"thread '{x.thread.name}'")
+        threading,
+        "excepthook",
+        lambda failure: report(failure.exc_value, f"thread '{failure.thread.name}'"),
     )
 
 

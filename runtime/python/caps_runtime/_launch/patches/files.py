@@ -30,7 +30,7 @@ def install(files: FileUse, warn: Callable[[str], None]) -> None:
     _watch_python(files)
     _watch_existence(files, warn)
     PYTORCH.wrap(torch.serialization, "_open_zipfile_writer", write_archive)
-    sitecustomize.AfterImport("safetensors", lambda x: _watch_safetensors(files, x))
+    sitecustomize.AfterImport("safetensors", lambda module: _watch_safetensors(files, module))
 
 
 def _is_empty(path: Any) -> bool:

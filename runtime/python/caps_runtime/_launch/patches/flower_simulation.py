@@ -30,7 +30,9 @@ def install(grid: SimulatedGrid) -> None:
     def start_simulation(*, client_fn: Any, num_clients: int, **options: Any) -> History:
         clients = ScriptClientApp(ClientApp(client_fn=client_fn), partition_type=str)
         grid.begin_simulation(clients, num_clients)
-        parts = {x: options.get(x) for x in ("server", "config", "strategy", "client_manager")}
+        parts = {
+            name: options.get(name) for name in ("server", "config", "strategy", "client_manager")
+        }
         return start_grid(grid=grid, **parts)
 
     def run_simulation(
@@ -42,4 +44,6 @@ def install(grid: SimulatedGrid) -> None:
     for owner in (simulation, importlib.import_module("flwr.simulation.run_simulation")):
         FLOWER.replace(owner, "run_simulation", run_simulation)
     for name in ("flwr.simulation", "flwr.simulation.legacy_app"):  # the latter needs Ray
-        AfterImport(name, lambda x: FLOWER.replace(x, "start_simulation", start_simulation))
+        AfterImport(
+            name, lambda module: FLOWER.replace(module, "start_simulation", start_simulation)
+        )

@@ -97,7 +97,7 @@ def stand_in(original: Any, create: Function, *others: type) -> type:
 
     class StandIn(type):
         def __new__(cls, name: str, bases: tuple[type, ...], members: dict[str, Any]) -> type:
-            bases = tuple(original if isinstance(x, StandIn) else x for x in bases)
+            bases = tuple(original if isinstance(base, StandIn) else base for base in bases)
             return type(name, bases, members)
 
         def __call__(cls, *arguments: Any, **options: Any) -> Any:

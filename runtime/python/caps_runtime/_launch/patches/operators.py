@@ -39,11 +39,11 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
     def kernel(
         execute: Function, formula: Formula, keys: Any, /, *arguments: Any, **options: Any
     ) -> Any:
-        tensors = [x for x in arguments if isinstance(x, torch.Tensor)]
+        tensors = [argument for argument in arguments if isinstance(argument, torch.Tensor)]
         if (
             nesting.is_in_operator
             or keys.has(_C.DispatchKey.Meta)
-            or any(x.is_nested for x in tensors)
+            or any(tensor.is_nested for tensor in tensors)
         ):
             return execute(keys & later, *arguments, **options)
         nesting.is_in_operator = True
@@ -62,7 +62,11 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
     _libraries.append(library := PYTORCH.require(torch.library, "Library")("aten", "IMPL"))
     for name, formula in formulas().items():
         packet = getattr(torch.ops.aten, name)
-        for overload in (getattr(packet, x) for x in ("default", "out") if x in packet.overloads()):
+        for overload in (
+            getattr(packet, variant)
+            for variant in ("default", "out")
+            if variant in packet.overloads()
+        ):
             if hasattr(overload, "redispatch"):
                 counted = functools.partial(kernel, overload.redispatch, formula)
                 library.impl(overload, counted, "BackendSelect", with_keyset=True)
@@ -76,7 +80,7 @@ def _with_keyset(kernel: Function) -> Function:
     keys_of = PYTORCH.require(_C, "_dispatch_keys")
 
     def call(*arguments: Any, **options: Any) -> Any:
-        keys = (keys_of(x) for x in arguments if isinstance(x, torch.Tensor))
+        keys = (keys_of(argument) for argument in arguments if isinstance(argument, torch.Tensor))
         return kernel(functools.reduce(operator.or_, keys), *arguments, **options)
 
     return call
@@ -98,8 +102,8 @@ def _redispatcher(overload: Any) -> Function:
 
 def _density(tensors: list[torch.Tensor]) -> float:
     """Returns the fraction of stored elements in the sparsest operand; 1 if all are dense."""
-    sparse = (x for x in tensors if x.layout in _SPARSE_LAYOUTS)
-    return min((x._nnz() / max(1, x.numel()) for x in sparse), default=1)
+    sparse = (tensor for tensor in tensors if tensor.layout in _SPARSE_LAYOUTS)
+    return min((tensor._nnz() / max(1, tensor.numel()) for tensor in sparse), default=1)
 
 
 def _records_gradients(tensors: list[torch.Tensor], meter: WorkMeter) -> bool:
@@ -108,4 +112,4 @@ def _records_gradients(tensors: list[torch.Tensor], meter: WorkMeter) -> bool:
     is_in_function = not getattr(_C, "_is_fwd_grad_enabled", lambda: True)()
     if torch.is_inference_mode_enabled() or not (torch.is_grad_enabled() or is_in_function):
         return False
-    return meter.has_optimizer or any(x.requires_grad for x in tensors)
+    return meter.has_optimizer or any(tensor.requires_grad for tensor in tensors)

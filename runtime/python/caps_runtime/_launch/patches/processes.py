@@ -160,7 +160,9 @@ class StartedProcesses:
     def _end_rank(self, earlier_threads: list[Any]) -> None:
         """Imitates the exit of a rank's process: joins its threads, and waits for all ranks."""
         threads = self._node.scheduler.threads
-        for thread in [x for x in threads if x not in earlier_threads and not x.daemon]:
+        for thread in [
+            other for other in threads if other not in earlier_threads and not other.daemon
+        ]:
             module = getattr(getattr(thread, "_target", None), "__module__", "")
             if module != "concurrent.futures.thread":  # an executor ends with the script
                 thread.join()
@@ -224,12 +226,12 @@ class _ProcessContext:
         self.processes = processes
 
     def pids(self) -> list[int | None]:
-        return [x.pid for x in self.processes]
+        return [process.pid for process in self.processes]
 
     def join(self, timeout: float | None = None, grace_period: float | None = None) -> bool:
         for process in self.processes:
             process.join(timeout)
-        return not any(x.is_alive() for x in self.processes)
+        return not any(process.is_alive() for process in self.processes)
 
 
 def _copy_arguments(process: _Process, is_deep: bool) -> None:
@@ -237,7 +239,7 @@ def _copy_arguments(process: _Process, is_deep: bool) -> None:
         process._args, process._kwargs = copy.deepcopy((process._args, process._kwargs))
     else:
         process._args = tuple(map(copy.copy, process._args))
-        process._kwargs = {name: copy.copy(x) for name, x in process._kwargs.items()}
+        process._kwargs = {name: copy.copy(value) for name, value in process._kwargs.items()}
 
 
 def _set_environment(variables: dict[str, str]) -> None:

@@ -41,7 +41,7 @@ class RankSeeds:
         self._children = 0
         seed_generators(node.settings.seed, 0 if expects_parent else node.settings.node)
         #: The initial states of the generators that the script has not seeded.
-        self._unseeded = {x: _state(x) for x in GENERATORS}
+        self._unseeded = {name: _state(name) for name in GENERATORS}
         #: A spawned process imports the script, and so repeats only these seeds.
         self._seeded_on_import: set[str] = set()
 
@@ -83,7 +83,9 @@ class RankSeeds:
 
     def _warn_of_draws(self, text: str) -> None:
         # Libraries create generators of their own on import.
-        changed = {x for x, state in self._unseeded.items() if state != _state(x)} - {"seeds"}
+        changed = {name for name, state in self._unseeded.items() if state != _state(name)} - {
+            "seeds"
+        }
         if self._node.settings.nodes > 1 and (self._has_drawn or changed):
             self._node.warn(f"the random numbers that the script drew {text}; set a seed first")
 
@@ -92,7 +94,7 @@ def _is_past_main_guard() -> bool:
     """Whether the script has reached its `if __name__ == "__main__"`."""
     for frame, line in traceback.walk_stack(None):
         if module_of(frame) == "__main__" and frame.f_code.co_name == "<module>":
-            return any(re.match("if.*__main__", x) for x in main_source().splitlines()[:line])
+            return any(re.match("if.*__main__", text) for text in main_source().splitlines()[:line])
     return True
 
 

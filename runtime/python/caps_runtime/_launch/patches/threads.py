@@ -98,8 +98,10 @@ def _replace_locks(node: Node, is_program: Callable[[], bool]) -> None:
 
     def waiter_lock() -> Any:
         """`Condition.wait` blocks on a new lock, which must be of the condition's kind."""
-        own = getattr(sys._getframe(1).f_locals.get("self"), "_lock", None)
-        return Lock(node) if isinstance(own, (Lock, reentrant)) else _thread.allocate_lock()
+        condition_lock = getattr(sys._getframe(1).f_locals.get("self"), "_lock", None)
+        return (
+            Lock(node) if isinstance(condition_lock, (Lock, reentrant)) else _thread.allocate_lock()
+        )
 
     def simple_queue() -> Any:
         return simulated_queue() if is_program() else real_queue()
@@ -149,7 +151,7 @@ def _schedule_threads(node: Node, is_program: Callable[[], bool]) -> None:
         return original(thread)
 
     def join_all() -> None:
-        while thread := next((x for x in scheduler.threads[1:] if not x.daemon), None):
+        while thread := next((other for other in scheduler.threads[1:] if not other.daemon), None):
             call = f"the end of thread '{thread.name}', which is no daemon"
             node.wait_until(lambda: thread not in scheduler.threads, call)
 
@@ -185,7 +187,9 @@ def _order_futures(node: Node) -> None:
         original(future)
 
     PYTHON.wrap(future_type, "__init__", create)
-    PYTHON.wrap(future_type, "__hash__", lambda real, x: getattr(x, "_caps_number", real(x)))
+    PYTHON.wrap(
+        future_type, "__hash__", lambda real, future: getattr(future, "_caps_number", real(future))
+    )
 
 
 def _warn_of_real_waits(node: Node) -> None:
