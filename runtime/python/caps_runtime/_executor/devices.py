@@ -8,7 +8,7 @@ from typing import Any
 
 import torch
 
-#: Each backend is prepared once, so that a later ``set_device`` of the task holds.
+#: Each backend is prepared only once, so that we do not override the task's own ``set_device``.
 _prepared: set[Any] = set()
 
 
@@ -17,7 +17,8 @@ def prepare_devices(executor_index: int) -> None:
 
     The selection waits for the first use of a device, so a task on the CPU takes no GPU memory.
     """
-    os.environ.setdefault("CUBLAS_WORKSPACE_CONFIG", ":4096:8")  # deterministic; read only once
+    # cuBLAS is deterministic only with this setting, which it reads once, at its first use.
+    os.environ.setdefault("CUBLAS_WORKSPACE_CONFIG", ":4096:8")
     extension = getattr(torch._C, "_get_privateuse1_backend_name", str)()
     for backend in map(_backend, ("cuda", "xpu", extension)):
         if executor_index and hasattr(backend, "_lazy_call") and backend not in _prepared:
@@ -28,7 +29,10 @@ def prepare_devices(executor_index: int) -> None:
 
 
 def make_current(device: torch.device) -> None:
-    """Makes ``cuda()`` in a loss mean the model's device, also if the task has named an index."""
+    """Makes the model's device the current one, so that ``cuda()`` in a loss refers to it.
+
+    The two would differ if the task has named a device with an index.
+    """
     if device.type != "cpu" and hasattr(backend := _backend(device.type), "set_device"):
         backend.set_device(device)
 

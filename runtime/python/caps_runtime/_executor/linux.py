@@ -20,14 +20,16 @@ import sys
 
 _PR_SET_PDEATHSIG = 1
 _MADV_POPULATE_READ = 22
-#: The top bytes of those entries of /proc/PID/pagemap whose page has no private copy: it is neither
-#: present nor swapped, or it still belongs to the file.
+#: Each page has a 64-bit entry in /proc/PID/pagemap, whose top byte holds flags. With these values
+#: of that byte, the page has no private copy: it is neither present (0x80) nor swapped (0x40), or
+#: it still belongs to the file (0x20).
 _UNCOPIED_PAGES = bytes(flags for flags in range(256) if flags < 0x40 or flags & 0x20)
 
 
 def die_with_parent(parent: int, by: signal.Signals) -> None:
-    """Requests a signal for when the thread that forked this process ends."""
+    """Asks the kernel to send the signal `by` when the thread that forked this process ends."""
     ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(by))
+    # The parent may have died before the request, in which case no signal would come.
     if os.getppid() != parent:
         os._exit(1)
 
@@ -41,7 +43,10 @@ def command_tied_to_thread(command: list[str]) -> list[str]:
 
 
 def path_for_other_processes(file: int | str) -> str:
-    """Returns a path to a descriptor of this process, or to a file that it reaches through one."""
+    """Returns a path by which other processes can open a file of this process.
+
+    `file` is a descriptor, or a path that may begin with /proc/self.
+    """
     path = f"/proc/self/fd/{file}" if isinstance(file, int) else file
     return path.replace("/proc/self/", f"/proc/{os.readlink('/proc/self')}/", 1)
 
@@ -99,9 +104,10 @@ def reopen_files() -> None:
 
 
 def skip_library_destructors() -> None:
-    """Ends the process once Python, and the libraries that are loaded later, have shut down.
+    """Makes the process exit without running the static destructors of the loaded libraries.
 
-    The static destructors of PyTorch would take 0.3 s. Exit handlers run in reverse order.
+    Those of PyTorch would take 0.3 s. Exit handlers run in reverse order, so Python and any library
+    that is loaded after this call still shut down normally.
     """
     libc = ctypes.CDLL(None)
     libc.on_exit(libc._exit, None)
@@ -145,6 +151,7 @@ def reports_copied_pages(file: int) -> bool:
 
 @functools.cache
 def _page_map(_process: int) -> int:
+    """The argument is only the key of the cache: a forked process must open its own file."""
     return os.open("/proc/self/pagemap", os.O_RDONLY)
 
 

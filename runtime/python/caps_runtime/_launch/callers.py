@@ -18,7 +18,7 @@ THREAD_MODULES = frozenset(
     ("threading", "queue", "concurrent.futures._base", "concurrent.futures.thread")
 )
 OWN_PACKAGE = __name__.partition(".")[0]
-#: The threads of these parts of PyTorch wait for processes and files.
+#: These parts of PyTorch keep real threads, because those wait for processes and files.
 _TORCH_INFRASTRUCTURE = ("torch._", "torch.utils", "torch.multiprocessing", "torch.cuda")
 
 _is_library_file = functools.cache(is_library_file)

@@ -26,8 +26,9 @@ class ProgramExecutor(RequestHandler):
         self._client_app: Any = None
         os.dup2(output_fd, sys.stdout.fileno())
         provide_package()
-        # Ends the process once Python has shut down, with a status that nobody reads. Triton would
-        # go on to report the objects that the fork server has frozen as leaks.
+        # Exit as soon as Python has shut down; nobody reads the exit status. Otherwise, Triton's
+        # exit handler would report the objects that the fork server has frozen (`gc.freeze`) as
+        # leaks.
         ctypes.pythonapi.Py_AtExit(ctypes.CDLL(None)._exit)
 
     def run_program(self, request: wire.RunProgram) -> None:

@@ -16,13 +16,15 @@ from .._executor import linux
 from .._executor.transport import program_wire as wire
 from .callers import THREAD_MODULES, caller, is_program_code, source_line
 
-#: These open files on behalf of their callers. Other libraries share only their caches.
+#: A read by these packages counts as a read by their caller. Reads by other libraries are ignored,
+#: because the only files that those share between nodes are caches.
 _FILE_PACKAGES = THREAD_MODULES | {
     *("bz2", "codecs", "configparser", "dbm", "gzip", "lzma", "pathlib", "shelve", "shutil"),
     *("tarfile", "zipfile", "PIL", "fsspec", "joblib", "numpy", "pandas", "safetensors"),
     *("scipy", "torch.serialization"),
 }
-#: A path may be invalid, a descriptor or a buffer. The program gets its own error, if any.
+#: Ignores a "path" that is invalid, a descriptor or a buffer. If that is an error, the program's
+#: own call raises it.
 _if_valid = contextlib.suppress(OSError, TypeError, ValueError)
 
 
@@ -47,7 +49,8 @@ class FileUse:
     def begin_training(self) -> None:
         """Marks the start of training. Earlier writes, such as a dataset, are not reported."""
         if not self._is_training and self._written:
-            # Writing through a mapping need not change a file's version.
+            # Remember each file's size and time, to see later whether it has changed. A write
+            # through a memory map need not change these, so a mapped file always counts as changed.
             for path in self._written.keys() - linux.writable_mappings():
                 self._written[path] = _version(path)
         self._is_training = True

@@ -1,4 +1,4 @@
-"""The FLOPs of operators, for launched programs and target models.
+"""Formulas for the FLOPs of PyTorch's operators, for launched programs and target models.
 
 Only matrix products count, with two FLOPs per multiplication. We do not use the formulas of
 `torch.utils.flop_counter`: they ignore the groups of a convolution in its weight gradient, and
@@ -45,6 +45,7 @@ def _convolution(input: Tensor, weight: Tensor, *rest: Any, out_val: Tensor, **_
 def _convolution_backward(
     gradient: Tensor, input: Tensor, weight: Tensor, *rest: Any, **_: Any
 ) -> int:
+    # `rest[7]` is the operator's `output_mask`. Each gradient costs as much as the forward pass.
     needs_input, needs_weight, _ = rest[7]
     return (needs_input + needs_weight) * _filter(input, weight, gradient, is_transposed=rest[4])
 

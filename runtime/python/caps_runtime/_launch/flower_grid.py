@@ -1,4 +1,4 @@
-"""Flower's `Grid` on the simulated network."""
+"""Implements Flower's `Grid`, the server's interface to its clients, on the simulated network."""
 
 from __future__ import annotations
 
@@ -28,12 +28,14 @@ from .node import Node
 
 _EXPIRED = ErrorCode.MESSAGE_UNAVAILABLE, "no reply within the TTL or protocol.deadline"
 _UNAVAILABLE = ErrorCode.NODE_UNAVAILABLE, "the client is unavailable"
-#: A year, in seconds.
+#: The longest time to live of a message: a year, in seconds.
 _TTL_MAX = 365 * 86_400
-#: The longest wait of `pull_messages` in seconds, so that a loop without `sleep` ends.
+#: `pull_messages` waits up to this many simulated seconds for replies. Without that, time would
+#: stand still in a loop that polls and never sleeps.
 _PULL_SECONDS = 0.1
-#: A ServerApp that polls for clients in more simulated seconds than this is taken to be stuck. The
-#: second limit applies while some clients are absent, since they may return.
+#: A ServerApp is taken to be stuck once it has asked for the clients in this many different
+#: simulated seconds without sending a message. The second limit applies while some clients are
+#: absent, since they may return.
 _POLLS_MAX, _POLLS_MAX_WITH_ABSENT = 100, 86_400
 
 
@@ -121,7 +123,8 @@ class SimulatedGrid(Grid):
         return [self._push(message) for message in messages]
 
     def pull_messages(self, message_ids: Iterable[str]) -> list[Message]:
-        # The ids are often a set.
+        # Sort by the order of sending, because the ids are often a set, whose order does not
+        # repeat.
         pending = sorted(self._requests.keys() & set(message_ids), key=self._operation)
         is_any_ready = any(
             self._operation(message_id) in self._node.results for message_id in pending

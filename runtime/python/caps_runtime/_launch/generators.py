@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 import numpy as np
 import torch
 
-#: Seeds the generators that the program creates without a seed.
+#: The source of seeds for the generators that the program creates without one.
 SEEDS = random.Random(0)
 #: The generator of the emulated GPU.
 GPU = torch.Generator()

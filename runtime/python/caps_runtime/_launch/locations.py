@@ -71,7 +71,8 @@ class Locations:
     def transfer(self, tensor: Tensor, to_gpu: bool) -> Tensor:
         """Returns the tensor on the GPU or the host: a copy, unless it is already there."""
         location = self.is_on_gpu(tensor)
-        # A copy of a parameter could not be optimized.
+        # A parameter of unknown location is not copied, because an optimizer accepts only leaf
+        # tensors.
         stays = location is None and to_gpu and tensor.is_leaf and tensor.requires_grad
         if stays or location == to_gpu or _storage(tensor) is None:
             return tensor

@@ -19,7 +19,7 @@ from .scheduler import Scheduler, Wait
 from .watchdog import Watchdog
 from .work_meter import WorkMeter
 
-#: The simulated time of an unsuccessful poll, so that polling loops end.
+#: An unsuccessful poll takes this much simulated time, or else a polling loop would never end.
 POLL_SECONDS = 1e-3
 #: A thread that checks locks or clocks this many times without blocking is taken to be polling.
 _CHECKS_PER_POLL = 200
@@ -29,7 +29,7 @@ _SPLITS = {"train": "", "val": "val:", "test": "test:"}
 
 
 class _CpuTimer(threading.local):
-    """Reads the real CPU time of each thread."""
+    """Measures the real CPU time of each thread, for `compute.measure`."""
 
     _clock = staticmethod(time.thread_time)
     _start = 0.0
@@ -176,6 +176,7 @@ class Node:
 
         Other threads and ranks continue during that time.
         """
+        # Only a thread that the scheduler runs has a place in simulated time.
         if not self.scheduler.has_turn():
             if os.getpid() != self._process:
                 self.refuse("communication in a child process")
@@ -208,7 +209,8 @@ class Node:
     def _take_work(self) -> wire.Workload | None:
         """Returns the work that has not been charged yet, or None if there is none."""
         if self.settings.measure:
-            # Other threads have a core of their own, and must not queue for the device.
+            # Charge only the threads that use the simulated device. Any other has a CPU core of its
+            # own, and must not queue for the device.
             is_main = self.scheduler.running is threading.main_thread()
             uses_device = is_main or self.meter.thread.has_trained
             return wire.Workload(0, 0, cpu_seconds=self._cpu.restart()) if uses_device else None
@@ -270,6 +272,8 @@ class Node:
         """Ends the node. Its last row of metrics.csv covers the uncounted steps."""
         self.charge()
         self.scheduler.stop()
+        # Daemon threads never run again, but the node must finish the computations that they
+        # started.
         if of_daemons := [
             operation for operation in self._computations if operation not in self.results
         ]:

@@ -1,4 +1,4 @@
-"""The backend that stands in for Gloo and NCCL."""
+"""A torch.distributed backend that replaces Gloo, NCCL and MPI with the simulated network."""
 
 from __future__ import annotations
 
@@ -119,7 +119,9 @@ class ProcessGroup(_Backend):
     ) -> Work:
         op, output = _reduction(opts), outputs[0]
         self._require_one_per_rank("reduce_scatter", inputs[0])
-        if self._imitated == "gloo":  # it reduces all parts on all ranks, which doubles the bytes
+        # Gloo reduces all parts on all ranks, which doubles the bytes, and we imitate that. With
+        # other backends, each rank receives only the terms of its own part.
+        if self._imitated == "gloo":
             return self._reduce("reduce_scatter", inputs[0], op, [output], first=self._rank)
 
         def finish(terms: list[Tensor]) -> list[Tensor]:
@@ -245,7 +247,9 @@ class ProcessGroup(_Backend):
     def monitored_barrier(self, timeout: Any = None, wait_all_ranks: bool = False) -> None:
         self.barrier().wait(timeout)
 
-    # A wait for the last collective of a group also finishes the earlier ones.
+    # The coalesced calls start one collective per tensor, and return only the last one's `Work`.
+    # Waiting for it also finishes the earlier ones, because a group's collectives complete in
+    # order.
 
     def allgather_coalesced(
         self, outputs: list[list[Tensor]], inputs: list[Tensor], opts: Any = None
@@ -264,7 +268,7 @@ class ProcessGroup(_Backend):
     ) -> Work:
         return [self.reduce_scatter_single(*pair, opts) for pair in zip(outputs, inputs)][-1]
 
-    # The names of earlier releases.
+    # Earlier releases of PyTorch call these methods by other names.
     _allgather_base = all_gather_single
     _reduce_scatter_base = reduce_scatter_single
     alltoall_base = all_to_all_single
@@ -393,7 +397,7 @@ class ProcessGroup(_Backend):
 
 
 def _key(*values: Any) -> int:
-    """Returns a positive hash that a float64 holds exactly."""
+    """Returns a positive hash of 48 bits, because messages carry it as a float64."""
     return 1 + int.from_bytes(hashlib.blake2b(repr(values).encode(), digest_size=6).digest(), "big")
 
 

@@ -18,7 +18,8 @@ from .script import (
 )
 from .work import PendingWork
 
-#: Tensors up to this size are metrics or flags, unless the model's parameters are just as small.
+#: A rank that exchanges only tensors up to this size gets a warning, since they are probably
+#: metrics or flags. The exception is a model whose parameters are just as small.
 _SMALL_BYTES = 64
 
 

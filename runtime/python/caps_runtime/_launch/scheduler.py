@@ -1,4 +1,4 @@
-"""Runs the threads of a program one at a time, in an order that repeats."""
+"""Schedules the threads of a launched program deterministically, in simulated time."""
 
 from __future__ import annotations
 
@@ -13,8 +13,9 @@ from .link import Link
 
 #: After this many waits at one simulated time, a thread is taken to be starving the others.
 _INSTANT_WAITS_MAX = 10_000
-#: A thread that keeps waking up hides a deadlock from the node. We report a deadlock after this
-#: many timers without any other event, if they also span PyTorch's default timeout.
+#: The runtime cannot see a deadlock while some thread keeps waking up, as a heartbeat does. We
+#: report one after this many wake-ups without any other event, if they also span this many
+#: simulated minutes, which is PyTorch's default timeout.
 _IDLE_TIMERS_MAX, _IDLE_MINUTES_MAX = 10_000, 30
 
 
@@ -31,7 +32,7 @@ class Wait:
     deadline: int | None = None
     is_for_any: bool = False
     thread: threading.Thread = field(default_factory=threading.current_thread)
-    #: Held until it is the thread's turn.
+    #: The thread blocks on this lock, which the scheduler releases to give it its turn.
     turn: _thread.LockType = field(default_factory=_thread.allocate_lock)
 
 
@@ -139,6 +140,7 @@ class Scheduler:
             link.fail(f"deadlock: each thread waits for another one{lines}")
 
     def _may_release_a_lock(self, thread: threading.Thread) -> bool:
+        """Whether this is a library's thread that could still unblock one of the program's."""
         is_idle = type(thread).__module__.startswith("tqdm") or thread.name == "QueueFeederThread"
         return thread not in self.threads and thread is not self._ended and not is_idle
 

@@ -18,8 +18,10 @@ from .scheduler import Scheduler
 _INTERVAL_SECONDS = 0.25
 #: A loop whose variables stay the same for this many intervals is waiting for another thread.
 _SPINS_MAX = 12
+#: A loop with one of these bytecodes can make progress without changing its local variables.
 _PROGRESS = ("FOR_ITER", "STORE_ATTR", "STORE_GLOBAL", "STORE_SUBSCR")
-#: Fail at this fraction of the timeout, because the node's own error would not name a source line.
+#: Fail at this fraction of the timeout, before the runtime does. Its error would not name the
+#: source line.
 _TIMEOUT_SHARE = 0.8
 
 
@@ -50,13 +52,16 @@ class Watchdog:
                 self._link.fail(report.decode(errors="replace"))
 
     def _watch(self) -> None:
-        # These count consecutive intervals without contact to the node, and in an unchanged loop.
+        # `silent` counts the consecutive intervals without a message to or from the node, and
+        # `spins` those in a loop whose variables have not changed.
         silent = spins = 0
         while self._scheduler.threads:
             activity = self._link.activity
             select.select([self._reports], (), (), _INTERVAL_SECONDS)
             self.check_children()
             thread = self._scheduler.running
+            # A thread that talks to the node is not stuck, and a single thread cannot starve
+            # another.
             is_active = activity % 2 or activity != self._link.activity
             if is_active or not thread or not self._scheduler.is_concurrent:
                 silent, spins, self._loop_state = 0, 0, []

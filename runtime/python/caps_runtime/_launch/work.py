@@ -102,10 +102,12 @@ class PendingWork(Background):
 
     def __init__(self, node: Node) -> None:
         self.node = node
-        #: In the order of the calls.
+        #: The operations by id, in the order of the calls.
         self._pending: dict[int, Work] = {}
+        #: The operations whose results have not been copied to the program's tensors yet.
         self._unwritten: set[int] = set()
-        #: C++ callers in PyTorch 1 do not keep the Python part of a `Work` alive.
+        #: Keeps the last few finished operations alive, because C++ callers in PyTorch 1 hold no
+        #: reference to the Python part of a `Work`.
         self._finished: collections.deque[Work] = collections.deque(maxlen=4)
         self.is_waiting_in_cpp = False
         self.largest_training_tensor = 0
@@ -182,9 +184,10 @@ class PendingWork(Background):
                 self.wait(work)
 
     def expect_wait_in_cpp(self) -> None:
-        """Completes futures before DDP waits for them in C++, where no hook could let time pass.
+        """Arranges for this thread's futures to complete before DDP waits for them.
 
-        That is after the backward pass, or at once in the first step of a static graph.
+        DDP waits in C++, where no patch could advance simulated time, so it would hang. It does
+        that after the backward pass, or at once in the first step of a static graph.
         """
 
         def finish() -> None:

@@ -10,7 +10,8 @@ from .._executor.transport.program_wire import Settings
 
 #: The forward pass's share of a step; a backward pass has twice its FLOPs.
 _FORWARD = 1 / 3
-#: Warn if the first step and the mean of at least so many steps differ by this factor.
+#: Warn if the FLOPs of the first step and of the mean step differ by more than a factor of
+#: `_DEVIATION_MAX`, provided that there were `_COMPARED_STEPS_MIN` steps.
 _COMPARED_STEPS_MIN, _DEVIATION_MAX = 5, 1.5
 #: Launching a GPU kernel from Python takes at least about this long.
 _KERNEL_SECONDS = 5e-6
@@ -52,7 +53,10 @@ class WorkMeter:
         self.reset(settings)
 
     def reset(self, settings: Settings, known_step_flops: float = 0) -> None:
-        """Forgets everything. `known_step_flops` is the unit if no step follows."""
+        """Starts counting anew, as for the next call of a Flower client.
+
+        `known_step_flops` is the FLOPs that count as one step if the program takes no step itself.
+        """
         self.steps, self.step_flops, self.has_optimizer = 0, 0.0, False
         self.largest_parameter = 0
         self._settings, self._known_step_flops = settings, known_step_flops
@@ -84,6 +88,8 @@ class WorkMeter:
         """Returns the work since the last call, in steps and in FLOPs."""
         flops, self._taken_flops = self._flops - self._taken_flops, self._flops
         self._largest_take = max(self._largest_take, flops)
+        # Convert the running total instead of the new FLOPs, so that the work from before the unit
+        # was known is charged as soon as it is.
         total: float = self._empty_steps
         if self.step_flops:
             total += self._flops / self.step_flops
@@ -148,6 +154,8 @@ class WorkMeter:
 
     def finish(self) -> None:
         """Makes `take` return all remaining work, and warns if the times may be misleading."""
+        # If no step has defined the unit, estimate it: from the backward passes if there were any,
+        # or else from the longest computation. If a step has, check that it was a typical one.
         if self._passes and not self.steps:
             self._assume("no optimizer took a step, so all work was charged at the end")
             self.steps, self.step_flops = self._passes, self._gradient_flops / self._passes

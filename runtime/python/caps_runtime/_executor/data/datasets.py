@@ -37,6 +37,7 @@ from .overlap import OverlapCheck
 from .shard_checks import NodeDataset, overlap_warnings
 from .streams import StreamReader, StreamSplit, is_stream, node_stream, read_all, streams_digest
 
+#: A dataset whose stored arrays are larger than this is hashed only by a few of its samples.
 _MAX_ARRAY_BYTES = 256 << 20
 _PROBE_SAMPLES = 32
 
@@ -110,9 +111,10 @@ class Split:
         """Returns None, because only a stream has a reader."""
 
     def dataset_of(self, indices: Sequence[int] | np.ndarray) -> tuple[Any, int]:
-        """Returns the user's dataset that has all ascending `indices`, and its first index.
+        """Returns the user's dataset that contains the ascending `indices`, and its offset.
 
-        That is the concatenation if a node has inherited samples from another node's dataset.
+        The offset is the index of that dataset's first sample in the split. If a node has inherited
+        samples from another node's dataset, the result is the concatenation of all datasets.
         """
         if self.node_sizes:
             ends = self._dataset.cumulative_sizes
@@ -126,7 +128,7 @@ class Split:
         return range(min(batch_size or self.size, self._shard_size))
 
     def last_batch(self, batch_size: int) -> range:
-        """Like `first_batch`, but with other samples if there are any."""
+        """Like `first_batch`, but with other samples if the shard is larger than one batch."""
         return range(self._shard_size)[-batch_size:]
 
     def fetch(self, indices: Sequence[int]) -> Any:
@@ -136,7 +138,11 @@ class Split:
         return [self._dataset[i] for i in indices]
 
     def gather(self, indices: Sequence[int]) -> list[torch.Tensor] | None:
-        """Returns what `default_collate` would, if the samples are rows of plain tensors."""
+        """Builds a batch with one indexing operation per tensor, instead of sample by sample.
+
+        The result equals that of `default_collate`. Returns None unless the samples are rows of one
+        TensorDataset of plain tensors.
+        """
         if not self._has_plain_tensors:
             return None
         dataset: Any = self._dataset
@@ -290,6 +296,7 @@ class PrivateSplit:
         found = len(dataset) if stream is None else stream.size
         if found != size:
             raise TaskError(f"Task.{name} has {found} samples, but data.node_sizes lists {size}")
+        # Only the sizes of the other nodes' datasets are known here, so the check uses those.
         sizes = self.node_sizes[:node] + self.node_sizes[node + 1 :]
         self._warnings[node] = built.warnings(stream, other_sizes=sizes) if sizes else []
         if self.overlap is not None:
@@ -303,7 +310,10 @@ class PrivateSplit:
 
 
 def _parts(name: str, source: Any, nodes: int) -> tuple[list[Any], NodeDataset | None]:
-    """Returns the datasets of a split, and that of node 0 if there is one for each node."""
+    """Returns the datasets of a split: one per node, or a single one for all nodes.
+
+    For per-node datasets, the second result wraps node 0's, to check for a random selection.
+    """
 
     def prepared(dataset: Any) -> Any:
         dataset = _checked(name, dataset)
@@ -361,6 +371,7 @@ def _stored_values(dataset: Any) -> list[Any]:
         for value in public
         if torch.is_tensor(value) or (isinstance(value, np.ndarray) and value.dtype.kind in "biufc")
     ]
+    # Arrays with less than one byte per sample cannot be where the samples are stored.
     if not len(dataset) <= content_size(arrays) <= _MAX_ARRAY_BYTES:
         return []
     return arrays + [member for member in public if is_number_list(member)]

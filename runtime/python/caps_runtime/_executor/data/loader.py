@@ -59,7 +59,11 @@ class Loader:
         return np.split(epoch.samples, epoch.ends[:-1])[index % len(epoch.ends)].tolist()
 
     def epoch(self, node: int, shard: np.ndarray, number: int) -> Epoch:
-        """Returns a node's batches in one epoch. For a stream, each batch is just its position."""
+        """Returns a node's batches in one epoch.
+
+        A stream has no sample indices, so each of its batches is given by its position in the
+        stream.
+        """
         if reader := self._split.reader(node):
             if self._samplers is not None:
                 raise TaskError(_SAMPLED_STREAM)
@@ -71,6 +75,7 @@ class Loader:
             positions = reader.positions(number)
             return Epoch(np.array(positions), np.arange(len(positions)) + 1)
         assert self._samplers is not None and not isinstance(self._split, StreamSplit)
+        # The sampler works on the user's own dataset, so translate the indices there and back.
         shard = np.sort(shard)
         dataset, start = self._split.dataset_of(shard)
         epoch = self._samplers.epoch(node, dataset, shard - start, number)
@@ -92,6 +97,8 @@ class Loader:
                 lambda wanted: (self._read(wanted, generators), generators.state()),
                 self._task.prefetch,
             )
+        # The batch was read in another process. Take over the state in which that left the
+        # generators.
         later = [Request(request.node, tuple(batch.samples), batch.seed) for batch in upcoming]
         result, state = self._prefetcher.read(request, later, is_stream)
         generators.seed(request.seed)  # those of the device are not in the state

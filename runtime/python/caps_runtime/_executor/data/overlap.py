@@ -46,7 +46,10 @@ class OverlapCheck:
     def __init__(
         self, per_sample: bool, seed: Callable[[int], None], test: Sequence[Any] = ()
     ) -> None:
-        """With `per_sample`, a node must not repeat a sample. `seed` seeds all generators."""
+        """`per_sample` is for DP-SGD, in which one node must not repeat a sample either.
+
+        `seed` seeds all random generators, and `test` holds the test sets.
+        """
         self._per_sample, self._seed = per_sample, seed
         #: The sorted keys of all training samples so far, and the node of each.
         self._known = self._owners = _NO_KEYS
@@ -56,9 +59,10 @@ class OverlapCheck:
         self._test = np.concatenate([_NO_KEYS, *map(self._keys, test)])
 
     def add(self, datasets: Mapping[int, Any], shard_warnings: Sequence[str] = ()) -> list[str]:
-        """Takes datasets by node and returns warnings. Raises TaskError for a repeated sample.
+        """Checks more nodes' datasets against the earlier ones, and returns warnings.
 
-        `shard_warnings` are the findings of `shard_checks`, which a private run cannot tolerate.
+        Raises TaskError for a repeated sample. It also does for any of `shard_warnings`, the
+        findings of `shard_checks`, because a private run cannot tolerate a possible overlap.
         """
         if self._per_sample and any(map(is_stream, datasets.values())):
             raise TaskError(
@@ -95,6 +99,7 @@ class OverlapCheck:
         return warnings
 
     def _keys(self, dataset: Any) -> np.ndarray:
+        """Returns the keys of all samples of a dataset; the class describes the kinds of keys."""
         keys, origins = [_NO_KEYS], set()
         for leaf, indices in _leaves(dataset):
             origins.update(leaf_origins := self._origins_of(leaf))
@@ -108,7 +113,11 @@ class OverlapCheck:
         return np.concatenate(keys)
 
     def _origins_of(self, dataset: Any) -> list[int]:
-        """Returns keys of sample 0: by the dataset's identity and, if possible, by its content."""
+        """Returns the keys of sample 0; those of sample i are these plus i.
+
+        The first key comes from the identity of the dataset object. A second one comes from its
+        content, if that is distinctive enough to recognize a copy.
+        """
         if id(dataset) not in self._origins:
             origins = [digest(id(dataset))]
             self._seed(0)
@@ -142,7 +151,10 @@ def _is_view(dataset: Any) -> bool:
 
 
 def _addresses(dataset: Any, indices: np.ndarray) -> Sequence[int]:
-    """Returns a key for each sample that is a view of stored arrays."""
+    """Returns keys that identify samples by their address in memory.
+
+    Only samples that are views of stored arrays have a stable address, and thus such a key.
+    """
     if type(dataset) is TensorDataset:
         rows = dataset.tensors[0]
         if not (is_storable(rows) and rows.numel() and rows.stride(0)):

@@ -1,6 +1,7 @@
 """Reads batches ahead of time, in processes that are forked from the executor.
 
-Threads would share the global random generators with the model, and the interpreter lock.
+Threads would not do, because they would share the global random generators and the interpreter lock
+with the model.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ import torch
 from .. import linux
 from ..errors import TaskError, format_error
 
-#: The most batches that may be pending, unless a single node asks for more.
+#: The most batches that may be pending for all nodes together, unless one request asks for more.
 _MAX_PENDING = 64
 #: After this many requests for other nodes, a node counts as idle, and its batches are dropped.
 _IDLE_REQUESTS = 4 * _MAX_PENDING
@@ -62,6 +63,7 @@ class Prefetcher:
         node, wanted = request.node, [request, *upcoming]
         self._served += 1
         _, pending = self._pending.pop(node, (0, {}))
+        # The node's plans may have changed since its last request, so drop what it no longer wants.
         for stale in pending.keys() - wanted:
             _LoaderProcess.discard(*pending.pop(stale))
         # A stream is read in order, so all its batches go to one process.
@@ -125,6 +127,8 @@ class _LoaderProcess:
         del self._answers[ticket]
 
     def result(self, ticket: int) -> Any:
+        # Answers arrive in the order of their tickets. Store the earlier ones that are still
+        # wanted.
         while self._received < ticket:
             try:
                 answer = self._connection.recv_bytes()
@@ -145,7 +149,7 @@ class _LoaderProcess:
             os.waitpid(self._pid, 0)
 
     def _exit(self) -> NoReturn:
-        """Ends the executor, which the runtime replaces to repeat the request."""
+        """Ends the executor. The runtime then starts a new one, and repeats the request there."""
         sys.exit("a prefetching process has ended")
 
 
@@ -172,7 +176,7 @@ class _Unpickler(pickle.Unpickler):
 
 
 def _classes() -> dict[int, type]:
-    """Returns all classes by address, which a forked process shares."""
+    """Returns all classes, keyed by their addresses, which are the same in a forked process."""
     result: dict[int, type] = {}
     stack = [object]
     while stack:

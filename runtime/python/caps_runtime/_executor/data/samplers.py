@@ -19,10 +19,11 @@ from ..transport.task_wire import Settings
 from ..user_code.generators import Generators
 from ..user_code.reproducibility import digest
 
-#: A sampler counts as endless once it has exceeded its own length, this many passes over its
-#: dataset, and `_MIN_LIMIT` samples.
+#: A sampler counts as endless once it has exceeded all of these: its own length, `_MAX_REPEATS`
+#: passes over its dataset, and `_MIN_LIMIT` samples.
 _MAX_REPEATS = 100
 _MIN_LIMIT = 1_000_000
+#: A sampler's length is ignored if it is greater than this.
 _MAX_LIMIT = 1 << 28
 
 
@@ -58,7 +59,10 @@ class Samplers:
         self._is_checked = False
 
     def epoch(self, node: int, dataset: Any, indices: np.ndarray, number: int) -> Epoch:
-        """Returns positions in `indices`, which select the node's shard of `dataset`."""
+        """Returns the batches of epoch `number`, as positions in `indices`.
+
+        `indices` select the node's shard from `dataset`.
+        """
         key = digest(indices)
         shard, coming, recent = self._open.pop(node, (None, iter(()), collections.deque()))
         # A sampler cannot go back, so start over for a new shard or an epoch that is too old.
@@ -85,6 +89,9 @@ class Samplers:
     def _epochs(self, node: int, subset: Subset) -> Iterator[Epoch]:
         sampler, state = None, self._user_seeds
         for number in itertools.count():
+            # The global generators get a new seed for each epoch. The sampler's own continue from
+            # where this node's previous epoch left them, although other nodes may have used them
+            # since.
             self._seed(subset.dataset, digest(self._settings.seed, node, number))
             self._generators.restore_own(state)
             if sampler is None:

@@ -24,14 +24,16 @@ from ..user_code.reproducibility import MAX_READ_BYTES, MAX_READ_SAMPLES, conten
 from .streams import Stream
 
 _CPU = torch.device("cpu")
+#: Only the datasets of this many nodes are compared.
 _MAX_NODES = 32
-#: Equal samples in different datasets are an overlap if there are this many times more than chance.
+#: Datasets overlap if they have this many times more equal samples than chance would explain.
 _CHANCE_MARGIN = 3
 _ADVICE = (
     "shuffle with a new generator that has the same seed on all nodes, such as "
     "torch.Generator().manual_seed(0)"
 )
-#: No probe can tell generated samples from augmented or shuffled ones.
+#: Part of both warnings, because the checks cannot tell generated samples from shuffled or
+#: augmented ones.
 _SYNTHETIC_ADVICE = (
     "If the samples are synthetic, draw them from a new generator whose seed depends on the node"
 )
@@ -54,7 +56,7 @@ class NodeDataset:
     """Builds one node's dataset, and detects whether its samples were selected at random."""
 
     def __init__(self, name: str, build: Callable[[], Any]) -> None:
-        """Calls `build`, with the generators as they are."""
+        """Calls `build` without reseeding, and notes whether it has drawn random numbers."""
         self._name, self._build = name, build
         self._generators = Generators([build], _CPU)
         before = digest(self._generators.state())
@@ -67,13 +69,14 @@ class NodeDataset:
         others: Sequence[Any] = (),
         other_sizes: Sequence[int] = (),
     ) -> list[str]:
-        """Warns if other random numbers select other samples from the same source.
+        """Builds the dataset with another seed, and warns if that selects other samples.
 
-        `stream` reads `value` if that is iterable. `others` are the other nodes' datasets, if
-        known. They, or else their sizes, may show that the source belongs to this node alone.
+        If the dataset is iterable, `stream` must be its `Stream`. A random selection is harmless if
+        no other node uses the same source. To find that out, pass the other nodes' datasets as
+        `others`, or their sizes as `other_sizes` if the datasets are private.
         """
         is_selected = False
-        # The task's function need not allow a second call.
+        # Ignore exceptions, because the task's function may not work a second time.
         with self._generators.preserved(), contextlib.suppress(Exception):
             self._generators.seed(digest("another seed"))
             if stream is not None:
@@ -91,6 +94,7 @@ class NodeDataset:
         return [warning] if is_selected else []
 
     def _stream_selects(self, stream: Stream, others: Sequence[Stream]) -> bool:
+        """Whether another seed makes the stream yield other samples of a shared source."""
         prefix = stream.prefix()
         if not (self.is_random or prefix.draws_at_start or prefix.draws_later):
             return False
@@ -143,8 +147,9 @@ def _are_selections(first: Any, second: Any) -> bool:
     probes = _probe(first), _probe(second)
     first_hashes, second_hashes = map(set, probes)
     if len(probes[1]) < len(second) and isinstance(_canonical_order(second), range):
-        # The probes of two permutations have this many samples in common. Those of two parts of
-        # a larger source have at most half as many.
+        # A probe of a shuffled dataset covers only a part of it, so two permutations of the same
+        # samples also differ. Their probes are expected to have `permuted` samples in common, while
+        # those of two parts of a larger source have at most half as many. The threshold is midway.
         permuted = len(first_hashes) * len(probes[1]) / len(second)
         if len(first_hashes & second_hashes) > 0.75 * permuted:
             return False

@@ -31,7 +31,8 @@ from ..user_code.reproducibility import (
     digest,
 )
 
-#: Without a length, a node gets positions in blocks of this many steps. No result depends on it.
+#: A stream without a length has no epochs, so its node gets the positions of this many steps at a
+#: time. No result depends on the number.
 _BLOCK_STEPS = 1000
 #: A length beyond this many batches stands for an endless stream.
 _MAX_EPOCH_BATCHES = 1 << 24
@@ -69,9 +70,9 @@ class Prefix:
     """The first samples of a stream."""
 
     digests: list[int]
-    #: Whether they are a whole pass.
+    #: Whether they are all the samples of one pass over the stream.
     is_complete: bool
-    #: Whether the stream drew random numbers before its first sample, and after it.
+    #: Whether the stream drew random numbers before yielding its first sample, and after that.
     draws_at_start: bool
     draws_later: bool
 
@@ -90,7 +91,8 @@ class Stream:
                 f"Task.{name} is a {type(dataset).__name__}, which can be read only once; use an "
                 "IterableDataset whose __iter__ creates it"
             )
-        # The original's generators are seeded for each batch; the copies keep the user's seeds.
+        # The executor reseeds the original's generators for each batch. Readers copy this untouched
+        # one instead, so they start with the user's seeds.
         self._pristine = self._copy(dataset)
         try:
             self.size: int | None = len(dataset)
@@ -106,7 +108,7 @@ class Stream:
         dataset = self._copy(self._pristine)
         for epoch in itertools.count():
             self._generators.seed(digest(self._seed, epoch))
-            # A stream may yield the same buffer again.
+            # Copy each sample, because a stream may yield the same buffer again with new content.
             samples = map(
                 copy_samples, itertools.islice(self._pass(dataset, epoch), part, None, parts)
             )
@@ -114,6 +116,8 @@ class Stream:
             if not batch:
                 raise TaskError(self._no_samples(epoch, part, parts))
             while True:
+                # The model and other streams use the generators between two batches, so restore
+                # their state afterward.
                 state = self._generators.state()
                 yield batch
                 self._generators.restore(state)
@@ -203,7 +207,10 @@ class StreamReader:
         self._position = 0
 
     def positions(self, epoch: int) -> range:
-        """Returns the positions of the batches in an epoch, or without a size, in a block."""
+        """Returns the positions of the batches in an epoch.
+
+        If the size is unknown, an epoch stands for a block of `_BLOCK_STEPS` steps.
+        """
         if self.size:
             full, rest = divmod(self.size, self._batch_size)
             count = max(1, full + (rest > 0 and not self._settings.drop_last))
@@ -269,6 +276,7 @@ class StreamSplit:
     @functools.cached_property
     def _dry_run_batches(self) -> list[list]:
         first, second = self._readers[0].first_batches(2)
+        # The second batch may be a pass's short last one, but dry runs need two of the same size.
         return [first, second if len(second) == len(first) else first]
 
 

@@ -13,10 +13,11 @@ _ELEMENTS_PER_UPDATE = 2**22
 
 
 class Accumulator:
-    """Feeds a copy of a metric with the whole set at once, or else with large parts of fixed size.
+    """Feeds predictions to a copy of a torchmetrics object, regardless of the batch size.
 
     The result of torchmetrics depends on how samples are grouped: for each update, it decides
-    whether the predictions are logits or probabilities, or infers the range of images.
+    whether the predictions are logits or probabilities, or infers the range of images. This class
+    therefore passes the whole set at once, or if that is too large, in parts of a fixed size.
     """
 
     def __init__(self, name: str, metric: Any, device: torch.device) -> None:
@@ -26,7 +27,8 @@ class Accumulator:
         self._name = name
         self._metric = metric.to(device) if hasattr(metric, "to") else metric
         modules = list(metric.modules()) if isinstance(metric, torch.nn.Module) else []
-        # The batch size bounds the memory of a metric that runs a network, such as LPIPS.
+        # A metric that runs a network, such as LPIPS, gets each batch as it comes, because a large
+        # part might not fit into memory.
         self._has_network = any(True for module in modules for _ in module.parameters())
         self._detects_logits = any(map(_is_classification_metric, modules))
         self._taken_for_probabilities: set[bool] = set()
@@ -46,8 +48,9 @@ class Accumulator:
             self._flush()
         self._pending.append(pair)
         self._pending_rows += len(pair[0])
+        # Pass on complete parts, but hold one back, so that the last update is never a small rest.
         rows = max(1, _ELEMENTS_PER_UPDATE // max(1, pair[0].shape[1:].numel()))
-        if self._pending_rows >= 2 * rows:  # the last part must not be small
+        if self._pending_rows >= 2 * rows:
             parts = list(zip(*(tensor.split(rows) for tensor in self._take_pending())))
             complete = sum(len(part) == rows for part, _ in parts)
             for part in parts[: complete - 1]:
@@ -68,6 +71,7 @@ class Accumulator:
             self._update(*self._take_pending())
 
     def _update(self, predictions: Any, targets: Any) -> None:
+        # torchmetrics takes an update for probabilities if all its values are in [0, 1].
         if self._detects_logits and _has_real_values(predictions):
             self._taken_for_probabilities.add(bool(((predictions >= 0) & (predictions <= 1)).all()))
             if len(self._taken_for_probabilities) > 1:

@@ -18,13 +18,13 @@ _MAX_BATCHES = 2
 
 
 class EvaluationDryRun:
-    """Finds the directions of the metrics, and warns about scores that would mislead.
+    """Finds whether higher is better for each metric, and warns about misleading scores.
 
     Exceptions are ignored, because a metric may be undefined for so few samples. A real error shows
     in the first evaluation.
 
     Args:
-        read: Maps a seed and sample indices to a batch and its weight in means.
+        read: Maps a seed and sample indices to a batch and the denominator of its means.
         size: The number of samples in the set.
     """
 
@@ -55,6 +55,7 @@ class EvaluationDryRun:
         names = [
             name for name in values if name in others and self._differ(values[name], others[name])
         ]
+        # A metric that also changes with the seed is random, so the batch size is not to blame.
         reseeded = self._evaluate(size, seed=1) if names else {}
         return [
             f"'{name}' depends on evaluation.batch_size: on {len(self._samples)} samples, it is "

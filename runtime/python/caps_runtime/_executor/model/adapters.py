@@ -13,7 +13,7 @@ import torch
 
 from ..errors import TaskError, format_error, list_names
 
-#: Settings that change what an adapter computes, but not its tensors.
+#: Settings that change an adapter's output, but that its saved tensors do not reveal.
 _SCALING_SETTINGS = ("lora_alpha", "alpha_pattern", "use_rslora", "alpha")
 
 

@@ -53,7 +53,7 @@ class Buffers:
                 )
 
     def copies(self) -> list[torch.Tensor]:
-        """Returns the values on their device, with the precision of a node."""
+        """Returns copies of the values, on their device and in the dtype of the node's vector."""
         return [value.to(self._dtype, copy=True) for value in self._values()]
 
     def assign(self, values: Sequence[torch.Tensor]) -> None:

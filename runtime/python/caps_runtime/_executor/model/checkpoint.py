@@ -17,18 +17,18 @@ from ..user_code.reproducibility import digest
 from .adapters import find_adapter
 from .slots import Slot
 
-#: Metadata of a file that omits frozen tensors: their digest.
+#: The metadata key of a file that omits frozen tensors. Its value is their digest.
 _FROZEN_TENSORS = "frozen_tensors"
-#: Metadata of a file that also omits what ``model.tensors`` froze; see policy_task.cpp.
+#: The metadata key of a file that also omits what ``model.tensors`` froze; see policy_task.cpp.
 _FROZEN_PARAMETERS = "frozen_parameters"
-#: Metadata that makes policy_task.cpp keep all parameters, which form an adapter.
+#: The metadata key that marks a PEFT adapter, of which policy_task.cpp keeps all parameters.
 _PEFT_TYPE = "peft_type"
-#: Metadata of a model with an adapter: the other tensors that training changes, as a JSON list.
+#: The metadata key for the tensors that training changes outside an adapter, as a JSON list.
 _OUTSIDE_ADAPTER = "trained_outside_adapter"
 
 
 def extra_state(state_dict: Mapping[str, Any]) -> dict[str, Any]:
-    """Copies the entries that are Python literals."""
+    """Copies the entries of a state dictionary that are Python literals instead of tensors."""
     result = {}
     for name, value in state_dict.items():
         if not torch.is_tensor(value):
@@ -58,6 +58,7 @@ def join_state_dict(metadata: Mapping[str, str], tensors: Tensors) -> dict[str, 
 def read_state_dict(path: str) -> tuple[dict[str, str], Mapping[str, Any]]:
     """Returns the metadata and content of a safetensors or ``torch.save`` file. Runs no code."""
     content = Path(path).read_bytes()
+    # ``torch.save`` writes a zip archive, which begins with these bytes.
     if not content.startswith(b"PK\3\4"):
         metadata, tensors = read_safetensors(bytearray(content))
         return metadata, join_state_dict(metadata, tensors)
@@ -148,7 +149,11 @@ class SavedModel:
         return adapter.complete(folder, names) if adapter and names else []
 
     def check_omitted(self, frozen: Collection[str]) -> None:
-        """Call after loading. A file from elsewhere must have all `frozen` tensors or none."""
+        """Raises `TaskError` if the file has omitted tensors that it may not. Call after `load`.
+
+        Only `frozen` tensors may be missing. A file that this runtime did not write must have
+        either all of them or none.
+        """
         is_partial = _FROZEN_TENSORS in self._metadata or not any(
             name in self._given for name in frozen
         )
@@ -185,6 +190,7 @@ def load_state_dict(model: torch.nn.Module, given: Mapping[str, Any], origin: st
     tied tensor, ``num_batches_tracked``, and values that are not dense tensors.
     """
     entries = model.state_dict(keep_vars=True)
+    # Tied names share one tensor, so the file must not give them different values.
     source: dict[Hashable, str] = {}  # for each tensor of the model, its first name in the file
     for name in (
         key for key in entries if is_storable(entries[key]) and torch.is_tensor(given.get(key))

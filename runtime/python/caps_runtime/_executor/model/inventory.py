@@ -24,7 +24,7 @@ from .slots import Slot, attribute_slots, buffer_slots, flag_slots, parameter_sl
 #: Runs a forward pass on batch 0 or 1, always with the same seed, and returns its loss.
 DryRunPass = Callable[[int], torch.Tensor]
 
-#: A larger vector is taken for a table, such as packed frozen weights.
+#: A buffer with more elements is taken for a constant table, such as packed frozen weights.
 _MAX_STATISTIC_ELEMENTS = 1 << 16
 
 
@@ -34,7 +34,7 @@ class Inventory:
 
     #: Trainable parameters; they form a node's weight vector.
     parameters: list[Slot]
-    #: Other values that training changes; they form a node's buffer vector, local ones last.
+    #: Other values that training changes; they form a node's buffer vector, with `local` last.
     state: list[Slot]
     #: Values that all nodes share and that must not change.
     constants: list[Slot]
@@ -95,6 +95,7 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
             )
         return loss
 
+    # Find out what training changes. The values that `Task.state` lists count in any case.
     dry_run = _DryRun(trainable, registered, attributes)
     dry_run.changed.update(_named(registered + attributes, objective.task.state))
     warnings = dry_run.run(checked_pass, objective)
@@ -106,14 +107,16 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
     )
     aliased = {*views.values(), *viewed_parameters(trainable)}
     result = Inventory(trainable, [], [], set(shapes), aliased, warnings)
-    # A module with state of its own may count steps and change anything else at a later one.
+    # A dry run covers only a few steps. A module with state of its own may count steps, and change
+    # its other values at a later one, so these are more likely to be state too.
     stateful = {slot.module for slot in dry_run.changed if not isinstance(slot.module, _NormBase)}
     for slot in filter(Slot.has_original_shape, registered):
         is_statistic = slot.name in shapes and _resembles_statistic(slot, slot.module in stateful)
         is_state = (is_statistic and not is_private) or slot in dry_run.changed
         (result.state if is_state else result.constants).append(slot)
     # Such a module may also change a setting of a submodule later, such as a dropout rate. Listing
-    # the setting as a constant makes `ConstantGuard` detect that.
+    # the setting as a constant makes `ConstantGuard` detect that. An attribute that the dry run
+    # wrote, but that does not carry over, is a cache, and is in neither list.
     nested = {inner for module in stateful for inner in module.modules()}
     for slot in filter(Slot.has_original_shape, attributes):
         is_setting = slot.module in nested and isinstance(slot.value, (bool, float))
@@ -166,7 +169,8 @@ class _DryRun:
         # If all state was found, restoring it reproduces the first loss, whatever ran in between.
         last = self._after_another_node(dry_run_pass)
         if not _is_same_loss(first, last, objective):
-            # Not a cache after all, but, for example, a flag for data-dependent initialization.
+            # Some written attribute was not a cache after all, but, for example, a flag for
+            # data-dependent initialization. Count them all as state, and try again.
             self._keep_written(self._attributes)
             last = self._after_another_node(dry_run_pass)
         # What remains has changed where nodes cannot have their own copy. That is an error if it
@@ -191,9 +195,10 @@ class _DryRun:
         ]
 
     def find_queues(self, dry_run_pass: DryRunPass) -> set[Slot]:
-        """Returns the ring buffers, such as a memory bank. Call after `run`.
+        """Returns the ring buffers, such as a memory bank, which nodes do not average by default.
 
-        Their module has a write position, and successive passes change different elements.
+        A ring buffer is recognized by two signs: its module has an integer that changes, the write
+        position, and successive passes change different elements. Call this after `run`.
         """
         with_position = {
             slot.module for slot in self.changed if not slot.tensor().is_floating_point()
@@ -240,7 +245,11 @@ class _DryRun:
         return self._perturbed(dry_run_pass)
 
     def _perturbed(self, dry_run_pass: DryRunPass, batch: int = 0) -> torch.Tensor:
-        """Moves the weights as a step would, which exposes moving averages of them."""
+        """Runs a pass from the initial state, with slightly changed weights.
+
+        The change imitates an optimizer step. Without it, a moving average of the weights would
+        stay the same, and not be found.
+        """
         self._restore()
         for slot in self._trainable:
             slot.tensor().mul_(1.01 if batch else 0.99).add_(1e-3)
@@ -256,7 +265,7 @@ class _DryRun:
 
 
 def _is_same_loss(first: torch.Tensor, second: torch.Tensor, objective: Objective) -> bool:
-    """Some kernels of a device round differently in each call."""
+    """Compares exactly on the CPU, but not on a GPU, where kernels may round differently."""
     if objective.device.type == "cpu":
         return have_same_bits(first, second)
     return torch.allclose(

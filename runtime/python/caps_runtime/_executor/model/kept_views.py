@@ -23,8 +23,8 @@ import torch
 from ..transport.heap import Splitter, addresses_of
 from .slots import Slot
 
-#: A view that survives this many moves counts as kept for good. A view that each forward pass
-#: replaces is gone sooner.
+#: A view that survives this many switches between nodes counts as permanent. A view that each
+#: forward pass replaces is gone sooner.
 _MOVES_OF_A_LASTING_VIEW = 4
 
 
@@ -123,6 +123,7 @@ def _move(kept: _KeptView, old: WeightViews, new: WeightViews) -> bool:
     view = kept.tensor()
     if view is None or view.data_ptr() not in addresses_of(old.vector):
         return False
+    # The view may have another dtype than the weights, so reinterpret the new memory as that.
     raw = new.vector.view(torch.uint8)
     memory = raw[: len(raw) - len(raw) % view.element_size()].view(view.dtype)
     view.data = memory.as_strided(view.shape, view.stride(), view.storage_offset())

@@ -1,4 +1,4 @@
-"""Forward passes in training and evaluation mode."""
+"""Runs a task's forward passes in training and evaluation mode, and checks their results."""
 
 from __future__ import annotations
 
@@ -58,7 +58,8 @@ class Objective:
             _require_float16_autocast(self.device)
         self._in_eval = _kept_in_eval(self.model)
         self.model.train()
-        # A module that overrides train() to stay in eval mode leaves no doubt.
+        # Warn only about modules that train() would have switched. One that overrides train() to
+        # stay in eval mode does so on purpose.
         self._doubtful = [
             name
             for name, module in self.model.named_modules()
@@ -169,7 +170,10 @@ def describe_value(value: Any) -> str:
 
 
 def _require_float16_autocast(device: torch.device) -> None:
-    """Where it is unsupported, some versions of PyTorch only warn and compute in float32."""
+    """Raises `TaskError` unless the device has float16 autocast.
+
+    It tries a product, because some versions of PyTorch only warn and compute in float32.
+    """
     one = torch.ones(1, 1, dtype=torch.float32, device=device)
     is_supported = False
     with warnings.catch_warnings(), contextlib.suppress(RuntimeError):
@@ -184,7 +188,11 @@ def _require_float16_autocast(device: torch.device) -> None:
 
 
 def _kept_in_eval(model: torch.nn.Module) -> set[torch.nn.Module]:
-    """Returns the modules in eval mode, except those that ``from_pretrained`` has left in it."""
+    """Returns the modules that the user has put in eval mode, and that thus stay in it.
+
+    This excludes a whole model in eval mode, and a trainable Hugging Face model, because
+    ``from_pretrained`` returns every model in eval mode.
+    """
     loaded = [model]
     for module in model.modules():
         if hasattr(module, "save_pretrained") and _is_trainable(module):

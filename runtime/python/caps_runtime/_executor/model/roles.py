@@ -75,10 +75,12 @@ class ParameterUses:
 
     def __init__(self, nodes: list[Any]) -> None:
         self.roles: dict[torch.Tensor, set[str]] = collections.defaultdict(set)
-        #: The parameters behind each transformed weight. All other nodes are activations.
+        #: For each node that computes a weight, such as a transpose, the parameters that it is made
+        #: of. All other nodes compute activations.
         self._weights: dict[Any, set[torch.Tensor]] = {None: set()}
-        #: The parameters among them that were added or joined to something. That gives a weight,
-        #: as in a straight-through estimator, or an input, as with learned positions.
+        #: For each such node, the parameters that were added to or concatenated with something. The
+        #: result may be a weight, as in a straight-through estimator, or an input, as with learned
+        #: position embeddings.
         self._combined: dict[Any, set[torch.Tensor]] = collections.defaultdict(set)
         #: The parameters that each layer multiplies with.
         self._factors: dict[Any, set[torch.Tensor]] = {}
@@ -103,7 +105,11 @@ class ParameterUses:
         del self._weights, self._combined, self._factors  # frees the graph
 
     def _visit(self, node: Any, is_second_operand: bool) -> int:
-        """Records the uses in a node, and counts its layers; a checkpoint hides several."""
+        """Records how an autograd node uses parameters, and returns how many layers it counts as.
+
+        That is 1 for a product with a weight, an estimate for an opaque operation such as a
+        checkpoint, and otherwise 0.
+        """
         if hasattr(node, "variable"):
             self._weights[node] = {node.variable} if node.variable.dim() > 1 else set()
             return 0
@@ -128,6 +134,8 @@ class ParameterUses:
             self._weights[node] = weights
             self._combined[node] = weights if combines else combined
             return 0
+        # Any other operation uses its weights. A sum of parameters that serves as the input of a
+        # layer is an embedding, as with learned positions.
         for weight in weights:
             self.roles[weight].add("embedding" if weight in combined else role)
         if (
@@ -150,6 +158,7 @@ def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUs
     result, has_output = [], False
     for slot in slots:
         roles = [_role(slot, *_owner(name, modules), uses) for name in (slot.name, *slot.aliases)]
+        # A tensor that is both an embedding and a matrix is tied to the output layer.
         has_output |= {"embedding", "matrix"} <= set(roles)
         if "embedding" in roles:
             result.append("embedding")
@@ -173,6 +182,7 @@ def parameter_roles(model: torch.nn.Module, slots: list[Slot], uses: ParameterUs
 
 def _owner(name: str, modules: dict[str, torch.nn.Module]) -> tuple[str, str]:
     """Returns the class names of the module that owns a parameter, and its attribute name."""
+    # Map "parametrizations.weight.original", and the "weight.0" of a ParameterList, to "weight".
     name = re.sub(r"parametrizations\.(\w+)\.original\d*$|(\w+)\.\d+$", r"\1\2", name)
     path, _, key = name.rpartition(".")
     module = modules[path]
@@ -183,12 +193,14 @@ def _owner(name: str, modules: dict[str, torch.nn.Module]) -> tuple[str, str]:
 def _role(slot: Slot, classes: str, key: str, uses: ParameterUses) -> str:
     used_as = uses.roles[slot.value]
     is_multiplied = bool(used_as & {"matrix", "convolution"})
+    # The weight of a standard layer has the role of that layer, however the dry run used it.
     if "weight" in key and len(slot.shape) > 1:
         if re.search(r"\bEmbedding(Bag)?\b", classes):
             return "embedding"
         if re.search(r"\bConv(Transpose)?\dd\b", classes):
             return "convolution"
         is_multiplied |= bool(re.search(r"\b(Linear|Bilinear|RNN\w*|LSTM\w*|GRU\w*)\b", classes))
+    # Names are weak evidence, so they count only for a parameter that is in no product.
     if not is_multiplied:
         if "Norm" in classes:
             return "norm_bias" if re.search("bias|beta|shift", key) else "norm_weight"

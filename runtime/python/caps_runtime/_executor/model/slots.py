@@ -11,6 +11,7 @@ import torch
 from ..transport.heap import addresses_of
 from ..transport.tensors import as_array, is_storable
 
+#: The fingerprint of a large tensor samples about this many of its elements.
 _FINGERPRINT_ELEMENTS = 64
 #: Larger lists and dictionaries are taken for constant tables.
 _MAX_ENTRIES = 16
@@ -84,7 +85,7 @@ class Slot:
         summary = (version, value.data_ptr(), value.requires_grad)
         if not value.is_cpu:
             return summary
-        # Writes through `.data` do not advance the version.
+        # Writes through `.data` do not advance the version, so also sample the values.
         stride = value.numel() // _FINGERPRINT_ELEMENTS | 1
         is_plain = type(value) in (torch.Tensor, torch.nn.Parameter) and value.is_contiguous()
         if stride == 1 and is_plain and (memory := addresses_of(value)).start:
@@ -155,7 +156,10 @@ def attribute_slots(model: torch.nn.Module) -> list[Slot]:
 
 
 def flag_slots(model: torch.nn.Module, roots: set[torch.nn.Module]) -> list[Slot]:
-    """Lists ``training`` of the modules within `roots`, and ``requires_grad`` where it is set."""
+    """Lists the flags that the modules within `roots` may toggle during training.
+
+    These are each module's ``training``, and ``requires_grad`` of its trainable parameters.
+    """
     modules = {module for root in roots for module in root.modules()}
     modes = [
         Slot(name, module, _Properties(module), "training")

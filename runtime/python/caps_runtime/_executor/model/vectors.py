@@ -82,13 +82,13 @@ class SharedVectors:
         self.load()
 
     def isolate(self, values: torch.Tensor | None = None) -> None:
-        """Selects a private copy of `values`, or of the current weights."""
+        """Points the model at a private copy of `values`, or of the current weights."""
         self.weights = (self.weights if values is None else values).clone()
         self._select(self._split_weights(self.weights))
         self.clear_gradients()
 
     def point_at(self, weights: torch.Tensor) -> None:
-        """Selects the weights. A `CopiedParameter` gets them only with its `load`."""
+        """Points the model at `weights`. A `CopiedParameter` gets them only with its `load`."""
         self.weights = weights
         self._select(self._cached_weights(weights))
 
@@ -110,7 +110,7 @@ class SharedVectors:
             parameter.tensor.requires_grad = True
 
     def absorb(self) -> None:
-        """Keeps what the model's own code has written to its parameters."""
+        """Carries over to the node's values what the user's code has assigned to parameters."""
         for parameter in self.parameters.values():
             parameter.absorb()
 
@@ -145,6 +145,7 @@ class SharedVectors:
                 if gradient.is_sparse or gradient.requires_grad or gradient.dtype != self.dtype:
                     gradient = gradient.to_dense() if gradient.is_sparse else gradient.detach()
                     gradient = gradient.to(self.dtype)
+                # Callers scale gradients in place, so two of them must not share memory.
                 storage = gradient.data_ptr() - gradient.storage_offset() * size
                 gradient = gradient.clone() if storage in storages else gradient
                 storages.add(storage)
@@ -208,13 +209,13 @@ class SharedParameter:
         self._address = weights.data_ptr()
 
     def load(self) -> None:
-        """Takes the values of the node's weights."""
+        """Copies the node's weights into the parameter. A view needs no copy."""
 
     def store(self) -> None:
         """The inverse of `load`."""
 
     def commit(self) -> None:
-        """Notes a change of `value`."""
+        """Makes an in-place change of `value` take effect. A view needs nothing for that."""
 
     def restore(self, earlier: torch.Tensor) -> None:
         """Undoes the model's own changes of `value`, so that `store` has nothing to transfer."""
@@ -291,6 +292,7 @@ class CopiedParameter(SharedParameter):
 
     def begin_update(self, gradient: torch.Tensor | None) -> None:
         if self._is_rounded:
+            # The optimizer must step the master weights, not their rounded copy.
             self.tensor.grad, self.tensor.data = None, self.value
         super().begin_update(gradient)
 

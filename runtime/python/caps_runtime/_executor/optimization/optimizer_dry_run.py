@@ -17,12 +17,13 @@ _STEPS = 3
 #: Allowed difference between two runs, relative to how far the weights have moved. It is not zero,
 #: because rounding may depend on the alignment of tensors in memory.
 _TOLERANCE = 1e-3
-#: Scales gradients beyond any threshold for clipping, and reverses normalized updates.
+#: The factor that perturbs gradients in `_couples_tensors`. Its size exceeds any clipping
+#: threshold, and its sign changes even an update that is normalized.
 _LARGE_FACTOR = -1e8
 
 
 class OptimizerDryRun:
-    """Takes a few steps with arbitrary gradients, or with the task's own training step."""
+    """Measures an optimizer by a few steps with random gradients, or with ``Task.step``."""
 
     def __init__(
         self,
@@ -37,9 +38,11 @@ class OptimizerDryRun:
         self._trainable = optimizer.trainable
 
     def run(self, is_split: bool) -> OptimizerDescription:
-        """Measures the size of the state in parameter vectors, and whether tensors are coupled.
+        """Checks and describes the optimizer. Its state is measured in multiples of the weights.
 
-        Coupling is measured only if the optimizer `is_split`, since that takes many steps.
+        `is_split` says that the optimizer may get only some of the tensors, as on a parameter
+        server. Only then does it matter whether one tensor's update depends on another, which takes
+        many steps to find out.
         """
         is_split = is_split and not self._optimizer.has_custom_step
         optimizers = self._train(1)
@@ -49,7 +52,8 @@ class OptimizerDryRun:
         )
         weight_bytes = sum(map(_master_bytes, self._trainable))
         names = {name for tensor in self._trainable for name in optimizers.state.entries_of(tensor)}
-        # The test suite covers PyTorch's own, and further steps would delay each executor's start.
+        # Check only custom optimizers. Our test suite covers PyTorch's own, and further steps would
+        # delay each executor's start.
         if not optimizers.is_stock():
             self._refuse_hidden_state()
         couples_tensors = is_split and not optimizers.is_stock() and self._couples_tensors()
@@ -79,7 +83,9 @@ class OptimizerDryRun:
                 for tensors in (weights, gradients)
             ]
 
-        # Adam would ignore a mere change of scale, and two flips can cancel.
+        # Compare a run that keeps the leftover gradients with one that reverses their sign, since
+        # Adam would ignore a mere change of scale. Try several lengths, because two reversals can
+        # cancel.
         result = any(
             _distance(kept, flipped) > _TOLERANCE * _distance(kept, initial)
             for steps in range(2, _STEPS + 1)
@@ -181,7 +187,7 @@ class OptimizerDryRun:
 
 
 def _master_bytes(tensor: torch.Tensor) -> int:
-    """The size if half precision becomes float32, as it does for weights."""
+    """Returns the tensor's bytes, counting half precision as float32, as for master weights."""
     return tensor.numel() * max(tensor.element_size(), 4 if tensor.is_floating_point() else 1)
 
 

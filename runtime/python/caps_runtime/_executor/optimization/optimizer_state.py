@@ -67,8 +67,9 @@ class OptimizerState:
         classes: dict[str, type],
         keeps_gradients: bool = False,
     ) -> None:
-        """`classes` collects those that `save` meets; `load` creates objects of no others.
+        """`classes` is a shared registry of the classes of objects within the state.
 
+        `save` adds the classes that it meets, and `load` refuses to create objects of any other.
         With `keeps_gradients`, the parameters' ``grad`` is part of the state.
         """
         self._keeps_gradients = keeps_gradients
@@ -119,9 +120,11 @@ class OptimizerState:
         decoder = _Decoder(
             self._parameters, self._classes, vectors, aligns, self._device, "is_from_device" in data
         )
+        # Decode in the order of `save`, since each tensor takes the next part of its vector.
         for state, saved in zip(self._states(), data["states"]):
             state.clear()
             state.update(decoder.decode(saved))
+        # The previous node's attributes must go, because this node's state may lack some of them.
         for table, keys, saved in zip(self._tables, self._keys, data["tables"]):
             for key in keys:
                 table.pop(key, None)
@@ -134,6 +137,7 @@ class OptimizerState:
             parameter.grad = (
                 torch.sparse_coo_tensor(parts[0], parts[1], parameter.shape) if is_sparse else parts
             )
+        # `LoadedState` can only redirect and watch CPU tensors in plain containers.
         if self._keeps_gradients or self._device != _CPU or decoder.has_opaque_values:
             return None
         return LoadedState([*self._states(), *self._tables, *decoder.containers], decoder.parts)
@@ -236,7 +240,8 @@ class _Encoder:
             return ["parameter", self._names[id(value)]]
         if kind in (torch.Tensor, torch.nn.Parameter) and is_storable(value):
             return self._tensor(value, label)
-        if kind is int:  # addresses differ between executors
+        if kind is int:
+            # An integer may be the id() of a parameter, which differs between executors.
             return ["id", self._names[value]] if value in self._names else value
         if kind in _SEQUENCES.values():
             return ["sequence", kind.__name__, [self.encode(item, label) for item in value]]
@@ -322,6 +327,8 @@ class _Decoder:
         start = self._offsets[kind]
         end = self._offsets[kind] = start + torch.Size(shape).numel()
         result = view = self._vectors[kind][start:end].view(shape)
+        # A tensor returns to where it was when it was saved. A state that was saved on the CPU does
+        # not tell, so all but its counters go to the device.
         if self._device != _CPU and not (is_cpu if self._is_from_device else _is_counter(kind)):
             result = result.to(self._device)
         elif self._aligns:

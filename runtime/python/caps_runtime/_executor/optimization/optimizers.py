@@ -100,15 +100,17 @@ class TaskOptimizer:
         self._scheduler_field = field.replace("optimizer", "scheduler")
         self._make_scheduler = getattr(task, self._scheduler_field)
         self._interval = task.scheduler_interval
+        # An outer scheduler steps after each outer step, even if the inner one steps per epoch.
         if field != "optimizer" and self._interval == "epoch":
             self._interval = "step"
         #: Whether ``Task.step`` calls the optimizers.
         self.has_custom_step = field == "optimizer" and task.step is not None
         self._classes: dict[str, type] = {}
+        #: An instance that is never stepped, for checks and descriptions.
         self._unused = self.create()
         self._check(self._unused)
         self.is_stock = self._unused.is_stock()
-        #: The group whose rate protocols and logs see.
+        #: The index of the parameter group whose learning rate protocols and logs see.
         self.reference_group = self._reference(self._unused)[0]
 
     def create(self) -> OptimizerSet:
@@ -125,7 +127,7 @@ class TaskOptimizer:
     def describe(
         self, state_vectors: float, state_names: list[str], couples_tensors: bool
     ) -> OptimizerDescription:
-        """The arguments are the findings of a dry run."""
+        """Describes the optimizer for the runtime. The arguments come from `OptimizerDryRun`."""
         sgd_momenta = [
             float(group.get("momentum", 0))
             for member in self._unused.members
@@ -153,7 +155,11 @@ class TaskOptimizer:
         ][:1]
 
     def schedule(self, steps: int) -> ScheduleTable:
-        """Returns each step's hyperparameters and its factor on the rate in `describe`."""
+        """Tabulates the scheduler for `steps` steps.
+
+        Each step has its hyperparameters, and its learning rate as a multiple of the rate that
+        `describe` reports.
+        """
         optimizers = self.create()
         index, base_rate = self._reference(optimizers)
         unchanged = plain_value(optimizers.groups[index].get("lr"))
@@ -176,13 +182,17 @@ class TaskOptimizer:
         )
 
     def _reference(self, optimizers: OptimizerSet) -> tuple[int, float]:
-        """Returns the group whose rate protocols and logs see, and that rate; 1 if it has none."""
+        """Returns the first parameter group with a nonzero learning rate, and that rate.
+
+        If there is none, it returns group 0 with a rate of 1, or of 0 if that group's rate is 0 and
+        no scheduler could change it.
+        """
         rates = [plain_value(group.get("lr")) for group in optimizers.groups]
         default = 0.0 if rates[0] == 0 and not self._make_scheduler else 1.0
         return next(((i, float(rate)) for i, rate in enumerate(rates) if rate), (0, default))
 
     def _is_plain(self, optimizers: OptimizerSet) -> bool:
-        """Whether a step is exactly w - lr g."""
+        """Whether a step is plain SGD: exactly weights - lr * gradient."""
         group, *others = optimizers.groups
         return (
             type(optimizers.members[0]) is torch.optim.SGD

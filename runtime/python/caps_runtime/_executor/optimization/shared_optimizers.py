@@ -25,7 +25,8 @@ from .optimizer_state import TensorLists
 from .optimizers import OptimizerSet, TaskOptimizer
 from .schedulers import overriding, plain_value
 
-#: A step with zero weights and gradients gives these their initial state, except for "step".
+#: The optimizers whose state can be created without training: a step with zero weights and
+#: gradients leaves it at its initial values, except for the counter "step".
 _STARTS_AT_ZERO = ("Adadelta", "Adagrad", "Adam", "AdamW", "Muon", "RAdam", "RMSprop", "SGD")
 
 
@@ -57,7 +58,7 @@ class SharedOptimizer:
     def load_state(self, received: OptimizerInput, structure: bytes, vectors: Tensors) -> None:
         """Takes a node's state, whose `vectors` it may update until `return_state`."""
         names = self._vectors.names
-        #: The parameters that it updates.
+        #: The names of the parameters that this optimizer updates.
         self.names = (
             names if received.parameters is None else [names[i] for i in received.parameters]
         )
@@ -88,6 +89,7 @@ class SharedOptimizer:
         own_gradients = {name: gradients.get(name) for name in self.names}
         if not own_gradients:
             return
+        # PyTorch's own optimizers need none of the precautions below, once they exist.
         if self._source.is_stock and not self._is_new:
             self._apply(own_gradients, rates)
             return
@@ -143,6 +145,8 @@ class SharedOptimizer:
         if self._is_new or (self._loaded is not None and self._loaded.store(self._state_vectors)):
             self._reusable = self._loaded
             return result, {}
+        # The structure may have changed, so encode the state. Send the structure only if it
+        # differs.
         source, self._loaded = self._source, None
         state, tensors = self._optimizers.state.save(
             source.parameters if source.has_custom_step else set(self.names)
@@ -151,6 +155,7 @@ class SharedOptimizer:
             result.structure = self._structure = structure
         if not self._is_on_device:
             self._optimizers.state.clear()
+        # Only the runtime can allocate vectors, so it must do that first if the sizes have changed.
         needed = {
             kind: Place(parts[0].dtype, sum(map(torch.numel, parts)))
             for kind, parts in tensors.items()
@@ -208,6 +213,8 @@ class SharedOptimizer:
             self._vectors.begin_update(gradients)
             self._create_if_new()
             self._optimizers.step()
+            # This step must not count, or the bias correction of the first real step would be
+            # wrong.
             for optimizer in self._optimizers.nested:
                 for tensor, state in optimizer.state.items():
                     if tensor.grad is not None and "step" in state:
@@ -231,6 +238,7 @@ class SharedOptimizer:
                 f"Task.{self._source.field} changed '{slot.name}', but may change only the "
                 "parameters that it trains; update that tensor in Task.step"
             )
+        # The other parameters belong to another optimizer state, so undo any change to them.
         for parameter, value in others:
             parameter.absorb()
             parameter.value.copy_(value)
@@ -260,9 +268,11 @@ class OptimizerPool:
         for index, received in enumerate(inputs):
             if received.structure is not None:
                 self._last_structure = received.structure
+            # New optimizers had their state in this process, but it is now in shared memory. Give
+            # the freed pages back to the system, once.
             if self._last_structure and received.vectors and not self._has_loaded_vectors:
                 self._has_loaded_vectors = True
-                linux.release_freed_memory()  # new optimizers had their state in this process
+                linux.release_freed_memory()
             if (key := (received.field, index)) not in self._instances:
                 self._instances[key] = self._make(received.field)
             self._instances[key].load_state(

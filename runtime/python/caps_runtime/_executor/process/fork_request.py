@@ -29,10 +29,16 @@ class Launch(NamedTuple):
 
     @classmethod
     def read(cls, archive_fd: int, launch_fd: int) -> Launch:
-        """The launch file separates by null bytes: directory, arguments, "", variables."""
+        """Reads the executor's code and the launch file.
+
+        The launch file is a list of strings with null bytes between them: the working directory,
+        the command's arguments, an empty string, and the environment variables as NAME=VALUE.
+        """
         directory, _, rest = _content(launch_fd).partition(b"\0")
         command, variables = (part.split(b"\0") for part in rest.split(b"\0\0", 1))
         environment = dict(variable.partition(b"=")[::2] for variable in variables)
+        # The directory matters only if one of these paths is relative. Otherwise, clients in
+        # different directories can share a server.
         paths = [command[0]]
         for name in (b"PYTHONPATH", b"PYTHONHOME", b"LD_LIBRARY_PATH"):
             if value := environment.get(name):
@@ -42,7 +48,11 @@ class Launch(NamedTuple):
 
 
 class ForkRequest(NamedTuple):
-    """The client's process id and the executor's role, followed by descriptors."""
+    """A request to fork an executor: the client's process id, a role, and file descriptors.
+
+    The client is the process of the runtime that wants the executor. The role is "task", "protocol"
+    or "program".
+    """
 
     client: int
     role: str
@@ -51,7 +61,8 @@ class ForkRequest(NamedTuple):
     directory_fd: int
     #: The client's standard error.
     output_fd: int
-    #: Takes the executor's process id, and later its wait status. Closing it refuses the request.
+    #: The supervisor writes the executor's process id here, and later its wait status. Closing it
+    #: without a report refuses the request.
     reports_fd: int
     #: A pipe whose other end the client holds for as long as it wants the executor.
     lifeline_fd: int

@@ -50,6 +50,7 @@ def main(archive_fd: int, launch_fd: int, socket_fd: int) -> None:
         request = _fork_supervisors(requests, launch, libraries)
     # From here on, this is the supervisor, and after the next call, the executor.
     _fork_executor(request)
+    # The executor must behave like a child of its client, although it descends from the server.
     request.adopt_files()
     linux.adopt_limits(request.client)
     request.close(keep=(request.socket_fd, request.memory_fd, request.lifeline_fd))
@@ -134,7 +135,8 @@ def _fork_supervisors(
     requests: socket.socket, launch: Launch, libraries: _Libraries
 ) -> ForkRequest:
     """Forks a process for each request, and returns in that process."""
-    # Whoever reads the first client's output must not have to wait for the server to close it.
+    # The server has inherited the first client's output, and may outlive that client. Let go of it,
+    # so that a reader of that output is not left waiting.
     with open(os.devnull, "w") as null:
         redirect_output(null.fileno())
     _reap_children_automatically()
@@ -160,7 +162,9 @@ def _reap_children_automatically() -> None:
 
 def _fork_executor(request: ForkRequest) -> None:
     """Returns in a new process, which the calling one supervises."""
-    os.setpgid(0, 0)  # a run outlives the server if it saves its results after the owner's death
+    # Leave the server's process group, which is killed when the owner dies. A run may still need
+    # its executors then, to save its results.
+    os.setpgid(0, 0)
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     if executor := os.fork():
         _supervise(executor, request)
@@ -178,6 +182,7 @@ def _supervise(executor: int, request: ForkRequest) -> NoReturn:
         # Lets the client find its executors to measure their memory; see os/memory_meter.cpp.
         linux.set_process_name(f"caps:{request.client}")
         pytorch_version = getattr(sys.modules.get("torch"), "__version__", "").encode()
+        # The format is that of `executor_start_report` in runtime/bridge/forked_executor.cpp.
         with contextlib.suppress(ConnectionError):
             os.write(request.reports_fd, struct.pack("i59sx", executor, pytorch_version))
         os.write(request.reports_fd, struct.pack("i", os.waitpid(executor, 0)[1]))

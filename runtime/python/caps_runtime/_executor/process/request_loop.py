@@ -23,8 +23,10 @@ def answer_requests(
     `role` is "task", "protocol" or "program". An error of `make_executor` answers the first
     request.
     """
-    if role != "program":  # all its processes get the signal if one of them fails
-        faulthandler.register(signal.SIGTERM, chain=True)  # shows where a timed-out task hangs
+    # On SIGTERM, print where a timed-out task hangs. Not for a launched program, all of whose
+    # processes get that signal when one of them fails.
+    if role != "program":
+        faulthandler.register(signal.SIGTERM, chain=True)
     channel = Channel(socket.socket(fileno=socket_fd))
     executor = reply = None
     kept = channel.receive(KeptSources)
@@ -33,10 +35,12 @@ def answer_requests(
         try:
             executor = executor or make_executor(channel)
             reply = executor.handle(request)
-            with contextlib.suppress(ConnectionError):  # a program's node has ended with it
+            # The node of a launched program has already ended when the program returns.
+            with contextlib.suppress(ConnectionError):
                 channel.send(reply)
         except (Exception, SystemExit) as error:
-            # While loading, sys.exit reports an error in a script, as argparse does.
+            # In the first request, which loads the user's code, sys.exit reports an error, as
+            # argparse does. In a later one, it ends the executor.
             if isinstance(error, SystemExit) and reply is not None:
                 print(format_error(error, role), file=sys.stderr)
                 raise

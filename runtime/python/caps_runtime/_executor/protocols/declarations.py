@@ -1,4 +1,9 @@
-"""Reads and checks what a protocol class declares: options, traits and state."""
+"""Reads and checks what a protocol class declares: options, traits and state.
+
+Traits are the class attributes that describe a protocol to the runtime, such as ``uses_mixing``.
+Declarations are recognized by the names of their classes, not with ``isinstance``, because they may
+come from the installed package instead of the runtime's embedded copy.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +23,8 @@ from ..user_code.loading import check_version, import_source, source_code
 from ..user_code.sources import SOURCES
 from .handlers import CALLBACKS, describe_handlers, is_name
 
-#: The runtime's own base classes. A protocol may derive from those of the installed package.
+#: The base classes of the runtime's embedded package, by kind. A user's protocol may instead derive
+#: from their twins in the installed package.
 _BASES = {
     base._kind: base
     for base in (
@@ -44,7 +50,7 @@ _REQUIRED_METHODS = {
     "servers": ("start", "receive_push"),
     "clients": ("start_server",),
 }
-#: The members of a `Protocol` that only some groups use.
+#: The members of a `Protocol` that have an effect only in some groups, with those groups.
 _GROUPS_OF = {
     **{name: groups for name, groups in CALLBACKS.items() if groups},
     "server_state": ("servers", "clients"),
@@ -178,7 +184,11 @@ def _field_sizes(sizes: Any) -> list[tuple[str, str]]:
 
 
 def _implied_sizes(instance: Any) -> Iterator[tuple[str, str]]:
-    """Yields the sizes that follow from the declarations of messages and state, once checked."""
+    """Yields the entries of ``field_sizes`` that the declared messages and state imply.
+
+    Each says whether a value grows with the number of parameters. Call this only after the
+    declarations have been checked.
+    """
     known = _traits_of(_BASES[instance._kind])
     for kind, fields in instance.messages.items() if "messages" in known else ():
         for name, field in (fields or {}).items():
@@ -212,6 +222,7 @@ def _describe_protocol(cls: type, values: dict[str, Any]) -> dict[str, Any]:
             'the mode "async" needs the values for a neighbor that asks; add '
             '`def answer_neighbor(self, node): return {"weights": node.weights}`'
         )
+    # These two traits name the entries of the state that hold a second model.
     for key in ("reported_weights", "reported_buffers"):
         if (name := values[key]) != "" and not any(
             field.name == name and not field.per_neighbor
@@ -252,6 +263,8 @@ def _assign_keys(optimizers: list[wire.Optimizer], options: list[str]) -> None:
     for optimizer in optimizers:
         key = optimizer.key
         for other in [*options, *(rival.name for rival in optimizers if rival is not optimizer)]:
+            # For example, the optimizer "inner" owns the key "inner_lr", so no option may have that
+            # name.
             if f"{other}_".startswith(f"{key}_"):
                 raise TaskError(
                     f"the optimizer '{key}' of '{optimizer.attribute}' has the keys "

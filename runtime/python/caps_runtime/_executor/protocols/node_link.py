@@ -32,7 +32,8 @@ class NodeLink:
         self._free = request.free
         #: The places of values that the runtime sent in advance, until the next `call`.
         self._prefetched = request.prefetched
-        #: The labels that were read before the first `call`, and after each.
+        #: The labels that were read before the first `call`, and after each. From these, the
+        #: runtime predicts which values to send in advance next time.
         self._reads: list[list[str]] = [[]]
         #: The values that were read since the node last changed, by label.
         self._current: dict[str, Any] = {}
@@ -40,7 +41,8 @@ class NodeLink:
         self._offsets: dict[int, int] = {}
         #: The tensors that were read, by address, with their labels.
         self._read: dict[int, list[tuple[torch.Tensor, str]]] = {}
-        #: Other tensors that were assigned to the node, with their versions and labels.
+        #: The method's own tensors that it has assigned to the node, with their versions and
+        #: labels.
         self._assigned: list[tuple[torch.Tensor, int, str]] = []
 
     def get(self, label: str) -> Any:
@@ -64,7 +66,10 @@ class NodeLink:
             self._assigned.append((value, version, label))
 
     def put(self, name: str, value: Any) -> wire.Place:
-        """Stores an argument of the next `call`, unless it is in the arena. Errors quote `name`."""
+        """Copies an argument of the next `call` to the arena, unless it is already there.
+
+        `name` identifies the value in error messages.
+        """
         if type(value) in (float, int) and isinstance(name, str):
             return self._arena.write_number(value, self._allocate(8))
         tensor = as_tensor(name, value)

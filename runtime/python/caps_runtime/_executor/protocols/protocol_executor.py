@@ -1,4 +1,4 @@
-"""The requests that the executor of a protocol or compressor answers."""
+"""The executor of a protocol or compressor, which runs its methods for any node."""
 
 from __future__ import annotations
 
@@ -88,6 +88,7 @@ class ProtocolExecutor(RequestHandler):
                 raise ProtocolError("it must return None; assign results to the node")
             reply = link.finish(result if returns else {})
         except ValueError as error:
+            # `validate` rejects a scenario by raising ValueError, which needs no traceback.
             if method != "validate":
                 raise
             raise TaskError(str(error)) from None

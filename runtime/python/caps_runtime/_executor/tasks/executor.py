@@ -133,6 +133,7 @@ class Executor(RequestHandler):
             lambda: self._guard.check(),
             self._uses_float16,
         )
+        # The optimizers step the shared vectors, so these checks must wait until those exist.
         optimizers = {
             field: self._try_optimizer(optimizer, batch)
             for field, optimizer in self._optimizers.items()
@@ -215,6 +216,7 @@ class Executor(RequestHandler):
     def optimizer_step(self, request: wire.OptimizerStep) -> wire.OptimizerOutput:
         """Applies the task's optimizer to a gradient that the protocol provides."""
         vectors = self._vectors
+        # Only this optimizer's parameters take part, so load and store no others.
         vectors.point_at(vectors.vector(request.weights))
         vectors.clear_gradients()
         (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
@@ -479,12 +481,13 @@ class Executor(RequestHandler):
         return description
 
     def _training_batch(self, drawn: wire.TrainingBatch) -> tuple[Any, float]:
-        """Like `_batch`, for a batch that a node has drawn, or else for a dry run."""
+        """Like `_batch`, for a batch that a node has drawn; in a dry run, the node is negative."""
         seed, split, samples, node = drawn.seed, drawn.split, drawn.samples, drawn.node
         if split != "train":
             return self._batch(seed, split, samples)
         if node < 0:
             return self._batch(seed, split, self._loader.dry_run_samples(0) or samples)
+        # Each executor builds a private dataset itself, so check that it got the same samples.
         expected = drawn.data_digest
         if expected is not None and expected != self.load_node(wire.LoadNode(node)).digest:
             raise TaskError(
@@ -497,7 +500,7 @@ class Executor(RequestHandler):
         return batch, self._objective.count(batch, self._batch_size)
 
     def _batch(self, seed: int, split: str, samples: Sequence[int]) -> tuple[Any, float]:
-        """Seeds the generators, and returns a batch and its weight in means."""
+        """Seeds the generators, and returns a batch and the denominator of its means."""
         if isinstance(source := self._splits[split], PrivateSplit):
             source.prepare(samples, seed)
         self._generators.seed(seed)
@@ -544,6 +547,8 @@ class Executor(RequestHandler):
     def _prepare_model(self, batch: Callable[[int], Any]) -> None:
         """Materializes lazy modules, loads the initial weights and takes the inventory."""
         settings = self._settings
+        # Lazy modules create their parameters in their first forward pass, which all that follows
+        # needs.
         if _lazy_names(self._model):
             self._objective.evaluation_scores(batch(0))
         if names := _lazy_names(self._model):
@@ -553,6 +558,7 @@ class Executor(RequestHandler):
         if path := settings.init_from:
             saved = checkpoint.SavedModel(*checkpoint.read_state_dict(path), path)
             self._warnings += saved.load_initial(self._model)
+        # The optimizers come before the inventory, whose dry runs need one to call ``Task.step``.
         for field in OPTIMIZER_FIELDS:
             if getattr(self._task, field) is not None:
                 self._optimizers[field] = TaskOptimizer(self._task, field, self._model)

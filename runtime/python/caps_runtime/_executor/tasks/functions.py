@@ -59,6 +59,8 @@ class FunctionCall:
             for name, tensor in arguments.items()
         }
         self._clear()
+        # The protocol and the model serve all nodes, so the function must not leave changes in them
+        # other than to the node's weights and buffers.
         attributes = _attributes(objective.model)
         with objective.preserved_modes(), torch.enable_grad():
             returned = function(local, values) if takes_values else function(local)
@@ -99,6 +101,7 @@ class FunctionCall:
         self._norm = clip(gradients, self._step)
         with torch.no_grad():
             self._session.update(gradients, self._step.rates)
+        # A built-in optimizer runs in the runtime, on the vectors that `update` has just stored.
         if not self._session.optimizers:
             self._ask_runtime(UpdateNeeded(missing))
             self._session.reload()

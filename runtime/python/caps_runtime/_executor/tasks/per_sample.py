@@ -45,9 +45,11 @@ def unwrap_opacus(make_task: Callable[[], Task]) -> tuple[Task, dict[str, float]
     """
     from opacus.optimizers import DPOptimizer
 
+    # The task does not return its DPOptimizer, so observe the constructor to get the settings.
     initialize = DPOptimizer.__init__
     with mock.patch.object(DPOptimizer, "__init__", autospec=True, side_effect=initialize) as spy:
         task = make_task()
+    # Remove the hooks and marks of Opacus, since `PerSampleClipper` does the clipping.
     while unwrap := getattr(task.model, "to_standard_module", None):
         task.model = unwrap()
     for parameter in task.model.parameters():
@@ -178,7 +180,10 @@ class PerSampleClipper:
 
     @contextlib.contextmanager
     def _without_dropout(self) -> Iterator[None]:
-        """Leaves the layers with parameters in training mode, which some need for a gradient."""
+        """Turns dropout off, by putting the layers without parameters in eval mode.
+
+        The others stay in training mode, which some of them need for a gradient.
+        """
         modes = {module: module.training for module in self._model.modules()}
         for module in modes:
             module.training &= next(module.parameters(recurse=False), None) is not None

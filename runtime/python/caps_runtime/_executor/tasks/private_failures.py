@@ -36,7 +36,7 @@ def report_failure(unit: str, error: BaseException) -> None:
 
 
 class PrivateClientTrainer(Trainer):
-    """The trainer of a client that noises its upload. A step that fails has a gradient of zero."""
+    """The trainer of a client that adds noise to its upload. A failed step has a zero gradient."""
 
     def gradient(self, step: TrainingStep) -> StepResult:
         try:

@@ -52,7 +52,7 @@ class Trainer:
 
     objective: Objective
     vectors: SharedVectors
-    #: Seeds the generators, and returns a batch and its weight in means.
+    #: Seeds the generators, and returns a batch and the denominator of its means.
     read: Callable[[TrainingBatch], tuple[Any, float]]
     #: Raises an error if the model has changed a constant.
     check: Callable[[], None]
@@ -148,6 +148,7 @@ class Session:
             self._subtract(zip(result.gradients, _present(result.gradients)))
         else:
             self.update(result.gradients, rates)
+        # Apply SCAFFOLD's correction for client drift; see models/optim/step_correction.hpp.
         if self._drift and rates is not None:
             self._subtract(
                 (name, drift * rates.learning_rate) for name, drift in self._drift.items()
@@ -155,7 +156,11 @@ class Session:
         return report
 
     def update(self, gradients: Gradients, rates: StepRates | None) -> None:
-        """Steps the task's optimizers, or else prepares the runtime's step."""
+        """Steps the task's optimizers.
+
+        Without `rates`, the runtime steps a built-in optimizer instead, so this only writes the
+        weights and gradients to shared memory.
+        """
         parameters = self._vectors.parameters
         # Add the gradient of the proximal term, mu * (weights - center), as in FedProx.
         for name, center in self._center.items():
@@ -170,7 +175,7 @@ class Session:
             optimizer.step(gradients, rates)
 
     def reload(self) -> None:
-        """Takes the weights from the runtime's step, if there was one."""
+        """Reloads the weights if the optimizer is built in, since the runtime has updated them."""
         if not self.optimizers:
             self._vectors.load_weights()
 
@@ -193,7 +198,7 @@ class Session:
             self._vectors.parameters[name].commit()
 
     def _split(self, heap: Heap, place: Place | None) -> dict[str, torch.Tensor]:
-        """Splits a vector of the shared parameters, and moves it to their device."""
+        """Splits a vector into one tensor per shared (not personal) parameter, on its device."""
         if place is None:
             return {}
         values = {name: self._vectors.parameters[name].value for name in self.optimizers[0].names}
@@ -224,6 +229,7 @@ def clip(gradients: Gradients, step: TrainingStep) -> float:
             gradient.mul_(scale)
     else:
         scale = 1
+    # Personal tensors count for the clipping, but not for the reported norm.
     return scale * sum(square for index, square in squares.items() if index not in personal) ** 0.5
 
 

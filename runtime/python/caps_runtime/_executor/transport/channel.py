@@ -19,7 +19,8 @@ class Channel:
     """Exchanges messages, each preceded by its 64-bit size."""
 
     def __init__(self, connection: socket.socket) -> None:
-        # Unlike the files of `socket.makefile`, this one runs no Python code.
+        # A plain file is faster than that of `socket.makefile`, whose reads and writes run Python
+        # code.
         file = io.FileIO(connection.detach(), "r+")
         self._stream = io.BufferedRWPair(file, file)
         self._sources: list[LoadedSource] = []

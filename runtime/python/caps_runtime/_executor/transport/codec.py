@@ -1,7 +1,10 @@
-"""Encodes records, the dataclasses of the modules `*_wire`; see runtime/bridge/wire_codec.hpp.
+"""Encodes and decodes the messages between the runtime and an executor.
 
-It needs no PyTorch, so that a failed import can be reported. The annotations of records are read
-at run time, so their modules must not postpone them.
+Each message is a record: a dataclass of one of the modules `*_wire`. runtime/bridge/wire_codec.hpp
+describes the format. The annotations of records are read at run time, so their modules must not use
+``from __future__ import annotations``.
+
+This module does not import PyTorch, so that an executor can report a failure to import it.
 """
 
 import dataclasses
@@ -240,7 +243,8 @@ def _union(record_classes: tuple[type, ...]) -> Codec:
 def _record(record_class: Any) -> Codec:
     fields = dataclasses.fields(record_class)
     writers = [(field.name, codec_of(field.type).write) for field in fields]
-    #: Adjacent numbers are read at once, and have their size in bytes here; other fields have 0.
+    #: For speed, one reader unpacks a run of adjacent numbers, and is paired with their size in
+    #: bytes. The reader of any other field is paired with 0.
     readers: list[tuple[Callable[[bytes, int], tuple[Any, ...]], int]] = []
     types = map(operator.attrgetter("type"), fields)
     for are_numbers, group in itertools.groupby(types, _NUMBER_FORMATS.__contains__):

@@ -20,7 +20,8 @@ from torch._utils import _unflatten_dense_tensors
 from .. import linux
 from .task_wire import Place
 
-#: For smaller vectors, a system call costs more than the work that it saves.
+#: Only vectors of this size are prefaulted or mapped copy-on-write. For smaller ones, the system
+#: call costs more than the work that it saves.
 _LARGE_BYTES = 64 << 10
 #: Bounds each cache of views to about 10 MB.
 _MAX_VIEWS = 20_000

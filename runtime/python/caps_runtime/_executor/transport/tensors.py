@@ -30,12 +30,15 @@ DTYPE_NAMES = {dtype: name for name, dtype in DTYPES.items()}
 
 
 def is_storable(value: Any) -> bool:
-    """Whether `value` is a dense tensor with a dtype of the format."""
+    """Whether `value` is a dense tensor with one of `DTYPES`, which messages and files can hold."""
     return torch.is_tensor(value) and value.layout == torch.strided and value.dtype in DTYPE_NAMES
 
 
 def aligned(tensor: torch.Tensor) -> torch.Tensor:
-    """Returns the values aligned like a new tensor, because BLAS may round by alignment."""
+    """Returns the tensor, or a copy if it is not aligned like a new one, to 64 bytes.
+
+    BLAS may select kernels by alignment, and thus round differently.
+    """
     return tensor.clone() if tensor.data_ptr() % 64 else tensor
 
 
@@ -74,6 +77,7 @@ def have_same_bits(first: torch.Tensor, second: torch.Tensor) -> bool:
 
 def read_safetensors(content: bytearray) -> tuple[dict[str, str], Tensors]:
     """Returns the metadata and tensors of a file that the runtime has validated."""
+    # The file has the size of its header in 8 bytes, the header in JSON, and then the data.
     start = 8 + int.from_bytes(content[:8], "little")
     header = json.loads(content[8:start].decode())
     metadata = header.pop("__metadata__", {})

@@ -19,7 +19,8 @@ from .reproducibility import digest, is_number_list, seed_generators
 from .sources import is_library_file
 
 GENERATOR_TYPES = (random.Random, np.random.RandomState, np.random.Generator, torch.Generator)
-#: Not searched. The order of a set may differ between executors.
+#: The search does not look into these types. Sets are among them because their order may differ
+#: between executors, and a generator's seed depends on when it is found.
 _LEAVES = (str, bytes, int, float, np.ndarray, torch.Tensor, ModuleType, set, frozenset)
 #: Bounds on the search through large datasets.
 _MAX_ITEMS = 1000

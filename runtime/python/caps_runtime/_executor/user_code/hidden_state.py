@@ -65,6 +65,8 @@ class ChangeWatch:
     def __init__(self, roots: Iterable[tuple[str, Any]]) -> None:
         self.generators: list[Any] = []
         self._watched: list[tuple[str, Any, dict[Any, Any]]] = []
+        # Remember the members of each object that the user's code can reach. A tuple cannot change,
+        # but its members can.
         queue, seen = collections.deque(roots), {}
         while queue and len(self._watched) < _MAX_WATCHED:
             path, value = queue.popleft()
@@ -93,6 +95,7 @@ class ChangeWatch:
         for path, value, before in self._data if are_names_unchanged else self._watched:
             now = _contents(value)
             for name in now if len(now) >= len(before) else before:
+                # A missing name yields the dictionary itself, which differs from any real member.
                 old, new = before.get(name, before), now.get(name, now)
                 if old is not new and not (isinstance(old, _SCALARS) and repr(old) == repr(new)):
                     return _path(path, value, name)

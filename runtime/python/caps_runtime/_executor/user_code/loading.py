@@ -114,6 +114,7 @@ def provide_package() -> None:
 
 def _import_file(path: str) -> ModuleType:
     sys.argv = [path]
+    # The file must not replace a module that is already imported, as "random.py" would.
     name = stem if (stem := Path(path).stem) not in sys.modules else "__task__"
     spec = importlib.util.spec_from_file_location(name, path)
     assert spec is not None  # the path ends in .py

@@ -34,7 +34,10 @@ def seed_generators(seed: int, device: torch.device | None = None) -> None:
 
 
 def use_requested_blas_threads() -> None:
-    """Lifts OpenBLAS's limit of one thread per core, which would make rounding depend on them."""
+    """Makes OpenBLAS use exactly OPENBLAS_NUM_THREADS threads.
+
+    By itself, it uses at most one per core, so its rounding would depend on the machine.
+    """
     if (count := int(os.environ.get("OPENBLAS_NUM_THREADS", 1))) > 1:
         with contextlib.suppress(OSError):  # PyTorch uses another BLAS
             ctypes.CDLL("libopenblas.so.0", os.RTLD_NOLOAD).openblas_set_num_threads(count)

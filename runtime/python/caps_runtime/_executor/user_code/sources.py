@@ -26,9 +26,10 @@ def is_library_file(path: str) -> bool:
 
 
 class Sources:
-    """An import hook for the user's modules.
+    """An import hook that records the user's modules, or loads their saved copies.
 
-    These are in the directory of the entry point, or in one that they have added to ``sys.path``.
+    A module is the user's if it is in the directory of the entry point, or in one that the user's
+    code has added to ``sys.path``. A "kept" file is a copy that an earlier run has saved.
     """
 
     def __init__(self) -> None:
@@ -46,7 +47,7 @@ class Sources:
     def install(
         self, kept: dict[str, bytes], run_directory: str, report: Callable[[str, bytes], None]
     ) -> None:
-        """Starts to call `report` with each file that is loaded and not in `kept`."""
+        """Installs the hook. `report` gets each file that is loaded from disk instead of `kept`."""
         self._contents = {os.path.abspath(path): content for path, content in kept.items()}
         self._kept = set(self._contents)
         self.run_directory, self._report = run_directory, report
@@ -99,6 +100,7 @@ class Sources:
     def find_spec(self, name: str, path: Sequence[str] | None, _: Any = None) -> ModuleSpec | None:
         """Implements `importlib.abc.MetaPathFinder`."""
         package, stem = name.partition(".")[0], name.rpartition(".")[2]
+        # A submodule, for which `path` is set, is the user's only if its package is.
         if package == "caps_runtime" or (path is not None and package not in self.packages):
             return None
         folders = [
@@ -134,7 +136,8 @@ class Sources:
         folder = os.path.dirname(os.path.abspath(place))
         if folder == os.path.abspath(source_directory(self._main, self._root)):
             return True
-        # Libraries also extend the path, for the modules that they generate.
+        # Libraries also extend the path, for the modules that they generate. A module in such a
+        # directory is thus the user's only if one of the user's files imports it.
         frame = sys._getframe()
         while frame.f_globals is globals() or frame.f_globals.get("__package__") == "importlib":
             assert frame.f_back is not None  # some code has started the import

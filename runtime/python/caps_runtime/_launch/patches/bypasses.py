@@ -1,4 +1,4 @@
-"""Refuses communication outside the simulation.
+"""Refuses, or warns of, communication that would bypass the simulated network.
 
 For the versions that were tested, see `hooks.PYTHON` and `hooks.PYTORCH`.
 """
@@ -127,6 +127,7 @@ def _guard_children(node: Node) -> None:
     """Makes child processes report their failures to the watchdog; see `sitecustomize`."""
     PYTHON.require(multiprocessing.process.BaseProcess, "_bootstrap")
     sitecustomize.report_exit_codes(multiprocessing.process)
+    # A forked child inherits that patch. A new interpreter gets it by importing `sitecustomize`.
     folder = linux.path_for_other_processes(os.path.dirname(sitecustomize.__file__))
     os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [folder, os.getenv("PYTHONPATH")]))
     os.environ[sitecustomize.REPORTS_VARIABLE] = linux.path_for_other_processes(

@@ -30,6 +30,7 @@ _REAL_TIME_PACKAGES = {
     *("asyncio", "concurrent", "multiprocessing", "selectors", "subprocess"),
     *("botocore", "filelock", "grpc", "http", "socket", "ssl", "urllib3", "wandb"),
 }
+#: These are not simulated, so the user's code gets a warning if it calls them.
 _REAL_TIME_FUNCTIONS = (
     (asyncio, "sleep"),
     (os, "times"),
@@ -37,7 +38,8 @@ _REAL_TIME_FUNCTIONS = (
     (signal, "alarm"),
     (signal, "setitimer"),
 )
-#: Each reading exceeds the last one, so that no interval is zero and polling loops end.
+#: Each reading of a clock exceeds the last one by at least this much, so that no interval is zero
+#: and polling loops end.
 _TICK_NS = 1000
 
 

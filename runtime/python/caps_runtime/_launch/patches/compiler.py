@@ -16,7 +16,8 @@ from ..._executor.transport.program_wire import Settings
 from ..callers import caller, module_of
 from .hooks import PYTORCH, Function
 
-#: These implement operators, such as flex attention, by tracing.
+#: These modules implement operators, such as flex attention, by tracing, so they keep the real
+#: `torch.compile`.
 _TRACING_MODULES = ("torch._higher_order_ops", "torch.nn.attention")
 
 

@@ -34,6 +34,7 @@ from .hooks import PYTORCH, Function, stand_in
 _CARD = SimpleNamespace(
     name="emulated GPU", major=8, minor=0, total_memory=80 << 30, multi_processor_count=108
 )
+#: The functions of `torch.cuda` that do nothing, and those that return 0.
 _IGNORED = (
     "_lazy_init empty_cache init ipc_collect reset_accumulated_memory_stats "
     "reset_max_memory_allocated reset_max_memory_cached reset_peak_memory_stats "
@@ -106,8 +107,11 @@ def install(gpus: int, warn: Callable[[str], None]) -> None:
 
 
 def present(name: str, emulated: Function, internal: Function | None = None) -> None:
-    """Replaces a function of `torch.cuda` and `torch.accelerator`, in versions that have it.
-    PyTorch's own calls go to `internal`, or else to the original."""
+    """Emulates a function or class of `torch.cuda` and `torch.accelerator`, where it exists.
+
+    The program's calls go to `emulated`. PyTorch's own calls must still find no GPU, so they go to
+    `internal`, or else to the original.
+    """
 
     def call(original: Function, /, *arguments: Any, **options: Any) -> Any:
         is_internal = package_of(caller(("contextlib",))) in ("torch", "triton")

@@ -28,7 +28,8 @@ _LOW_PRECISION = (
     "linalg_multi_dot linalg_vecdot linear lstm lstm_cell matmul mm mv prelu rnn_relu "
     "rnn_relu_cell rnn_tanh rnn_tanh_cell scaled_dot_product_attention"
 )
-#: It runs these in the widest dtype of their inputs, and all others that have a rule in float32.
+#: CUDA runs these in the widest dtype of their inputs. Any other operator that has an autocast rule
+#: runs in float32.
 _WIDEST = (
     "addcdiv addcmul atan2 bilinear cross dot grid_sampler index_put scatter_add tensordot vdot"
 )

@@ -25,7 +25,8 @@ _OPERATORS = {
     torch.nn.functional: "scaled_dot_product_attention",
     Tensor: "bernoulli bernoulli_ exponential_ multinomial",
 }
-#: A tensor of unknown location that these fill is usually a new parameter on the host.
+#: These use the GPU's generator only for a tensor that is known to be on the GPU. One of unknown
+#: location is usually a new parameter on the host.
 _INITIALIZERS = "cauchy_ geometric_ log_normal_ normal_ random_ uniform_"
 
 
@@ -39,7 +40,8 @@ def install(locations: Locations) -> None:
         is_default = options.get("generator") is None
         if location not in gpu_locations or not is_default or os.getpid() != process:
             return original(*arguments, **options)
-        _swap_generators()  # not every operator accepts one
+        # Not every operator accepts a generator, so give the default one the GPU's state meanwhile.
+        _swap_generators()
         try:
             return original(*arguments, **options)
         finally:

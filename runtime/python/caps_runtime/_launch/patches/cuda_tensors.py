@@ -1,8 +1,8 @@
-"""Keeps the tensors of an emulated GPU in host memory.
+"""Lets a program create and move tensors on an emulated GPU, while they stay in host memory.
 
-Functions are replaced, because a `TorchFunctionMode` is off in other threads and in backward hooks.
-
-For the versions that were tested, see `hooks.PYTORCH`.
+This module replaces PyTorch's functions one by one. A `TorchFunctionMode` would not do, because it
+is off in other threads and in backward hooks. For the versions that were tested, see
+`hooks.PYTORCH`.
 """
 
 from __future__ import annotations

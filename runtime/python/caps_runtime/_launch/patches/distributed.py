@@ -24,7 +24,7 @@ from .hooks import PYTORCH, Function
 
 
 def install(pending: PendingWork, on_init: Callable[[], None]) -> None:
-    """Calls `on_init` whenever the program initializes its default group."""
+    """Installs the patches. `on_init` is called whenever the program creates its default group."""
     _replace_backends(pending, on_init)
     _replace_rendezvous(pending.node)
     if pending.node.settings.emulate_cuda:
@@ -45,6 +45,8 @@ def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None
 
     def create(options: Any, _: Any) -> ProcessGroup:
         nodes = tuple(options.global_ranks_in_group or range(options.group_size))
+        # Ranks create their groups in the same order, so this number tells apart groups with the
+        # same members without any communication.
         counts[nodes] += 1
         options.store.set_timeout(timedelta(seconds=1))  # no other rank could set a key
         # A name such as "cpu:gloo,cuda:nccl" has a backend for each device.
@@ -70,6 +72,7 @@ def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None
                 size, rank, store = node.settings.nodes, node.settings.node, dist.HashStore()
             _check_rank(node, rank, size)
             on_init()
+        # Create the group with our backend, but record the requested name for `get_backend`.
         default = "nccl" if node.settings.emulate_cuda else "gloo"
         requested = default if backend == "undefined" else backend
         result = original(size, rank, ranks, "caps", store, *rest, **options)

@@ -1,4 +1,4 @@
-"""Notices randomness that no seed determines.
+"""Seeds the program's unseeded generators, and warns of randomness that no seed determines.
 
 For the versions that were tested, see `hooks.PYTHON`, `NUMPY` and `PYTORCH`.
 """
@@ -17,8 +17,8 @@ from ..callers import caller, is_user_code, module_of, source_line
 from ..generators import SEEDS, seed_generators
 from .hooks import NUMPY, PYTHON, PYTORCH, Function
 
-#: The libraries whose use of entropy affects results. Others draw only names, as of temporary
-#: files.
+#: The libraries whose use of entropy affects results. Others use it only for names, such as those
+#: of temporary files.
 _RANDOMIZED_ALGORITHMS = ("flwr.client.mod", "flwr.clientapp.mod", "opacus")
 
 
@@ -46,6 +46,7 @@ def install(warn: Callable[[str], None]) -> None:
     PYTHON.wrap(random.Random, "seed", seed)
     PYTHON.replace(random, "seed", PYTHON.require(random, "_inst").seed)
     NUMPY.replace(np.random.bit_generator, "randbits", SEEDS.getrandbits)
+    # The parent advances `SEEDS` after each fork, so that its children get different seeds.
     os.register_at_fork(after_in_parent=SEEDS.random, after_in_child=_seed_child)
 
 

@@ -46,6 +46,7 @@ def _watch_python(files: FileUse) -> None:
     def on_open(path: Any, _: Any, flags: int) -> None:
         is_writable = flags & os.O_ACCMODE != os.O_RDONLY
         only_writes = flags & (os.O_WRONLY | os.O_TRUNC | os.O_EXCL | os.O_APPEND)
+        # An empty file that is opened for writing is taken for a lock file, which carries no data.
         is_lock = is_writable and _is_empty(path)
         if not only_writes and not is_lock:
             files.note_read(path)
@@ -76,7 +77,7 @@ def _watch_existence(files: FileUse, warn: Callable[[str], None]) -> None:
     def exists(original: Function, path: Any, **options: Any) -> bool:
         result = original(path, **options)
         if (frame := caller()) and is_user_code(frame):
-            if _is_empty(path) and not files.has_written(path):  # a signal
+            if _is_empty(path) and not files.has_written(path):  # a marker from another node
                 files.note_read(path)
             if "while not" in linecache.getline(frame.f_code.co_filename, frame.f_lineno):
                 line = source_line(frame)

@@ -36,7 +36,8 @@ def install(grid: Grid) -> None:
     )
     FLOWER.replace(server, "fit_clients", fit)
     FLOWER.replace(server, "evaluate_clients", evaluate)
-    FLOWER.replace(server, "reconnect_clients", lambda *_, **__: ([], []))  # a Grid cannot
+    # A Grid cannot tell clients to reconnect, so this does nothing.
+    FLOWER.replace(server, "reconnect_clients", lambda *_, **__: ([], []))
     for module in (app, default_workflows):
         FLOWER.replace(module, "start_update_client_manager_thread", _track_clients)
     FLOWER.replace(SimpleClientManager, "wait_for", _wait_for)

@@ -40,6 +40,7 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
         execute: Function, formula: Formula, keys: Any, /, *arguments: Any, **options: Any
     ) -> Any:
         tensors = [argument for argument in arguments if isinstance(argument, torch.Tensor)]
+        # Meta tensors compute nothing, and the formulas do not apply to nested tensors.
         if (
             nesting.is_in_operator
             or keys.has(_C.DispatchKey.Meta)

@@ -49,7 +49,8 @@ if TYPE_CHECKING:
         _start_method: str | None
 
 
-#: Above Linux's limit, so that a signal for a held process cannot hit another one.
+#: The process id of a held process. It is above Linux's limit, so a signal that the script sends to
+#: it cannot hit a real process.
 _UNUSED_PID = 2**22 + 1
 _PARENT_IS_RANK = "its parent is a rank already; communicate in a thread instead"
 _STARTED_BY_LIBRARY = "a pool or another library started it; use Process or mp.spawn"
@@ -132,6 +133,8 @@ class StartedProcesses:
                 "make it equal to one of these"
             )
         held, self._held = self._held, []
+        # The other processes are dropped if this one was a rank, because other copies of the script
+        # run them. Otherwise, they were no ranks either, and must really start.
         if not self._run_in_place(held.pop(index)):
             self._start_helpers(held, "another of the started processes created no process group")
         elif not held and self._placement.hosts > 1 and not self._node.settings.hosts:
@@ -151,6 +154,7 @@ class StartedProcesses:
                     process.run()
             except Exception as error:
                 self._node.fail(explain(error, settings))
+            # The function may itself have started processes that it never waited for.
             self.run()
         was_rank, self._is_in_rank = self._is_in_rank, False
         if was_rank:

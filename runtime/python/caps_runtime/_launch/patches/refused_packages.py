@@ -21,7 +21,8 @@ from ..callers import OWN_PACKAGE, package_of
 from ..script import REFUSED_PACKAGES
 from .hooks import PYTHON
 
-#: The special methods that use an object. Naming one, as in `comm = MPI.COMM_WORLD`, does not.
+#: The special methods that count as a use of the package. Merely naming an object, as in `comm =
+#: MPI.COMM_WORLD`, does not.
 _USES = (
     "add bool call enter float floordiv format ge getitem gt index int iter le len lt mod "
     "mro_entries mul ne radd rfloordiv rmod rmul rsub rtruediv str sub truediv"
@@ -40,7 +41,8 @@ def install(refuse: Callable[[str], Any]) -> None:
             return _placeholder(lambda *_, **__: refuse(f"{title}; use torch.distributed"))
         return original(name, globals, locals, fromlist, level)
 
-    # A placeholder never enters `sys.modules`, where a later probe would find it.
+    # An entry of None makes any probe find the package missing, even if it is installed. The
+    # placeholder never enters `sys.modules`, where a later probe would find it.
     sys.modules.update(dict.fromkeys(REFUSED_PACKAGES))  # type: ignore[arg-type]
     PYTHON.replace(builtins, "__import__", import_module)
 
@@ -74,7 +76,10 @@ def _placeholder(on_use: Callable[..., Any]) -> Any:
 
 
 def _is_probe(frame: FrameType | None) -> bool:
-    """Whether this import, or one that has led to it, is prepared for a failure."""
+    """Whether the import only tests if the package is installed.
+
+    That is assumed if the import catches errors, or if an import that has led to it does.
+    """
     while frame:
         if package_of(frame) not in (OWN_PACKAGE, "importlib"):
             if _handles_errors(frame):

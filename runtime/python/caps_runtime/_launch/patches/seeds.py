@@ -42,7 +42,8 @@ class RankSeeds:
         seed_generators(node.settings.seed, 0 if expects_parent else node.settings.node)
         #: The initial states of the generators that the script has not seeded.
         self._unseeded = {name: _state(name) for name in GENERATORS}
-        #: A spawned process imports the script, and so repeats only these seeds.
+        #: The generators that the script seeds before its `__main__` guard. A spawned process
+        #: imports the script, and so repeats only these seeds.
         self._seeded_on_import: set[str] = set()
 
     def note_seeding(self, name: str) -> None:
@@ -82,7 +83,7 @@ class RankSeeds:
         seed_generators(settings.seed, settings.node, 1 + self._children, names=names)
 
     def _warn_of_draws(self, text: str) -> None:
-        # Libraries create generators of their own on import.
+        # Ignore "seeds", from which libraries draw when they create generators on import.
         changed = {name for name, state in self._unseeded.items() if state != _state(name)} - {
             "seeds"
         }

@@ -121,7 +121,8 @@ def _replace_locks(node: Node, is_program: Callable[[], bool]) -> None:
     PYTHON.wrap(threading.Event, "is_set", is_set)
     PYTHON.replace(queue, "SimpleQueue", stand_in(real_queue, simple_queue, simulated_queue))
     PYTHON.wrap(simulated_queue, "empty", empty)
-    # An executor holds this lock while it starts a thread, where another one may get its turn.
+    # A ThreadPoolExecutor holds this lock while it starts a thread. Another thread may get its turn
+    # at that point, and would block forever on a real lock.
     PYTHON.replace(concurrent.futures.thread, "_global_shutdown_lock", Lock(node))
 
 
@@ -131,6 +132,8 @@ def _schedule_threads(node: Node, is_program: Callable[[], bool]) -> None:
 
     def start(original: Function, thread: threading.Thread) -> None:
         if thread.ident is None:
+            # `start` waits until the new thread is alive, which happens before that thread gets its
+            # first turn. This wait must therefore use a real lock.
             PYTHON.require(thread, "_started")._cond = threading.Condition(_thread.allocate_lock())
             if is_program():
                 node.charge()

@@ -23,6 +23,7 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
             meter.warn("a thread outside the simulation computed, which took no simulated time")
         if not is_simulated() or meter.thread.is_in_backward:
             return original(*arguments, **options)
+        # Note the size of the parameters, to judge later whether the ranks have exchanged any.
         if not meter.steps:
             outputs = arguments[0] if arguments else options.get("tensors", options.get("outputs"))
             meter.largest_parameter = max([meter.largest_parameter, *_parameter_bytes(outputs)])
@@ -57,7 +58,8 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
         PYTORCH.wrap(torch.optim.Optimizer, name, create)
     for owner in (torch.optim.Optimizer, torch.nn.Module):
         PYTORCH.wrap(owner, "zero_grad", followed_by(meter.discard_gradients))
-    if hasattr(torch.autograd, "set_multithreading_enabled"):  # a GPU has a thread of its own
+    # Autograd would run a GPU's backward pass in a thread of its own, outside the simulation.
+    if hasattr(torch.autograd, "set_multithreading_enabled"):
         torch.autograd.set_multithreading_enabled(False)
 
 

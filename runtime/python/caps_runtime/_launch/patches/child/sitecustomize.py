@@ -84,7 +84,7 @@ def _refuse_process_groups(c10d: ModuleType) -> None:
 
 def _report_exception(kind: type, error: BaseException, traceback: Any) -> None:
     sys.__excepthook__(kind, error, traceback)
-    # Libraries run commands that may fail, to probe the machine.
+    # Report only the user's scripts. Libraries probe the machine with commands that may fail.
     script = getattr(sys.modules["__main__"], "__file__", "")
     if script and "/lib/python" not in script:
         _report(f"the child process {script} raised {kind.__name__}: {error}")
