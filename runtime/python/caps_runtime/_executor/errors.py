@@ -25,9 +25,8 @@ def format_error(error: BaseException, role: str = "task") -> str:
     internal = (os.path.dirname(os.path.dirname(__file__)) + os.sep, "<frozen ")
     report.stack[:] = [frame for frame in report.stack if not frame.filename.startswith(internal)]
     if isinstance(error, ProtocolError):
-        return "".join(f"{frame.filename}:{frame.lineno}: " for frame in report.stack[-1:]) + str(
-            error
-        )
+        place = "".join(f"{frame.filename}:{frame.lineno}: " for frame in report.stack[-1:])
+        return place + str(error)
     return f"the {role} raised {type(error).__name__}\n" + "".join(report.format()).rstrip()
 
 

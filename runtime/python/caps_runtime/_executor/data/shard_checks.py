@@ -100,9 +100,8 @@ class NodeDataset:
             return False
         second = Stream(stream.name, self._build() if self.is_random else self.value, 0)
         second_prefix = second.prefix()
-        if set(prefix.digests) == set(second_prefix.digests) or _is_own_source(
-            stream, second, others
-        ):
+        has_same_samples = set(prefix.digests) == set(second_prefix.digests)
+        if has_same_samples or _is_own_source(stream, second, others):
             return False
         # Two shuffles of a long stream may begin without a common sample. Unlike a stream of
         # synthetic samples, they draw their random numbers in advance.

@@ -158,9 +158,8 @@ class Objective:
 def foreign_parameters(nodes: list[Any], model: torch.nn.Module) -> set[torch.nn.Parameter]:
     """Returns the parameters in an autograd graph that are outside the model."""
     leaves = (getattr(node, "variable", None) for node in nodes)
-    return {leaf for leaf in leaves if isinstance(leaf, torch.nn.Parameter)} - set(
-        model.parameters()
-    )
+    used = {leaf for leaf in leaves if isinstance(leaf, torch.nn.Parameter)}
+    return used - set(model.parameters())
 
 
 def describe_value(value: Any) -> str:
