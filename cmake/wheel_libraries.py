@@ -43,12 +43,14 @@ def loaded_libraries(program, glibc, folder):
     """Returns the files in `folder` that the program loads. It may need only `glibc` besides."""
     trace = {"LD_TRACE_LOADED_OBJECTS": "1", "LD_BIND_NOW": "1", "LD_WARN": "1"}
     output = run(glibc / "ld-linux-x86-64.so.2", "--library-path", glibc, program, env=trace)
-    files = {Path(x).resolve() for x in re.findall(r"=> (.+) \(0x", output)}
+    files = {Path(path).resolve() for path in re.findall(r"=> (.+) \(0x", output)}
     problems = re.findall(r".*(?:not found|undefined symbol).*", output)
-    problems += [str(x) for x in files if not x.is_relative_to(folder) and x.parent != glibc]
+    problems += [
+        str(file) for file in files if not file.is_relative_to(folder) and file.parent != glibc
+    ]
     if problems:
         fail("\n".join([f"{program} needs more than {folder} and the oldest glibc:", *problems]))
-    return {x for x in files if x.parent != glibc}
+    return {file for file in files if file.parent != glibc}
 
 
 def remove_prefix(library, prefix):
@@ -83,16 +85,16 @@ def link_to_bundle(file, sonames, prefix):
 
 
 def packages_by_file(prefix):
-    packages = (json.loads(x.read_bytes()) for x in prefix.glob("conda-meta/*.json"))
+    packages = (json.loads(record.read_bytes()) for record in prefix.glob("conda-meta/*.json"))
     return {prefix / file: package for package in packages for file in package["files"]}
 
 
 def compiled_files(build):
     """Returns the headers and static libraries that have become part of the program."""
     inputs = run("ninja", "-t", "inputs", "--no-shell-escape", "caps_runtime", cwd=build)
-    objects = [x for x in inputs.splitlines() if x.endswith((".o", ".gch"))]
+    objects = [file for file in inputs.splitlines() if file.endswith((".o", ".gch"))]
     headers = re.findall(r"(?m)^ +(.+)", run("ninja", "-t", "deps", *objects, cwd=build))
-    return {(build / x).resolve() for x in {*headers, *re.findall(r"(?m)^.+\.a$", inputs)}}
+    return {(build / file).resolve() for file in {*headers, *re.findall(r"(?m)^.+\.a$", inputs)}}
 
 
 def license_folder(package, prefix):
@@ -112,7 +114,7 @@ def copy_licenses(files, owners, prefix, folder):
     shutil.copy(license_folder(owners[prefix / "bin/ld"], prefix) / "COPYING3", folder / "gcc")
     without_text = ("GPL-3.0-only WITH GCC-exception-3.1", "blessing")
     index = ["The conda-forge packages in this wheel. Their recipes name their sources.", ""]
-    packages = {owners[x]["name"]: owners[x] for x in files if x in owners}
+    packages = {owners[file]["name"]: owners[file] for file in files if file in owners}
     for name, package in sorted(packages.items()):
         index.append("{name}={version}={build}: {license}".format_map(package))
         if package["license"] not in without_text:
@@ -126,7 +128,9 @@ def main(build, stage):
     program, bundle = stage / "install/bin/caps_runtime", stage / "install/lib"
     owners = packages_by_file(prefix)
     libraries = loaded_libraries(build / "caps_runtime", glibc, prefix)
-    sonames = {x: run("patchelf", "--print-soname", x).strip() or x.name for x in libraries}
+    sonames = {
+        file: run("patchelf", "--print-soname", file).strip() or file.name for file in libraries
+    }
     copy_licenses(libraries | compiled_files(build), owners, prefix, stage / "licenses")
     bundle.mkdir()
     for library, soname in sonames.items():
@@ -140,4 +144,4 @@ def main(build, stage):
 
 
 if __name__ == "__main__":
-    main(*(Path(x).resolve() for x in sys.argv[1:]))
+    main(*(Path(argument).resolve() for argument in sys.argv[1:]))

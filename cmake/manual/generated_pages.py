@@ -43,7 +43,7 @@ def on_files(files, config):
 def on_page_markdown(markdown, page, config, files):
     generators = {"classes": class_index, "commands": command_reference}
     return re.sub(
-        r"(?m)^<!-- manual: (\w+) -->$", lambda x: generators[x[1]](page, config), markdown
+        r"(?m)^<!-- manual: (\w+) -->$", lambda match: generators[match[1]](page, config), markdown
     )
 
 
@@ -64,7 +64,7 @@ def class_index(page, config):
     lines = [
         f"See also the [functions]({pages}/namespacecaps.html) and [headers]({pages}/files.html).\n"
     ]
-    for folder in sorted(rows, key=lambda x: (not x.startswith("actors/protocols"), x)):
+    for folder in sorted(rows, key=lambda name: (not name.startswith("actors/protocols"), name)):
         lines += [f"\n## {folder}\n\n| class | purpose |\n|---|---|\n", *sorted(rows[folder])]
     return "".join(lines)
 

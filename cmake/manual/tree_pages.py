@@ -76,7 +76,9 @@ def linked_file(root, path, config):
     if source.suffix == ".ipynb":
         content = notebook_page(json.loads(source.read_text()))
     elif source.is_dir():
-        names = sorted(x.name for x in source.iterdir() if not NOT_SOURCES.fullmatch(x.name))
+        names = sorted(
+            entry.name for entry in source.iterdir() if not NOT_SOURCES.fullmatch(entry.name)
+        )
         content = f"{NOT_SEARCHED}# {path}/\n\n" + "".join(f"- `{name}`\n" for name in names)
     else:
         lexer = find_lexer_class_for_filename(source.name)

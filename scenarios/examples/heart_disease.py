@@ -19,7 +19,9 @@ HOSPITALS = ("cleveland", "hungarian", "switzerland", "va")
 METHODS = {"FedAvg": {}, "FedAdam": {"task.options.fedadam": True, "optimizer.lr": 0.01}}
 # FLamby's experiment with DP-SGD at each hospital. It needs dp-accounting.
 DP_SGD = {"privacy.level": "sample", "privacy.clip_norm": 1.1, "privacy.delta": 1e-4}
-PRIVATE_METHODS = {f"epsilon {x}": {**DP_SGD, "privacy.target_epsilon": x} for x in (5, 1, 0.1)}
+PRIVATE_METHODS = {
+    f"epsilon {epsilon}": {**DP_SGD, "privacy.target_epsilon": epsilon} for epsilon in (5, 1, 0.1)
+}
 SEEDS = range(42, 47)
 
 
@@ -31,13 +33,17 @@ def read_hospital(file):
         values = table.pop(column)
         for level in levels:
             table[f"{column}={level}"] = values == level
-    x, y = torch.tensor(table.to_numpy("float32")), torch.tensor(diseased.to_numpy("float32"))
+    features = torch.tensor(table.to_numpy("float32"))
+    labels = torch.tensor(diseased.to_numpy("float32"))
     stratify = diseased if diseased.value_counts().min() > 2 else None
     train, test = train_test_split(
-        range(len(y)), train_size=0.66, random_state=43, stratify=stratify
+        range(len(labels)), train_size=0.66, random_state=43, stratify=stratify
     )
-    x = (x - x[train].mean(0)) / (x[train].std(0) + 1e-9)
-    return TensorDataset(x[train], y[train]), TensorDataset(x[test], y[test])
+    features = (features - features[train].mean(0)) / (features[train].std(0) + 1e-9)
+    return (
+        TensorDataset(features[train], labels[train]),
+        TensorDataset(features[test], labels[test]),
+    )
 
 
 def loss(model, batch):
@@ -55,15 +61,17 @@ class FedAdam(torch.optim.Optimizer):
     @torch.no_grad()
     def step(self):
         for group in self.param_groups:
-            for x in (x for x in group["params"] if x.grad is not None):
-                state = self.state[x]
-                state["m"] = 0.9 * state.get("m", 0) + 0.1 * x.grad
-                state["v"] = 0.999 * state.get("v", 0) + 0.001 * x.grad**2
-                x -= group["lr"] * state["m"] / (state["v"].sqrt() + 1e-8)
+            for weight in (weight for weight in group["params"] if weight.grad is not None):
+                state = self.state[weight]
+                state["m"] = 0.9 * state.get("m", 0) + 0.1 * weight.grad
+                state["v"] = 0.999 * state.get("v", 0) + 0.001 * weight.grad**2
+                weight -= group["lr"] * state["m"] / (state["v"].sqrt() + 1e-8)
 
 
 def make_task(folder, fedadam=False):
-    train, test = zip(*(read_hospital(Path(folder, f"processed.{x}.data")) for x in HOSPITALS))
+    train, test = zip(
+        *(read_hospital(Path(folder, f"processed.{hospital}.data")) for hospital in HOSPITALS)
+    )
     return caps.Task(
         model=torch.nn.Linear(13, 1),
         train=lambda node: train[node],

@@ -12,7 +12,7 @@ def make_task(root, architecture, size):
     transform = transforms.Compose(
         [transforms.Resize((size, size)), transforms.ToTensor(), transforms.Normalize(0.5, 0.5)]
     )
-    train, test = (datasets.ImageFolder(Path(root, x), transform) for x in ("train", "val"))
+    train, test = (datasets.ImageFolder(Path(root, split), transform) for split in ("train", "val"))
     # Each ImageFolder numbers its own classes.
     if unmatched := set(train.classes) ^ set(test.classes):
         raise ValueError(f"{root}: the classes {sorted(unmatched)} must be in both train and val")

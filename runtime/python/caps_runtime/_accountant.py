@@ -63,7 +63,7 @@ class Accountant:
             return bound
         # Both methods give upper bounds, so the smaller result is valid.
         parts = [_pld_of_step(*key).self_compose(count) for key, count in steps.items()]
-        total = functools.reduce(lambda a, b: a.compose(b), parts)
+        total = functools.reduce(lambda composed, part: composed.compose(part), parts)
         return min(bound, float(total.get_epsilon_for_delta(self.delta)))
 
     def noise_multiplier(self, target: float, rate: float, steps: int) -> float | None:

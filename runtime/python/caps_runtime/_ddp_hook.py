@@ -36,7 +36,7 @@ def register(model: DistributedDataParallel, lossless: bool) -> None:
             f"compress_gradients got {type(model).__name__}, expected a DistributedDataParallel; "
             "call it on the result of DistributedDataParallel(model)"
         )
-    if any(x.requires_grad and x.is_complex() for x in model.parameters()):
+    if any(parameter.requires_grad and parameter.is_complex() for parameter in model.parameters()):
         raise TypeError(
             "compress_gradients does not support complex parameters; store them as real ones, and "
             "call torch.view_as_complex in the forward pass"
@@ -59,9 +59,9 @@ def average_bucket(options: Options, bucket: dist.GradBucket) -> torch.futures.F
         return work.get_future().then(lambda done: done.value()[0])
 
     # View each gradient as a matrix, so that whole rows and columns can be skipped.
-    shapes = [x.shape for x in bucket.parameters() if x.numel() > 0]
-    gradients = buffer.split([x.numel() for x in shapes])
-    matrices = [x.view(shape[0] if shape else 1, -1) for x, shape in zip(gradients, shapes)]
+    shapes = [parameter.shape for parameter in bucket.parameters() if parameter.numel() > 0]
+    gradients = buffer.split([shape.numel() for shape in shapes])
+    matrices = [flat.view(shape[0] if shape else 1, -1) for flat, shape in zip(gradients, shapes)]
 
     # Phase 1: agree on which rows and columns are zero, and on the scale of the others. This
     # all-reduce blocks. Otherwise a callback would have to start the second one, and callbacks run
@@ -69,14 +69,14 @@ def average_bucket(options: Options, bucket: dist.GradBucket) -> torch.futures.F
     own = [axis for matrix in matrices for axis in _exponents(matrix)]
     largest = torch.cat(own)
     dist.all_reduce(largest, dist.ReduceOp.MAX, group)
-    axes = largest.split([len(x) for x in own])
+    axes = largest.split([len(axis) for axis in own])
 
     # Phase 2: sum the remaining values. All ranks have selected the same submatrices, so no indices
     # need to be sent.
     rounds = buffer.dtype == torch.float32 and not options.lossless
-    parts = [_Submatrix(*x, rounds) for x in zip(matrices, axes[::2], axes[1::2])]
-    terms = [x.encode(ranks) for x in parts]
-    sizes = [len(x) for x in terms]
+    parts = [_Submatrix(*operands, rounds) for operands in zip(matrices, axes[::2], axes[1::2])]
+    terms = [part.encode(ranks) for part in parts]
+    sizes = [len(term) for term in terms]
 
     def decode(done: torch.futures.Future) -> torch.Tensor:
         for part, total in zip(parts, done.value()[0].split(sizes)):
@@ -115,12 +115,12 @@ class _Submatrix:
     ) -> None:
         """`rows` and `columns` are the maxima of `_exponents` over the ranks."""
         rows, columns = (
-            x.repeat_interleave(size)[:length]
-            for x, size, length in zip((rows, columns), _group_sizes(matrix), matrix.shape)
+            by_group.repeat_interleave(size)[:length]
+            for by_group, size, length in zip((rows, columns), _group_sizes(matrix), matrix.shape)
         )
         self._matrix = matrix
         self._index = rows.nonzero(), columns.nonzero().T  # [r, 1] and [1, c]
-        self._shape = tuple(x.numel() for x in self._index)
+        self._shape = tuple(indices.numel() for indices in self._index)
         self._is_whole = self._shape == matrix.shape
         #: The unit of each row's float16 values, [r, 1]: a power of two, built exactly from bits.
         self._units = None

@@ -67,12 +67,15 @@ class NodeState:
         optimizers = _take_task_optimizers(fields)
         layout = self._layouts["shared"]
         return {
-            name: _split(x, layout) if _has_layout(x, layout) else x for name, x in fields.items()
+            name: _split(tensor, layout) if _has_layout(tensor, layout) else tensor
+            for name, tensor in fields.items()
         } | optimizers
 
 
 def _under(prefix: str, fields: Tensors) -> Tensors:
-    return {name[len(prefix) :]: x for name, x in fields.items() if name.startswith(prefix)}
+    return {
+        name[len(prefix) :]: tensor for name, tensor in fields.items() if name.startswith(prefix)
+    }
 
 
 def _has_layout(tensor: torch.Tensor, layout: Layout) -> bool:
@@ -81,13 +84,13 @@ def _has_layout(tensor: torch.Tensor, layout: Layout) -> bool:
 
 def _split(flat: torch.Tensor, layout: Layout) -> Tensors:
     parts = flat.split([math.prod(shape) for shape in layout.values()])
-    return {name: x.view(shape) for (name, shape), x in zip(layout.items(), parts)}
+    return {name: part.view(shape) for (name, shape), part in zip(layout.items(), parts)}
 
 
 def _take_task_optimizers(fields: Tensors) -> dict[str, Any]:
     """Remove the fields of torch.optim optimizers (python_optimizer.cpp) and decode them."""
     result = {}
-    for key in [x for x in fields if x.rpartition(".")[2] == "structure"]:
+    for key in [name for name in fields if name.rpartition(".")[2] == "structure"]:
         prefix = key.removesuffix("structure")
         if f"{prefix}names" not in fields:
             continue

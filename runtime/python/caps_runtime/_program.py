@@ -130,12 +130,12 @@ def call(arguments: Sequence[str], callbacks: CallbackServer | None = None) -> O
     """
     interactive = sys.stdout.isatty() or "ipykernel" in sys.modules
     inherited = [callbacks.program_end.fileno()] if callbacks else []
-    arguments = [*arguments, *(f"--callback={x}" for x in inherited)]
+    arguments = [*arguments, *(f"--callback={descriptor}" for descriptor in inherited)]
     with closing(_Relay(sys.stdout, interactive)) as out, closing(_Relay(sys.stderr)) as err:
         process = start(arguments, stdout=out.write_end, stderr=err.write_end, pass_fds=inherited)
         try:
             interrupted = _supervise(
-                process, {x.read_end: x.forward for x in (out, err)}, callbacks
+                process, {relay.read_end: relay.forward for relay in (out, err)}, callbacks
             )
         finally:
             process.kill()  # still running only if relaying failed

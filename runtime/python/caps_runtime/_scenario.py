@@ -16,7 +16,9 @@ def assignments(settings: Mapping[str, Any]) -> list[str]:
     result = []
     for key, value in settings.items():
         if isinstance(value, Mapping) and value:
-            result += assignments({f"{key}.{_toml_key(k)}": v for k, v in value.items()})
+            result += assignments(
+                {f"{key}.{_toml_key(name)}": item for name, item in value.items()}
+            )
         else:
             result.append(f"{key}={toml_value(value, key)}")
     return result
@@ -51,6 +53,8 @@ def toml_value(value: Any, key: str) -> str:
     if isinstance(value, (list, tuple, range)):
         return "[" + ", ".join(toml_value(item, key) for item in value) + "]"
     if isinstance(value, Mapping):
-        items = (f"{_toml_key(k)}={toml_value(v, f'{key}.{k}')}" for k, v in value.items())
+        items = (
+            f"{_toml_key(name)}={toml_value(item, f'{key}.{name}')}" for name, item in value.items()
+        )
         return "{" + ", ".join(items) + "}"
     raise TypeError(f"{key}: expected a number, bool, string, path, list or dict, found {value!r}")

@@ -75,7 +75,11 @@ def _from_config(file: Path) -> torch.nn.Module:
 
 
 def _without_code(fields: dict[str, Any]) -> dict[str, Any]:
-    return {k: v for k, v in fields.items() if not k.startswith("_") and k not in _CODE_KEYS}
+    return {
+        key: value
+        for key, value in fields.items()
+        if not key.startswith("_") and key not in _CODE_KEYS
+    }
 
 
 def _build_architecture(transformers: Any, config: Any) -> Any:

@@ -19,7 +19,9 @@ class FlopCounter(TorchDispatchMode):
     def __init__(self) -> None:
         super().__init__()
         self.total = 0
-        self._formulas = {getattr(torch.ops.aten, name): x for name, x in formulas().items()}
+        self._formulas = {
+            getattr(torch.ops.aten, name): formula for name, formula in formulas().items()
+        }
 
     def __torch_dispatch__(
         self, operator: Any, types: Any, arguments: Any = (), options: Any = None

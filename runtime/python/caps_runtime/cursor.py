@@ -62,7 +62,9 @@ class RecordedEvent:
     def __repr__(self) -> str:
         sender = f"from node {self.source} " if self.source not in (-1, self.node) else ""
         values = {"loss": self.loss, "norm": self.norm, "staleness": self.staleness}
-        details = "".join(f", {name} {x:.6g}" for name, x in values.items() if x is not None)
+        details = "".join(
+            f", {name} {value:.6g}" for name, value in values.items() if value is not None
+        )
         return (
             f"<event {self.sequence} at {self.time / 1e9:.6g} s: {self.kind} {sender}"
             f"at node {self.node}, step {self.node_step}{details}>"
@@ -142,7 +144,7 @@ class Cursor(Generic[_Run]):
         if (row := self._place["event"]) is None:
             return None
         row = {**row, "node": row["destination"]}
-        return RecordedEvent(**{x.name: row[x.name] for x in fields(RecordedEvent)})
+        return RecordedEvent(**{field.name: row[field.name] for field in fields(RecordedEvent)})
 
     @property
     def time(self) -> float:
@@ -186,7 +188,9 @@ class Cursor(Generic[_Run]):
             epoch: Likewise for an epoch.
         """
         targets = {"event": event, "time": time, "step": step, "round": round, "epoch": epoch}
-        given: list[tuple[str, Any]] = [(unit, x) for unit, x in targets.items() if x is not None]
+        given: list[tuple[str, Any]] = [
+            (unit, value) for unit, value in targets.items() if value is not None
+        ]
         if len(given) != 1 or (node is not None and step is None):
             raise TypeError("goto: expected one of event, time, step (with node), round or epoch")
         unit, value = given[0]

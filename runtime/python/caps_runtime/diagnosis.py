@@ -67,7 +67,9 @@ class Diagnosis:
 
     @classmethod
     def _from_json(cls, fields: dict[str, Any]) -> Diagnosis:
-        return cls([Finding(**x) for x in fields["findings"]], fields["remark"], fields["text"])
+        return cls(
+            [Finding(**finding) for finding in fields["findings"]], fields["remark"], fields["text"]
+        )
 
     def __repr__(self) -> str:
         return self.text.rstrip()

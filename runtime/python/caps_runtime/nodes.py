@@ -147,8 +147,8 @@ class Node(_Proxy):
     def unflatten(self, vector: torch.Tensor) -> dict[str, torch.Tensor]:
         """Return views of a vector, [P], with the names and shapes of the model's parameters."""
         shapes = {entry.name: entry.shape for entry in self._link.call(wire.Layout()).parameters}
-        parts = vector.split([math.prod(x) for x in shapes.values()])
-        return {name: x.view(shape) for (name, shape), x in zip(shapes.items(), parts)}
+        parts = vector.split([math.prod(shape) for shape in shapes.values()])
+        return {name: part.view(shape) for (name, shape), part in zip(shapes.items(), parts)}
 
     def shared_seed(self, purpose: str) -> int:
         """Return a seed that is the same on all nodes, and specific to the run and `purpose`."""
@@ -256,14 +256,14 @@ class PeerNode(_TrainingNode):
     @property
     def neighbors(self) -> list[Neighbor]:
         """The active in-neighbors by ascending id, including those that have sent nothing yet."""
-        return [x for x in self.all_neighbors if x.active]
+        return [neighbor for neighbor in self.all_neighbors if neighbor.active]
 
     def received(self, field: str) -> list[Value]:
         """Return `field` from the latest message of each of `neighbors`.
 
         Raises `KeyError` if the message of a neighbor is empty.
         """
-        return [x.message[field] for x in self.neighbors]
+        return [neighbor.message[field] for neighbor in self.neighbors]
 
     def average(self, own: Value, field: str) -> Value:
         """Return ``self_weight * own + sum(j.weight * j.message[field] for j in neighbors)``.

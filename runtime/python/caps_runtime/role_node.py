@@ -180,7 +180,7 @@ class RoleNode(Node):
             vectors: At least one.
             center: Where centered clipping starts; by default, zero.
         """
-        values = {f"vectors[{i}]": x for i, x in enumerate(vectors)}
+        values = {f"vectors[{index}]": vector for index, vector in enumerate(vectors)}
         if not values:
             raise ProtocolError("aggregate needs at least one vector")
         center = self.weights.new_zeros(self.weights.shape) if center is None else center

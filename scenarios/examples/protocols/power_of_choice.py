@@ -17,8 +17,8 @@ class PowerOfChoice(caps.Protocol):
         """Draws the candidates without replacement, in proportion to their data."""
         drawn = clients = node.clients.available
         if len(clients) > self.candidates:
-            sizes = torch.tensor([node.clients.weight(i) for i in clients])
-            drawn = [clients[i] for i in torch.multinomial(sizes, self.candidates)]
+            sizes = torch.tensor([node.clients.weight(client) for client in clients])
+            drawn = [clients[index] for index in torch.multinomial(sizes, self.candidates)]
         node.clients.gather(drawn, self.measure, then=self.select)
 
     def select(self, node, event):

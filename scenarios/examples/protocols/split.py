@@ -11,7 +11,11 @@ import caps_runtime as caps
 
 
 def front_of(node):
-    return {k: x for k, x in node.unflatten(node.weights).items() if k.startswith("front.")}
+    return {
+        name: weights
+        for name, weights in node.unflatten(node.weights).items()
+        if name.startswith("front.")
+    }
 
 
 class Split(caps.Protocol):

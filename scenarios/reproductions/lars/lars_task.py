@@ -93,7 +93,7 @@ def make_task(path, lars, he_initialization, lr, warmup_multiplier, end, epochs)
 
     return caps.Task(
         model=model,
-        train=Cifar10([Path(path, f"data_batch_{i}.bin") for i in range(1, 6)], augment),
+        train=Cifar10([Path(path, f"data_batch_{number}.bin") for number in range(1, 6)], augment),
         test=Cifar10([Path(path, "test_batch.bin")], normalize),
         optimizer=make_optimizer,
         scheduler=make_scheduler,

@@ -79,7 +79,7 @@ def next_token_loss(model, windows):
 def make_task(path, context_length, **architecture):
     """Trains on the first 90% of the UTF-8 file `path` and tests on the rest."""
     text = Path(path).read_bytes().decode()
-    ids = {character: i for i, character in enumerate(sorted(set(text)))}
+    ids = {character: token for token, character in enumerate(sorted(set(text)))}
     tokens = torch.tensor([ids[character] for character in text])
     train, test = (
         split.unfold(0, context_length + 1, context_length)

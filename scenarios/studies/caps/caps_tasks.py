@@ -58,7 +58,7 @@ def negative_sampling_loss(model, ids):
 def embedding(path):
     """word2vec (Mikolov et al. 2013). A sample is a word, the next one, and random words."""
     words = re.findall(r"[a-z']+", Path(path).read_text().lower())
-    vocabulary = {word: i for i, word in enumerate(sorted(set(words)))}
+    vocabulary = {word: index for index, word in enumerate(sorted(set(words)))}
     ids = torch.tensor([vocabulary[word] for word in words])
     pairs = ids.unfold(0, 2, 1)
     negatives = (ids.bincount() ** 0.75).multinomial(

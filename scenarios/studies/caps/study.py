@@ -14,14 +14,18 @@ from figure import draw
 
 
 def compressor(name, *options):
-    return [f"protocol.{x}" for x in (f"compressor={name}", "compress_pulls=true", *options)]
+    return [
+        f"protocol.{setting}" for setting in (f"compressor={name}", "compress_pulls=true", *options)
+    ]
 
 
 def top_k(*percents):
     """Top-k sends its values in bfloat16, as CaPS does."""
     return {
-        f"top-k {x:g} %": compressor("top_k", f"ratio={x / 100:g}", "precision=bfloat16")
-        for x in percents
+        f"top-k {percent:g} %": compressor(
+            "top_k", f"ratio={percent / 100:g}", "precision=bfloat16"
+        )
+        for percent in percents
     }
 
 
@@ -54,7 +58,7 @@ def evaluations(program, scenario, settings, out):
     folder = out / digest[:16]
     if not (folder / "complete").exists():
         command = [program, f"--scenario={scenario}", f"--out={folder}", "--threads=1", "--force"]
-        subprocess.run([*command, *(f"--set={x}" for x in settings)], check=True)
+        subprocess.run([*command, *(f"--set={setting}" for setting in settings)], check=True)
         for weights in folder.glob("*.safetensors"):  # 482 MB for DistilGPT2
             weights.unlink()
         (folder / "complete").touch()

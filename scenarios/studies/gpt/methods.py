@@ -51,7 +51,11 @@ def rounds(steps):
 
 def pdmm_rounds(steps):
     """Lets alternate edges exchange together. If all take turns, waits chain around the ring."""
-    positions = [x for i in range(8) for x in (i, (i + 1) % 8, (steps * (1 + i % 2) - 1) // 2)]
+    positions = [
+        number
+        for node in range(8)
+        for number in (node, (node + 1) % 8, (steps * (1 + node % 2) - 1) // 2)
+    ]
     values = {"kind": "round", "steps": steps, "positions": positions}
     return [f"communication.{key}={value}" for key, value in values.items()]
 
@@ -60,7 +64,7 @@ def pdmm_rounds(steps):
 SHARDS = [
     "protocol.servers=8",
     "protocol.min_workers=1",
-    "host=[" + ", ".join(f"{{nodes=[{i}, {i + 8}]}}" for i in range(8)) + "]",
+    "host=[" + ", ".join(f"{{nodes=[{worker}, {worker + 8}]}}" for worker in range(8)) + "]",
 ]
 
 METHODS = [

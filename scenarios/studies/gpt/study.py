@@ -38,7 +38,7 @@ class Simulator:
 
     def evaluations(self, settings, seed):
         """Returns the time of the last node and the global model's loss, by step."""
-        options = [f"--seed={seed}", *(f"--set={x}" for x in settings)]
+        options = [f"--seed={seed}", *(f"--set={setting}" for setting in settings)]
         digest = hashlib.sha256(repr([SCENARIO.read_text(), options]).encode()).hexdigest()
         folder = self.out / digest[:16]
         if not (folder / "complete").exists():
@@ -61,12 +61,14 @@ class Simulator:
         if len(reached) == 0:
             return math.inf, math.inf, min(curve.loss, default=math.inf)
         pair = curve.iloc[max(0, reached[0] - 1) : reached[0] + 1][::-1]
-        steps, seconds = (np.interp(TARGET_LOSS, pair.loss, x) for x in (pair.index, pair.time))
+        steps, seconds = (
+            np.interp(TARGET_LOSS, pair.loss, column) for column in (pair.index, pair.time)
+        )
         return steps, seconds, TARGET_LOSS
 
     def timing(self, settings, period):
         """Returns seconds as a linear function of steps, from a timing-only run."""
-        settings = [x for x in settings if not x.startswith(LEARNING_ONLY)]
+        settings = [setting for setting in settings if not setting.startswith(LEARNING_ONLY)]
         settings += ["target.timing_only=true", "evaluation.metric=auto"]
         settings += [f"evaluation.every_steps={period}", f"training.steps={3 * period}"]
         time = self.evaluations(settings, TUNING_SEED).time
@@ -75,7 +77,10 @@ class Simulator:
 
 def loss_column(settings):
     """The global model is that of the servers or of a single node, or else the peers' average."""
-    is_central = any(x.startswith("protocol.servers=") or x == "nodes.count=1" for x in settings)
+    is_central = any(
+        setting.startswith("protocol.servers=") or setting == "nodes.count=1"
+        for setting in settings
+    )
     return "test_loss" if is_central else "mean_model_test_loss"
 
 
@@ -125,13 +130,15 @@ class Experiment:
         return {"steps": steps, "loss": loss, **seconds}
 
     def best(self, network):
-        return min(self.trials, key=lambda x: (self.trials[x][network], self.trials[x]["loss"]))
+        return min(
+            self.trials, key=lambda point: (self.trials[point][network], self.trials[point]["loss"])
+        )
 
     def untried_neighbors(self, point):
-        for i, key in enumerate(self.method.keys.values()):
-            index = key.values.index(point[i])
+        for axis, key in enumerate(self.method.keys.values()):
+            index = key.values.index(point[axis])
             for value in key.values[max(0, index - 1) : index + 2]:
-                if (neighbor := (*point[:i], value, *point[i + 1 :])) not in self.trials:
+                if (neighbor := (*point[:axis], value, *point[axis + 1 :])) not in self.trials:
                     yield neighbor
 
     def tune(self):
@@ -142,13 +149,22 @@ class Experiment:
         while point and len(self.trials) < MAX_TRIALS:
             trial = self.trials[point] = self.measure(point, TUNING_SEED, limits)
             print(f"{self.method.name}: {self.describe(point)}: {trial['steps']:.0f}", flush=True)
-            limits = {x: min(limits[x], trial[x]) for x in limits}
+            limits = {name: min(limits[name], trial[name]) for name in limits}
             names.append(names.pop(0))
-            point = next((x for name in names for x in self.untried_neighbors(self.best(name))), ())
+            point = next(
+                (
+                    neighbor
+                    for name in names
+                    for neighbor in self.untried_neighbors(self.best(name))
+                ),
+                (),
+            )
 
     def is_bracketed(self, point):
         """Whether trials have a smaller and a larger value of each key."""
-        return all(min(x) < value < max(x) for value, x in zip(point, zip(*self.trials)))
+        return all(
+            min(tried) < value < max(tried) for value, tried in zip(point, zip(*self.trials))
+        )
 
     def check(self):
         """Prints the error of the linear model of time, for one full run on home links."""
@@ -170,7 +186,7 @@ class Experiment:
     def retime(self, row, trace):
         """Returns an earlier result with a new time. Trains only if its steps do not suffice."""
         grid = itertools.product(*(key.values for key in self.method.keys.values()))
-        point = next(x for x in grid if self.describe(x) == row["settings"])
+        point = next(candidate for candidate in grid if self.describe(candidate) == row["settings"])
         network, steps = row["network"], row["steps"]
         if network == SPOT or self.method.adapts_traffic or math.isnan(steps):
             steps, seconds = self.train(point, network, row["seed"], trace)
@@ -199,7 +215,7 @@ def run(method, simulator, links, trace, earlier):
     experiment = Experiment(method, simulator, links)
     if earlier is not None:
         rows = earlier[earlier.method == method.name].to_dict("records")
-        return pd.DataFrame(), pd.DataFrame(experiment.retime(x, trace) for x in rows)
+        return pd.DataFrame(), pd.DataFrame(experiment.retime(row, trace) for row in rows)
     experiment.tune()
     experiment.check()
     trials = [
@@ -218,7 +234,9 @@ def main():
     parser.add_argument("--program", default="build/caps_runtime")
     parser.add_argument("--out", type=Path, default="runs/gpt")
     parser.add_argument("--jobs", type=int, default=2, help="methods that run at a time")
-    parser.add_argument("--only", nargs="+", choices=[x.name for x in METHODS], help="methods")
+    parser.add_argument(
+        "--only", nargs="+", choices=[method.name for method in METHODS], help="methods"
+    )
     arguments = parser.parse_args()
     out = arguments.out
     out.mkdir(parents=True, exist_ok=True)
@@ -226,15 +244,19 @@ def main():
     job = functools.partial(
         run,
         simulator=Simulator(arguments.program, out),
-        links={name: [*x, costs] for name, x in networks(arguments.profiles, out).items()},
+        links={
+            name: [*settings, costs] for name, settings in networks(arguments.profiles, out).items()
+        },
         earlier=arguments.retime,
         trace=arguments.trace,
     )
-    methods = [x for x in METHODS if not arguments.only or x.name in arguments.only]
+    methods = [method for method in METHODS if not arguments.only or method.name in arguments.only]
     with concurrent.futures.ThreadPoolExecutor(arguments.jobs) as pool:
         # Unlike with `map`, a failed method does not cancel the others.
-        futures = [pool.submit(job, x) for x in methods]
-    trials, results = (pd.concat(x) for x in zip(*(x.result() for x in futures)))
+        futures = [pool.submit(job, method) for method in methods]
+    trials, results = (
+        pd.concat(frames) for frames in zip(*(future.result() for future in futures))
+    )
     if not trials.empty:
         trials.to_csv(out / "trials.csv", index=False, float_format="%.5g")
     results.to_csv(out / "results.csv", index=False, float_format="%.5g")

@@ -31,7 +31,7 @@ TIME_PARTS = {
 
 def time_parts(rows: Sequence[Mapping[str, Any]]) -> list[str]:
     """Return the `TIME_PARTS` to show. "unsampled" is left out if it is zero in all rows."""
-    return [x for x in TIME_PARTS if x != "unsampled" or any(row[x] for row in rows)]
+    return [part for part in TIME_PARTS if part != "unsampled" or any(row[part] for row in rows)]
 
 
 @style.context()

@@ -66,28 +66,33 @@ def diagram(
     axes.set(xlim=(-_HALF_WIDTH, _HALF_WIDTH), ylim=(_HALF_HEIGHT, -_HALF_HEIGHT))
     axes.set_axis_off()
     places = _grid_layout(len(nodes), columns) if columns else _circular_layout(nodes, weights)
-    radius = next((r for most, r in [(16, 17), (30, 12), (64, 8)] if len(nodes) <= most), 4)
+    radius = next((size for most, size in [(16, 17), (30, 12), (64, 8)] if len(nodes) <= most), 4)
     # Draw each pair of opposite edges once, as a quadratic Bezier curve. In a grid, an edge is bent
     # if a straight line would pass through other nodes.
-    edges = [(a, b) for a, b in weights if a < b or (b, a) not in weights]
+    edges = [
+        (source, target)
+        for source, target in weights
+        if source < target or (target, source) not in weights
+    ]
     are_unequal = common_weight(weights) is None
     heaviest = max((weight or 0 for weight in weights.values()), default=0)
-    for a, b in edges:
-        there, back = weights[a, b], weights.get((b, a))
-        is_directed = (b, a) not in weights
+    for source, target in edges:
+        there, back = weights[source, target], weights.get((target, source))
+        is_directed = (target, source) not in weights
         strength = there / heaviest if there and are_unequal else 0.35
-        bend = 0.3 if columns and _passes_through_nodes(a, b, columns) else 0
-        control = (places[a] + places[b]) / 2 + 1j * bend * (places[b] - places[a])
-        _draw_edge(axes, [places[a], control, places[b]], strength, _edge_tooltip(a, b, weights))
+        bend = 0.3 if columns and _passes_through_nodes(source, target, columns) else 0
+        start, end = places[source], places[target]
+        control = (start + end) / 2 + 1j * bend * (end - start)
+        _draw_edge(axes, [start, control, end], strength, _edge_tooltip(source, target, weights))
         if is_directed:
-            _draw_arrowhead(axes, control, places[b], radius)
+            _draw_arrowhead(axes, control, end, radius)
         if there is not None and are_unequal and len(edges) <= _EDGE_LABELS_MAX:
             text = f"{there:.3g}"
             if back is not None and abs(there - back) > _TOLERANCE:
                 text += f" | {back:.3g}"
             # In a dense graph, many edges cross at their midpoints.
             t = 0.62 if is_directed else 0.3 if len(edges) > len(nodes) else 0.5
-            place = (1 - t) ** 2 * places[a] + 2 * t * (1 - t) * control + t**2 * places[b]
+            place = (1 - t) ** 2 * start + 2 * t * (1 - t) * control + t**2 * end
             background = {"facecolor": style.PAPER, "edgecolor": "none", "pad": 1}
             axes.text(*_xy(place), text, size=7.5, ha="center", va="center", bbox=background)
     for number, (node, place) in enumerate(zip(nodes, places)):
@@ -126,23 +131,24 @@ def _circular_layout(nodes: Sequence[Node], weights: Weights) -> list[complex]:
     inner = 46 if servers > 1 else 0
     places = ellipse(others, 270 if others > 12 else 190, 158) + ellipse(servers, inner, inner)
     for site in range(len(places), len(nodes)):
-        clients = [places[x] for x in range(others) if (site, x) in weights] or places
+        clients = [places[node] for node in range(others) if (site, node) in weights] or places
         middle = (clients[(len(clients) - 1) // 2] + clients[len(clients) // 2]) / 2
         places.append(0.55 * middle)
     return places
 
 
-def _passes_through_nodes(a: int, b: int, columns: int) -> bool:
+def _passes_through_nodes(source: int, target: int, columns: int) -> bool:
     """Return whether other nodes of a grid lie between `a` and `b`, as in a torus."""
-    rows_apart, columns_apart = abs(a // columns - b // columns), abs(a % columns - b % columns)
+    rows_apart = abs(source // columns - target // columns)
+    columns_apart = abs(source % columns - target % columns)
     return min(rows_apart, columns_apart) == 0 and max(rows_apart, columns_apart) > 1
 
 
-def _edge_tooltip(a: int, b: int, weights: Weights) -> str:
+def _edge_tooltip(source: int, target: int, weights: Weights) -> str:
     return "; ".join(
         f"{edge[0]} to {edge[1]}"
         + ("" if weights[edge] is None else f": weight {weights[edge]:.6g}")
-        for edge in [(a, b), (b, a)]
+        for edge in [(source, target), (target, source)]
         if edge in weights
     )
 

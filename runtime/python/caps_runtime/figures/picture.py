@@ -80,10 +80,15 @@ def add_legend(axes: Axes, entries: dict[str, Artist], **options: Any) -> None:
     rows = math.ceil(len(labels) / max(1, int(WIDTH / widest)))
     figure = figure_of(axes)
     before, added = figure.get_figheight(), _LEGEND_ROW * rows + 0.1
-    x, y, width, height = axes.get_position().bounds
+    left, bottom, width, height = axes.get_position().bounds
     figure.set_figheight(before + added)
     axes.set_position(
-        (x, (y * before + added) / (before + added), width, height * before / (before + added))
+        (
+            left,
+            (bottom * before + added) / (before + added),
+            width,
+            height * before / (before + added),
+        )
     )
     columns = math.ceil(len(labels) / rows)
     figure.legend(entries.values(), labels, loc="lower center", ncol=columns, **options)

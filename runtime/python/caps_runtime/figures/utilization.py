@@ -31,11 +31,13 @@ def utilization_figure(plot: Mapping[str, Any]) -> Figure:
     for index, (name, points) in enumerate(series.items()):
         bandwidths, utilizations = zip(*sorted(points))
         lines.append(Line(name, bandwidths, utilizations, color=index))
-    y = Axis("compute utilization", "percent")
-    figure = LineChart("utilization", plot["title"], Axis(plot["key"]), y, lines).picture().figure
+    y_axis = Axis("compute utilization", "percent")
+    figure = (
+        LineChart("utilization", plot["title"], Axis(plot["key"]), y_axis, lines).picture().figure
+    )
     axes = figure.axes[0]
     axes.set(xscale="log", ylim=(0, 1.03))
-    axes.set_xticks(sorted({x for line in lines for x in line.x}))
+    axes.set_xticks(sorted({bandwidth for line in lines for bandwidth in line.x}))
     axes.xaxis.set_major_formatter(EngFormatter("bit/s"))
     axes.minorticks_off()
     return figure

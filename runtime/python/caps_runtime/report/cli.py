@@ -164,11 +164,16 @@ def _add_to_manifest(file: Path) -> None:
     manifest = _files.beneath(file.parent, "files.txt")
     if manifest.is_file():
         names = {*_files.read_text(manifest).split("\n"), file.name}
-        _files.write(manifest, "".join(f"{x}\n" for x in sorted(names) if _files.is_plain_name(x)))
+        _files.write(
+            manifest, "".join(f"{name}\n" for name in sorted(names) if _files.is_plain_name(name))
+        )
 
 
 def _run_json(run: RunData) -> dict[str, Any]:
-    final = {key: x if x is not None and math.isfinite(x) else None for key, x in run.final.items()}
+    final = {
+        key: value if value is not None and math.isfinite(value) else None
+        for key, value in run.final.items()
+    }
     classification = [
         {
             "parameters": model["name"],
@@ -208,7 +213,7 @@ def _time_lines(run: RunData) -> list[str]:
         title = f"{run.source}: {seconds} with {run.host_profile} host costs. Each change saves:"
         rows = ["  {1:>12} {2:>4} %  {0}: {3}".format(*cells) for cells in table.cells()]
         return [title, *rows, *notes]
-    return [f"{run.source}: {x}" for x in breakdown["findings"] + notes if breakdown["links"]]
+    return [f"{run.source}: {line}" for line in breakdown["findings"] + notes if breakdown["links"]]
 
 
 def _print_summary(

@@ -118,7 +118,9 @@ class RunReport:
         nodes = outliers(values) if len(last) >= _COMPARED_NODES_MIN else []
         if not nodes:
             return ""
-        shown = [f"{self.run.node_name(x)} ({metric.text(last[x])}{metric.unit})" for x in nodes]
+        shown = [
+            f"{self.run.node_name(node)} ({metric.text(last[node])}{metric.unit})" for node in nodes
+        ]
         more = f" and {len(shown) - _LISTED_MAX} more" if len(shown) > _LISTED_MAX else ""
         return (
             f"Outliers in test {metric.label}: {', '.join(shown[:_LISTED_MAX])}{more}. "
@@ -135,7 +137,9 @@ class RunReport:
             yield f"worst {run.role(0)}", "worst_test", primary
             yield run.mean_model_name, "mean_model_test", primary
         tested = tables.tested_metrics([run])
-        yield from ((f"test {x.label}", "mean_test", x) for x in tested if x != primary)
+        yield from (
+            (f"test {metric.label}", "mean_test", metric) for metric in tested if metric != primary
+        )
         if not tested:
             yield f"validation {primary.label}", "mean_val", primary
             yield "training loss", "mean_train", Metric("loss")

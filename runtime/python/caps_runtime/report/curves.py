@@ -119,8 +119,10 @@ def step_loss_chart(run: RunData) -> LineChart:
     values = values.assign(x=values[x], position=values[x]).astype({"node": int, "value": float})
     if run.is_federated and len(values):  # at most times, only one client ends a step
         values["position"] = _rounds_of_steps(run, values)
-    findings = [x for x in run.analysis.findings if x["samples"] or x["message"]]
-    suspects = [x["node"] for x in findings if x["node"] is not None]
+    findings = [
+        finding for finding in run.analysis.findings if finding["samples"] or finding["message"]
+    ]
+    suspects = [finding["node"] for finding in findings if finding["node"] is not None]
     lines = node_lines(run, values, mean_of_nodes(values), suspects)
     return LineChart("step_loss", "Training loss of each step", axis, Axis("loss", "auto"), lines)
 
@@ -190,7 +192,7 @@ def node_lines(
         lines = [line(node, run.node_name(node), color=color) for color, node in enumerate(nodes)]
         return [*lines, bold] if len(nodes) > 1 else lines
     unusual = outliers(values[values["node"] < run.nodes])  # servers differ by design
-    named = [x for x in dict.fromkeys([*suspects, *unusual]) if x in nodes]
+    named = [node for node in dict.fromkeys([*suspects, *unusual]) if node in nodes]
     named = named[:_OUTLIERS_MAX]
     lines = [
         line(node, f"{run.node_name(node)} (outlier)", color=color)
@@ -223,7 +225,7 @@ def outliers(values: pd.DataFrame) -> list[int]:
     deviation = 1.4826 * distance.groupby(positions).transform("median")
     scores = distance / np.maximum(deviation, _DEVIATION_MIN * median.abs())
     by_node = scores[median != 0].groupby(values["node"])
-    score = np.fmax(by_node.median(), by_node.agg(lambda x: x.tail(3).min()))
+    score = np.fmax(by_node.median(), by_node.agg(lambda series: series.tail(3).min()))
     # A client that was sampled once or twice may stand out by chance.
     score = score[by_node.size() >= min(3, by_node.size().max())]
     return score[score > _OUTLIER_SCORE].sort_values(ascending=False).index.tolist()
@@ -232,8 +234,8 @@ def outliers(values: pd.DataFrame) -> list[int]:
 def mean_of_nodes(values: pd.DataFrame) -> Line:
     """Return the mean and range of `values` (position, x, value) at each position's last x."""
     positions = values.groupby("position")
-    y = positions["value"]
-    return Line("", positions["x"].max(), y.mean(), (y.min(), y.max()))
+    grouped = positions["value"]
+    return Line("", positions["x"].max(), grouped.mean(), (grouped.min(), grouped.max()))
 
 
 def mean_line(run: RunData, column: str, x: str) -> Line:

@@ -224,7 +224,9 @@ class RunData:
 def parse(output: bytes) -> RunData:
     """Parse the runtime's output, ignoring what plugins print around it."""
     text = output.decode(errors="replace")
-    decoder = json.JSONDecoder(object_hook=lambda x: float(x["$real"]) if "$real" in x else x)
+    decoder = json.JSONDecoder(
+        object_hook=lambda fields: float(fields["$real"]) if "$real" in fields else fields
+    )
     fields, _ = decoder.raw_decode(text, text.rindex('{"program_version":'))
     if "analysis" in fields:
         fields["_analysis"] = Analysis(**fields.pop("analysis"))

@@ -59,8 +59,8 @@ class Table:
         first, *others = self.columns
         size = math.ceil(len(others) / math.ceil(len(others) / width))
         return [
-            replace(self, columns=[first, *others[i : i + size]])
-            for i in range(0, len(others), size)
+            replace(self, columns=[first, *others[start : start + size]])
+            for start in range(0, len(others), size)
         ]
 
     def csv(self) -> str:

@@ -67,7 +67,7 @@ def final_table(runs: Sequence[RunData]) -> Table:
         *(_metric(metric, "test") for metric in others),
         *(_metric(Metric(name), "train") for name in losses),
         Column("consensus distance", "consensus_distance", significant),
-        *([Column("epsilon", "epsilon", significant)] if any(x.epsilon for x in runs) else []),
+        *([Column("epsilon", "epsilon", significant)] if any(run.epsilon for run in runs) else []),
         _SENT,
         _TRAINING_TIME,
         Column("wall", "wall_seconds", duration),
@@ -76,7 +76,10 @@ def final_table(runs: Sequence[RunData]) -> Table:
     rows = [
         {
             **run.final,
-            **{f"test_{x.name}": run.final.get(f"mean_test_{x.name}") for x in others},
+            **{
+                f"test_{metric.name}": run.final.get(f"mean_test_{metric.name}")
+                for metric in others
+            },
             "run": name,
             "protocol": run.protocol,
             "nodes": run.nodes,
@@ -99,10 +102,14 @@ def _length_in(unit: str, run: RunData) -> int | None:
 def concise_final_table(runs: Sequence[RunData]) -> Table:
     """Return `final_table` without columns that are empty or repeat a single model's score."""
     table = final_table(runs)
-    columns = [x for x in table.columns if any(row.get(x.key) is not None for row in table.rows)]
+    columns = [
+        column
+        for column in table.columns
+        if any(row.get(column.key) is not None for row in table.rows)
+    ]
     if all(len(run.tested_nodes) <= 1 and not run.final["consensus_distance"] for run in runs):
         repeated = ("worst_test_", "mean_model_test_", "consensus_distance")
-        columns = [x for x in columns if not x.key.startswith(repeated)]
+        columns = [column for column in columns if not column.key.startswith(repeated)]
     return replace(table, columns=columns)
 
 
@@ -175,7 +182,7 @@ def view_table(run: RunData) -> Table:
 def time_table(analysis: Analysis) -> Table:
     rows = [{**node, "node": node["name"]} for node in analysis.time_breakdown["nodes"]]
     parts = ["total", *time_parts(rows)]
-    columns = [Column("node", "node"), *(Column(x, x, fixed(3)) for x in parts)]
+    columns = [Column("node", "node"), *(Column(part, part, fixed(3)) for part in parts)]
     return Table("time", "Seconds per node", columns, rows)
 
 
@@ -217,11 +224,11 @@ def speedup_table(analysis: Analysis) -> Table:
     columns = [
         Column("change", "change"),
         Column("saves", "saved_seconds", _saving),
-        Column("%", "saved_fraction", lambda x: str(round(100 * x))),
+        Column("%", "saved_fraction", lambda fraction: str(round(100 * fraction))),
         Column("options", "options"),
     ]
     rows = [
-        {**row, "options": " ".join(f"--set {shlex.quote(x)}" for x in row["settings"])}
+        {**row, "options": " ".join(f"--set {shlex.quote(setting)}" for setting in row["settings"])}
         for row in analysis.speedups["rows"]
     ]
     return Table("speedups", "Time saved by each change", columns, rows)

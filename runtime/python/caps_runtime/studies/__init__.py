@@ -203,7 +203,9 @@ def _document(definition: Mapping[str, Any], name: str, folder: Path, stack: Exi
     """Return the study file for a dict. `stack` keeps the file of a base scenario."""
     from .source import Document
 
-    keys = _with_plain_parts({key: x for key, x in definition.items() if key != "name"}, folder)
+    keys = _with_plain_parts(
+        {key: value for key, value in definition.items() if key != "name"}, folder
+    )
     if isinstance(keys.get("base"), Mapping):
         keys["base"] = stack.enter_context(_scenario.temporary_file({"name": name, **keys["base"]}))
     return Document("\n".join(_scenario.assignments(keys)))
@@ -211,7 +213,9 @@ def _document(definition: Mapping[str, Any], name: str, folder: Path, stack: Exi
 
 def _with_plain_parts(keys: dict[str, Any], folder: Path) -> dict[str, Any]:
     return keys | {
-        kind: [_plain_part(x, folder) if isinstance(x, Mapping) else x for x in keys[kind]]
+        kind: [
+            _plain_part(part, folder) if isinstance(part, Mapping) else part for part in keys[kind]
+        ]
         for kind in ("table", "row", "column")
         if isinstance(keys.get(kind), (list, tuple))
     }
@@ -245,7 +249,9 @@ def _results(finished: Finished) -> StudyResults:
     from .results import runs_frame
 
     tables = {result.table.title: result for result in finished.tables}
-    statistics = pd.concat({title: x.statistics() for title, x in tables.items()}, names=["table"])
+    statistics = pd.concat(
+        {title: result.statistics() for title, result in tables.items()}, names=["table"]
+    )
     return StudyResults(
         folder=finished.folder.absolute(),
         tables={title: result.means() for title, result in tables.items()},

@@ -170,7 +170,9 @@ def slugify(label: str) -> str:
 
 def metric_of_field(field: str) -> str | None:
     """Return the metric that a field of summary.json aggregates: "f1" for "mean_test_f1"."""
-    return next((field[len(x) :] for x in FIELD_PREFIXES if field.startswith(x)), None)
+    return next(
+        (field[len(prefix) :] for prefix in FIELD_PREFIXES if field.startswith(prefix)), None
+    )
 
 
 def is_evaluated(field: str) -> bool:

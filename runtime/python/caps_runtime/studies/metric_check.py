@@ -64,14 +64,18 @@ def _distinct_scenarios(tables: list[Table], overrides: Sequence[str]) -> Iterat
         for cell in table.cells:
             settings = [*cell.settings, *table.fold_settings(0), *overrides]
             values = assigned_values(tuple(settings)).items()
-            deciding = frozenset((key, x) for key, x in values if key.startswith(_DECIDING_TABLES))
+            deciding = frozenset(
+                (key, value) for key, value in values if key.startswith(_DECIDING_TABLES)
+            )
             if deciding not in seen:
                 seen.add(deciding)
                 yield settings
 
 
 def _fields(evaluation: dict[str, Any]) -> list[str]:
-    prefixes = [x for x in FIELD_PREFIXES if x != "mean_val_" or evaluation["has_validation"]]
+    prefixes = [
+        prefix for prefix in FIELD_PREFIXES if prefix != "mean_val_" or evaluation["has_validation"]
+    ]
     return [prefix + name for name in evaluation["metrics"] for prefix in prefixes]
 
 

@@ -102,7 +102,7 @@ def _test_curves(study: Study, result: TableResult, queries: Queries) -> Iterato
     for title, column in zip(result.table.columns, zip(*result.ranked)):
         cells = [cell for cell in column if not cell.is_empty]
         for start in range(0, len(cells), len(PALETTE)):
-            named = {x.cell.row: x for x in cells[start : start + len(PALETTE)]}
+            named = {own.cell.row: own for own in cells[start : start + len(PALETTE)]}
             for chart in _overlays(SeedCurves(named, queries), f"test_{study.objective.name}"):
                 if len(result.table.columns) > 1:
                     chart.title = f"{title}: {chart.title}"
@@ -114,4 +114,8 @@ def _overlays(curves: SeedCurves, metric: str) -> list[LineChart]:
     if metric not in curves.quantities:
         return []
     charts = [curves.chart(metric, x) for x in dict.fromkeys([curves.x_choices[0], *COSTS])]
-    return [x for x in charts if not x.is_empty() and any(len(line.x) > 1 for line in x.lines)]
+    return [
+        chart
+        for chart in charts
+        if not chart.is_empty() and any(len(line.x) > 1 for line in chart.lines)
+    ]

@@ -49,7 +49,9 @@ def check_options(study: Study, options: Options) -> None:
     for table in study.tables:
         _check_overrides(table, list(filter(options.selects, table.cells)), overrides)
     cells = [cell for table in study.tables for cell in table.cells]
-    if unmatched := [text for text in options.only if not any(x.matches(text) for x in cells)]:
+    if unmatched := [
+        text for text in options.only if not any(cell.matches(text) for cell in cells)
+    ]:
         raise InputError(f"--only {', '.join(unmatched)}: matches no cell name in {study.name}")
 
 

@@ -34,8 +34,10 @@ class CellResult:
         self.diverged = sum(outcome.diverged for outcome in outcomes)
         self.failed = sum(not outcome.is_final for outcome in outcomes)
         self.degraded = sum(outcome.degraded for outcome in outcomes)
-        self.warnings = list(dict.fromkeys(text for x in outcomes for text in x.warnings))
-        self.target_notes = {x.target_note for x in outcomes if x.target_note}
+        self.warnings = list(
+            dict.fromkeys(text for outcome in outcomes for text in outcome.warnings)
+        )
+        self.target_notes = {outcome.target_note for outcome in outcomes if outcome.target_note}
         self.stopped = [
             (trial.stopped_at, trial.value_at(trial.stopped_at))
             for trial in trials
@@ -48,7 +50,11 @@ class CellResult:
         """Return the unscaled values of the completed trials that have `metric`."""
         if metric is self._study.metric:
             return [outcome.value for outcome in self._completed if outcome.value is not None]
-        return [x.secondary[metric.name] for x in self._completed if metric.name in x.secondary]
+        return [
+            outcome.secondary[metric.name]
+            for outcome in self._completed
+            if metric.name in outcome.secondary
+        ]
 
     def scaled(self, metric: Metric) -> pd.Series:
         return metric.scale * _series(self.values(metric))
@@ -133,7 +139,9 @@ class TableResult:
         by_cell = defaultdict(list)
         for trial in trials:
             by_cell[trial.cell.name].append(trial)
-        self.rows = [[CellResult(study, x, by_cell[x.name]) for x in row] for row in table.rows]
+        self.rows = [
+            [CellResult(study, cell, by_cell[cell.name]) for cell in row] for row in table.rows
+        ]
         self.ranked = self.rows
         if table.is_search:
             self.ranked = sorted(self.rows, key=lambda row: row[0].rank, reverse=True)
@@ -152,11 +160,13 @@ class TableResult:
         Raises:
             ValueError: A label is unknown.
         """
-        cells = {(x.cell.row, x.cell.column): x for row in self.ranked for x in row}
+        cells = {
+            (result.cell.row, result.cell.column): result for row in self.ranked for result in row
+        }
         rows = _chosen("rows", rows, [row[0].cell.row for row in self.ranked])
         columns = _chosen("columns", columns, self.table.columns)
         label = "{0}" if len(columns) == 1 else "{1}" if len(rows) == 1 else "{0}, {1}"
-        return {label.format(row, x): cells[row, x] for row in rows for x in columns}
+        return {label.format(row, column): cells[row, column] for row in rows for column in columns}
 
     def texts(self, metric: Metric) -> pd.DataFrame:
         return self._frame([[cell.text(metric) for cell in row] for row in self.ranked])
@@ -196,8 +206,10 @@ class TableResult:
 
         Only columns whose trials have all ended are considered.
         """
-        columns = [x for x in zip(*self.ranked) if all(cell.is_over for cell in x)]
-        lines = (_edge_warning(x, key) for x in columns for key in self.table.searched_keys)
+        columns = [column for column in zip(*self.ranked) if all(cell.is_over for cell in column)]
+        lines = (
+            _edge_warning(column, key) for column in columns for key in self.table.searched_keys
+        )
         return list(filter(None, lines))
 
     def findings(self) -> list[str]:
@@ -209,15 +221,20 @@ class TableResult:
         metric = self._study.metric
         mean_of = {cell: cell.mean for cell in column if cell.mean is not None}
         complete = sorted(mean_of, key=lambda cell: mean_of[cell])
-        means = [f"{mean_and_deviation(x.values(metric), metric)} ({x.cell.row})" for x in complete]
+        means = [
+            f"{mean_and_deviation(result.values(metric), metric)} ({result.cell.row})"
+            for result in complete
+        ]
         if len(means) > 1:
             text = f"{metric.name} ranges from {means[0]} to {means[-1]}."
         else:
             text = f"{metric.name} is {means[0]}." if means else "No complete results."
         remarks = {
-            "Differs from the published value": [x.cell.row for x in column if x.differs],
-            "Diverged": [x.cell.row for x in column if x.diverged],
-            "Failed": [x.cell.row for x in column if x.failed],
+            "Differs from the published value": [
+                result.cell.row for result in column if result.differs
+            ],
+            "Diverged": [result.cell.row for result in column if result.diverged],
+            "Failed": [result.cell.row for result in column if result.failed],
         }
         return text + "".join(
             f" {kind}: {'; '.join(rows)}." for kind, rows in remarks.items() if rows
@@ -249,7 +266,7 @@ def _edge_warning(column: Sequence[CellResult], key: str) -> str | None:
         return None
     best = max(values, key=lambda result: result.rank)
     value = values[best]
-    is_tied = any(x != value and result.rank == best.rank for result, x in values.items())
+    is_tied = any(other != value and result.rank == best.rank for result, other in values.items())
     if best.mean is None or is_tied or value == 0 or min(tried) < value < max(tried):
         return None
     return (
@@ -303,7 +320,9 @@ def _text_of_runs(values: Sequence[float], diverged: int, metric: Metric) -> str
     return f"{mean_and_deviation(values, metric)}, {diverged} NC" if values else "NC"
 
 
-def _pooled_standard_error(a: pd.Series, b: pd.Series) -> float:
+def _pooled_standard_error(first: pd.Series, second: pd.Series) -> float:
     """Return the standard error of the difference of two means; 0 for two single values."""
-    squares = len(a) * a.var(ddof=0) + len(b) * b.var(ddof=0)
-    return math.sqrt(squares / max(1, len(a) + len(b) - 2) * (1 / len(a) + 1 / len(b)))
+    squares = len(first) * first.var(ddof=0) + len(second) * second.var(ddof=0)
+    return math.sqrt(
+        squares / max(1, len(first) + len(second) - 2) * (1 / len(first) + 1 / len(second))
+    )

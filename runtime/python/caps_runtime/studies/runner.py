@@ -97,7 +97,9 @@ def _run_in(
     planned = {table: plan_trials(study, table, options, folder, queries) for table in study.tables}
     trials = [trial for own in planned.values() for trial in own]
     schedules = [
-        x for table in planned for x in schedules_of(table, planned[table], study.objective)
+        schedule
+        for table in planned
+        for schedule in schedules_of(table, planned[table], study.objective)
     ]
     for schedule in schedules:
         schedule.due()  # applies the rungs that earlier invocations completed

@@ -59,7 +59,7 @@ def _random_rows(space: Entry, count: int) -> list[Line]:
     search = create_study(sampler=RandomSampler(seed=_SEED))
     trials = (search.ask(distributions).params for _ in range(count))
     return [
-        _row({key: _drawn_text(x, distributions[key]) for key, x in trial.items()})
+        _row({key: _drawn_text(value, distributions[key]) for key, value in trial.items()})
         for trial in trials
     ]
 

@@ -104,4 +104,8 @@ def _measured_quantities(runs: Sequence[RunData]) -> dict[str, curves.Quantity]:
         for quantity in of_nodes
     ]
     measured = {key for run in runs for row in run.rows for key in row if row[key] is not None}
-    return {x.column: x for x in of_nodes + of_mean_model if x.column in measured}
+    return {
+        quantity.column: quantity
+        for quantity in of_nodes + of_mean_model
+        if quantity.column in measured
+    }

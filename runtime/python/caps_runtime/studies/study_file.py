@@ -67,7 +67,9 @@ def parse(
     metric = Metric(
         field, field, keys.finite("scale", usual.scale), _read_digits(keys, usual.digits)
     )
-    needs_direction = any(x.is_search for x in tables) or (aggregates and keys.find("target"))
+    needs_direction = any(table.is_search for table in tables) or (
+        aggregates and keys.find("target")
+    )
     smallest = _read_direction(keys, field, usual.minimize, is_needed=bool(needs_direction))
     if aggregates:
         objective = replace(objective, minimize=smallest)

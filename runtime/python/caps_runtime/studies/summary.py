@@ -60,11 +60,11 @@ def _legend(study: Study, tables: list[TableResult]) -> str:
     """Explain the marks that the tables use."""
     cells = [cell for result in tables for row in result.rows for cell in row]
     text = f"Mean ± standard deviation over seeds {', '.join(map(str, study.seeds))}"
-    if any(x.cell.published for x in cells):
+    if any(result.cell.published for result in cells):
         text += " (published values in parentheses)"
-    if any(x.diverged or x.cell.published.diverged for x in cells):
+    if any(result.diverged or result.cell.published.diverged for result in cells):
         text += "; NC: did not converge"
-    if any(x.differs for x in cells):
+    if any(result.differs for result in cells):
         text += (
             f"; *: differs from the published value by at least {shortest(study.tolerance)} "
             "and by more than two standard errors"
@@ -82,12 +82,16 @@ def _notes(study: Study, trials: list[Trial]) -> list[str]:
             f"{len(seconds)} runs: {duration(seconds.mean())} on average, "
             f"{duration(seconds.max())} at most, {duration(seconds.sum())} in total."
         )
-    finished = [x.result for x in trials if x.is_selected and x.result and x.result.is_final]
+    finished = [
+        trial.result
+        for trial in trials
+        if trial.is_selected and trial.result and trial.result.is_final
+    ]
     diverged = sum(outcome.diverged for outcome in finished)
     if diverged:
         notes.append(f"{diverged} of {len(finished)} finished runs diverged.")
     for metric in study.secondary:
-        is_known = any(x.outcome and metric.name in x.outcome.secondary for x in trials)
+        is_known = any(trial.outcome and metric.name in trial.outcome.secondary for trial in trials)
         if len(finished) > diverged and not is_known and not metric.needs_target:
             notes.append(
                 f"No run has a value for '{metric.name}'; secondary metrics are fields of "
@@ -98,7 +102,9 @@ def _notes(study: Study, trials: list[Trial]) -> list[str]:
 
 def wall_seconds(trials: list[Trial]) -> pd.Series:
     """Return the training times of the trials that ended by themselves."""
-    seconds = pd.Series([x.result.wall_seconds for x in trials if x.result], dtype=float)
+    seconds = pd.Series(
+        [trial.result.wall_seconds for trial in trials if trial.result], dtype=float
+    )
     return seconds[seconds > 0]
 
 
@@ -112,7 +118,7 @@ def table_json(study: Study, result: TableResult) -> dict[str, Any]:
 
 def sample_json(values: pd.Series) -> dict[str, Any]:
     mean, deviation = (
-        float(x) if math.isfinite(x) else None for x in (values.mean(), values.std())
+        float(value) if math.isfinite(value) else None for value in (values.mean(), values.std())
     )
     return {"runs": len(values), "mean": mean, "deviation": deviation}
 

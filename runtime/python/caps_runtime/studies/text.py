@@ -24,4 +24,7 @@ def mean_and_deviation(values: Sequence[float], metric: Metric) -> str:
         numbers = [np.mean(values), np.std(values, ddof=1)] if len(values) > 1 else values
         scaled = [metric.scale * number for number in numbers]
     # The perplexity of a poor trial can have hundreds of digits.
-    return " ± ".join(f"{x:.{metric.digits}f}" if abs(x) < 1e15 else f"{x:.2e}" for x in scaled)
+    return " ± ".join(
+        f"{number:.{metric.digits}f}" if abs(number) < 1e15 else f"{number:.2e}"
+        for number in scaled
+    )

@@ -115,7 +115,7 @@ class Trial:
 
     def value_at(self, position: int) -> float:
         """Return the first value at or after `position`, or else the last one."""
-        return self.values[min((p for p in self.values if p >= position), default=self.position)]
+        return self.values[min((at for at in self.values if at >= position), default=self.position)]
 
 
 class TrialFiles:
@@ -208,7 +208,9 @@ class TrialFiles:
         """Read values.csv; empty if the file is missing or corrupt, or holds another metric."""
         rows = csv.DictReader(io.StringIO(_text_or_nothing(trial.folder / "values.csv")))
         try:
-            return {int(x[trial.position_key]): float(x[self._study.metric.name]) for x in rows}
+            return {
+                int(row[trial.position_key]): float(row[self._study.metric.name]) for row in rows
+            }
         except (csv.Error, KeyError, TypeError, ValueError):
             return {}
 
