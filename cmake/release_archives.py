@@ -18,9 +18,11 @@ import urllib.request
 from collections import namedtuple
 from pathlib import Path
 
+# `checksums` are the accepted SHA-256 digests. `debian_source` names a source package of Debian
+# that contains the same files, as a fallback for `url`. Either of these two may be None.
 Archive = namedtuple("Archive", "url checksums debian_source")
 
-# CAPS_ARCHIVES may also hold datasets that do not fit into memory.
+# Larger files are not hashed, because CAPS_ARCHIVES may also hold datasets that exceed the memory.
 MAX_ARCHIVE_BYTES = 500_000_000
 
 ARCHIVES = {
@@ -62,6 +64,7 @@ def say(text):
 
 
 def output_of(*command, cwd=None):
+    """Returns a command's output. On failure, raises SetupError with the end of that output."""
     try:
         output = subprocess.check_output(list(map(str, command)), stderr=subprocess.STDOUT, cwd=cwd)
     except OSError as error:
@@ -72,6 +75,7 @@ def output_of(*command, cwd=None):
 
 
 def verified_copy(archive, folder):
+    """Returns a file in `folder` that has one of the archive's checksums, or None."""
     for file in filter(Path.is_file, Path(folder).resolve().glob("*.tar*")):
         if file.stat().st_size > MAX_ARCHIVE_BYTES or not os.access(file, os.R_OK):
             continue
@@ -86,7 +90,11 @@ def download_release(archive, folder):
 
 
 def download_debian_source(archive, folder):
-    """Uses private package lists, which need neither root nor deb-src entries."""
+    """Downloads the tarballs of a source package with apt-get.
+
+    It gives apt its own package lists and sources in `folder`, so it needs neither root nor deb-src
+    entries in /etc/apt.
+    """
     (folder / "lists/partial").mkdir(parents=True)
     apt = Path("/etc/apt")
     for file in [*apt.glob("sources.list"), *apt.glob("sources.list.d/*")]:
@@ -101,6 +109,10 @@ def download_debian_source(archive, folder):
 
 
 def fetch(name, folder):
+    """Returns the path of a verified archive, and downloads it into `folder` if there is no copy.
+
+    Raises SetupError if no source provides a file with the right checksum.
+    """
     archive = ARCHIVES[name]
     local = os.environ.get("CAPS_ARCHIVES")
     if local and not os.path.isdir(local):

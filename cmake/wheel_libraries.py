@@ -5,8 +5,8 @@
 Adds STAGE/install/lib and STAGE/licenses to the installation in STAGE/install.
 
 auditwheel does not fit: it refuses to bundle the newer C++ library that conda-forge's packages
-need, and it renames libraries that plugins link. Python never loads these, so they cannot clash
-with those of other wheels.
+need, and it renames libraries that plugins link. The renaming is unnecessary here: Python never
+loads the bundled libraries, so they cannot clash with those of other wheels.
 """
 
 import json
@@ -17,14 +17,15 @@ import subprocess
 import sys
 from pathlib import Path
 
-#: Paths in the environment that libraries read, and what replaces them. Any other path must lead
-#: nowhere, because on another machine a stranger could create it and configure OpenSSL.
+#: The libraries contain paths below the prefix of the conda environment. This maps the ones that
+#: they need to system paths. Any other path must lead nowhere, because on another machine a
+#: stranger could create it and configure OpenSSL.
 SYSTEM_PATHS = {
     b"/share/terminfo": b"/etc/terminfo:/lib/terminfo:/usr/share/terminfo",
     b"/ssl/cacert.pem": b"/etc/ssl/cert.pem",
     b"": b"/nonexistent",
 }
-#: Built by conda.sh.
+#: Libraries that conda.sh builds from source, so no conda package holds their licenses.
 UNPACKAGED = ("caf", "libcsv")
 
 
@@ -40,7 +41,12 @@ def run(*command, **options):
 
 
 def loaded_libraries(program, glibc, folder):
-    """Returns the files in `folder` that the program loads. It may need only `glibc` besides."""
+    """Returns the libraries in `folder` that the program loads.
+
+    Fails if the program needs anything but `folder` and the directory `glibc`, which holds the
+    oldest supported glibc.
+    """
+    # As for `ldd -r`, the dynamic loader lists the libraries and resolves all symbols.
     trace = {"LD_TRACE_LOADED_OBJECTS": "1", "LD_BIND_NOW": "1", "LD_WARN": "1"}
     output = run(glibc / "ld-linux-x86-64.so.2", "--library-path", glibc, program, env=trace)
     files = {Path(path).resolve() for path in re.findall(r"=> (.+) \(0x", output)}
@@ -54,7 +60,11 @@ def loaded_libraries(program, glibc, folder):
 
 
 def remove_prefix(library, prefix):
-    """Rewrites the strings in which conda has replaced a long placeholder by the prefix."""
+    """Replaces the environment's path in the strings of a library; see `SYSTEM_PATHS`.
+
+    conda wrote the prefix over a long placeholder, and filled the rest with null bytes. A new path
+    can therefore be longer than the old one without moving anything in the file.
+    """
 
     def rewrite(match):
         text = match[1]
@@ -74,6 +84,7 @@ def use_system_terminfo_layout(library):
 
 
 def link_to_bundle(file, sonames, prefix):
+    """Makes a program or library load its dependencies from the wheel's lib directory."""
     # Wheels have no symbolic links, such as the one from libblas to OpenBLAS.
     for needed in run("patchelf", "--print-needed", file).split():
         soname = sonames.get((prefix / "lib" / needed).resolve(), needed)
@@ -110,7 +121,8 @@ def license_folder(package, prefix):
 def copy_licenses(files, owners, prefix, folder):
     for name in (*UNPACKAGED, "gcc"):
         shutil.copytree(prefix / "share/licenses" / name, folder / name)
-    # GCC's packages have only their exception to the GPL, and SQLite is in the public domain.
+    # Two licenses have no text to copy. GCC's packages include only their exception to the GPL, so
+    # take the GPL from the linker's package. SQLite ("blessing") is in the public domain.
     shutil.copy(license_folder(owners[prefix / "bin/ld"], prefix) / "COPYING3", folder / "gcc")
     without_text = ("GPL-3.0-only WITH GCC-exception-3.1", "blessing")
     index = ["The conda-forge packages in this wheel. Their recipes name their sources.", ""]
@@ -140,7 +152,7 @@ def main(build, stage):
             remove_prefix(bundle / soname, os.fsencode(prefix))
     use_system_terminfo_layout(bundle / "libtinfo.so.6")
     link_to_bundle(program, sonames, prefix)
-    loaded_libraries(program, glibc, bundle)
+    loaded_libraries(program, glibc, bundle)  # fails unless the bundle is complete
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """An MkDocs hook that generates the references of the plugin API and of the command line.
 
-Each replaces a line `<!-- manual: NAME -->` of a guide.
+Each reference replaces a line `<!-- manual: NAME -->` of a guide.
 """
 
 import logging
@@ -21,6 +21,7 @@ def on_files(files, config):
     root, output = Path(config.config_file_path).parent, doxygen_output(config)
     shutil.rmtree(output, ignore_errors=True)
     output.mkdir(parents=True)
+    # Only CMake knows which headers are installed, so a small script prints the list.
     script = output / "headers.cmake"
     script.write_text(
         "include(${CMAKE_SOURCE_DIR}/cmake/caps_plugin_headers.cmake)\n"
@@ -55,7 +56,7 @@ def class_index(page, config):
     for path in [*xml.glob("class*.xml"), *xml.glob("struct*.xml")]:
         compound = ElementTree.parse(path).find("compounddef")
         name = compound.findtext("compoundname").removeprefix("caps::")
-        if "::" in name or "<" in name:
+        if "::" in name or "<" in name:  # a nested name, or a template specialization
             continue
         brief = " ".join("".join(compound.find("briefdescription").itertext()).split())
         brief = brief.replace("<", "&lt;").replace("|", "&#124;")

@@ -23,6 +23,7 @@ NOT_SEARCHED = "---\nsearch:\n  exclude: true\nhide: [toc]\n---\n"
 
 
 def on_files(files, config):
+    """Adds all guides, and a page or an image for each other path that they link to."""
     root = Path(config.config_file_path).parent
     pending = [File(path, str(root), config.site_dir, False) for path in find_guides(root)]
     added = {file.src_uri for file in pending}
@@ -62,7 +63,10 @@ def find_guides(root):
 
 
 def link_target(root, file, match):
-    """Returns the path that a link names, or None for guides and for what MkDocs must report."""
+    """Returns the source path that a link names, or None if this hook leaves the match alone.
+
+    It leaves code and links to guides alone, and also broken links, so that MkDocs reports them.
+    """
     if not match["path"] or match["path"].endswith(".md"):
         return None
     path = posixpath.normpath(posixpath.join(posixpath.dirname(file.src_uri), match["path"]))
