@@ -13,6 +13,7 @@ FOLDER = PACKAGE if PACKAGE.exists() else DOWNLOAD
 
 
 def read_idx(name, header_bytes):
+    """Returns the bytes after the header of a compressed IDX file, as a flat uint8 tensor."""
     data = bytearray(gzip.decompress((FOLDER / name).read_bytes()))
     return torch.frombuffer(data, dtype=torch.uint8, offset=header_bytes)
 

@@ -26,10 +26,14 @@ SEEDS = range(42, 47)
 
 
 def read_hospital(file):
-    """Return the training and the test set, standardized by the former."""
+    """Return the training and the test set, standardized by the statistics of the training set.
+
+    A sample is 13 features and a label, which is 1 for heart disease.
+    """
     table = pd.read_csv(file, header=None, na_values="?").drop(columns=[10, 11, 12]).dropna()
     diseased = table.pop(13) > 0
-    for column, levels in {2: (2, 3, 4), 6: (1, 2)}.items():  # chest pain and resting ECG
+    # Chest pain and resting ECG are categories, so encode them one-hot, without the first level.
+    for column, levels in {2: (2, 3, 4), 6: (1, 2)}.items():
         values = table.pop(column)
         for level in levels:
             table[f"{column}={level}"] = values == level

@@ -7,6 +7,7 @@ from fashion_mnist import FashionMNIST
 
 
 def to_normalized_rgb(image):
+    """Standardizes by Fashion-MNIST's mean and deviation, and expands [1, H, W] to [3, H, W]."""
     return ((image - 0.286) / 0.353).expand(3, -1, -1)
 
 

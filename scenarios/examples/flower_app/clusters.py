@@ -23,6 +23,7 @@ def make_model(arrays=None):
 
 
 def make_data(first_class, classes, seed):
+    """Returns inputs [SAMPLES, FEATURES] and their labels, from `classes` consecutive classes."""
     generator = torch.Generator().manual_seed(seed)
     labels = (first_class + torch.randint(classes, (SAMPLES,), generator=generator)) % CLASSES
     return CENTERS[labels] + torch.randn(SAMPLES, FEATURES, generator=generator), labels

@@ -1,6 +1,7 @@
-"""DES-LOC (Iacob et al. 2025): local Adam, whose weights and moments have periods of their own.
+"""DES-LOC (Iacob et al. 2025): local Adam that averages the weights and both of Adam's moments.
 
-The moments change slowly, so they are averaged less often. Each average follows a step.
+Each of the three has its own period. The moments change slowly, so they are averaged less often.
+Each average follows a step.
 """
 
 import caps_runtime as caps
@@ -26,6 +27,9 @@ class DesLoc(caps.Protocol):
         self.average_moments(node, 0)
 
     def average_moments(self, node, first):
+        """Averages the next moment that is due, from the index `first`, or else trains on."""
+        # A ring runs one operation at a time, so `adopt_moment` calls this method again. The
+        # round's last step has not been counted yet, hence `node.step + 1`.
         for index, period in enumerate([self.first_period, self.second_period]):
             if index >= first and (node.step + 1) % (period * self.steps_per_round) == 0:
                 moment = node.optimizer_state(MOMENTS[index])
@@ -37,5 +41,6 @@ class DesLoc(caps.Protocol):
         self.average_moments(node, event.kept["index"] + 1)
 
     def cost(self, setting):
+        # A ring all-reduce takes 2 (n - 1) messages per node, each with 1 / n of the vector.
         hops = 2 * (setting.nodes - 1) * (1 + 1 / self.first_period + 1 / self.second_period)
         return {"messages": hops, "vectors": hops / setting.nodes}

@@ -9,7 +9,7 @@ class DiLoCo(caps.Protocol):
     elastic_membership = data_independent = True
     steps_per_round = caps.option(10, "local steps between two outer steps", min=1, max=10**6)
     state = {
-        "anchor": caps.State("weights"),
+        "anchor": caps.State("weights"),  # the global model, from which each round starts
         "outer": caps.Optimizer(lr=0.7, momentum=0.9, nesterov=True),
     }
     reported_weights = "anchor"

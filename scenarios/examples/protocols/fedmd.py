@@ -1,5 +1,9 @@
 """FedMD (Li and Wang 2019): clients keep their models, and share only logits on public data.
 
+The handlers are named after the paper's phases. In each round, a client fits its logits to the
+consensus (digest), trains on its private data (revisit), and uploads its new logits (communicate).
+The server averages these into the next consensus.
+
 All parameters must be personal, and the module has the public inputs in its attribute `public`.
 """
 
@@ -28,7 +32,7 @@ class FedMD(caps.Protocol):
     @caps.on_message
     def fit(self, node, event):
         assert len(node.weights) == 0, 'FedMD needs model.tensors = { "*" = "personal" }'
-        if len(event["consensus"]) == 0:
+        if len(event["consensus"]) == 0:  # the first round has no consensus yet
             return self.revisit(node)
         cost = self.digest_steps * self.public_cost
         node.compute(self.digest, event, batches=0, cost=cost, then=self.revisit)
@@ -42,6 +46,7 @@ class FedMD(caps.Protocol):
         node.train(then=self.communicate)
 
     def communicate(self, node):
+        # A forward pass costs about a third of a gradient.
         node.compute(self.predict, batches=0, cost=self.public_cost / 3, then=self.upload)
 
     def predict(self, local):

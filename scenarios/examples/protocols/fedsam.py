@@ -30,6 +30,7 @@ class FedSAM(caps.Protocol):
         node.gradient(same_batch=True, then=self.descend, kept=kept)
 
     def descend(self, node, event):
+        # The ascent only chose where to take the gradient, so undo it before the step.
         node.weights = event.kept["weights"]
         node.optimizer_step(node.last_gradient)
         if left := event.kept["left"] - 1:

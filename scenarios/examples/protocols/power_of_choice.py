@@ -1,5 +1,6 @@
-"""Power-of-choice (Cho et al. 2020, pow-d): FedAvg with the candidates of the highest loss.
+"""Power-of-choice (Cho et al. 2020, pow-d): FedAvg that trains the clients with the highest loss.
 
+The server draws d candidates, asks each for its loss, and selects those with the highest.
 Each round costs one broadcast to the candidates and a pass over their data, besides FedAvg's.
 """
 

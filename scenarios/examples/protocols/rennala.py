@@ -22,7 +22,7 @@ class Rennala(caps.Protocol):
         node.servers.push(node.last_gradient, then=self.compute)
 
     def receive_push(self, node, event):
-        if event.version == node.step:
+        if event.version == node.step:  # computed at the current parameters, so not stale
             node.state["sum"] += node.workers.weighted(event.sender, event["gradient"])
             node.state["count"] += 1
         if node.state["count"] >= self.batch:

@@ -3,6 +3,10 @@
 With one client per round, this is SplitNN (Gupta and Raskar 2018). With more, it is SplitFed v2
 (Thapa et al. 2022). A client recomputes its activations for the backward pass. It receives no
 buffers, so the module must have none that change.
+
+In one step, a client computes the activations (`forward`) and sends them to the server (`ask`). The
+server trains `back` on them, and replies with their gradient (`serve`). The client backpropagates
+that through `front` (`descend`). After each round, the server averages the fronts (`merge`).
 """
 
 from torch.nn.functional import cross_entropy
@@ -55,6 +59,7 @@ class Split(caps.Protocol):
     def proceed(self, node, event):
         if (steps := event.kept.get("steps", 0)) == node.local_steps:
             return node.upload(front_of(node))
+        # A forward pass costs about a third of a gradient.
         node.compute(self.forward, cost=self.share / 3, then=self.ask, kept={"steps": steps + 1})
 
     def forward(self, local):

@@ -65,7 +65,8 @@ def rate_factor(step, steps, epochs, warmup_multiplier, end):
     epoch_steps = steps / epochs
     warmup = min((step // epoch_steps + 1) / WARMUP_EPOCHS, 1)
     decay_steps = step - (WARMUP_EPOCHS + 1) * epoch_steps
-    decay = (decay_steps + 2) / steps if decay_steps >= 0 else 0  # their count starts at 2
+    # The published scheduler counts the steps of the decay from 2.
+    decay = (decay_steps + 2) / steps if decay_steps >= 0 else 0
     return (1 + (warmup_multiplier - 1) * warmup) * (end + (1 - end) * (1 - decay) ** 2)
 
 

@@ -61,6 +61,7 @@ class GPT(nn.Module):
         body.ln_f = layer_norm(width)
         self.lm_head = nn.Linear(width, vocabulary, bias=False)
         self.lm_head.weight = body.wte.weight
+        # GPT-2's initialization, which scales down the 2 * layers residual projections.
         for name, parameter in self.named_parameters():
             if parameter.dim() == 2:
                 scale = (2 * layers) ** -0.5 if "c_proj" in name else 1
@@ -73,6 +74,7 @@ class GPT(nn.Module):
 
 
 def next_token_loss(model, windows):
+    """Returns the mean cross entropy of each next token in `windows`, [batch, length + 1]."""
     return F.cross_entropy(model(windows[:, :-1]).flatten(0, 1), windows[:, 1:].flatten())
 
 

@@ -61,6 +61,7 @@ def embedding(path):
     vocabulary = {word: index for index, word in enumerate(sorted(set(words)))}
     ids = torch.tensor([vocabulary[word] for word in words])
     pairs = ids.unfold(0, 2, 1)
+    # As in the paper, negative words are drawn in proportion to their frequency to the power 3/4.
     negatives = (ids.bincount() ** 0.75).multinomial(
         len(pairs) * NEGATIVES, replacement=True, generator=torch.Generator().manual_seed(0)
     )

@@ -20,7 +20,7 @@ def compressor(name, *options):
 
 
 def top_k(*percents):
-    """Top-k sends its values in bfloat16, as CaPS does."""
+    """Returns a top-k method for each percentage. It sends values in bfloat16, as CaPS does."""
     return {
         f"top-k {percent:g} %": compressor(
             "top_k", f"ratio={percent / 100:g}", "precision=bfloat16"
@@ -66,12 +66,17 @@ def evaluations(program, scenario, settings, out):
 
 
 def summarize(metrics):
-    """The traffic per step is that since the previous evaluation, which omits the initial model."""
+    """Returns a run's test losses and its traffic in MB.
+
+    The traffic per step is measured between the last two evaluations, so that it omits the transfer
+    of the initial model.
+    """
     server = metrics.node.max()
     loss = metrics[metrics.node == server].set_index("step").test_loss
     sent = metrics.pivot(index="step", columns="node", values="bytes_sent") / 1e6
     previous, last = sent.index[-2:]
-    # The server evaluates before it replies, but its last row includes its last replies.
+    # A server's row omits the replies of its step, except for the last row. The difference between
+    # its two rows thus covers one more step than that of a worker.
     steps = last - previous + (sent.columns == server)
     return {
         "initial_loss": loss.get(0),

@@ -17,6 +17,7 @@ class Method:
     """A row of the study.
 
     Attributes:
+        keys: The hyperparameters that the search varies, by name.
         settings: Returns the scenario's settings, given a value for each of `keys` but `lr`.
         adapts_traffic: Whether message sizes depend on the gradients, so that no timing-only run
             can predict them.
@@ -45,12 +46,17 @@ def digits(start):
 
 
 def rounds(steps):
-    """Evaluates only at the end of a round."""
+    """Returns the settings for rounds of `steps` local steps, with evaluations between rounds."""
     return [f"protocol.local_steps={steps}", f"evaluation.every_steps={max(64, steps)}"]
 
 
 def pdmm_rounds(steps):
-    """Lets alternate edges exchange together. If all take turns, waits chain around the ring."""
+    """Returns the settings for rounds of PDMM with `steps` local steps, on a ring of eight nodes.
+
+    Every second edge exchanges in the middle of a round, and the others at its end. By default the
+    edges would take turns, and each node's wait would delay the next one around the ring.
+    """
+    # A flat list of triples: the two nodes of an edge, and the step after which they exchange.
     positions = [
         number
         for node in range(8)
@@ -60,7 +66,7 @@ def pdmm_rounds(steps):
     return [f"communication.{key}={value}" for key, value in values.items()]
 
 
-#: A shard of the servers on each worker's host.
+#: Eight parameter servers, each with one slice of the model, and each on the host of one worker.
 SHARDS = [
     "protocol.servers=8",
     "protocol.min_workers=1",

@@ -18,8 +18,9 @@ REGIONS = [
 ]
 HOME = ["network.uplink=100Mbit/s", "network.downlink=500Mbit/s", "network.latency=20ms"]
 
-CLUSTER_SIZE = 32  # of Bamboo's trace
-# Times in seconds. After TRACE_START, the cluster loses 13 instances in six minutes.
+CLUSTER_SIZE = 32  # the instances in Bamboo's trace
+# In seconds: the time in the trace at which a run starts, the time to detect a preemption, and the
+# time to boot a replacement. After TRACE_START, the cluster loses 13 instances in six minutes.
 TRACE_START, DETECTION, BOOT = 400 * 60, 30, 120
 
 
@@ -42,7 +43,11 @@ def networks(profiles, out):
 
 
 def outages(trace):
-    """Yields (slot, removal, replacement) in seconds. An instance takes the longest-free slot."""
+    """Yields (slot, removal, replacement) for each preemption, with both times in seconds.
+
+    The trace only adds and removes instances. To pair a removal with a replacement, each instance
+    occupies one of CLUSTER_SIZE slots. A new one takes the slot that has been free the longest.
+    """
     free, slots, removed = collections.deque(range(CLUSTER_SIZE)), {}, {}
     for time, event, instance in csv.reader(trace.read_text().splitlines()):
         if event == "add":
@@ -55,7 +60,7 @@ def outages(trace):
 
 
 def preemptions(trace, seed):
-    """Returns the settings for a quarter of the trace's slots, which depends on the seed.
+    """Returns the settings that replay the outages of a quarter of the slots, chosen by the seed.
 
     A preempted node is silent until the others detect it. Its replacement boots, and then
     fetches the weights and the optimizer state over the network.

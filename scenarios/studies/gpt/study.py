@@ -23,7 +23,7 @@ SCENARIO = Path(__file__).with_name("gpt.toml")
 TARGET_LOSS = 2.35
 MAX_TRIALS, MAX_STEPS = 36, 2048
 TUNING_SEED, SEEDS = 100, (1, 2, 3)
-#: For the methods that do not tune it. The others prefer 0.6 or 0.8 to the usual 0.9.
+#: AdamW's beta1 for the methods that do not tune it. Those that do prefer 0.6 or 0.8 to 0.9.
 BETA1 = 0.8
 SPOT = "spot instances"
 #: Settings that change no message size and no step time, by prefix.
@@ -37,7 +37,7 @@ class Simulator:
         self.program, self.out = program, out
 
     def evaluations(self, settings, seed):
-        """Returns the time of the last node and the global model's loss, by step."""
+        """Returns by step the seconds that the slowest node took, and the global model's loss."""
         options = [f"--seed={seed}", *(f"--set={setting}" for setting in settings)]
         digest = hashlib.sha256(repr([SCENARIO.read_text(), options]).encode()).hexdigest()
         folder = self.out / digest[:16]
@@ -54,12 +54,17 @@ class Simulator:
         return rows.groupby("global_step").agg(time=("virtual_time", "max"), loss=("loss", "mean"))
 
     def train(self, settings, seed, steps):
-        """Returns the steps and seconds to the target, or infinity, and the lowest loss."""
+        """Trains for at most `steps` steps, and returns (steps, seconds, loss) at the target loss.
+
+        If the run misses the target, the result is (infinity, infinity, the lowest loss).
+        """
         stopping = f'stopping={{metric="{loss_column(settings)}", target={TARGET_LOSS}}}'
         curve = self.evaluations([*settings, stopping, f"training.steps={steps}"], seed).dropna()
         reached = np.flatnonzero(curve.loss <= TARGET_LOSS)
         if len(reached) == 0:
             return math.inf, math.inf, min(curve.loss, default=math.inf)
+        # Evaluations are far apart, so interpolate between the two around the target. They are
+        # reversed because `np.interp` needs ascending losses.
         pair = curve.iloc[max(0, reached[0] - 1) : reached[0] + 1][::-1]
         steps, seconds = (
             np.interp(TARGET_LOSS, pair.loss, column) for column in (pair.index, pair.time)
@@ -68,6 +73,7 @@ class Simulator:
 
     def timing(self, settings, period):
         """Returns seconds as a linear function of steps, from a timing-only run."""
+        # Without the settings that affect only learning, many points share one cached run.
         settings = [setting for setting in settings if not setting.startswith(LEARNING_ONLY)]
         settings += ["target.timing_only=true", "evaluation.metric=auto"]
         settings += [f"evaluation.every_steps={period}", f"training.steps={3 * period}"]
@@ -76,7 +82,10 @@ class Simulator:
 
 
 def loss_column(settings):
-    """The global model is that of the servers or of a single node, or else the peers' average."""
+    """Returns the column of metrics.csv with the test loss of the global model.
+
+    The global model is that of the servers or of a single node, or else the peers' average.
+    """
     is_central = any(
         setting.startswith("protocol.servers=") or setting == "nodes.count=1"
         for setting in settings
@@ -85,7 +94,7 @@ def loss_column(settings):
 
 
 class Experiment:
-    """Tunes and measures one method. A point has a value for each of its keys."""
+    """Tunes and measures one method. A point is a tuple with a value for each of `method.keys`."""
 
     def __init__(self, method, simulator, links):
         self.method, self.simulator = method, simulator
@@ -108,8 +117,13 @@ class Experiment:
         return self.simulator.timing(self.settings(point) + self.links[network], self.period(point))
 
     def measure(self, point, seed, limits):
-        """Measures on the networks in `limits`, and gives up once all limits are exceeded."""
+        """Returns the "steps" to the target, the "loss", and the seconds on each network by name.
+
+        `limits` maps each network to the seconds to beat. Unless the method adapts its traffic,
+        training ends once it can beat none of them.
+        """
         settings, max_steps = self.settings(point), MAX_STEPS
+        # Message sizes that depend on the gradients need a full run on each network.
         if self.method.adapts_traffic:
             result = {}
             for name in limits:
@@ -121,6 +135,7 @@ class Experiment:
                     break
             return dict.fromkeys(limits, math.inf) | result
         timings = {name: self.timing(point, name) for name in limits}
+        # line[0] is the intercept, and line[1] the seconds per step.
         useful = max((limits[name] - line[0]) / line[1] for name, line in timings.items())
         interval = max(64, self.period(point))
         max_steps = interval * math.ceil(np.clip(useful, 1, MAX_STEPS) / interval)
@@ -161,7 +176,7 @@ class Experiment:
             )
 
     def is_bracketed(self, point):
-        """Whether trials have a smaller and a larger value of each key."""
+        """Whether the search has tried a smaller and a larger value of each key of `point`."""
         return all(
             min(tried) < value < max(tried) for value, tried in zip(point, zip(*self.trials))
         )
@@ -184,7 +199,10 @@ class Experiment:
         return self.simulator.train(settings, seed, MAX_STEPS)[:2]
 
     def retime(self, row, trace):
-        """Returns an earlier result with a new time. Trains only if its steps do not suffice."""
+        """Returns a row of earlier results with its time measured again, as for other host costs.
+
+        It reuses the row's steps, and trains only if the time cannot be derived from them.
+        """
         grid = itertools.product(*(key.values for key in self.method.keys.values()))
         point = next(candidate for candidate in grid if self.describe(candidate) == row["settings"])
         network, steps = row["network"], row["steps"]
@@ -212,6 +230,7 @@ class Experiment:
 
 
 def run(method, simulator, links, trace, earlier):
+    """Returns a method's trials and results. With `earlier` results, it only retimes those."""
     experiment = Experiment(method, simulator, links)
     if earlier is not None:
         rows = earlier[earlier.method == method.name].to_dict("records")
