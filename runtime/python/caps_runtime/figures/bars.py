@@ -36,7 +36,10 @@ def time_parts(rows: Sequence[Mapping[str, Any]]) -> list[str]:
 
 @style.context()
 def staleness_histogram(counts: Mapping[int, int]) -> Picture:
-    """Draw the share of messages by staleness, given their counts, whose sum is positive."""
+    """Draw the share of messages by staleness.
+
+    `counts` maps a staleness, in updates, to a number of messages. At least one must be positive.
+    """
     width = max(counts) // _BINS_MAX + 1
     shares = np.bincount(
         [updates // width for updates in counts], list(map(float, counts.values()))

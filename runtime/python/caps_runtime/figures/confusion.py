@@ -31,6 +31,7 @@ def confusion_matrix(
     totals: Counter[int] = Counter()
     for actual, _, count in counts:
         totals[actual] += count
+    # The least opacity, 0.06, keeps a cell with few samples distinct from an empty one.
     cells = [
         Rectangle(
             (predicted - 0.5, actual - 0.5),

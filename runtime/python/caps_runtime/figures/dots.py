@@ -26,7 +26,7 @@ _MAGNITUDE_MAX = 1e200
 
 
 class Dot(NamedTuple):
-    """A result. One that is not finite is drawn beside the axis.
+    """One result in a dot plot. If its value is not finite, it is drawn to the right of the axis.
 
     Attributes:
         spread: Half the width of the error bar; NaN for none.

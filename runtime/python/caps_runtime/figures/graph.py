@@ -60,12 +60,15 @@ def diagram(
     """Draw a graph. Edges without a reverse get an arrowhead, and unequal weights a label.
 
     Args:
-        columns: Of a grid layout; 0 for a circular layout.
+        name: The file name, without a suffix.
+        nodes: Indexed by node id.
+        columns: The number of columns of a grid layout; 0 for a circular layout.
     """
     axes = titled_axes(title, height=_HALF_HEIGHT / 50, left=0, right=0, bottom=0)
     axes.set(xlim=(-_HALF_WIDTH, _HALF_WIDTH), ylim=(_HALF_HEIGHT, -_HALF_HEIGHT))
     axes.set_axis_off()
     places = _grid_layout(len(nodes), columns) if columns else _circular_layout(nodes, weights)
+    # The more nodes there are, the smaller each is drawn.
     radius = next((size for most, size in [(16, 17), (30, 12), (64, 8)] if len(nodes) <= most), 4)
     # Draw each pair of opposite edges once, as a quadratic Bezier curve. In a grid, an edge is bent
     # if a straight line would pass through other nodes.
@@ -90,7 +93,8 @@ def diagram(
             text = f"{there:.3g}"
             if back is not None and abs(there - back) > _TOLERANCE:
                 text += f" | {back:.3g}"
-            # In a dense graph, many edges cross at their midpoints.
+            # The label lies at the fraction t of the curve. In a dense graph it avoids the
+            # midpoint, where many edges cross.
             t = 0.62 if is_directed else 0.3 if len(edges) > len(nodes) else 0.5
             place = (1 - t) ** 2 * start + 2 * t * (1 - t) * control + t**2 * end
             background = {"facecolor": style.PAPER, "edgecolor": "none", "pad": 1}
@@ -120,7 +124,11 @@ def _grid_layout(count: int, columns: int) -> list[complex]:
 
 
 def _circular_layout(nodes: Sequence[Node], weights: Weights) -> list[complex]:
-    """Place the nodes on an ellipse, from the top, then the servers and the sites inside it."""
+    """Return the position of each node. `nodes` lists training nodes, then servers, then sites.
+
+    The training nodes lie on an ellipse, starting at the top, and the servers at its center. Each
+    site aggregator lies between the center and the middle one of its clients.
+    """
 
     def ellipse(count: int, width: float, height: float) -> list[complex]:
         turns = [cmath.rect(1, 2 * math.pi * i / count - math.pi / 2) for i in range(count)]

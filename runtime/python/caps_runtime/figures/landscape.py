@@ -21,7 +21,7 @@ from . import style
 
 _AXES = ("\N{GREEK SMALL LETTER ALPHA}", "\N{GREEK SMALL LETTER BETA}")
 _LEVELS_MAX = 12
-#: The scale is logarithmic from this ratio of the highest to the lowest loss.
+#: The scale is logarithmic if the highest loss is at least this many times the lowest.
 _LOGARITHMIC_RATIO = 5
 #: Longer trajectories are drawn without markers.
 _MARKERS_MAX = 60
@@ -194,6 +194,7 @@ def _levels(low: float, high: float) -> np.ndarray:
 
 
 def _logarithmic_levels(low: float, high: float) -> np.ndarray:
+    """Return at most `_LEVELS_MAX` round losses in the range, with as many per decade as fit."""
     decades = 10 ** np.arange(np.floor(np.log10(low)), np.log10(high))
     for factors in ([1, 1.5, 2, 3, 5, 7], [1, 2, 5], [1]):
         levels = np.outer(decades, factors).ravel()

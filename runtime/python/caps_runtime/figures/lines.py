@@ -70,7 +70,8 @@ class Line:
     Attributes:
         name: The legend entry, listed once per name; empty for none.
         band: The lower and upper bound at each `x`, such as the range over nodes or seeds.
-        color: An index into the palette, which repeats with other dashes; None for the text color.
+        color: An index into the palette, or None for the text color. Beyond the palette's end, the
+            colors repeat with other dash patterns.
     """
 
     name: str
@@ -175,6 +176,7 @@ def _draw_line(axes: Axes, line: Line, steps: bool) -> Artist:
 
 
 def _drawable(values: Coordinates) -> np.ndarray:
+    """Return the values as floats, with NaN for those that are missing, infinite or too large."""
     array = np.asarray(values, float)
     return np.where(np.abs(array) <= _MAGNITUDE_MAX, array, np.nan)
 

@@ -53,7 +53,7 @@ def titled_axes(
     right: float = _RIGHT,
     bottom: float = _BOTTOM,
 ) -> Axes:
-    """Return axes of the given height and margins in a new figure. Call it in `style.context()`."""
+    """Return axes in a new figure; height and margins are inches. Call it in `style.context()`."""
     total = _TOP + height + bottom
     figure = Figure(figsize=(WIDTH, total))
     inset = figure.transFigure + ScaledTranslation(0.12, -0.24, figure.dpi_scale_trans)
@@ -79,6 +79,7 @@ def add_legend(axes: Axes, entries: dict[str, Artist], **options: Any) -> None:
     widest = _LEGEND_ENTRY + _CHARACTER * max(map(len, labels))
     rows = math.ceil(len(labels) / max(1, int(WIDTH / widest)))
     figure = figure_of(axes)
+    # Positions are fractions of the figure, so convert them to keep the axes' size in inches.
     before, added = figure.get_figheight(), _LEGEND_ROW * rows + 0.1
     left, bottom, width, height = axes.get_position().bounds
     figure.set_figheight(before + added)

@@ -102,6 +102,8 @@ def literal(text: str) -> str:
 
 def add_tooltip(artist: Artist, text: str) -> None:
     """Show untrusted `text` while the pointer is over `artist` in the result of `to_svg`."""
+    # matplotlib has no tooltips. The text travels in the element's id, and `to_svg` turns that id
+    # into a <title>.
     artist.set_gid(f"tooltip-{_CONTROL_CHARACTERS.sub(' ', text).encode().hex()}")
 
 
@@ -113,6 +115,7 @@ def to_svg(figure: Figure, description: str = "", *, dark_mode: bool = True) -> 
         dark_mode: Whether the colors of this module follow the reader's color scheme. Turn it off
             if they are drawn on top of other colors.
     """
+    # None omits an entry. A date or a version would make the bytes differ between exports.
     metadata = dict.fromkeys(["Creator", "Date", "Format", "Type"])
     content = _render(figure, "svg", metadata).decode().partition("<svg ")[2]
     attributes, _, body = content.partition(">")

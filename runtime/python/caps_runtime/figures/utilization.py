@@ -20,8 +20,9 @@ def utilization_figure(plot: Mapping[str, Any]) -> Figure:
     """Draw one line per name.
 
     Args:
-        plot: title; key, the varied scenario key; and points, each with name, bandwidth in bytes
-            per second, and utilization, which is None if the run failed.
+        plot: Has the fields "title", "key" (the scenario key that varies) and "points". A point has
+            a "name", a "bandwidth" in bytes per second, and a "utilization" from 0 to 1, which is
+            None if the run failed.
     """
     series: dict[str, list[tuple[float, float]]] = {}
     for point in plot["points"]:

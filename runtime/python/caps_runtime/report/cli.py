@@ -34,6 +34,7 @@ def main(arguments: Sequence[str]) -> None:
 
     runs = [parse(output) for output in outputs]
     report = Report(runs)
+    # Render everything before writing, because `_exports` refuses a file that already exists.
     exports = _exports(report, options)
     html = report.html().encode()
     if options.tensorboard:
@@ -128,6 +129,7 @@ def _check_can_write(file: Path, option: str, force: bool) -> None:
 
 
 def _analyze(run: str, options: argparse.Namespace) -> bytes:
+    """Have the runtime read and analyze a run, and return the input of `data.parse`."""
     flags = _program.flags(
         classify=options.classify, threads=options.threads, trust=options.trust, quiet=options.json
     )

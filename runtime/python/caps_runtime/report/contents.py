@@ -22,7 +22,7 @@ from .table import Table
 _SHOWN_LINKS_MAX = 10
 #: With fewer nodes, the median is too uncertain to name outliers.
 _COMPARED_NODES_MIN = 5
-#: The findings list only the farthest outliers.
+#: The findings list at most this many outliers, the farthest first.
 _LISTED_MAX = 8
 
 
@@ -84,7 +84,7 @@ class RunReport:
             chart.picture() for chart in run_charts(run) + protocol_charts(run, analysis)
         ]
         staleness = {updates: count for updates, count in analysis.staleness_counts if count > 0}
-        if any(staleness):
+        if any(staleness):  # tests the keys: a histogram only if some message was stale
             self.curves.append(bars.staleness_histogram(staleness))
         self.time_picture = _time_picture(analysis.time_breakdown)
         self.time_table = tables.time_table(analysis)
@@ -146,7 +146,7 @@ class RunReport:
             yield "loss passed to backward", "mean_train", Metric(BACKWARD_LOSS)
 
     def headlines(self) -> Iterator[tuple[str, str]]:
-        """Yield the name and text of each key result, the primary metric in most detail."""
+        """Yield the name and the formatted value of each key result."""
         run = self.run
         if run.status:
             yield "status", run.status

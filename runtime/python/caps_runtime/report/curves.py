@@ -22,7 +22,8 @@ _DRAWN_NODES_MAX = 40
 _OUTLIERS_MAX = 3
 #: An outlier is this many robust standard deviations from the median node.
 _OUTLIER_SCORE = 6
-#: The deviation counts as at least this fraction of the median, as nodes may agree exactly.
+#: The standard deviation is taken to be at least this fraction of the median. Otherwise, if most
+#: nodes agreed exactly, any tiny difference would make an outlier.
 _DEVIATION_MIN = 0.01
 #: Indices into the palette, after those of the outliers.
 _ROLE_COLORS = {"site": 5, "server": 6}
@@ -114,10 +115,11 @@ def run_charts(run: RunData) -> list[LineChart]:
 def step_loss_chart(run: RunData) -> LineChart:
     """Chart the recorded loss of every step, naming the nodes that the diagnosis points to."""
     values = pd.DataFrame(run.analysis.step_losses, columns=["node", "step", "time", "value"])
-    # Clients count only the steps of their own rounds.
+    # Clients count only the steps of their own rounds, so their step numbers are not comparable.
     x, axis = ("time", TIME_AXIS) if run.is_federated else ("step", Axis("step", "integer"))
     values = values.assign(x=values[x], position=values[x]).astype({"node": int, "value": float})
-    if run.is_federated and len(values):  # at most times, only one client ends a step
+    # Clients rarely end a step at the same time, so group their losses by round for the mean.
+    if run.is_federated and len(values):
         values["position"] = _rounds_of_steps(run, values)
     findings = [
         finding for finding in run.analysis.findings if finding["samples"] or finding["message"]
@@ -131,7 +133,7 @@ def _rounds_of_steps(run: RunData, steps: pd.DataFrame) -> pd.Series:
     """Return the round of each step (node, time), taken from its client's next row of metrics."""
     types = {"node": int, "time": float}
     rows = pd.DataFrame(run.rows, columns=["node", "time", "position"]).astype(types)
-    rows["time"] += 1e-9  # against rounding
+    rows["time"] += 1e-9  # so that a round's last step precedes its row despite rounding
     steps = steps[["node", "time"]].astype(types).sort_values("time")
     found = pd.merge_asof(steps, rows.sort_values("time"), "time", by="node", direction="forward")
     return found["position"].set_axis(steps.index).astype(float).fillna(run.length + 1)
@@ -179,7 +181,8 @@ def node_lines(
 ) -> list[Line]:
     """Return a line per node in `values` (node, position, x, value), and `mean`.
 
-    Among many nodes, only `suspects` and outliers are named. Among very many, only they are drawn.
+    With more than `_NAMED_NODES_MAX` nodes, only `suspects`, outliers and the first server get a
+    legend entry of their own. With more than `_DRAWN_NODES_MAX`, a band replaces the other lines.
     """
     nodes = dict(iter(values.groupby("node")))
 
@@ -215,7 +218,8 @@ def node_lines(
 def outliers(values: pd.DataFrame) -> list[int]:
     """Return the nodes in `values` (node, position, value) that are far from the median node.
 
-    A node must stand out at half of its positions, or at the last three. The farthest comes first.
+    A position is a point of progress, such as an epoch. A node must stand out at half of its
+    positions, or at each of the last three. The farthest node comes first.
     """
     # Score each value by its distance from the median, in robust standard deviations. The factor
     # 1.4826 converts the median absolute deviation of normal data to a standard deviation.
@@ -232,7 +236,10 @@ def outliers(values: pd.DataFrame) -> list[int]:
 
 
 def mean_of_nodes(values: pd.DataFrame) -> Line:
-    """Return the mean and range of `values` (position, x, value) at each position's last x."""
+    """Return the mean and range over the nodes of `values` (position, x, value), by position.
+
+    Nodes reach a position at different x, such as times. Its point lies at the largest of them.
+    """
     positions = values.groupby("position")
     grouped = positions["value"]
     return Line("", positions["x"].max(), grouped.mean(), (grouped.min(), grouped.max()))
@@ -244,12 +251,14 @@ def mean_line(run: RunData, column: str, x: str) -> Line:
         curve = run.curve(column)
         return Line("", curve[x], curve["mean"], (curve["min"], curve["max"]))
     values = _placed_values(run, column, x)
-    # A server repeats or sums up what its clients do, so it counts only if it alone reports.
+    # A server's training metrics and traffic repeat or sum up those of its clients. Leave the
+    # servers out of these columns, unless no other node reports them.
     trains = values["node"] < run.nodes
     if trains.any() and column.startswith(("train_", "bytes_sent")):
         values = values[trains]
     line = mean_of_nodes(values)
-    # The runtime weights training metrics by samples, and derives perplexity from the mean loss.
+    # Prefer the runtime's means to plain averages: it weights training metrics by samples, and
+    # derives perplexity from the mean loss.
     if means := {row["position"]: row[column] for row in run.means if column in row}:
         line.y = [means.get(position) for position in pd.Series(line.x).index]
     return line

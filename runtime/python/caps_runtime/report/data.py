@@ -2,7 +2,8 @@
 
 The runtime reads the files and aggregates the metrics (runtime/reporting/report), so that a report
 agrees with summary.json. Times are in seconds. A missing value is None; a measured one may be NaN.
-A position counts the run's `unit`.
+A position is a point of progress in the run's `unit`, such as epoch 3. For a record, the comments
+below list its fields.
 """
 
 from __future__ import annotations
@@ -42,20 +43,23 @@ class Analysis:
     """The results that need the recorded events, the model or the dataset.
 
     Attributes:
-        remarks: Why parts are missing.
+        remarks: Sentences that say why parts of the analysis are missing.
         findings: The diagnosis; each has the fields of a `caps_runtime.Finding`.
         step_losses: The node, step, time and training loss of each gradient. In a large run, an
             entry is the mean of several steps.
         staleness_counts: Pairs of a staleness, in updates, and its message count.
-        staleness_by_time: time, mean, min, max.
-        idle_times: node, position, and as value the time so far without a gradient computation.
+        staleness_by_time: Records of a time, and the mean, min and max of the messages' staleness.
+        idle_times: Records of node, position and value. The value is the node's time so far without
+            a gradient computation.
         time_breakdown, speedups: As in the output of `report --json`.
         link_capacities: The capacity of each link of the time breakdown, as text.
-        graph: nodes (a count), columns (of a grid, else 0), drawable, facts (sentences) and edges,
-            each with from, to, weight and its last row of edges.csv.
-        models: name, node (None for the averaged model), samples, correct, class_names, confusion
-            (actual class, predicted class, count), and the precision, recall, f1 and samples of
-            each of the classes and of their macro and weighted average.
+        graph: The topology, as nodes (a count), columns (of a grid, else 0), drawable (whether it
+            is small enough), facts (sentences) and edges. An edge has from, to, weight, and its
+            last row of edges.csv.
+        models: The classification results of each model: name, node (None for the averaged model),
+            samples, correct, class_names and confusion (actual class, predicted class, count). The
+            fields classes, macro and weighted hold the precision, recall, f1 and samples of each
+            class, and their two averages.
     """
 
     remarks: list[str]
@@ -77,7 +81,7 @@ class RunData:
 
     #: The version of the runtime that read the run.
     program_version: str
-    #: The directory or recording that was read, and the recording, which may be empty.
+    #: The path that was read (a directory or a recording), and that of the recording, if any.
     source: str
     recording: str
     #: The resolved scenario as TOML, and as pairs of a full key and a value in TOML syntax.
@@ -92,20 +96,21 @@ class RunData:
     seed: int
     #: The number of training nodes. Parameter servers have higher IDs.
     nodes: int
-    #: Each role, such as "client", with the first ID after its nodes, in ascending order.
+    #: Maps each role, such as "client", to the end (exclusive) of its range of node IDs, ascending.
     roles: dict[str, int]
     #: Such as "6 clients, 2 sites, 1 server".
     nodes_text: str
     #: "epoch", "step", "round" or "interval".
     unit: str
-    #: In `unit`; 0 if the scenario gives it in another unit.
+    #: The planned length of the run in `unit`; 0 if the scenario gives it in another unit.
     planned_length: int
     #: The `status` field of summary.json; empty until the run has ended.
     status: str
     #: Why the run is incomplete; empty if it succeeded.
     problem: str
     warnings: list[str]
-    #: The version and kernels of the runtime that made the run, and its start. Each may be empty.
+    #: The version and the arithmetic kernels of the runtime that made the run, and the run's start
+    #: time. Each may be empty.
     version: str
     kernels: str
     started: str
@@ -129,18 +134,18 @@ class RunData:
     host_profile: str
     #: The guarantee of a private run, if it was computed.
     epsilon: float | None
-    #: node, position, step, time, bytes_sent, total_bytes (of all nodes), lr, consensus_distance,
-    #: and the columns of metrics.csv that were measured, such as test_acc.
+    #: The rows of metrics.csv: node, position, step, time, bytes_sent, total_bytes (of all nodes),
+    #: lr, consensus_distance, and the columns that were measured, such as test_acc.
     rows: list[Record]
     #: The points of each `curve`.
     curves: dict[str, list[list[float]]]
-    #: position, and the mean over nodes of each measured column.
+    #: One record per position: the position, and the mean over nodes of each measured column.
     means: list[Record]
-    #: step, consensus_distance.
+    #: The consensus distance by round: step, consensus_distance.
     rounds: list[Record]
-    #: node, position, name, subject (such as a layer; may be empty), value.
+    #: The protocol's metrics: node, position, name, subject (such as a layer; may be empty), value.
     protocol_metrics: list[Record]
-    #: view, time, from_step (negative for immediately), members, cause.
+    #: The membership views: view, time, from_step (negative for immediately), members, cause.
     views: list[Record]
     #: The cost of membership changes, as a sentence; may be empty.
     availability: str
@@ -174,6 +179,7 @@ class RunData:
         """Whether a simulated node has the default step time, which describes no real device."""
         settings = dict(self.settings)
         tables = [key.removesuffix("step_time") for key in settings if key.endswith(".step_time")]
+        # [compute] applies to no node if every node has a table of its own.
         if sum(table.startswith("node[") for table in tables) == self.nodes:
             tables.remove("compute.")
         return self.clock == "virtual" and any(
@@ -224,6 +230,7 @@ class RunData:
 def parse(output: bytes) -> RunData:
     """Parse the runtime's output, ignoring what plugins print around it."""
     text = output.decode(errors="replace")
+    # JSON has no NaN or infinity, so the runtime writes them as {"$real": "nan"} and the like.
     decoder = json.JSONDecoder(
         object_hook=lambda fields: float(fields["$real"]) if "$real" in fields else fields
     )
@@ -234,7 +241,7 @@ def parse(output: bytes) -> RunData:
 
 
 def read_metrics(source: str | os.PathLike[str]) -> RunData:
-    """Read a run directory or a recording without its `analysis`, which executes no code.
+    """Read a run directory or a recording. This omits the `analysis`, and so executes no code.
 
     Raises:
         RunError: `source` is not a run, or is corrupt.
@@ -251,7 +258,8 @@ def display_names(runs: Sequence[RunData]) -> list[str]:
 def common_unit(runs: Sequence[RunData]) -> str:
     """Return the unit in which to compare runs: their own if they agree, or else "step".
 
-    Intervals cannot be converted to steps, so one run that counts them decides.
+    Evaluation intervals cannot be converted to steps, so if any run counts them, the result is
+    "interval".
     """
     units = {run.unit for run in runs}
     if "interval" in units:

@@ -16,7 +16,7 @@ def plot(
     run: RunData, metric: str | None, x: str | None, label: str | None, axes: Axes | None
 ) -> Axes:
     chart = _chart(run, metric or f"test_{run.primary_metric}", x, label)
-    if axes is not None and label is not None:
+    if axes is not None and label is not None:  # give each overlaid run another color
         chart.lines[0].color = len(axes.lines)
     return show(chart, axes)
 

@@ -1,4 +1,4 @@
-"""A table of results, as CSV, Markdown or LaTeX. The macro `table` renders it as HTML."""
+"""A table of results, as CSV, Markdown or LaTeX. templates/macros.html renders it as HTML."""
 
 from __future__ import annotations
 

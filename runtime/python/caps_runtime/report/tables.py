@@ -134,7 +134,7 @@ def differing_settings(runs: Sequence[RunData]) -> dict[str, list[str | None]]:
 
 def difference_table(runs: Sequence[RunData]) -> Table:
     """Tabulate `differing_settings`, with one column per run."""
-    # The name of a run must not hide the first column.
+    # Columns are keyed by name, so a run named "key" would collide with the first column.
     names = [f"{name} " if name == "key" else name for name in display_names(runs)]
     rows = [
         {"key": key, **{name: value or "-" for name, value in zip(names, values)}}

@@ -82,7 +82,8 @@ class StudyResults:
             ax: The axes to draw into; by default those of a new pyplot figure.
 
         Raises:
-            ValueError: An argument names nothing; the message lists the choices.
+            ValueError: A metric, axis, table, row or column is unknown; the message lists the
+                choices.
         """
         from ..report.plot import show
         from .program import Queries
@@ -146,6 +147,7 @@ def study(
 
     Raises:
         RunError: The study is invalid, a run failed, or all runs diverged.
+        ValueError: `seeds`, `jobs` or `threads` is less than 1.
         KeyboardInterrupt: After Ctrl-C, once the partial results are saved.
         TypeError: A setting has no TOML representation, or a task or class cannot be pickled.
     """
@@ -200,7 +202,10 @@ def _default_name(definition: Mapping[str, Any]) -> str:
 
 
 def _document(definition: Mapping[str, Any], name: str, folder: Path, stack: ExitStack) -> Document:
-    """Return the study file for a dict. `stack` keeps the file of a base scenario."""
+    """Convert a study's dict to TOML, so that it takes the same parser as a study file.
+
+    If the base scenario is a dict too, it becomes a temporary file that lives as long as `stack`.
+    """
     from .source import Document
 
     keys = _with_plain_parts(
@@ -212,6 +217,7 @@ def _document(definition: Mapping[str, Any], name: str, folder: Path, stack: Exi
 
 
 def _with_plain_parts(keys: dict[str, Any], folder: Path) -> dict[str, Any]:
+    """Return `keys` with `_plain_part` applied to each of its tables, rows and columns."""
     return keys | {
         kind: [
             _plain_part(part, folder) if isinstance(part, Mapping) else part for part in keys[kind]
@@ -234,6 +240,7 @@ def _plain_part(part: Mapping[str, Any], folder: Path) -> dict[str, Any]:
 
 
 def _warn(finished: Finished, *, quiet: bool) -> None:
+    """Warn of pickled private data and, if no tables were printed, of too narrow searches."""
     if any(finished.folder.glob("pickled_task_*.pt")):
         for trial in finished.trials:
             if trial.outcome and trial.outcome.is_final:

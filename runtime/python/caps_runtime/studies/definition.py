@@ -109,7 +109,11 @@ class Table:
 
 @dataclass(frozen=True)
 class Metric:
-    """A tabulated value: a field of summary.json, `seconds_to_target` or `bytes_to_target`."""
+    """A tabulated value: a field of summary.json, `seconds_to_target` or `bytes_to_target`.
+
+    Tables show it multiplied by `scale`, such as 100 for percent, with `digits` decimals. A value
+    is called scaled after that multiplication, and unscaled before.
+    """
 
     name: str
     title: str
@@ -123,7 +127,7 @@ class Metric:
 
 @dataclass(frozen=True)
 class Objective:
-    """A metric of the model, such as "acc", with its direction and usual display."""
+    """A metric of the model, such as "acc": whether to minimize it, and how to display it."""
 
     name: str = "acc"
     #: None if nothing declares the direction; the study then ranks nothing by this metric.
@@ -142,11 +146,13 @@ class Study:
 
     Attributes:
         metric: The value in the main tables, which ranks the rows of a search.
-        smallest: Whether its smallest value is the best; may be None without a search.
-        tolerance: The smallest difference from a published value that is marked.
+        smallest: Whether the smallest value of `metric` is the best; may be None without a search.
+        tolerance: The smallest difference from a published value that the tables mark with "*".
         objective: The metric of `target` and of the learning curves: the one that `metric`
             aggregates, or else the scenario's primary metric.
-        target: An unscaled mean test value of `objective`.
+        target: The mean test value of `objective`, unscaled, at which `seconds_to_target` and
+            `bytes_to_target` are measured.
+        secondary: Further metrics, each of which gets tables of its own.
     """
 
     name: str

@@ -41,10 +41,12 @@ def directory_lock(folder: Path) -> Iterator[None]:
 
 
 def _try_lock(descriptor: int, file: Path) -> bool:
+    """Return whether the caller may proceed: it has the lock, or the file system has no locks."""
     try:
         fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         # The previous holder removes the file, and a lock on a removed file excludes nobody.
         return os.path.samestat(os.fstat(descriptor), file.lstat())
     except OSError as error:
-        # Any other error means that the file system has no locks.
+        # These errors mean that another process holds the lock, or has just removed the file. Any
+        # other error means that the file system has no locks.
         return error.errno not in (errno.EACCES, errno.EAGAIN, errno.ESTALE, errno.ENOENT)

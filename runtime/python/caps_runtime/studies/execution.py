@@ -20,10 +20,11 @@ from .slurm import Allocation, JobStep
 from .stopping import Schedule
 from .trial import INTERRUPTED, LOST, Outcome, Trial, TrialFiles
 
-#: A trial waits up to this long after each evaluation.
+#: The period of the pool's loop. A trial waits up to this long for the reply to each evaluation.
 _POLL_SECONDS = 0.01
-#: A trial fails once it has been lost this often. A step that cannot start counts once a minute,
-#: so this outlasts the five minutes for which Slurm, by default, still assigns a dead node.
+#: A trial is lost if Slurm cuts it short or cannot start it. It is then repeated, and fails after
+#: this many losses. A job step that cannot start counts as one loss per minute, so the limit
+#: outlasts the five minutes for which Slurm, by default, still assigns a dead node.
 _LOSSES_MAX = 8
 #: The study gives up if Slurm keeps all its trials queued for this long.
 _STALL_SECONDS = 300
@@ -37,7 +38,7 @@ class TrialPool:
         interrupts: The number of times that the user asked to stop. After the first, running
             trials save their results; after the second, they exit at once.
         due, made: The number of executions scheduled and ended so far. Successive halving
-            executes a trial once per rung.
+            executes a trial once per rung, a position at which it compares the trials.
     """
 
     def __init__(
@@ -162,7 +163,8 @@ class TrialPool:
         """Count signals in `interrupts` instead of raising, so that trials can save results."""
 
         def count(number: int, _frame: Any) -> None:
-            # The other signals can arrive several times for one cause.
+            # SIGTERM and SIGHUP can arrive several times for one cause, so only a repeated SIGINT
+            # means that the user wants to exit at once.
             if number == signal.SIGINT or not self.interrupts:
                 self.interrupts += 1
 
@@ -238,6 +240,7 @@ class _Execution:
         return False
 
     def _end(self, exit_code: int) -> None:
+        """Record in the trial how its process ended, and whether it can be resumed."""
         if isinstance(self.child, JobStep) and self.child.loss_reason:
             self.trial.is_partial = self._files.is_resumable(self.trial)
             if not (self._was_stopped or self._interrupts):
@@ -262,7 +265,8 @@ class _Execution:
         """Return how the run ended, or None if it is incomplete because the study stopped it."""
         if (self._was_stopped or self._interrupts) and (exit_code == INTERRUPTED or exit_code < 0):
             return None
-        # A short run can finish before it notices, and then has not reported all its values.
+        # A short run can finish before it notices the request to stop. It has then not reported all
+        # its values, so it does not count as complete.
         if exit_code == 0 and self._was_stopped and self.trial.position < self.trial.length:
             return None
         # A run that failed to start leaves an earlier summary in place.

@@ -49,7 +49,7 @@ def check_metric(
     for settings in _distinct_scenarios(tables, overrides):
         evaluation = queries.evaluation(base, settings)
         if evaluation is None or (evaluation["has_task"] and name.startswith("mean_train_")):
-            return  # only a run can tell
+            return  # only a run can tell, as for the metrics that a task's loss returns
         fields |= dict.fromkeys(_fields(evaluation))
         if name in fields:
             return

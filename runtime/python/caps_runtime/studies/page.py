@@ -56,7 +56,7 @@ def write(folder: Path, study: Study, results: list[TableResult], queries: Queri
 
 
 def dot_charts(study: Study, result: TableResult) -> list[DotChart]:
-    """Return a chart per metric that has values; none for one cell, or for too many."""
+    """Return a dot plot per metric that has values; none if the table has one cell or too many."""
     table = result.table
     rows, columns = len(table.rows), len(table.columns)
     if rows * columns == 1 or rows > _CHART_ROWS_MAX or columns > len(PALETTE):

@@ -37,7 +37,7 @@ class Options:
 
 
 def check_options(study: Study, options: Options) -> None:
-    """Raise InputError for options that the study would ignore, or that would falsify it."""
+    """Raise InputError for options that would be ignored, or would make the tables misleading."""
     overrides = assigned_values(options.settings)
     if "seed" in overrides:
         raise InputError("--set seed: a study sets the seed of each run; edit its 'seeds' list")
@@ -133,7 +133,8 @@ def _set_compared_range(
     """Set the trial's `first_compared` and `length`, between which it can be stopped early."""
     rule = trial.table.stopping
     assert rule is not None
-    planned = functools.cache(lambda: queries.length(base, trial.settings))  # only where needed
+    # This query loads the dataset, so it is made only if the scenario's keys do not suffice.
+    planned = functools.cache(lambda: queries.length(base, trial.settings))
     if bool(scenario["duration_ns"]) != bool(trial.interval_ns):
         raise InputError(
             "stopping: the number of evaluations is unknown before the run; "
@@ -154,6 +155,8 @@ def _set_compared_range(
         trial.first_compared = rule.min_epochs
     else:
         trial.length = scenario["steps"] or scenario["epochs"] * planned()["steps_per_epoch"]
+        # The run counts steps. By default, compare from its first periodic evaluation. If it has
+        # none, or `min_epochs` is larger than 1, convert the epochs to steps.
         trial.first_compared = rule.min_steps or (
             scenario["evaluation_every_steps"] if rule.min_epochs == 1 else 0
         )

@@ -21,6 +21,7 @@ from ..report import data
 from .definition import Cell, Objective
 
 _POLL_SECONDS = 0.05
+#: The time that a process has to save its results after SIGTERM, before it is killed.
 _GRACE_SECONDS = 30
 
 
@@ -96,7 +97,7 @@ class Queries:
 
     def evaluation(self, base: Path, settings: Sequence[str]) -> dict[str, Any] | None:
         """Return `metrics`, `has_validation` and `has_task`; None if they are unknown."""
-        with suppress(_Rejected):  # as in `objective`
+        with suppress(_Rejected):  # the study reports an invalid cell when it loads or runs it
             return self._ask(kind="evaluation", scenario=str(base), settings=settings)
         return None
 
@@ -130,7 +131,8 @@ class Queries:
         return json.loads(self._answer(**query))
 
     def _answer(self, **query: Any) -> bytes:
-        # Slurm sends SIGTERM to all processes of a job, after which the study writes its tables.
+        # Slurm sends SIGTERM to all processes of a job. The study still needs answers to write its
+        # tables afterward, so it restarts this process.
         if self._child and self._child.poll() == -signal.SIGTERM:
             self._child.close()
             self._child = None
@@ -138,6 +140,7 @@ class Queries:
             self._child = Child(["study-queries", *(f"--plugin={file}" for file in self._plugins)])
         self._child.send(query)
         while True:
+            # Poll before reading, so that the last answer of an ended process is not missed.
             code = self._child.poll()
             if line := self._child.receive(_POLL_SECONDS):
                 break

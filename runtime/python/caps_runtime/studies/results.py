@@ -99,7 +99,11 @@ class CellResult:
         )
 
     def text(self, metric: Metric) -> str:
-        """Return the entry for a table, such as "81.20 ± 0.31, 1 NC (80.10) *"."""
+        """Return the entry for a table, such as "81.20 ± 0.31, 1 NC (80.10) *".
+
+        "NC" counts the runs that did not converge. The published value is in parentheses, and "*"
+        marks a cell that `differs` from it.
+        """
         if metric is not self._study.metric:
             return self._secondary_text(metric)
         text = _text_of_runs(self.values(metric), self.diverged, metric)
@@ -130,7 +134,8 @@ class TableResult:
 
     Attributes:
         rows: By row and column, as in the study file.
-        ranked: As displayed: a search lists the rows best first, by their first column.
+        ranked: The same in display order. A search lists the rows best first, by their first
+            column.
     """
 
     def __init__(self, study: Study, table: Table, trials: list[Trial]) -> None:

@@ -74,8 +74,8 @@ def run_study(
         log: Receives the progress lines.
 
     Raises:
-        RunError: Before any training, if the study, an option or a scenario is invalid. After
-            the first run that lacks the metric, if that could not be known earlier.
+        RunError: The study, an option or a scenario is invalid; this is raised before any training.
+            Or a run does not report the study's metric, which may show only after that run.
     """
     with closing(Queries(options.plugins)) as queries:
         find_objective = functools.partial(queries.objective, overrides=options.settings)
@@ -102,7 +102,9 @@ def _run_in(
         for schedule in schedules_of(table, planned[table], study.objective)
     ]
     for schedule in schedules:
-        schedule.due()  # applies the rungs that earlier invocations completed
+        # Stops the trials that successive halving has dropped in earlier invocations, so that they
+        # count as done below.
+        schedule.due()
     selected = sum(trial.is_selected for trial in trials)
     done = sum(trial.is_selected and trial.is_over for trial in trials)
     log(

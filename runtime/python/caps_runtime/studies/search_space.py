@@ -16,11 +16,12 @@ if TYPE_CHECKING:
     from optuna.distributions import BaseDistribution
 
 _ROWS_MAX = 100_000
+#: Fixed, so that a resumed or extended random search draws the same rows again.
 _SEED = 1
 
 
 def read_rows(table: Keys) -> list[Line]:
-    """Return the rows for a table's `grid`, followed by the new ones for `random`."""
+    """Return the rows of a table's `grid`, then those of `random` that the grid does not have."""
     grid, space, count = table.find("grid"), table.find("random"), table.find("trials")
     rows = _grid_rows(grid) if grid else []
     if given := space or count:

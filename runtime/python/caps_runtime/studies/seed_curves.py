@@ -54,9 +54,9 @@ class SeedCurves:
 def mean_of_runs(lines: Sequence[Line], by_cost: bool) -> Line:
     """Return the mean of `lines`, in a band of one sample standard deviation if there are several.
 
-    Each run contributes its latest value, from the first x at which all have one. By time or bytes
-    (`by_cost`), a run that has ended keeps its last value. By progress, the shortest run ends the
-    line.
+    At each x, every run contributes its latest value. The line starts at the first x at which all
+    runs have one. If x is time or bytes (`by_cost`), a run that has ended keeps its last value. If
+    x is progress, such as epochs, the line ends with the shortest run.
     """
     runs = [np.array([line.x, line.y], float) for line in lines if len(line.x)]
     if not runs:

@@ -1,7 +1,8 @@
 """Runs trials as job steps of the Slurm allocation in which the study was started.
 
 Slurm places and queues the steps, assigns their cores and GPUs, and detects failed nodes. The task
-of each step is `slurm_task`. See runtime/experiments/study/slurm.md.
+of each step is `slurm_task`. In both modules, "node", "step" and "task" have Slurm's meanings: a
+machine, one call of `srun`, and its process. See runtime/experiments/study/slurm.md.
 """
 
 from __future__ import annotations
@@ -29,13 +30,14 @@ from .trial import INTERRUPTED, LOST, Trial
 _HEARTBEAT_SECONDS = 5
 #: A step that has not started after this long is taken to wait for the resources of another.
 _QUEUED_SECONDS = 10
-#: Slurm reserves the larger step IDs, as for the shell of `salloc`, which holds no resources.
+#: Ordinary job steps have IDs below this. Slurm reserves the larger ones for special steps that
+#: hold no resources, such as the shell of `salloc`.
 _STEP_ID_MAX = 0xFFFFFFF0
 #: One of these is set if the job has GPUs.
 _GPU_VARIABLES = ("SLURM_GPUS", "SLURM_GPUS_PER_NODE", "SLURM_GPUS_ON_NODE", "SLURM_JOB_GPUS")
 #: These describe the whole job, but `srun` would request them for each step.
 _JOB_TOTALS = ("SLURM_GPUS", "SLURM_GPUS_PER_NODE", "SLURM_NTASKS_PER_NODE")
-#: The first argument is the directory that holds this package.
+#: The program of each job step. Its first argument is the directory that holds this package.
 _TASK = (
     "import sys; sys.path.insert(0, sys.argv[1]); "
     "from caps_runtime.studies.slurm_task import main; main(*sys.argv[2:])"
@@ -89,7 +91,7 @@ def _check_job() -> None:
 
 
 class JobStep(Child):
-    """A trial on a node of the allocation. `process` is its `srun`."""
+    """A trial that runs as a job step, on a machine of the allocation. `process` is its `srun`."""
 
     def __init__(self, allocation: Allocation, trial: Trial, arguments: Sequence[str]) -> None:
         self._allocation = allocation
@@ -166,6 +168,7 @@ class JobStep(Child):
             if self._node and silent_seconds > _HEARTBEAT_SECONDS:
                 self._send_heartbeat()
             return None
+        # `srun` has ended. If the step reported no exit code, its trial may still be running.
         if self._exit_code is not None:
             with suppress(OSError):  # makes an NFS client notice the files of the other node
                 os.listdir(self._trial.folder)
@@ -180,6 +183,7 @@ class JobStep(Child):
         return LOST if silent_seconds > LEASE_SECONDS + _HEARTBEAT_SECONDS else None
 
     def _read(self, timeout: float = 0) -> None:
+        """Handle the step's lines, and keep the trial's own messages for `receive`."""
         while (line := super().receive(timeout)) is not None:
             if MARKER not in line:
                 continue

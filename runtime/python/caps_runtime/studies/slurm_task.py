@@ -49,7 +49,9 @@ def main(folder: str, *arguments: str) -> None:
         study.send(Kind.MESSAGE, {"error": error})
         study.send(Kind.EXITED, 2)
         return
-    while not study.receive():  # until its first heartbeat, the study assumes that nothing runs
+    # Until it has sent its first heartbeat, the study assumes that nothing runs, and may repeat the
+    # trial elsewhere. So start the trial only after that heartbeat.
+    while not study.receive():
         if study.is_lost:
             return
     with closing(Child(arguments)) as trial:
@@ -89,7 +91,7 @@ class _Study:
 
     def __init__(self) -> None:
         self._output = os.fdopen(os.dup(1), "wb")
-        os.dup2(2, 1)  # for tasks and plugins that print
+        os.dup2(2, 1)  # keeps what the user's code prints out of the connection
         self._lines: queue.SimpleQueue[bytes] = queue.SimpleQueue()
         self._silent_seconds = 0.0
         self._polled_at = time.monotonic()
@@ -110,7 +112,8 @@ class _Study:
         try:
             kind, value = json.loads(self._lines.get(timeout=_POLL_SECONDS))
         except queue.Empty:
-            # A longer gap means that Slurm suspended the job, and the study with it.
+            # Count at most 1 s per call. A longer gap means that Slurm suspended the job, and the
+            # study with it, so the study's silence must not end the lease.
             self._silent_seconds += min(self._polled_at - before, 1)
             return None
         self._silent_seconds = 0

@@ -59,11 +59,13 @@ class Document:
 
     def _line_of(self, path: tuple[str | int, ...]) -> int:
         # tomllib keeps no positions, so search for the first statement after which `path` exists.
+        # A statement may span several lines. It ends where the lines since its start first parse.
         lines = self.text.split("\n")
         boundaries = [0]
         for end in range(1, len(lines) + 1):
             if _parse(lines[boundaries[-1] : end]) is not None:
                 boundaries.append(end)
+        # Once `path` exists, it also exists in every longer prefix of the file, so bisect.
         low, high = 0, len(boundaries) - 1
         while high - low > 1:
             middle = (low + high) // 2
@@ -124,7 +126,7 @@ class Entry:
 
 
 class Keys:
-    """The keys of a table. `finish` rejects those that were never asked for."""
+    """Reads the keys of a TOML table. `finish` rejects as unknown those that no call asked for."""
 
     def __init__(self, table: Entry) -> None:
         if not isinstance(table.value, dict):
@@ -163,7 +165,10 @@ class Keys:
 
 
 def assigned_values(settings: tuple[str, ...]) -> dict[str, str]:
-    """Map each dotted key that `key=value` settings assign to a text for its last value."""
+    """Return the dotted keys that `key=value` settings assign, each with its last value's `repr`.
+
+    This normalizes the settings, so that different spellings of the same assignment compare equal.
+    """
     result: dict[str, str] = {}
 
     def add(table: dict[str, Any], prefix: str) -> None:

@@ -4,8 +4,8 @@ Optuna's pruners compare a trial with whichever trials happen to have finished. 
 fixed set of other trials (the rivals) instead, so that its results depend neither on `--jobs` nor
 on interruptions.
 
-A study is a table. Its rows are the candidate settings, which compete within each column. A cell
-has one trial (a run) per seed and cross-validation fold.
+A search is one table of a study. Its rows are the candidate settings, which compete within each
+column. A cell has one trial (a run) per seed and cross-validation fold.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from collections.abc import Hashable, Sequence
 from .definition import Objective, Table
 from .trial import Trial
 
+#: The median rule stops no trial until this many rivals have a value at the same position.
 _MEDIAN_RIVALS_MIN = 3
 
 
@@ -33,7 +34,7 @@ class Schedule:
         """Set `stopped_at` and `awaits_verdict`, after a trial's values or outcome changed."""
 
     def continues(self, trial: Trial) -> bool:
-        """Return whether a trial trains beyond its last value. It must not await a verdict."""
+        """Return whether a trial trains on. Call it only once `awaits_verdict` is false."""
         return trial.stopped_at is None
 
 
@@ -76,7 +77,9 @@ class MedianStopping(Schedule):
             return False
         rivals = []
         for other in earlier:
-            # An earlier invocation may have left values beyond the position at which it stops.
+            # A rival counts only if the rule has let it reach `position`. Its last value does not
+            # show that, because an earlier invocation may have trained it beyond where it now
+            # stops.
             if (self._next_position(other) or other.position) >= position:
                 rivals.append(self._best_score(other, position))
             elif other.is_selected and not other.is_over:
@@ -116,6 +119,7 @@ class SuccessiveHalving(Schedule):
         self._length = max(trial.length for trial in trials)
 
     def due(self) -> list[Trial]:
+        # Loop, because the values from an earlier invocation may complete several rungs at once.
         while True:
             trials = [trial for runs in self._configurations for trial in runs if not trial.is_over]
             if self._rung >= self._length:
@@ -126,6 +130,7 @@ class SuccessiveHalving(Schedule):
             self._rung *= self._eta
 
     def continues(self, trial: Trial) -> bool:
+        # A trial pauses at the rung. `due` returns it again if its configuration is promoted.
         return not self._rung <= trial.position < trial.length
 
     def _promote(self) -> None:

@@ -50,9 +50,11 @@ def parse(
     field = keys.get("metric", "")
     tolerance = keys.finite("tolerance", 2.0)
     tables = _TableReader(keys, field, base_settings).read_all()
+    # Report a misspelled key now, because looking up the objective may load a dataset. The keys
+    # that are read after that must first be marked as known.
     for key in ("scale", "digits", "best", "target", "secondary"):
         keys.find(key)
-    keys.finish()  # before the objective is looked up, which may load a dataset
+    keys.finish()
 
     if field in TARGET_FIELDS:
         keys.require("metric").fail(f"metric: move '{field}' to a [[secondary]] table")
@@ -189,6 +191,8 @@ class _TableReader:
         has_rows, has_columns = keys.find("row"), keys.find("column") or self._study.find("column")
         keys.finish()
 
+        # A table without columns gets a single one. Only a search may lack rows; its generated rows
+        # follow any that are listed.
         columns = [] if has_columns else [Line("value")]
         for column in self._lines(keys, "column") if has_columns else []:
             columns.append(_read_line(column))

@@ -15,7 +15,7 @@ from .trial import Trial
 
 
 def progress(study: Study, trial: Trial) -> str:
-    """Describe a trial that has just ended, or reached a rung."""
+    """Describe a trial that has just ended, or that successive halving has paused."""
     return f"{trial.name}: {_state(study, trial)}"
 
 

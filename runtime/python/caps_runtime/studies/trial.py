@@ -20,6 +20,7 @@ from .program import Queries
 from .target_cost import cost_of_target
 from .text import shortest
 
+#: Exit codes of the runtime; see `caps_runtime --help-all`.
 DIVERGED, LOST, INTERRUPTED = 4, 5, 130
 _SOURCE_BYTES_MAX = 1 << 26
 
@@ -108,7 +109,10 @@ class Trial:
 
     @property
     def result(self) -> Outcome | None:
-        """The outcome to tabulate; None unless the run ended by itself or diverged."""
+        """The outcome to tabulate; None if the trial is unfinished or was stopped early.
+
+        A trial that was stopped at a value that is not finite counts as diverged.
+        """
         if self.stopped_at is None:
             return self.outcome if self.is_over else None
         return None if math.isfinite(self.value_at(self.stopped_at)) else Outcome(diverged=True)
@@ -145,12 +149,14 @@ class TrialFiles:
         outcome = self.read_outcome(trial)
         if self.logs_values(trial):
             trial.values = self._read_values(trial)
+        # A completed run is reused only if early stopping has all the values that it needs.
+        # Otherwise the trial keeps no outcome, and runs again.
         if outcome is None or not outcome.is_final:
             trial.is_partial = self.is_resumable(trial)
         elif (
             outcome.diverged
             or not self.logs_values(trial)
-            or trial.position >= (outcome.ended_at or trial.length)  # pruning needs all values
+            or trial.position >= (outcome.ended_at or trial.length)
         ):
             trial.outcome = outcome
 
@@ -183,7 +189,8 @@ class TrialFiles:
         outcome.value = _number(summary.get(name))
         if outcome.value is not None:
             outcome.secondary = self._read_secondary(trial, summary)
-        # The summary has null for both missing and non-finite values.
+        # The summary has null for both missing and non-finite values. The runtime's metrics tell
+        # them apart.
         elif name in summary and self._queries.metrics(trial.folder).final.get(name) is not None:
             outcome.diverged, outcome.error = True, f"{name} is not finite"
         else:
