@@ -21,7 +21,9 @@ from dp_accounting.pld import privacy_loss_distribution
 #: The noise multiplier, sampling rate and steps of a Poisson-subsampled Gaussian mechanism.
 Event = Sequence[Any]
 
+#: The file descriptor on which the runtime passes the socket.
 _SOCKET = 3
+#: Noise multipliers are searched in steps of 1 / this, that is, to four decimals.
 _NOISE_RESOLUTION = 10_000
 #: With less noise, epsilon exceeds 10^11, and the library overflows and may return 0.
 _MIN_NOISE = 1e-6

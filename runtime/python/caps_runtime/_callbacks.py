@@ -18,7 +18,8 @@ _BUFFER_SIZE = 1 << 16
 class CallbackServer:
     """Receives rows of metrics over a socket, and calls the user's callbacks with each.
 
-    The runtime waits after each row for the answer, which says whether to end the run.
+    The runtime waits after each row for the answer, which says whether to end the run. At most one
+    row is therefore in the socket at a time.
 
     Attributes:
         connection: Readable when `serve` has work.

@@ -73,7 +73,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _run(command: str, arguments: list[str]) -> int | None:
-    if command == "check-libraries":  # the runtime chooses an interpreter with it
+    if command == "check-libraries":  # the runtime tests candidate interpreters with this command
         _check_libraries(*arguments)
         return None
     if isinstance(sys.stdout, io.TextIOWrapper):
@@ -89,7 +89,7 @@ def _check_libraries(command: str) -> None:
     if missing := [library for library in libraries if not find_spec(library)]:
         packages = " ".join(f"python3-{library}" for library in missing)
         debian = "" if command == "accountant" else f"or on Debian `sudo apt install {packages}`, "
-        # That version would downgrade typing-extensions, which breaks PyTorch.
+        # dp-accounting 0.7.0 would downgrade typing-extensions, which breaks PyTorch.
         wanted = " ".join(missing).replace("dp_accounting", "'dp-accounting!=0.7.0'")
         raise RunError(
             f"{sys.executable} lacks {', '.join(missing)}; run "

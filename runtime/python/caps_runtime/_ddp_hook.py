@@ -16,9 +16,11 @@ from torch.nn.parallel import DistributedDataParallel
 
 #: Short rows or columns share an exponent, so that its byte covers at least this many elements.
 _MIN_ELEMENTS = 32
-#: Sums in float16 stay below 2^12, which leaves room for rounding up to its limit of 2^16.
+#: Values are scaled so that their sum over the ranks stays below 2^12. That leaves room for
+#: rounding errors, since float16 overflows at 2^16.
 _SUM_EXPONENT = 12
 _FLOAT32_BIAS, _FLOAT32_MANTISSA_BITS = 127, 23
+#: The pause that avoids a deadlock when the model is destroyed; see `register`.
 _TEARDOWN_SECONDS = 0.1
 
 
@@ -31,6 +33,7 @@ class Options(NamedTuple):
 
 
 def register(model: DistributedDataParallel, lossless: bool) -> None:
+    """Installs the hook; see `compress_gradients`."""
     if not isinstance(model, DistributedDataParallel):
         raise TypeError(
             f"compress_gradients got {type(model).__name__}, expected a DistributedDataParallel; "
@@ -92,10 +95,10 @@ def _group_sizes(matrix: torch.Tensor) -> list[int]:
 
 
 def _exponents(matrix: torch.Tensor) -> list[torch.Tensor]:
-    """Returns a uint8 for each group of rows, and for each group of columns.
+    """Returns two uint8 vectors: the exponent of each group of rows, and of each group of columns.
 
-    It is 0 if the group is zero. Otherwise it is e > 0, and in float32, the group's finite
-    magnitudes are below 2^(e - 127).
+    The exponent is 0 if all of the group's elements are zero. Otherwise it is e > 0. If the matrix
+    is float32, the group's finite magnitudes are then below 2^(e - 127).
     """
     tiny = torch.finfo(matrix.dtype).tiny  # non-finite values are sent, but do not set the scale
     magnitudes = matrix.abs().nan_to_num_(nan=tiny, posinf=tiny)
@@ -108,12 +111,16 @@ def _exponents(matrix: torch.Tensor) -> list[torch.Tensor]:
 
 
 class _Submatrix:
-    """The rows and columns of one gradient that are not zero on all ranks."""
+    """The r rows and c columns of one gradient that are nonzero on at least one rank."""
 
     def __init__(
         self, matrix: torch.Tensor, rows: torch.Tensor, columns: torch.Tensor, rounds: bool
     ) -> None:
-        """`rows` and `columns` are the maxima of `_exponents` over the ranks."""
+        """Selects the submatrix.
+
+        `rows` and `columns` are the maxima of `_exponents` over the ranks. If `rounds` is set, the
+        values are sent as float16.
+        """
         rows, columns = (
             by_group.repeat_interleave(size)[:length]
             for by_group, size, length in zip((rows, columns), _group_sizes(matrix), matrix.shape)

@@ -20,8 +20,8 @@ from ._errors import RunError, printable, with_trust_hint
 class Debugger:
     """Sends requests to `caps_runtime replay`, which it starts whenever it is not running.
 
-    An exception during a request, such as Ctrl-C, kills the process. That is immediate even within
-    the task's code, and leaves no reply half read.
+    An exception during a request, such as Ctrl-C, kills the process. Killing it takes effect at
+    once, even while the task's code runs, and the next request cannot find a half-read reply.
     """
 
     def __init__(self, arguments: Sequence[str]) -> None:
@@ -103,6 +103,7 @@ class _Process:
 
     def _read_log(self) -> str:
         """Return the warnings and the task's output since the last call."""
+        # The child shares this file's offset, so use `pread`, which does not move it.
         size = os.fstat(self._log.fileno()).st_size - self._log_offset
         text = os.pread(self._log.fileno(), size, self._log_offset)
         self._log_offset += len(text)

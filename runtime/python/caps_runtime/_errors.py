@@ -41,5 +41,5 @@ def with_trust_hint(message: str) -> str:
 
 
 def printable(text: str) -> str:
-    """Replace the control characters with which untrusted text could control the terminal."""
+    """Replace control characters by "?", so that untrusted text cannot control the terminal."""
     return re.sub("[\x00-\x09\x0b-\x1f\x7f-\x9f\ud800-\udfff]", "?", text)

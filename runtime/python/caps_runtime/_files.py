@@ -23,8 +23,9 @@ def is_plain_name(name: str) -> bool:
 
 
 def beneath(folder: Path, relative: str | Path) -> Path:
-    """Return `folder / relative`, which need not exist. `folder` may be a link.
+    """Return `folder / relative`, after checking that it does not lead out of `folder`.
 
+    The path need not exist. `folder` itself may be a link.
     Raises:
         InputError: A component of `relative` is not a plain name, or is a symbolic link or a
             special file.
@@ -48,7 +49,7 @@ def make_directory(folder: Path, relative: str | Path) -> Path:
 
 
 def require_unshared(file: Path) -> None:
-    """Raise InputError if `file` exists and is not a regular file with exactly one name."""
+    """Raise InputError if `file` exists and is not a regular file, or has hard links."""
     entry = _entry(file)
     if entry and (not stat.S_ISREG(entry.st_mode) or entry.st_nlink > 1):
         raise _refusal(file, entry)
@@ -90,6 +91,7 @@ def write(file: Path, content: str | bytes | memoryview) -> None:
     """
     temporary = Path(f"{file}.tmp")
     try:
+        # The temporary name may be a link too. Remove it, and open with "x", which follows none.
         temporary.unlink(missing_ok=True)
         try:
             with temporary.open("xb") as stream:

@@ -18,7 +18,8 @@ from typing import NamedTuple
 
 from ._executor import linux
 
-#: Imports `_executor` without its parent package. The arguments are its directory and the socket.
+#: The server's main program, which imports `_executor` without its parent package. Its arguments
+#: are this package's directory and the socket's file descriptor.
 _STANDBY = (
     "import sys; sys.path.append(sys.argv[1]); "
     "from _executor.process.fork_request import become_server; become_server(int(sys.argv[2]))"
@@ -40,6 +41,8 @@ class _Server:
 
     def __init__(self) -> None:
         self.socket, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
+        # Only this process holds the pipe's write end. When that closes, even after SIGKILL, the
+        # kernel kills the server's process group.
         watched, self._lifeline = os.pipe()
         with theirs, open(watched):
             self.process = subprocess.Popen(
@@ -76,6 +79,8 @@ def access() -> Iterator[Access]:
             _stop()
         _server = _server or _Server()
         descriptor = _server.socket.fileno()
+        # Processes that did not inherit the socket see the variable too. The inode lets them detect
+        # that the descriptor is another file; see runtime/os/python_fork_server.cpp.
         address = f"{descriptor},{os.fstat(descriptor).st_ino},{_server.process.pid}"
         yield Access(descriptor, {"CAPS_FORK_SERVER": address})
 

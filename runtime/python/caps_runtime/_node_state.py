@@ -39,6 +39,7 @@ class NodeState:
         return join_state_dict(self._metadata, self.tensors)
 
     def optimizer(self) -> dict[str, dict[str, Any]]:
+        """Return the state of the optimizers of shared and personal parameters, by parameter."""
         result = _optimizer_state(_under("optimizer.", self.tensors), self._layouts["shared"])
         if personal := _under("personal_optimizer.", self.tensors):
             result |= _optimizer_state(personal, self._layouts["personal"])
@@ -60,6 +61,7 @@ class NodeState:
         return result
 
     def snapshot(self) -> dict[str, Any]:
+        """Return all fields of the protocol's state in the node's snapshot, by full name."""
         return self._by_parameter(_under("protocol.state.", self.tensors))
 
     def _by_parameter(self, fields: Tensors) -> dict[str, Any]:
@@ -73,6 +75,7 @@ class NodeState:
 
 
 def _under(prefix: str, fields: Tensors) -> Tensors:
+    """Return the fields whose names start with `prefix`, without that prefix."""
     return {
         name[len(prefix) :]: tensor for name, tensor in fields.items() if name.startswith(prefix)
     }
@@ -88,7 +91,11 @@ def _split(flat: torch.Tensor, layout: Layout) -> Tensors:
 
 
 def _take_task_optimizers(fields: Tensors) -> dict[str, Any]:
-    """Remove the fields of torch.optim optimizers (python_optimizer.cpp) and decode them."""
+    """Remove the fields of torch.optim optimizers from `fields`, and return their decoded states.
+
+    python_optimizer.cpp saves each such optimizer under one prefix, as the fields "structure"
+    (JSON), "names" and "state.*". The result is keyed by that prefix.
+    """
     result = {}
     for key in [name for name in fields if name.rpartition(".")[2] == "structure"]:
         prefix = key.removesuffix("structure")
@@ -112,6 +119,7 @@ def _optimizer_state(fields: Tensors, layout: Layout) -> dict[str, dict[str, Any
             continue
         # With parameter groups, each parameter has an optimizer of its own.
         part, key = ({owner: layout[owner]}, field) if owner in layout else (layout, path)
+        # A field that is no flat vector, such as the step count, applies to every parameter.
         values = (
             _split(tensor, part)
             if _has_layout(tensor, part)

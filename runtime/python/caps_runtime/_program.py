@@ -78,8 +78,10 @@ def start(
     """Start the executable. It receives SIGTERM if the calling thread ends or is killed.
 
     Args:
-        foreground: Whether it shares the terminal, where it can ask before it executes code.
-        pass_fds: Descriptors that it inherits.
+        foreground: Whether it shares the terminal, so that it can ask the user for permission to
+            execute a run's code.
+        pass_fds: File descriptors that it inherits.
+        streams: `stdout` and `stderr`, as for `subprocess.Popen`.
     """
     interpreter = os.environ.get("CAPS_PYTHON") or sys.executable
     command = linux.command_tied_to_thread([find(), *arguments])
@@ -152,7 +154,7 @@ def error_message(exit_code: int, stderr: str) -> str:
 
 
 def _clone() -> Path:
-    """Return the directory that pip installed this package from (PEP 610), or that holds it."""
+    """Return the repository's clone: where pip installed from (PEP 610), or where this file is."""
     site = Path(__file__).resolve().parents[1]
     for record in site.glob("caps_runtime-*.dist-info/direct_url.json"):
         url = urlparse(json.loads(record.read_bytes())["url"])
@@ -185,6 +187,7 @@ def _supervise(
 def _relay_until_exit(
     process: subprocess.Popen[bytes], relays: _Readers, interrupted: bool = False
 ) -> bool:
+    """Relay output and forward each Ctrl-C until the process exits; return whether one came."""
     while True:
         try:
             _read_until_exit(process, relays)
@@ -202,6 +205,7 @@ def _read_until_exit(process: subprocess.Popen[bytes], readers: _Readers) -> Non
         for descriptor, read in readers.items():
             selector.register(descriptor, selectors.EVENT_READ, read)
         while True:
+            # Poll before reading, so that the last output of an ended process is not missed.
             running = process.poll() is None
             ready = selector.select(_POLL_SECONDS)
             if not running and not ready:
@@ -211,7 +215,10 @@ def _read_until_exit(process: subprocess.Popen[bytes], readers: _Readers) -> Non
 
 
 class _Relay:
-    """Copies a child's output to a Python stream, which in a notebook is not a file."""
+    """Copies a child's output to a Python stream, and keeps its end in `tail` for error messages.
+
+    The child cannot write to the stream directly, because in a notebook the stream is not a file.
+    """
 
     def __init__(self, stream: TextIO, terminal: bool = False) -> None:
         # The runtime draws its progress bar only on a terminal.

@@ -29,6 +29,7 @@ _CODE_KEYS = ("auto_map", "attn_implementation", "experts_implementation", "quan
 
 def main(arguments: list[str]) -> None:
     key, source, *length = arguments
+    # The standard output carries the result, so the model's code must not print there.
     with contextlib.redirect_stdout(sys.stderr):
         model = _from_config(Path(source)) if key == "config" else _from_function(source)
         result: dict[str, Any] = {"name": type(model).__name__, "shapes": _shapes_of(model)}
@@ -83,7 +84,11 @@ def _without_code(fields: dict[str, Any]) -> dict[str, Any]:
 
 
 def _build_architecture(transformers: Any, config: Any) -> Any:
-    """Builds the class that the configuration names; by default, a language model if it has one."""
+    """Builds the model class that the configuration names.
+
+    If transformers has no such class, this builds the causal language model of that model type, or
+    else its base model.
+    """
     for name in config.architectures or []:
         architecture = getattr(transformers, name, None)
         if isinstance(architecture, type) and issubclass(

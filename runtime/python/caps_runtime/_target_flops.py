@@ -71,7 +71,8 @@ def _prepare(model: Any) -> None:
     # In evaluation mode, no layer is dropped at random or computed twice.
     model.to("meta").eval()
     if hasattr(getattr(model, "config", None), "use_cache"):
-        model.config.use_cache = True  # or transformers reads the positions to find packed inputs
+        # Without a cache, transformers reads the values of the positions to find packed sequences.
+        model.config.use_cache = True
     if hasattr(model, "set_experts_implementation"):
         # The shapes of the other implementations in transformers depend on the routing.
         model.set_experts_implementation("batched_mm")

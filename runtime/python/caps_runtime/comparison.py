@@ -41,6 +41,8 @@ def compare(
     Raises:
         RunError: A run is missing or corrupt, a scenario is invalid, or training failed.
         ValueError: There are no runs, scenarios are mixed with runs, or an argument has no effect.
+        TypeError: A run is neither a `Run` nor a path, or a setting has no TOML representation.
+        FileExistsError: `out` is not empty and `force` is not set.
     """
     for run in runs:
         if not isinstance(run, (Run, str, os.PathLike)):
@@ -62,6 +64,7 @@ def compare(
     with _output_folder(out, "compare", force) as folder:
         options += _program.flags(out=folder, force=force)
         _train(["compare", *options, "--", *map(str, paths)], Run(folder))
+    # files.txt lists the outputs of this command, among them a directory NAME-seedN for each run.
     results = [folder / name for name in (folder / "files.txt").read_text().splitlines()]
     return _tabulate(sorted(filter(Path.is_dir, results), key=_name_and_seed))
 

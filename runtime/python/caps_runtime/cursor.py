@@ -31,14 +31,14 @@ class RecordedEvent:
         kind: "gradient_ready" for the node's own gradient, or the kind of a message or timer.
         node: The node that handled it.
         node_step: The number of steps that `node` had completed after the event.
-        source: The sender of a message.
+        source: The node that sent a message.
         step: The sender's step.
         version: The version of the sender's parameters.
         staleness: How old that version was, in updates of the receiver.
-        bytes: The size of a message.
+        bytes: The size of a message in bytes.
         loss: The batch loss of a gradient; None if it was not finite, or with ``[privacy]``.
         norm: The L2 norm of a gradient.
-        cause: The event that sent the message or started the computation.
+        cause: The number of the event that sent the message or started the computation.
         sent: The time of the event `cause`, in nanoseconds.
         state: A digest of the node's new parameters; None if they did not change.
     """
@@ -131,6 +131,8 @@ class Cursor(Generic[_Run]):
         self.run = run
         self._debugger = Debugger(arguments)
         reply = self._debugger.request({"command": "where"})
+        # The position is kept here and sent with each request. It thus survives a restart of the
+        # debugger's process.
         self._place, self._event_count = reply["place"], reply["result"]["events"]
 
     @property
@@ -158,6 +160,7 @@ class Cursor(Generic[_Run]):
             n: The number of units, at least 1.
             unit: An "event", a "step" of any node, or a "round" or "epoch" of all nodes.
         """
+        # The debugger adds a note to its result if it has reached the end of the recording.
         return None if "note" in self.command(f"step {operator.index(n)} {unit}") else self.event
 
     def back(self, n: int = 1, unit: Unit = "event") -> RecordedEvent | None:
@@ -186,6 +189,9 @@ class Cursor(Generic[_Run]):
             node: Only with `step`. By default, the server, or the last node to complete the step.
             round: Selects the event at which the last node completed this round.
             epoch: Likewise for an epoch.
+
+        Raises:
+            TypeError: There is not exactly one target, or `node` comes without `step`.
         """
         targets = {"event": event, "time": time, "step": step, "round": round, "epoch": epoch}
         given: list[tuple[str, Any]] = [
@@ -223,6 +229,10 @@ class Cursor(Generic[_Run]):
                 of this cursor, which is called after each `unit`, and may read tensors and move.
             backward: Search toward the start.
             unit: As for `step`; only for a function.
+
+        Raises:
+            RunError: The SQL expression is invalid.
+            TypeError: `condition` is neither a string nor a function, or is a string with `unit`.
         """
         if isinstance(condition, str):
             if unit != "event":

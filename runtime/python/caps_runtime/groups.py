@@ -5,7 +5,8 @@ A handler of a `Protocol` gets a group from its node, for example as ``node.ring
 
 A method with the argument `then` returns at once. The runtime calls the handler `then` when the
 operation has completed, and passes it the values of `kept` as ``event.kept``. In shapes, P is the
-number of parameters of the model, and S the number that one parameter server holds.
+number of parameters of the model, and S the number that one parameter server holds. An invalid call
+raises an exception that ends the run.
 """
 
 from __future__ import annotations
@@ -104,7 +105,7 @@ class Ring(_Collective):
 
 
 class ParameterSlice(NamedTuple):
-    """What a worker knows about one server's part of the parameters.
+    """What a worker knows about one server's slice of the parameters.
 
     Attributes:
         part: The server's range of a vector of shape [P], as in ``node.weights[part]``.
@@ -243,20 +244,29 @@ class Workers(_Group):
         self._role.operate(wire.ReplyToWorker(self._role.node(worker), self._role.values(values)))
 
     def weighted(self, worker: int, gradient: torch.Tensor) -> torch.Tensor:
-        """Scale a gradient by the worker's ``protocol.weighting``, relative to the mean weight."""
+        """Scale `gradient`, [S], by the worker's weight relative to the mean of the live workers.
+
+        ``protocol.weighting`` determines the weights.
+        """
         return self._link.fetch(
             wire.WeighGradient(self._role.node(worker), self._link.put("gradient", gradient))
         )
 
     def aggregate(self, vectors: Mapping[int, torch.Tensor]) -> torch.Tensor:
-        """Combine vectors, [S], by worker id, with ``protocol.weighting`` and ``aggregation``."""
+        """Combine the workers' vectors into one, with ``protocol.weighting`` and ``aggregation``.
+
+        `vectors` maps a worker's id to its vector, [S], and must not be empty.
+        """
         if not vectors:
             raise ProtocolError("aggregate needs at least one vector")
         places = {int(id): self._link.put(str(id), vector) for id, vector in vectors.items()}
         return self._link.fetch(wire.AggregateWorkers(places))
 
     def finish_update(self, steps: int = 1) -> bool:
-        """Like ``node.finish_step``, for an update that stands for several steps."""
+        """Like ``node.finish_step``, but count the server's update as `steps` steps, at least 1.
+
+        Returns whether training continues.
+        """
         if operator.index(steps) < 1:
             raise ProtocolError(f"an update needs at least 1 step, not {steps}")
         return self._role.operate(wire.FinishUpdate(operator.index(steps))).value
@@ -300,7 +310,7 @@ class Clients(_Group):
         return self._role.operate(wire.GetRoundOptions()).site_rounds
 
     def sample(self, count: int | None = None) -> list[int]:
-        """Draw up to `count` available clients, by default `per_round`, uniformly."""
+        """Draw up to `count` of the `available` clients uniformly; by default, `per_round`."""
         count = self.per_round if count is None else operator.index(count)
         return self._role.operate(wire.SampleClients(max(0, count))).ids
 
@@ -329,9 +339,9 @@ class Clients(_Group):
         handler's event holds `values`. It also holds this node's parameters as the field "weights",
         unless `values` has such a field.
 
-        The wait ends as in ``node.gather``, and `deadline` defaults to ``protocol.deadline``.
-        `then` finds the uploads in ``event.received``, which may be empty. The runtime has already
-        averaged the model buffers that came with them.
+        The wait ends as in ``node.gather``. `deadline` is in seconds, and defaults to
+        ``protocol.deadline``. `then` finds the uploads in ``event.received``, which may be empty.
+        The runtime has already averaged the model buffers that came with them.
 
         With ``send_model=False``, only `values` is sent. A client's shared parameters and averaged
         buffers then start the round with the run's initial values, so the client should set

@@ -64,7 +64,7 @@ class ReceivedMessage(Message):
     """
 
     def __init__(self, link: NodeLink, message: wire.ReceivedMessage) -> None:
-        # Groups add fields that start with "@".
+        # Hide the fields that start with "@", which the groups add for their own use.
         names = [name for name in message.content.names if not name.startswith("@")]
         super().__init__(link, message.content.label, names)
         self.sender, self.step = message.sender, message.step
@@ -85,7 +85,7 @@ class Event(ReceivedMessage):
         request: The request that ``node.reply`` would answer, or None. It passes from the handler
             that received the request to each `then` handler that follows.
         steps: The number of batches that ``gradient``, ``train`` or ``evaluate`` processed. After a
-            round of clients, the number behind their uploads.
+            round of clients, the number of batches that they processed for their uploads.
         samples: The number of samples in these batches.
         correct: How many of these samples were classified correctly; None under ``[privacy]``.
     """

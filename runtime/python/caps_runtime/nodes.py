@@ -102,7 +102,7 @@ class Node(_Proxy):
     Attributes:
         id: The node's id.
         learning_rate: The current rate of the node's optimizer, after the schedule.
-        state: The state declared per node.
+        state: The node's values of the protocol's `State` declarations, by name.
     """
 
     id: int
@@ -173,7 +173,8 @@ class Neighbor(_Proxy):
 
     Attributes:
         id: The neighbor's id.
-        weight: The mixing weight W_ij; 0 for a node that only receives from this one.
+        weight: The mixing weight W_ij, with which this node i averages the values of the neighbor
+            j. It is 0 for a neighbor that only receives from this node.
         state: The state declared with ``per_neighbor``.
         fresh: Whether `message` arrived since the last update.
         active: False while the neighbor is excluded, for example after timeouts.
@@ -248,7 +249,7 @@ class PeerNode(_TrainingNode):
         return tuple(map(self._neighbor, self._peers))
 
     def _neighbor(self, peer: wire.Neighbor) -> Neighbor:
-        """Creates each proxy once, and only if the method needs it."""
+        """Return the proxy of a neighbor, which is created on first use."""
         if peer.id not in self._proxies:
             self._proxies[peer.id] = Neighbor(self._link, peer)
         return self._proxies[peer.id]
@@ -278,7 +279,7 @@ class PeerNode(_TrainingNode):
         self._link.call(wire.AverageWeights())
 
     def average_state(self, name: str) -> None:
-        """Replace a state by its `average` with the field of the same name."""
+        """Replace ``state[name]`` by its `average` with the message field of the same name."""
         self._link.call(wire.AverageState(str(name)))
 
     def record_flow(self, neighbor: Neighbor, field: str, own: torch.Tensor, factor: float) -> None:
@@ -376,6 +377,7 @@ class FederatedServer(Node):
         """
         if isinstance(values, str):
             return self._link.fetch(wire.MeanOfField(values))
-        listed = list(values)  # a generator may start operations, which must precede `put`
+        # A generator may itself call the runtime, and such calls must precede the first `put`.
+        listed = list(values)
         places = [self._link.put(str(index), value) for index, value in enumerate(listed)]
         return self._link.fetch(wire.MeanOfValues(places))

@@ -393,7 +393,7 @@ class PeerProtocol(_Protocol):
         zero_sum: The name of a per-node state that accumulates differences to the neighbors, and
             that must sum to zero over all nodes. The runtime preserves that sum if `update` reports
             each difference with `PeerNode.record_flow`.
-        zero_sum_sign: -1 if that state holds the negative of the accumulated differences.
+        zero_sum_sign: -1 if the state `zero_sum` holds the negative of the accumulated differences.
     """
 
     _kind = "peer"
@@ -428,7 +428,10 @@ class PeerProtocol(_Protocol):
         raise NotImplementedError
 
     def receive(self, node: PeerNode, neighbor: Neighbor, message: Message) -> None:
-        """Called for each message, before the update that uses it."""
+        """Called for each message, before the update that uses it.
+
+        By default, it stores the message as ``neighbor.message``.
+        """
         neighbor.message = message
 
     def update(self, node: PeerNode) -> None:
@@ -494,5 +497,5 @@ class FederatedProtocol(_Protocol):
         return {"delta": client.received["weights"] - client.weights}
 
     def aggregate(self, server: FederatedServer) -> None:
-        """Update the server from its uploads."""
+        """Update the server from ``server.uploads``. By default, it steps with the mean "delta"."""
         server.optimizer_step(cast("torch.Tensor", server.mean("delta")))

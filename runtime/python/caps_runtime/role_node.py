@@ -55,6 +55,7 @@ class _RoleState(StateTable):
 
 
 def _progress(name: str, doc: str) -> Any:
+    """Return a read-only property for one field of the node's progress."""
     return property(lambda node: getattr(node._role.progress, name), doc=doc)
 
 
@@ -174,12 +175,15 @@ class RoleNode(Node):
     def aggregate(
         self, vectors: Iterable[torch.Tensor], center: torch.Tensor | None = None
     ) -> torch.Tensor:
-        """Combine vectors, [P], by ``protocol.aggregation`` with equal weights; by default, mean.
+        """Combine equally weighted vectors into one, by the rule ``protocol.aggregation``.
+
+        The default rule is the mean.
 
         Args:
-            vectors: At least one.
-            center: Where centered clipping starts; by default, zero.
+            vectors: At least one vector, [P].
+            center: The starting point, [P], of the rule centered clipping; by default, zero.
         """
+        # `vectors` may be a generator that calls the runtime, so exhaust it before the first `put`.
         values = {f"vectors[{index}]": vector for index, vector in enumerate(vectors)}
         if not values:
             raise ProtocolError("aggregate needs at least one vector")
@@ -495,7 +499,7 @@ class RoleNode(Node):
         )
 
     def after(self, seconds: float, *, then: Handler, kept: Values = None) -> int:
-        """Call `then` after a delay on the run's clock. Returns an id for `cancel`."""
+        """Call `then` after 0 to 1e9 `seconds` on the run's clock. Returns an id for `cancel`."""
         operation = wire.After(nanoseconds(float(seconds)), self._role.then(then, kept))
         return self._role.operate(operation).value
 
@@ -532,6 +536,11 @@ class RoleNode(Node):
     # -- implementation ----------------------------------------------------------------------------
 
     def _group(self, kind: type, group: str, *attributes: str) -> Any:
+        """Return a group of the class `kind`, or raise ProtocolError if this node has none.
+
+        The protocol must declare `group`. The node's role is known by the protocol's attribute that
+        declares its state, such as "server_state", which must be one of `attributes`.
+        """
         name = f"node.{kind.__name__.lower()}"
         if self._role.handlers.group != group:
             raise ProtocolError(f'{name} needs the class attribute group = "{group}"')

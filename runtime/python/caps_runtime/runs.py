@@ -33,12 +33,12 @@ class Run:
     """The results of a run: its metrics, weights and recording. `run` and `load` return it.
 
     The files in the run directory are read on first use. Reading them never executes the run's
-    code.
+    code. If a file is missing, its property raises `FileNotFoundError` with the likely reason.
 
     Attributes:
         folder: The absolute path of the directory.
-        trust: Whether `fork`, `resume`, `replay` and `viewer` may execute the run's Python code and
-            plugins.
+        trust: Whether `fork`, `resume`, `diagnose`, `replay` and `viewer` may execute the run's
+            Python code and plugins.
     """
 
     def __init__(self, folder: Path, *, trust: bool = False) -> None:
@@ -110,6 +110,9 @@ class Run:
 
         With ``checkpoint.tensors = "trained"``, the frozen tensors are absent, so call
         ``load_state_dict`` with ``strict=False``.
+
+        Raises:
+            FileNotFoundError: The run has no final weights of that node.
         """
         return self._read_weights(node)[1]
 
@@ -126,7 +129,8 @@ class Run:
             node: As for `state_dict`.
 
         Raises:
-            RunError: The weights are missing or do not match `model`.
+            FileNotFoundError: The run has no final weights of that node.
+            RunError: The weights do not match `model`.
         """
         from ._executor.errors import TaskError
         from ._executor.model.checkpoint import SavedModel
@@ -168,6 +172,7 @@ class Run:
             )
         with safe_open(file, "pt") as content:
             metadata = content.metadata() or {}
+        # safetensors holds only tensors, so the other entries of a state dictionary are metadata.
         extra_state = ast.literal_eval(metadata.get("extra_state", "{}"))
         return metadata, load_file(file) | extra_state, str(file)
 
@@ -202,6 +207,7 @@ class Run:
         """Continue an interrupted or killed run in its directory and return it, updated.
 
         An override can only raise "training.steps", "training.rounds" or "training.duration".
+        The other arguments and the exceptions are those of `run`.
         """
         for cached in ("summary", "metrics", "events"):
             vars(self).pop(cached, None)
@@ -211,7 +217,8 @@ class Run:
     def diagnose(self, *, threads: int | None = None) -> Diagnosis:
         """Find out why the run diverged or degraded; a healthy run has no findings.
 
-        Naming samples and layers re-executes a few steps, which for a Python task needs `trust`.
+        To name the samples and layers at fault, it re-executes a few steps. For a Python task, that
+        requires `trust`.
 
         Raises:
             FileNotFoundError: The run has no recording.
@@ -248,8 +255,12 @@ class Run:
 
         Args:
             at: The position to show first, as for `fork`.
-            port: By default a free one.
+            port: The TCP port on the loopback interface; by default a free one.
             open_browser: Whether to open a browser tab; by default only outside a notebook.
+
+        Raises:
+            FileNotFoundError: The run has no recording.
+            RuntimeError: The server could not start.
         """
         if open_browser is None:
             open_browser = "ipykernel" not in sys.modules
@@ -271,8 +282,8 @@ def load(folder: str | os.PathLike[str], *, trust: bool = False) -> Run:
 
     Args:
         folder: The run directory, or the run.caps in it.
-        trust: Allow `fork`, `resume`, `replay` and `viewer` to execute the run's Python code and
-            plugins.
+        trust: Allow `fork`, `resume`, `diagnose`, `replay` and `viewer` to execute the run's Python
+            code and plugins.
 
     Raises:
         FileNotFoundError: `folder` is not a run directory.
@@ -348,7 +359,8 @@ def run(
             )
         folder = stack.enter_context(_output_folder(out, name, force))
         command = _program.flags(scenario=file, threads=threads, processes=processes, quiet=quiet)
-        # The directory was checked above, before the task was added to it.
+        # The pickles make the directory nonempty, so the runtime needs --force. `_output_folder`
+        # has already applied the caller's `force`.
         command += _program.flags(out=folder, force=True)
         command += _set_flags(_pickled.settings(folder, protocol=protocol, compressor=compressor))
         command += _set_flags(overrides)
@@ -438,7 +450,8 @@ def _output_folder(out: str | os.PathLike[str] | None, name: str, force: bool) -
 def _new_folder(name: str) -> Path:
     """Create a unique directory in runs/, also if several runs start at once."""
     stem = name.replace("/", "_") + time.strftime("-%Y%m%d-%H%M%S")
-    # Users link "runs" to larger disks, but within a run the link is not theirs.
+    # Users may link "runs" to a larger disk. But if the working directory is itself a run, the link
+    # may come from another person, and could redirect the output anywhere.
     if Path("runs").is_symlink() and any(map(os.path.exists, ("files.txt", "run.caps"))):
         raise FileExistsError("runs is a symbolic link in a run directory; remove it or pass `out`")
     Path("runs").mkdir(exist_ok=True)
@@ -459,6 +472,7 @@ def _read_only_uri(recording: Path) -> str:
     """
     target = recording.resolve()
     uri, log = f"{target.as_uri()}?mode=ro", Path(f"{target}-wal")
+    # Without a log to read, SQLite can treat the file as immutable, and opens no side file.
     if not all(file.is_file() and file.stat().st_size for file in (target, log)):
         return f"{uri}&immutable=1"
     for suffix in ("-wal", "-shm", "-journal"):
@@ -479,6 +493,7 @@ def _read_events(recording: Path) -> pd.DataFrame:
         # In an untrusted file, `event` could be a view that never terminates.
         if database.execute("SELECT 1 FROM sqlite_master WHERE type = 'view'").fetchone():
             raise sqlite3.DatabaseError(f"{recording}: not a recording")
+        # A column that may hold NULL needs pandas' nullable "Int64".
         dtypes = {
             name: {"INTEGER": "int64" if required or key else "Int64", "REAL": float}.get(kind, str)
             for _, name, kind, required, _, key in database.execute("PRAGMA table_info(event)")
