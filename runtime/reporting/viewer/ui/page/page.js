@@ -1,18 +1,18 @@
-"use strict";(()=>{var Ke,E,vn,ko,ne,fn,yn,_n,Et,Be,Re,wn,$t,Rt,Nt,So,je={},qe=[],Mo=/acit|ex(?:s|g|n|p|$)|rph|grid|ows|mnc|ntw|ine[ch]|zoo|^ord|itera/i,Xe=Array.isArray;function Z(t,e){
+"use strict";(()=>{var Ke,E,vn,ko,ne,fn,yn,xn,Et,Be,Re,_n,$t,Rt,Nt,So,je={},qe=[],Mo=/acit|ex(?:s|g|n|p|$)|rph|grid|ows|mnc|ntw|ine[ch]|zoo|^ord|itera/i,Xe=Array.isArray;function Z(t,e){
 for(var n in e)t[n]=e[n];return t}function Lt(t){t&&t.parentNode&&t.parentNode.removeChild(t)}function Co(t,e,n){var r,o,i,s={};for(i in e)i=="key"?r=e[i]:i=="r\
 ef"?o=e[i]:s[i]=e[i];if(arguments.length>2&&(s.children=arguments.length>3?Ke.call(arguments,2):n),typeof t=="function"&&t.defaultProps!=null)for(i in t.defaultProps)
 s[i]===void 0&&(s[i]=t.defaultProps[i]);return Ve(t,s,r,o,null)}function Ve(t,e,n,r,o){var i={type:t,props:e,key:n,ref:r,__k:null,__:null,__b:0,__e:null,__c:null,
-constructor:void 0,__v:o??++vn,__i:-1,__u:0};return o==null&&E.vnode!=null&&E.vnode(i),i}function I(t){return t.children}function Ue(t,e){this.props=t,this.context=e}function le(t,e){if(e==null)return t.__?le(t.__,t.__i+1):null;for(var n;e<t.__k.length;e++)
+constructor:void 0,__v:o??++vn,__i:-1,__u:0};return o==null&&E.vnode!=null&&E.vnode(i),i}function F(t){return t.children}function Ue(t,e){this.props=t,this.context=e}function le(t,e){if(e==null)return t.__?le(t.__,t.__i+1):null;for(var n;e<t.__k.length;e++)
 if((n=t.__k[e])!=null&&n.__e!=null)return n.__e;return typeof t.type=="function"?le(t):null}function To(t){if(t.__P&&t.__d){var e=t.__v,n=e.__e,r=[],o=[],i=Z({},
 e);i.__v=e.__v+1,E.vnode&&E.vnode(i),At(t.__P,i,e,t.__n,t.__P.namespaceURI,32&e.__u?[n]:null,r,n??le(e),!!(32&e.__u),o),i.__v=e.__v,i.__.__k[i.__i]=i,Cn(r,i,o),
-e.__e=e.__=null,i.__e!=n&&xn(i)}}function xn(t){if((t=t.__)!=null&&t.__c!=null)return t.__e=t.__c.base=null,t.__k.some(function(e){if(e!=null&&e.__e!=null)return t.
-__e=t.__c.base=e.__e}),xn(t)}function hn(t){(!t.__d&&(t.__d=!0)&&ne.push(t)&&!Ge.__r++||fn!=E.debounceRendering)&&((fn=E.debounceRendering)||yn)(Ge)}function Ge(){
-try{for(var t,e=1;ne.length;)ne.length>e&&ne.sort(_n),t=ne.shift(),e=ne.length,To(t)}finally{ne.length=Ge.__r=0}}function kn(t,e,n,r,o,i,s,a,c,u,d){var m,p,f,g,
+e.__e=e.__=null,i.__e!=n&&wn(i)}}function wn(t){if((t=t.__)!=null&&t.__c!=null)return t.__e=t.__c.base=null,t.__k.some(function(e){if(e!=null&&e.__e!=null)return t.
+__e=t.__c.base=e.__e}),wn(t)}function hn(t){(!t.__d&&(t.__d=!0)&&ne.push(t)&&!Ge.__r++||fn!=E.debounceRendering)&&((fn=E.debounceRendering)||yn)(Ge)}function Ge(){
+try{for(var t,e=1;ne.length;)ne.length>e&&ne.sort(xn),t=ne.shift(),e=ne.length,To(t)}finally{ne.length=Ge.__r=0}}function kn(t,e,n,r,o,i,s,a,c,u,d){var m,p,f,g,
 b,h,v=r&&r.__k||qe,y=e.length;for(c=Po(n,e,v,c,y),m=0;m<y;m++)(f=n.__k[m])!=null&&(p=f.__i!=-1&&v[f.__i]||je,f.__i=m,h=At(t,f,p,o,i,s,a,c,u,d),g=f.__e,f.ref&&p.
-ref!=f.ref&&(p.ref&&It(p.ref,null,f),d.push(f.ref,f.__c||g,f)),b==null&&g!=null&&(b=g),4&f.__u?(c=Sn(f,c,t),p.__e&&(p.__e=null)):typeof f.type=="function"&&h!==
+ref!=f.ref&&(p.ref&&Ft(p.ref,null,f),d.push(f.ref,f.__c||g,f)),b==null&&g!=null&&(b=g),4&f.__u?(c=Sn(f,c,t),p.__e&&(p.__e=null)):typeof f.type=="function"&&h!==
 void 0?c=h:g&&(c=g.nextSibling),f.__u&=-7);return n.__e=b,c}function Po(t,e,n,r,o){var i,s,a,c,u,d=n.length,m=d,p=0;for(t.__k=new Array(o),i=0;i<o;i++)(s=e[i])!=
 null&&typeof s!="boolean"&&typeof s!="function"?(typeof s=="string"||typeof s=="number"||typeof s=="bigint"||s.constructor==String?s=t.__k[i]=Ve(null,s,null,null,
-null):Xe(s)?s=t.__k[i]=Ve(I,{children:s},null,null,null):s.constructor===void 0&&s.__b>0?s=t.__k[i]=Ve(s.type,s.props,s.key,s.ref?s.ref:null,s.__v):t.__k[i]=s,c=
+null):Xe(s)?s=t.__k[i]=Ve(F,{children:s},null,null,null):s.constructor===void 0&&s.__b>0?s=t.__k[i]=Ve(s.type,s.props,s.key,s.ref?s.ref:null,s.__v):t.__k[i]=s,c=
 i+p,s.__=t,s.__b=t.__b+1,a=null,(u=s.__i=Eo(s,n,c,m))!=-1&&(m--,(a=n[u])&&(a.__u|=2)),a==null||a.__v==null?(u==-1&&(o>d?p--:o<d&&p++),typeof s.type!="function"&&
 (s.__u|=4)):u!=c&&(u==c-1?p--:u==c+1?p++:(u>c?p--:p++,s.__u|=4))):t.__k[i]=null;if(m)for(i=0;i<d;i++)(a=n[i])!=null&&(2&a.__u)==0&&(a.__e==r&&(r=le(a)),Pn(a,a));
 return r}function Sn(t,e,n){var r,o;if(typeof t.type=="function"){for(r=t.__k,o=0;r&&o<r.length;o++)r[o]&&(r[o].__=t,e=Sn(r[o],e,n));return e}t.__e!=e&&(e&&t.type&&
@@ -20,26 +20,26 @@ return r}function Sn(t,e,n){var r,o;if(typeof t.type=="function"){for(r=t.__k,o=
 1;o>=0||i<e.length;)if((u=e[s=o>=0?o--:i++])!=null&&(2&u.__u)==0&&a==u.key&&c==u.type)return s}return-1}function gn(t,e,n){e[0]=="-"?t.setProperty(e,n??""):t[e]=
 n==null?"":typeof n!="number"||Mo.test(e)?n:n+"px"}function We(t,e,n,r,o){var i,s;e:if(e=="style")if(typeof n=="string")t.style.cssText=n;else{if(typeof r=="str\
 ing"&&(t.style.cssText=r=""),r)for(e in r)n&&e in n||gn(t.style,e,"");if(n)for(e in n)r&&n[e]==r[e]||gn(t.style,e,n[e])}else if(e[0]=="o"&&e[1]=="n")i=e!=(e=e.replace(
-wn,"$1")),s=e.toLowerCase(),e=s in t||e=="onFocusOut"||e=="onFocusIn"?s.slice(2):e.slice(2),t.l||(t.l={}),t.l[e+i]=n,n?r?n[Re]=r[Re]:(n[Re]=$t,t.addEventListener(
+_n,"$1")),s=e.toLowerCase(),e=s in t||e=="onFocusOut"||e=="onFocusIn"?s.slice(2):e.slice(2),t.l||(t.l={}),t.l[e+i]=n,n?r?n[Re]=r[Re]:(n[Re]=$t,t.addEventListener(
 e,i?Nt:Rt,i)):t.removeEventListener(e,i?Nt:Rt,i);else{if(o=="http://www.w3.org/2000/svg")e=e.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(e!="width"&&
 e!="height"&&e!="href"&&e!="list"&&e!="form"&&e!="tabIndex"&&e!="download"&&e!="rowSpan"&&e!="colSpan"&&e!="role"&&e!="popover"&&e in t)try{t[e]=n??"";break e}catch{}
 typeof n=="function"||(n==null||n===!1&&e[4]!="-"?t.removeAttribute(e):t.setAttribute(e,e=="popover"&&n==1?"":n))}}function bn(t){return function(e){if(this.l){
 var n=this.l[e.type+t];if(e[Be]==null)e[Be]=$t++;else if(e[Be]<n[Re])return;return n(E.event?E.event(e):e)}}}function At(t,e,n,r,o,i,s,a,c,u){var d,m,p,f,g,b,h,
-v,y,x,_,w,k,T,N,S,C=e.type;if(e.constructor!==void 0)return null;128&n.__u&&(c=!!(32&n.__u),i=[a=e.__e=n.__e]),(d=E.__b)&&d(e);e:if(typeof C=="function"){m=s.length;
-try{if(y=e.props,x=C.prototype&&C.prototype.render,_=(d=C.contextType)&&r[d.__c],w=d?_?_.props.value:d.__:r,n.__c?v=(p=e.__c=n.__c).__=p.__E:(x?e.__c=p=new C(y,
-w):(e.__c=p=new Ue(y,w),p.constructor=C,p.render=No),_&&_.sub(p),p.state||(p.state={}),p.__n=r,f=p.__d=!0,p.__h=[],p._sb=[]),x&&p.__s==null&&(p.__s=p.state),x&&
-C.getDerivedStateFromProps!=null&&(p.__s==p.state&&(p.__s=Z({},p.__s)),Z(p.__s,C.getDerivedStateFromProps(y,p.__s))),g=p.props,b=p.state,p.__v=e,f)x&&C.getDerivedStateFromProps==
-null&&p.componentWillMount!=null&&p.componentWillMount(),x&&p.componentDidMount!=null&&p.__h.push(p.componentDidMount);else{if(x&&C.getDerivedStateFromProps==null&&
-y!==g&&p.componentWillReceiveProps!=null&&p.componentWillReceiveProps(y,w),e.__v==n.__v||!p.__e&&p.shouldComponentUpdate!=null&&p.shouldComponentUpdate(y,p.__s,
-w)===!1){e.__v!=n.__v&&(p.props=y,p.state=p.__s,p.__d=!1),e.__e=n.__e,e.__k=n.__k,e.__k.some(function(j){j&&(j.__=e)}),qe.push.apply(p.__h,p._sb),p._sb=[],p.__h.
-length&&s.push(p),a=le(n);break e}p.componentWillUpdate!=null&&p.componentWillUpdate(y,p.__s,w),x&&p.componentDidUpdate!=null&&p.__h.push(function(){p.componentDidUpdate(
-g,b,h)})}if(p.context=w,p.props=y,p.__P=t,p.__e=!1,k=E.__r,T=0,x)p.state=p.__s,p.__d=!1,k&&k(e),d=p.render(p.props,p.state,p.context),qe.push.apply(p.__h,p._sb),
+v,y,w,x,_,k,T,N,S,C=e.type;if(e.constructor!==void 0)return null;128&n.__u&&(c=!!(32&n.__u),i=[a=e.__e=n.__e]),(d=E.__b)&&d(e);e:if(typeof C=="function"){m=s.length;
+try{if(y=e.props,w=C.prototype&&C.prototype.render,x=(d=C.contextType)&&r[d.__c],_=d?x?x.props.value:d.__:r,n.__c?v=(p=e.__c=n.__c).__=p.__E:(w?e.__c=p=new C(y,
+_):(e.__c=p=new Ue(y,_),p.constructor=C,p.render=No),x&&x.sub(p),p.state||(p.state={}),p.__n=r,f=p.__d=!0,p.__h=[],p._sb=[]),w&&p.__s==null&&(p.__s=p.state),w&&
+C.getDerivedStateFromProps!=null&&(p.__s==p.state&&(p.__s=Z({},p.__s)),Z(p.__s,C.getDerivedStateFromProps(y,p.__s))),g=p.props,b=p.state,p.__v=e,f)w&&C.getDerivedStateFromProps==
+null&&p.componentWillMount!=null&&p.componentWillMount(),w&&p.componentDidMount!=null&&p.__h.push(p.componentDidMount);else{if(w&&C.getDerivedStateFromProps==null&&
+y!==g&&p.componentWillReceiveProps!=null&&p.componentWillReceiveProps(y,_),e.__v==n.__v||!p.__e&&p.shouldComponentUpdate!=null&&p.shouldComponentUpdate(y,p.__s,
+_)===!1){e.__v!=n.__v&&(p.props=y,p.state=p.__s,p.__d=!1),e.__e=n.__e,e.__k=n.__k,e.__k.some(function(j){j&&(j.__=e)}),qe.push.apply(p.__h,p._sb),p._sb=[],p.__h.
+length&&s.push(p),a=le(n);break e}p.componentWillUpdate!=null&&p.componentWillUpdate(y,p.__s,_),w&&p.componentDidUpdate!=null&&p.__h.push(function(){p.componentDidUpdate(
+g,b,h)})}if(p.context=_,p.props=y,p.__P=t,p.__e=!1,k=E.__r,T=0,w)p.state=p.__s,p.__d=!1,k&&k(e),d=p.render(p.props,p.state,p.context),qe.push.apply(p.__h,p._sb),
 p._sb=[];else do p.__d=!1,k&&k(e),d=p.render(p.props,p.state,p.context),p.state=p.__s;while(p.__d&&++T<25);p.state=p.__s,p.getChildContext!=null&&(r=Z(Z({},r),p.
-getChildContext())),x&&!f&&p.getSnapshotBeforeUpdate!=null&&(h=p.getSnapshotBeforeUpdate(g,b)),N=d!=null&&d.type===I&&d.key==null?Tn(d.props.children):d,a=kn(t,
+getChildContext())),w&&!f&&p.getSnapshotBeforeUpdate!=null&&(h=p.getSnapshotBeforeUpdate(g,b)),N=d!=null&&d.type===F&&d.key==null?Tn(d.props.children):d,a=kn(t,
 Xe(N)?N:[N],e,n,r,o,i,s,a,c,u),p.base=e.__e,e.__u&=-161,p.__h.length&&s.push(p),v&&(p.__E=p.__=null)}catch(j){if(s.length=m,e.__v=null,c||i!=null){if(j.then){for(e.
 __u|=c?160:128;a&&a.nodeType==8&&a.nextSibling;)a=a.nextSibling;i!=null&&(i[i.indexOf(a)]=null),e.__e=a}else if(i!=null)for(S=i.length;S--;)Lt(i[S])}else e.__e=
 n.__e;e.__k==null&&(e.__k=n.__k||[]),j.then||Mn(e),E.__e(j,e,n)}}else i==null&&e.__v==n.__v?(e.__k=n.__k,e.__e=n.__e):a=e.__e=Ro(n.__e,e,n,r,o,i,s,c,u);return(d=
-E.diffed)&&d(e),128&e.__u?void 0:a}function Mn(t){t&&(t.__c&&(t.__c.__e=!0),t.__k&&t.__k.some(Mn))}function Cn(t,e,n){for(var r=0;r<n.length;r++)It(n[r],n[++r],
+E.diffed)&&d(e),128&e.__u?void 0:a}function Mn(t){t&&(t.__c&&(t.__c.__e=!0),t.__k&&t.__k.some(Mn))}function Cn(t,e,n){for(var r=0;r<n.length;r++)Ft(n[r],n[++r],
 n[++r]);E.__c&&E.__c(e,t),t.some(function(o){try{t=o.__h,o.__h=[],t.some(function(i){i.call(o)})}catch(i){E.__e(i,o.__v)}})}function Tn(t){return typeof t!="obj\
 ect"||t==null||t.__b>0?t:Xe(t)?t.map(Tn):t.constructor!==void 0?null:Z({},t)}function Ro(t,e,n,r,o,i,s,a,c){var u,d,m,p,f,g,b,h=n.props||je,v=e.props,y=e.type;if(y==
 "svg"?o="http://www.w3.org/2000/svg":y=="math"?o="http://www.w3.org/1998/Math/MathML":o||(o="http://www.w3.org/1999/xhtml"),i!=null){for(u=0;u<i.length;u++)if((f=
@@ -50,21 +50,21 @@ u=="value"&&"defaultValue"in v||u=="checked"&&"defaultChecked"in v||We(t,u,null,
 lue"?g=f:u=="checked"?b=f:a&&typeof f!="function"||h[u]===f||We(t,u,f,h[u],o);if(d)a||m&&(d.__html==m.__html||d.__html==t.innerHTML)||(t.innerHTML=d.__html),e.__k=
 [];else if(m&&(t.innerHTML=""),kn(e.type=="template"?t.content:t,Xe(p)?p:[p],e,n,r,y=="foreignObject"?"http://www.w3.org/1999/xhtml":o,i,s,i?i[0]:n.__k&&le(n,0),
 a,c),i!=null)for(u=i.length;u--;)Lt(i[u]);a&&y!="textarea"||(u="value",y=="progress"&&g==null?t.removeAttribute("value"):g!=null&&(g!==t[u]||y=="progress"&&!g||
-y=="option"&&g!=h[u])&&We(t,u,g,h[u],o),u="checked",b!=null&&b!=t[u]&&We(t,u,b,h[u],o))}return t}function It(t,e,n){try{if(typeof t=="function"){var r=typeof t.
+y=="option"&&g!=h[u])&&We(t,u,g,h[u],o),u="checked",b!=null&&b!=t[u]&&We(t,u,b,h[u],o))}return t}function Ft(t,e,n){try{if(typeof t=="function"){var r=typeof t.
 __u=="function";r&&t.__u(),r&&e==null||(t.__u=t(e))}else t.current=e}catch(o){E.__e(o,n)}}function Pn(t,e,n){var r,o;if(E.unmount&&E.unmount(t),(r=t.ref)&&(r.current&&
-r.current!=t.__e||It(r,null,e)),(r=t.__c)!=null){if(r.componentWillUnmount)try{r.componentWillUnmount()}catch(i){E.__e(i,e)}r.base=r.__P=r.__n=null}if(r=t.__k)for(o=
+r.current!=t.__e||Ft(r,null,e)),(r=t.__c)!=null){if(r.componentWillUnmount)try{r.componentWillUnmount()}catch(i){E.__e(i,e)}r.base=r.__P=r.__n=null}if(r=t.__k)for(o=
 0;o<r.length;o++)r[o]&&Pn(r[o],e,n||typeof t.type!="function");n||Lt(t.__e),t.__c=t.__=t.__e=void 0}function No(t,e,n){return this.constructor(t,n)}function ce(t,e,n){
-var r,o,i,s;e==document&&(e=document.documentElement),E.__&&E.__(t,e),o=(r=typeof n=="function")?null:n&&n.__k||e.__k,i=[],s=[],At(e,t=(!r&&n||e).__k=Co(I,null,
+var r,o,i,s;e==document&&(e=document.documentElement),E.__&&E.__(t,e),o=(r=typeof n=="function")?null:n&&n.__k||e.__k,i=[],s=[],At(e,t=(!r&&n||e).__k=Co(F,null,
 [t]),o||je,je,e.namespaceURI,!r&&n?[n]:o?null:e.firstChild?Ke.call(e.childNodes):null,i,!r&&n?n:o?o.__e:e.firstChild,r,s),Cn(i,t,s),t.props.children=null}Ke=qe.slice,E={__e:function(t,e,n,r){for(var o,i,s;e=e.__;)if((o=e.__c)&&!o.__)try{if((i=o.constructor)&&i.getDerivedStateFromError!=null&&(o.setState(i.getDerivedStateFromError(
 t)),s=o.__d),o.componentDidCatch!=null&&(o.componentDidCatch(t,r||{}),s=o.__d),s)return o.__E=o}catch(a){t=a}throw t}},vn=0,ko=function(t){return t!=null&&t.constructor===
 void 0},Ue.prototype.setState=function(t,e){var n;n=this.__s!=null&&this.__s!=this.state?this.__s:this.__s=Z({},this.state),typeof t=="function"&&(t=t(Z({},n),this.
 props)),t&&Z(n,t),t!=null&&this.__v&&(e&&this._sb.push(e),hn(this))},Ue.prototype.forceUpdate=function(t){this.__v&&(this.__e=!0,t&&this.__h.push(t),hn(this))},
-Ue.prototype.render=I,ne=[],yn=typeof Promise=="function"?Promise.prototype.then.bind(Promise.resolve()):setTimeout,_n=function(t,e){return t.__v.__b-e.__v.__b},
-Ge.__r=0,Et=Math.random().toString(8),Be="__d"+Et,Re="__a"+Et,wn=/(PointerCapture)$|Capture$/i,$t=0,Rt=bn(!1),Nt=bn(!0),So=0;var ue=(o=>(o[o.idle=0]="idle",o[o.computing=1]="computing",o[o.waiting=2]="waiting",o[o.down=3]="down",o))(ue||{}),B="state ",Ft=class extends Error{};async function P(t,e){
+Ue.prototype.render=F,ne=[],yn=typeof Promise=="function"?Promise.prototype.then.bind(Promise.resolve()):setTimeout,xn=function(t,e){return t.__v.__b-e.__v.__b},
+Ge.__r=0,Et=Math.random().toString(8),Be="__d"+Et,Re="__a"+Et,_n=/(PointerCapture)$|Capture$/i,$t=0,Rt=bn(!1),Nt=bn(!0),So=0;var ue=(o=>(o[o.idle=0]="idle",o[o.computing=1]="computing",o[o.waiting=2]="waiting",o[o.down=3]="down",o))(ue||{}),B="state ",It=class extends Error{};async function P(t,e){
 let n=new URLSearchParams(location.search).get("token")??"",r;try{r=await fetch(`/api/1/${t}`,{method:"POST",headers:{authorization:`Bearer ${n}`},body:JSON.stringify(
-e)})}catch{throw new Ft("Cannot reach the server. Restart caps_runtime viewer.")}if(r.ok)return await r.json();let o=await r.text(),i=o.trim();try{i=JSON.parse(
-o).error}catch{}throw new Error(i)}var W=class{constructor(e,n,r){this.view=e;this.onResponse=n;this.onError=r}#e=!1;#n;request(e){this.#n=e,this.#e||this.#t()}async#t(){
-for(this.#e=!0;this.#n;){let e=this.#n;this.#n=void 0;try{let n=await P(this.view,e);this.onResponse(n,e)}catch(n){this.onError(n)}}this.#e=!1}};var En=12,$o=1.5;function Ne(t){let e=Math.max(t.pace*En,t.opening),r=t.state===2&&t.end<2*e?t.end*1.02:e;return{window:[Math.floor(-t.pace/4),Math.max(Math.ceil(
+e)})}catch{throw new It("Cannot reach the server. Restart caps_runtime viewer.")}if(r.ok)return await r.json();let o=await r.text(),i=o.trim();try{i=JSON.parse(
+o).error}catch{}throw new Error(i)}var W=class{constructor(e,n,r){this.endpoint=e;this.onResponse=n;this.onError=r}#e=!1;#n;request(e){this.#n=e,this.#e||this.#t()}async#t(){
+for(this.#e=!0;this.#n;){let e=this.#n;this.#n=void 0;try{let n=await P(this.endpoint,e);this.onResponse(n,e)}catch(n){this.onError(n)}}this.#e=!1}};var En=12,$o=1.5;function Ne(t){let e=Math.max(t.pace*En,t.opening),r=t.state===2&&t.end<2*e?t.end*1.02:e;return{window:[Math.floor(-t.pace/4),Math.max(Math.ceil(
 r),1e3)],speed:e/En/$o}}function $e({metrics:t,ended:e,nodes:n}){let r=e?.status==="diverged",o=n[0]?.role==="client"&&!r,i=(...a)=>a.find(c=>t.includes(c))??[],
 s=[i(...o?["train_loss"]:[],"loss","train_loss","train_backward_loss","steps"),r?i("norm","test_loss"):i("test_acc","val_acc","test_loss","val_loss","norm","wai\
 ted")].flat();return s.length>0?s:t.slice(0,2)}var Ye=class{constructor(e){this.state=e}#e=new Set;set(e){let n=new Set;for(let r of Object.keys(e))this.state[r]!==
@@ -79,41 +79,41 @@ metrics.join()===$e(n).join(),c=Ne(n);if(i)this.store.set({run:i,revision:s.revi
 store.set({revision:s.revision+1})}let{speed:u,window:d}=Ne(i??n);s.speed===c.speed&&this.store.set({speed:u});let m=s.window.join();m===c.window.join()&&m!==d.
 join()&&this.store.set({window:d});let p=$e(i??n);a&&p.join()!==s.metrics.join()&&this.store.set({metrics:p}),this.#n&&r.state!==0&&(this.#n=!1,s.event===this.cursor.
 start&&!s.playing&&r.state===1&&this.store.set({following:!0})),this.store.state.following&&this.#r()}#r(){let{run:e,window:n,following:r}=this.store.state,o=n[1]-
-n[0];this.cursor.scrub(e.end),this.store.set({following:r&&e.state!==2}),(e.end>n[1]-o/10||e.end<n[0])&&this.cursor.window([e.end-o*.85,e.end+o*.15])}};var ye,F,Dt,Nn,et=0,On=[],D=E,$n=D.__b,Ln=D.__r,An=D.diffed,In=D.__c,Fn=D.unmount,Dn=D.__;function tt(t,e){D.__h&&D.__h(F,t,et||e),et=0;var n=F.__H||(F.__H={__:[],
+n[0];this.cursor.scrub(e.end),this.store.set({following:r&&e.state!==2}),(e.end>n[1]-o/10||e.end<n[0])&&this.cursor.window([e.end-o*.85,e.end+o*.15])}};var ye,I,Dt,Nn,et=0,On=[],D=E,$n=D.__b,Ln=D.__r,An=D.diffed,Fn=D.__c,In=D.unmount,Dn=D.__;function tt(t,e){D.__h&&D.__h(I,t,et||e),et=0;var n=I.__H||(I.__H={__:[],
 __h:[]});return t>=n.__.length&&n.__.push({}),n.__[t]}function M(t){return et=1,nt(Wn,t)}function nt(t,e,n){var r=tt(ye++,2);if(r.t=t,!r.__c&&(r.__=[n?n(e):Wn(void 0,
-e),function(a){var c=r.__N?r.__N[0]:r.__[0],u=r.t(c,a);c!==u&&(r.__N=[u,r.__[1]],r.__c.setState({}))}],r.__c=F,!F.__f)){var o=function(a,c,u){if(!r.__c.__H)return!0;
+e),function(a){var c=r.__N?r.__N[0]:r.__[0],u=r.t(c,a);c!==u&&(r.__N=[u,r.__[1]],r.__c.setState({}))}],r.__c=I,!I.__f)){var o=function(a,c,u){if(!r.__c.__H)return!0;
 var d=!1,m=r.__c.props!==a;if(r.__c.__H.__.some(function(f){if(f.__N){d=!0;var g=f.__[0];f.__=f.__N,f.__N=void 0,g!==f.__[0]&&(m=!0)}}),i){var p=i.call(this,a,c,
-u);return d?p||m:p}return!d||m};F.__f=!0;var i=F.shouldComponentUpdate,s=F.componentWillUpdate;F.componentWillUpdate=function(a,c,u){if(this.__e){var d=i;i=void 0,
-o(a,c,u),i=d}s&&s.call(this,a,c,u)},F.shouldComponentUpdate=o}return r.__N||r.__}function A(t,e){var n=tt(ye++,3);!D.__s&&Ot(n.__H,e)&&(n.__=t,n.u=e,F.__H.__h.push(
-n))}function Hn(t,e){var n=tt(ye++,4);!D.__s&&Ot(n.__H,e)&&(n.__=t,n.u=e,F.__h.push(n))}function ee(t){return et=5,rt(function(){return{current:t}},[])}function rt(t,e){var n=tt(ye++,7);return Ot(n.__H,e)&&(n.__=t(),n.__H=e,n.__h=t),n.__}function Lo(){for(var t;t=On.shift();){var e=t.__H;if(t.__P&&e)try{e.__h.some(Ze),e.__h.some(zt),e.__h=[]}catch(n){e.__h=[],D.__e(n,t.__v)}}}D.__b=function(t){F=
-null,$n&&$n(t)},D.__=function(t,e){t&&e.__k&&e.__k.__m&&(t.__m=e.__k.__m),Dn&&Dn(t,e)},D.__r=function(t){Ln&&Ln(t),ye=0;var e=(F=t.__c).__H;e&&(Dt===F?(e.__h=[],
-F.__h=[],e.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})):(e.__h.some(Ze),e.__h.some(zt),e.__h=[],ye=0)),Dt=F},D.diffed=function(t){An&&An(t);var e=t.
+u);return d?p||m:p}return!d||m};I.__f=!0;var i=I.shouldComponentUpdate,s=I.componentWillUpdate;I.componentWillUpdate=function(a,c,u){if(this.__e){var d=i;i=void 0,
+o(a,c,u),i=d}s&&s.call(this,a,c,u)},I.shouldComponentUpdate=o}return r.__N||r.__}function A(t,e){var n=tt(ye++,3);!D.__s&&Ot(n.__H,e)&&(n.__=t,n.u=e,I.__H.__h.push(
+n))}function Hn(t,e){var n=tt(ye++,4);!D.__s&&Ot(n.__H,e)&&(n.__=t,n.u=e,I.__h.push(n))}function ee(t){return et=5,rt(function(){return{current:t}},[])}function rt(t,e){var n=tt(ye++,7);return Ot(n.__H,e)&&(n.__=t(),n.__H=e,n.__h=t),n.__}function Lo(){for(var t;t=On.shift();){var e=t.__H;if(t.__P&&e)try{e.__h.some(Ze),e.__h.some(zt),e.__h=[]}catch(n){e.__h=[],D.__e(n,t.__v)}}}D.__b=function(t){I=
+null,$n&&$n(t)},D.__=function(t,e){t&&e.__k&&e.__k.__m&&(t.__m=e.__k.__m),Dn&&Dn(t,e)},D.__r=function(t){Ln&&Ln(t),ye=0;var e=(I=t.__c).__H;e&&(Dt===I?(e.__h=[],
+I.__h=[],e.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})):(e.__h.some(Ze),e.__h.some(zt),e.__h=[],ye=0)),Dt=I},D.diffed=function(t){An&&An(t);var e=t.
 __c;e&&e.__H&&(e.__H.__h.length&&(On.push(e)!==1&&Nn===D.requestAnimationFrame||((Nn=D.requestAnimationFrame)||Ao)(Lo)),e.__H.__.some(function(n){n.u&&(n.__H=n.
-u,n.u=void 0)})),Dt=F=null},D.__c=function(t,e){e.some(function(n){try{n.__h.some(Ze),n.__h=n.__h.filter(function(r){return!r.__||zt(r)})}catch(r){e.some(function(o){
-o.__h&&(o.__h=[])}),e=[],D.__e(r,n.__v)}}),In&&In(t,e)},D.unmount=function(t){Fn&&Fn(t);var e,n=t.__c;n&&n.__H&&(n.__H.__.some(function(r){try{Ze(r)}catch(o){e=
+u,n.u=void 0)})),Dt=I=null},D.__c=function(t,e){e.some(function(n){try{n.__h.some(Ze),n.__h=n.__h.filter(function(r){return!r.__||zt(r)})}catch(r){e.some(function(o){
+o.__h&&(o.__h=[])}),e=[],D.__e(r,n.__v)}}),Fn&&Fn(t,e)},D.unmount=function(t){In&&In(t);var e,n=t.__c;n&&n.__H&&(n.__H.__.some(function(r){try{Ze(r)}catch(o){e=
 o}}),n.__H=void 0,e&&D.__e(e,n.__v))};var zn=typeof requestAnimationFrame=="function";function Ao(t){var e,n=function(){clearTimeout(r),zn&&cancelAnimationFrame(
-e),setTimeout(t)},r=setTimeout(n,35);zn&&(e=requestAnimationFrame(n))}function Ze(t){var e=F,n=t.__c;typeof n=="function"&&(t.__c=void 0,n()),F=e}function zt(t){
-var e=F;t.__c=t.__(),F=e}function Ot(t,e){return!t||t.length!==e.length||e.some(function(n,r){return n!==t[r]})}function Wn(t,e){return typeof e=="function"?e(t):
+e),setTimeout(t)},r=setTimeout(n,35);zn&&(e=requestAnimationFrame(n))}function Ze(t){var e=I,n=t.__c;typeof n=="function"&&(t.__c=void 0,n()),I=e}function zt(t){
+var e=I;t.__c=t.__(),I=e}function Ot(t,e){return!t||t.length!==e.length||e.some(function(n,r){return n!==t[r]})}function Wn(t,e){return typeof e=="function"?e(t):
 e}function ot(t,e){document.cookie=`caps_${t}=${e}; max-age=31536000; samesite=strict`}function Le(t){let e=`caps_${t}=`;return document.cookie.split("; ").find(n=>n.
 startsWith(e))?.slice(e.length)}function pe(t,e){let n=0;for(let r=0;r<e;++r)Bn.has(t.kinds[r]??"")||++n;return Bn.has(t.kinds[e]??"")?-1:n%6}var Bn=new Set(["start","stop","evaluation_due","g\
-radient_ready","timer","crash","down","proposal","view"]),Ht,Vn=[];function Io(){let t=getComputedStyle(document.documentElement),e=n=>t.getPropertyValue(`--${n}`).
+radient_ready","timer","crash","down","proposal","view"]),Ht,Vn=[];function Fo(){let t=getComputedStyle(document.documentElement),e=n=>t.getPropertyValue(`--${n}`).
 trim();return{text:e("text"),muted:e("muted"),faint:e("faint"),line:e("line"),edge:e("edge"),background:e("background"),accent:e("accent"),computing:e("computin\
 g"),waiting:e("waiting"),idle:e("idle"),down:e("down"),kinds:[1,2,3,4,5,6].map(n=>e(`kind-${n}`)),series:[1,2,3,4,5,6,7,8].map(n=>e(`series-${n}`)),font:t.fontFamily}}
-function $(){return Ht??=Io(),Ht}function _e(t){Vn.push(t)}function Un(){Ht=void 0;for(let t of Vn)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener(
+function $(){return Ht??=Fo(),Ht}function xe(t){Vn.push(t)}function Un(){Ht=void 0;for(let t of Vn)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener(
 "change",Un);function st(){let t=document.documentElement,e=getComputedStyle(t).colorScheme==="dark";t.dataset.theme=e?"light":"dark",ot("theme",t.dataset.theme),
 Un()}function jn(){let t=Le("theme");t&&(document.documentElement.dataset.theme=t)}var qn=matchMedia("(prefers-reduced-motion: reduce)"),it=[[0,34,78],[50,65,109],
 [87,93,109],[112,113,115],[138,134,120],[165,156,116],[195,179,105],[225,204,85],[254,232,56]];function Ae(t){let e=Math.min(Math.max(t,0),1)*(it.length-1),n=Math.
 min(Math.floor(e),it.length-2),r=it[n],o=it[n+1];return`rgb(${r.map((s,a)=>Math.round(s+(o[a]-s)*(e-n))).join(",")})`}function L(t,...e){let[,n]=nt(o=>o+1,0),r=t.state;return A(()=>(t.state!==r&&n(0),t.subscribe(o=>e.some(i=>o.has(i))&&n(0))),[t]),t.state}function Gn(){let[,t]=nt(
-e=>e+1,0);A(()=>_e(()=>t(0)),[])}function Kn(t){let[e,n]=M({width:0,height:0});return Hn(()=>{let r=t.current,o=new ResizeObserver(()=>n({width:r.clientWidth,height:r.
-clientHeight}));return o.observe(r),()=>o.disconnect()},[]),e}function we(t,e,n){let[r,o]=M({result:null,error:""});return A(()=>{let i=!0;if(!n)return;let s=setTimeout(
+e=>e+1,0);A(()=>xe(()=>t(0)),[])}function Kn(t){let[e,n]=M({width:0,height:0});return Hn(()=>{let r=t.current,o=new ResizeObserver(()=>n({width:r.clientWidth,height:r.
+clientHeight}));return o.observe(r),()=>o.disconnect()},[]),e}function _e(t,e,n){let[r,o]=M({result:null,error:""});return A(()=>{let i=!0;if(!n)return;let s=setTimeout(
 ()=>{P("command",{recording:t,event:e,line:n}).then(a=>i&&o({result:a,error:""}),a=>i&&o({result:null,error:a.message}))},80);return()=>{i=!1,clearTimeout(s)}},
-[t,e,n]),n?r:{result:null,error:""}}function at(t,e){let{recording:n,event:r,playing:o}=L(t,"recording","event","playing"),[i,s]=M(r);return!o&&i!==r&&s(r),we(n,
+[t,e,n]),n?r:{result:null,error:""}}function at(t,e){let{recording:n,event:r,playing:o}=L(t,"recording","event","playing"),[i,s]=M(r);return!o&&i!==r&&s(r),_e(n,
 o?i:r,e)}function lt(t,e,n){let{recording:r,event:o,playing:i}=L(t,"recording","event","playing","pinned"),[s,a]=M({response:null,error:""});return A(()=>{if(i)
 return;let c=!0,u=setTimeout(()=>{let{first:d,nodes:m}=t.state.run;n(t.state,o<d?d+m.length-1:o).then(p=>c&&a({response:p,error:""}),p=>c&&a({response:null,error:p.
-message}))},80);return()=>{c=!1,clearTimeout(u)}},[r,o,i,e]),s}var Fo=[["s",1e9],["ms",1e6],["\xB5s",1e3],["ns",1]];function Wt(t){return Fo.find(([,e])=>Math.abs(t)>=e)??["ns",1]}function R(t,e=0){let[n,r]=Wt(t),o=e>0?Math.
+message}))},80);return()=>{c=!1,clearTimeout(u)}},[r,o,i,e]),s}var Io=[["s",1e9],["ms",1e6],["\xB5s",1e3],["ns",1]];function Wt(t){return Io.find(([,e])=>Math.abs(t)>=e)??["ns",1]}function R(t,e=0){let[n,r]=Wt(t),o=e>0?Math.
 min(6,Math.max(0,Math.ceil(Math.log10(r/e)))):-1,i=t/r,s=o<0?String(Number(i.toPrecision(4))):i.toFixed(o);return t===0?"0":`${s} ${n}`}function z(t){if(t==null)
 return"\u2013";if(Number.isInteger(t)&&Math.abs(t)<1e6)return String(t);let e=Math.abs(t);return e>=1e6||e<.001&&e>0?t.toExponential(2).replace("e+","e"):String(
-Number(t.toPrecision(4)))}function xe(t){for(let[e,n]of[["TB",1e12],["GB",1e9],["MB",1e6],["kB",1e3]])if(t>=n)return`${(t/n).toPrecision(3)} ${e}`;return`${t} B`}
+Number(t.toPrecision(4)))}function we(t){for(let[e,n]of[["TB",1e12],["GB",1e9],["MB",1e6],["kB",1e3]])if(t>=n)return`${(t/n).toPrecision(3)} ${e}`;return`${t} B`}
 function X(t){return t.replaceAll("_"," ")}function ct(t){return t.charAt(0).toUpperCase()+t.slice(1)}function O(t,e){return t.nodes[e??-1]?.name??"all"}function ut(t,e,n){
 let r=n<0?"":` for ${O(t,n)}`;return ue[e]+r}function dt(t,e){let n=i=>t.nodes.find(s=>s.id===i)?.name??`node ${i}`,o=e.source>=0&&e.source!==e.destination?` fr\
 om ${n(e.source)}`:"";return`${n(e.destination)} ${Do(e)}${o}`}function Do(t){return t.kind==="gradient_ready"?t.norm===null?"finished computing":"computed a gr\
@@ -138,7 +138,7 @@ abs(m))+u-2*c))}var Oo=0;function l(t,e,n,r,o,i){e||(e={});var s,a,c=e;if("ref"i
 __c:null,constructor:void 0,__v:--Oo,__i:-1,__u:0,__source:o,__self:i};if(typeof t=="function"&&(s=t.defaultProps))for(a in s)c[a]===void 0&&(c[a]=s[a]);return E.
 vnode&&E.vnode(u),u}function oe({label:t,close:e,children:n}){return l("div",{class:"backdrop",onClick:e,children:l("div",{role:"dialog","aria-modal":"true","aria-label":t,onClick:r=>r.
 stopPropagation(),onKeyDown:r=>{r.key==="Escape"&&(r.stopPropagation(),e())},children:n})})}function ir({ended:t}){let[e,n]=M(!1);if(!t?.status)return null;let{status:r,text:o,warnings:i=[]}=t,s=i.length;if(r==="ok"&&s===0)return null;let a=()=>n(!1);return l(
-I,{children:[l("button",{type:"button",class:"run-status",onClick:()=>n(!0),children:[r,s>0&&`, ${s} ${s===1?"warning":"warnings"}`]}),e&&l(oe,{label:"Run statu\
+F,{children:[l("button",{type:"button",class:"run-status",onClick:()=>n(!0),children:[r,s>0&&`, ${s} ${s===1?"warning":"warnings"}`]}),e&&l(oe,{label:"Run statu\
 s",close:a,children:[l("h2",{children:["Status: ",r]}),l("ul",{class:"run-warnings",children:[o&&l("li",{children:o}),i.map(c=>l("li",{children:c}))]}),l("butto\
 n",{type:"button",ref:c=>c?.focus(),onClick:a,children:"Close"})]})]})}function Ho(t){return t.problem?t.problem:t.state===0?`Loading: ${t.events} events so far\u2026`:t.state===1?"":t.ended?t.ended.text:"Incomplete recording: the \
 run did not finish."}function ar({store:t,open:e,tour:n}){let{run:r,recordings:o,recording:i,error:s,tour:a}=L(t,"run","revision","recording","recordings","erro\
@@ -148,13 +148,13 @@ l("p",{class:"muted",title:r.scenario.target_note,children:r.scenario.target_not
 n&&a===null&&l("button",{type:"button",class:"start-tour",onClick:n,children:"Take a one-minute tour"}),l("button",{type:"button",title:"Time per node and busie\
 st links (b)",onClick:()=>t.set({breakdown:!0}),children:"Time breakdown"}),l("button",{type:"button",class:"plain","aria-label":"Toggle dark mode",title:"Toggl\
 e dark mode",onClick:st,children:"\u25D0"}),l("button",{type:"button",class:"plain","aria-label":"Help",title:"Help (?)",onClick:()=>t.set({help:!t.state.help}),
-children:"?"})]})}var Wo=1.5;function Ie(t,e){let{speed:n,run:r}=t.state,o=n*Wo**e;t.set({speed:Math.min(Math.max(o,r.pace/1e3),Math.max(r.end,1))})}function lr({
+children:"?"})]})}var Wo=1.5;function Fe(t,e){let{speed:n,run:r}=t.state,o=n*Wo**e;t.set({speed:Math.min(Math.max(o,r.pace/1e3),Math.max(r.end,1))})}function lr({
 store:t,cursor:e,player:n}){let{playing:r,speed:o,run:i,following:s}=L(t,"playing","speed","run","revision","following"),a=(c,u,d,m="plain")=>l("button",{type:"\
 button",class:m,"aria-label":c,title:c,onClick:d,children:u});return l("div",{class:"playback",role:"toolbar","aria-label":"Playback",children:[a("Previous roun\
 d (shift \u2190)","\xAB",()=>void e.go("back round")),a("Previous event (\u2190)","\u2039",()=>void e.go("back")),l("button",{type:"button",class:"play",title:"\
 space",disabled:i.events===0,onClick:()=>n.toggle(),children:r?"Pause":"Play"}),a("Next event (\u2192)","\u203A",()=>void e.go("step")),a("Next round (shift \u2192)",
-"\xBB",()=>void e.go("step round")),l("span",{class:"speed",children:[a("Slower (,)","\u2212",()=>Ie(t,-1)),l("output",{"aria-label":"Speed",children:[R(Number(
-o.toPrecision(2))),"/s"]}),a("Faster (.)","+",()=>Ie(t,1))]}),l("span",{class:"space"}),i.state===1&&l("button",{type:"button",class:"live","aria-pressed":s,title:"\
+"\xBB",()=>void e.go("step round")),l("span",{class:"speed",children:[a("Slower (,)","\u2212",()=>Fe(t,-1)),l("output",{"aria-label":"Speed",children:[R(Number(
+o.toPrecision(2))),"/s"]}),a("Faster (.)","+",()=>Fe(t,1))]}),l("span",{class:"space"}),i.state===1&&l("button",{type:"button",class:"live","aria-pressed":s,title:"\
 Follow the live run (l)",onClick:()=>Qe(t),children:"live"}),l(Bo,{store:t})]})}function Bo({store:t}){let{time:e,run:n}=L(t,"time","run","revision");return l("\
 output",{class:"clock","aria-label":"Run time",children:[R(e,n.pace/10)," ",l("span",{class:"muted",children:["/ ",R(n.end)]})]})}var sr=16;function cr({store:t}){
 let{colorMetric:e,run:n,moment:r,edges:o,grouped:i}=L(t,"colorMetric","run","revision","moment","edges","grouped"),[s,a]=Q(r?.values??[]),c=n.kinds.map((d,m)=>[
@@ -166,14 +166,14 @@ kind-${m+1}`})," ",X(d)]})),l("select",{"aria-label":"Edge width",value:o,onChan
 edges by bytes"}),l("option",{value:"latency",children:"edges by latency"})]}),n.nodes.length>sr&&l("label",{children:[l("input",{type:"checkbox",checked:i,onChange:d=>t.
 set({grouped:d.currentTarget.checked})})," ","group nodes"]}),n.nodes.length>sr&&l("input",{type:"number","aria-label":"Find a node",placeholder:"find node",onInput:d=>u(
 d.currentTarget.valueAsNumber)})]})}var ur=["compute","transfer","latency","waiting","offline","unsampled"],Vo=6,dr=t=>`${(100*t).toFixed(1)}%`;function Uo({overview:t,nodes:e}){let n=Math.max(...t.
-map(o=>o.total)),r=ur.filter(o=>t.some(i=>i[o]>0));return l(I,{children:[l("p",{class:"presets",children:r.map(o=>l("span",{children:[l("i",{class:`part-${o}`}),
+map(o=>o.total)),r=ur.filter(o=>t.some(i=>i[o]>0));return l(F,{children:[l("p",{class:"presets",children:r.map(o=>l("span",{children:[l("i",{class:`part-${o}`}),
 " ",o]}))}),l("table",{"aria-label":"Time per node",children:t.map(o=>l("tr",{children:[l("td",{children:o.name}),l("td",{class:"stack",children:ur.filter(i=>o[i]>
 0).map(i=>l("span",{class:`part-${i}`,style:{width:`${100*o[i]/n}%`},title:`${i}: ${R(1e9*o[i])} (${dr(o[i]/o.total)})`}))}),l("td",{class:"number",children:R(1e9*
 o.total)})]}))}),t.length<=e.length&&l("p",{class:"muted",children:"Shows only the busiest and the most idle nodes."})]})}function jo({links:t}){return l("table",
 {"aria-label":"Busiest links",children:[l("tr",{children:[l("th",{children:"link"}),["Mbit/s","traffic","utilization"].map(e=>l("th",{class:"number",children:e}))]}),
-t.slice(0,Vo).map(e=>l("tr",{children:[l("td",{children:e.name}),l("td",{class:"number",children:z(8*e.capacity/1e6)}),l("td",{class:"number",children:xe(Math.round(
+t.slice(0,Vo).map(e=>l("tr",{children:[l("td",{children:e.name}),l("td",{class:"number",children:z(8*e.capacity/1e6)}),l("td",{class:"number",children:we(Math.round(
 e.bytes))}),l("td",{class:"number",children:dr(e.utilization)})]}))]})}function qo({recording:t}){let[e,n]=M(null);return A(()=>{P("breakdown",{recording:t}).then(
-n,n)},[]),e===null?l("p",{class:"muted",children:"Analyzing\u2026"}):e instanceof Error?l("p",{class:"error",children:e.message}):l(I,{children:[e.findings.map(
+n,n)},[]),e===null?l("p",{class:"muted",children:"Analyzing\u2026"}):e instanceof Error?l("p",{class:"error",children:e.message}):l(F,{children:[e.findings.map(
 r=>l("p",{children:r})),e.overview.length>0&&l(Uo,{...e}),e.links.length>0&&l(jo,{...e}),e.notes.map(r=>l("p",{class:"muted",children:r}))]})}function pr({store:t}){
 let{breakdown:e,recording:n}=L(t,"breakdown","recording");if(!e)return null;let r=()=>t.set({breakdown:!1});return l(oe,{label:"Time breakdown",close:r,children:l(
 "div",{class:"breakdown",children:[l("h2",{children:"Time breakdown"}),l(qo,{recording:n},n),l("button",{type:"button",autofocus:!0,onClick:r,children:"Close"})]})})}function me({role:t}){return t==="server"||t==="site"}function ie(t,e){return t.nodes.flatMap((n,r)=>n.role===e?r:[])}function ht(t){let e=new Map;for(let[r,o]of t.
@@ -190,12 +190,12 @@ let[n,r]=M({}),o=rt(()=>[],[]);return A(()=>{if(e)for(let i of t.recordings){let
 ()=>m(null))}),[n,t.recordings.length]),a=n==="loss"&&t.run.nodes[0]?.role==="client"?[]:ie(t.run,"server"),c=ke(t,e)?[]:[t.node??0,...a.slice(0,1)];return A(()=>{
 for(let u of e.recordings)i[u]?.request({recording:u,nodes:c,...qt(n,e)})},[i,JSON.stringify([e,c])]),r[n]??{}}function Yo(t){let e=null;return t.map(n=>n===null?
 null:(e=e===null?n:.9*e+.1*n,e))}function br(t,e,n,r){let{run:o,node:i,recordings:s}=t,a=r?Yo:d=>d,[c]=ie(o,"server"),u={lines:[],band:null,nonFinite:[]};for(let d of[
-...e.recordings].reverse()){let m=n[d];if(!m)continue;let{times:p,spread:f}=m,g=jt(t,d),b=m.curves.find(_=>i!==null&&_.node===i),h=_=>u.lines.push({..._,times:p,
-values:a(_.values)});if(ke(t,e)){for(let _ of[...m.curves].reverse())h({label:O(o,_.node),color:fe(_.node??0),emphasis:b?_===b?"strong":"faint":"normal",values:_.
-values});for(let[_,w]of m.non_finite)u.nonFinite.push({time:_,color:fe(w??0)});continue}let v=f.count>1?"median":f.of,y=b?O(o,i):v,x=m.curves.find(_=>_.node===c&&
-_!==b);x&&f.count>1&&e.recordings.length===1&&h({label:O(o,x.node),color:fe(1),emphasis:"normal",values:x.values}),h({label:e.recordings.length>1?`${J(s,d)}, ${y}`:
-y,color:g,emphasis:"strong",values:b?.values??f.middle}),d===t.recording&&f.count>1&&(u.band={of:f.of,color:g,times:p,low:a(f.low),high:a(f.high)});for(let _ of new Set(
-m.non_finite.map(([w])=>w)))u.nonFinite.push({time:_,color:g})}return u}function vr(t,e){let n=e.curves.map(o=>O(t,o.node)),r=e.times.map((o,i)=>[o/1e9,...e.curves.map(s=>s.values[i]??"")].join(","));return[["seconds",...n].join(","),
+...e.recordings].reverse()){let m=n[d];if(!m)continue;let{times:p,spread:f}=m,g=jt(t,d),b=m.curves.find(x=>i!==null&&x.node===i),h=x=>u.lines.push({...x,times:p,
+values:a(x.values)});if(ke(t,e)){for(let x of[...m.curves].reverse())h({label:O(o,x.node),color:fe(x.node??0),emphasis:b?x===b?"strong":"faint":"normal",values:x.
+values});for(let[x,_]of m.non_finite)u.nonFinite.push({time:x,color:fe(_??0)});continue}let v=f.count>1?"median":f.of,y=b?O(o,i):v,w=m.curves.find(x=>x.node===c&&
+x!==b);w&&f.count>1&&e.recordings.length===1&&h({label:O(o,w.node),color:fe(1),emphasis:"normal",values:w.values}),h({label:e.recordings.length>1?`${J(s,d)}, ${y}`:
+y,color:g,emphasis:"strong",values:b?.values??f.middle}),d===t.recording&&f.count>1&&(u.band={of:f.of,color:g,times:p,low:a(f.low),high:a(f.high)});for(let x of new Set(
+m.non_finite.map(([_])=>_)))u.nonFinite.push({time:x,color:g})}return u}function vr(t,e){let n=e.curves.map(o=>O(t,o.node)),r=e.times.map((o,i)=>[o/1e9,...e.curves.map(s=>s.values[i]??"")].join(","));return[["seconds",...n].join(","),
 ...r,""].join(`
 `)}function yr(t){let e=t.cloneNode(!0),n=16,r=t.height.baseVal.value;for(let o of t.querySelectorAll("title")){let i=document.createElementNS(e.namespaceURI,"t\
 ext");i.textContent=o.textContent,i.setAttribute("x","16"),i.setAttribute("y",String(r+=n));let s=o.parentElement?.getAttribute("stroke");s&&i.setAttribute("fil\
@@ -206,54 +206,54 @@ null?l("span",{children:["identical to ",u]}):s.time===null?l("span",{children:[
 t event that differs from ${u}`,onClick:()=>void e.go(`goto ${s.event}`),children:["first difference at ",R(s.time)]})}function Qo({store:t,cursor:e}){let{recording:n,
 recordings:r}=t.state,o=r[n]?.fork;if(!o)return null;let i=o.settings.join(", ");return l("span",{class:"branch-point",title:i,children:[l("button",{type:"butto\
 n",class:"link",title:`Go to event ${o.event}, the last one shared with the parent`,onClick:()=>void e.go(`goto ${o.event}`),children:["forked at ",R(o.time)]}),
-o.parent===null&&" (parent not found)",i&&`: ${i}`]})}function _r({series:{lines:t,band:e},overlay:n}){let r=n.recordings.length>1?t.slice(-1):[...t];return l("\
+o.parent===null&&" (parent not found)",i&&`: ${i}`]})}function xr({series:{lines:t,band:e},overlay:n}){let r=n.recordings.length>1?t.slice(-1):[...t];return l("\
 div",{class:"chart-legend series",children:[r.reverse().map(({color:o,label:i})=>l("span",{children:[l("i",{style:{background:o}})," ",i]})),e&&l("span",{children:[
-l("i",{class:"band",style:{background:e.color}})," range of"," ",e.of]})]})}function wr({store:t,cursor:e,overlay:n,hidden:r,setHidden:o}){let{state:i}=t,{run:s,
+l("i",{class:"band",style:{background:e.color}})," range of"," ",e.of]})]})}function _r({store:t,cursor:e,overlay:n,hidden:r,setHidden:o}){let{state:i}=t,{run:s,
 node:a,recording:c,recordings:u}=i,d=vt(i),m=f=>l("i",{style:{background:f}}),p=f=>o(r.includes(f)?r.filter(g=>g!==f):[...r,f]);return l("div",{class:"chart-leg\
 end",children:[n.recordings.length>1&&l("span",{children:[m(fe(0))," ",J(u,c)]}),d.map(f=>l("button",{type:"button",class:r.includes(f)?"off":"",title:`Show or \
 hide ${u[f]?.file}`,onClick:()=>p(f),children:[m(jt(i,f))," ",J(u,f),f===u[c]?.fork?.parent&&" (parent)"]})),ke(i,n)&&s.nodes.map((f,g)=>l("button",{type:"butto\
 n","aria-current":g===a,onClick:()=>t.set({node:g===a?null:g}),children:[m(fe(g))," ",f.name]})),l(Qo,{store:t,cursor:e}),d[0]!==void 0&&l(Jo,{store:t,cursor:e,
-other:d[0]})]})}var Zo=22,ei=25;function xr({lines:t,band:e}){return[...t.map(n=>n.values),e?.low??[],e?.high??[]].flat().filter(n=>n!==null)}function kr({width:t,height:e},n,r,o,i){
+other:d[0]})]})}var Zo=22,ei=25;function wr({lines:t,band:e}){return[...t.map(n=>n.values),e?.low??[],e?.high??[]].flat().filter(n=>n!==null)}function kr({width:t,height:e},n,r,o,i){
 let[s,a]=[i?28:16,e-22],c=Math.min(8,(a-s)/Zo),u=Zn(n.length>0?n:[0],r,c),m=Math.max(5,...u.ticks.map(p=>p.label.length))*re+14;return{width:t,height:e,left:m,right:t-
 24,top:s,bottom:a,end:o,scale:u}}function Kt({left:t,right:e,end:n},r){return t+Math.min(Math.max(r,0),n)/n*(e-t)}function Sr({frame:t,series:e,branches:n,title:r,
-svg:o}){let{width:i,height:s,left:a,right:c,top:u,bottom:d,end:m,scale:p}=t,f=$(),g=w=>Kt(t,w),b=w=>d-p.position(w)*(d-u),h=(w,k)=>k.flatMap((T,N)=>T===null?[]:
-`${g(w[N]??0).toFixed(1)} ${b(T).toFixed(1)}`),v=(w,k="H")=>w.map((T,N)=>N===0?T:`${k}${T.split(" ")[k==="H"?0:1]}L${T}`).join(""),y=({label:w,color:k,emphasis:T,
-times:N,values:S})=>{let C=h(N,S);return l("g",{stroke:k,opacity:T==="faint"?.3:1,children:[l("title",{children:w}),l("path",{class:"line",d:C.length>0?`M${v(C)}`:
-"","stroke-width":T==="strong"?1.6:1.2}),C.length<ei&&l("path",{d:C.map(j=>`M${j}h0`).join(""),"stroke-width":5})]})},{band:x}=e,_=(w,k)=>!n.slice(0,k).some(T=>Math.
-abs(g(T)-g(w))<30);return l("svg",{ref:o,width:i,height:s,role:"img","font-family":f.font,"font-size":11,fill:f.muted,children:[l("title",{children:r}),l("rect",
-{width:i,height:s,fill:f.background}),l("g",{class:"y-axis","text-anchor":"end",children:p.ticks.map(({value:w,label:k})=>[l("path",{d:`M${a} ${b(w)}H${c}`,stroke:f.
-line}),l("text",{x:a-8,y:b(w)+4,children:k})])}),l("g",{class:"x-axis","text-anchor":"middle",children:mt(0,m,c-a).map(({value:w,label:k})=>[l("path",{d:`M${g(w)}\
- ${d}v4`,stroke:f.faint}),l("text",{x:Math.min(g(w),i-k.length*re/2),y:d+17,children:k})])}),x&&h(x.times,x.high).length>0&&l("path",{d:`M${v(h(x.times,x.high))}\
-L${v(h(x.times,x.low).reverse(),"V")}Z`,fill:x.color,opacity:.2}),l("g",{fill:"none","stroke-linejoin":"round","stroke-linecap":"round",children:[e.lines.map(y),
-e.nonFinite.map(({time:w,color:k})=>l("path",{class:"non-finite",d:`M${g(w)} ${u-13}l5 9h-10z`,fill:k}))]}),n.map((w,k)=>l("g",{class:"branch",children:[l("path",
-{d:`M${g(w)} ${u-3}V${d}`,stroke:f.text,"stroke-dasharray":"4 3"}),_(w,k)&&l("text",{x:g(w),y:u-6,"text-anchor":"middle",fill:f.text,children:"fork"})]}))]})}var ti=4;function ni({times:t,values:e},n){let r=null,o=Number.POSITIVE_INFINITY;return e.forEach((i,s)=>{let a=Math.abs((t[s]??0)-n);i!==null&&a<o&&([r,o]=[i,a])}),
+svg:o}){let{width:i,height:s,left:a,right:c,top:u,bottom:d,end:m,scale:p}=t,f=$(),g=_=>Kt(t,_),b=_=>d-p.position(_)*(d-u),h=(_,k)=>k.flatMap((T,N)=>T===null?[]:
+`${g(_[N]??0).toFixed(1)} ${b(T).toFixed(1)}`),v=(_,k="H")=>_.map((T,N)=>N===0?T:`${k}${T.split(" ")[k==="H"?0:1]}L${T}`).join(""),y=({label:_,color:k,emphasis:T,
+times:N,values:S})=>{let C=h(N,S);return l("g",{stroke:k,opacity:T==="faint"?.3:1,children:[l("title",{children:_}),l("path",{class:"line",d:C.length>0?`M${v(C)}`:
+"","stroke-width":T==="strong"?1.6:1.2}),C.length<ei&&l("path",{d:C.map(j=>`M${j}h0`).join(""),"stroke-width":5})]})},{band:w}=e,x=(_,k)=>!n.slice(0,k).some(T=>Math.
+abs(g(T)-g(_))<30);return l("svg",{ref:o,width:i,height:s,role:"img","font-family":f.font,"font-size":11,fill:f.muted,children:[l("title",{children:r}),l("rect",
+{width:i,height:s,fill:f.background}),l("g",{class:"y-axis","text-anchor":"end",children:p.ticks.map(({value:_,label:k})=>[l("path",{d:`M${a} ${b(_)}H${c}`,stroke:f.
+line}),l("text",{x:a-8,y:b(_)+4,children:k})])}),l("g",{class:"x-axis","text-anchor":"middle",children:mt(0,m,c-a).map(({value:_,label:k})=>[l("path",{d:`M${g(_)}\
+ ${d}v4`,stroke:f.faint}),l("text",{x:Math.min(g(_),i-k.length*re/2),y:d+17,children:k})])}),w&&h(w.times,w.high).length>0&&l("path",{d:`M${v(h(w.times,w.high))}\
+L${v(h(w.times,w.low).reverse(),"V")}Z`,fill:w.color,opacity:.2}),l("g",{fill:"none","stroke-linejoin":"round","stroke-linecap":"round",children:[e.lines.map(y),
+e.nonFinite.map(({time:_,color:k})=>l("path",{class:"non-finite",d:`M${g(_)} ${u-13}l5 9h-10z`,fill:k}))]}),n.map((_,k)=>l("g",{class:"branch",children:[l("path",
+{d:`M${g(_)} ${u-3}V${d}`,stroke:f.text,"stroke-dasharray":"4 3"}),x(_,k)&&l("text",{x:g(_),y:u-6,"text-anchor":"middle",fill:f.text,children:"fork"})]}))]})}var ti=4;function ni({times:t,values:e},n){let r=null,o=Number.POSITIVE_INFINITY;return e.forEach((i,s)=>{let a=Math.abs((t[s]??0)-n);i!==null&&a<o&&([r,o]=[i,a])}),
 r}function Mr({store:t,cursor:e,frame:n,lines:r}){let{time:o,window:i,hover:s}=L(t,"time","window","hover"),[a,c]=M(null),[u,d]=M(!1),{left:m,right:p,top:f,bottom:g,
-end:b}=n,h=_=>Kt(n,_)-m,v=_=>Math.min(Math.max(_.offsetX/(p-m),0),1)*b,y=(_,w)=>({left:h(Math.min(_,w)),width:Math.max(2,Math.abs(h(w)-h(_)))}),x=_=>{if(a===null)
-return;let w=v(_);if(c(null),Math.abs(h(w)-h(a))>=ti)return e.window([Math.min(w,a),Math.max(w,a)]);t.set({playing:!1}),e.scrub(w),e.show(w)};return l("div",{class:"\
-plot-area",style:{left:m,top:f,width:p-m,height:g-f},onPointerDown:_=>{_.button===0&&(_.currentTarget.setPointerCapture(_.pointerId),c(v(_)))},onPointerMove:_=>{
-d(!0),t.set({hover:v(_)})},onPointerUp:x,onPointerCancel:()=>c(null),onPointerLeave:()=>{d(!1),t.set({hover:null})},children:[(i[0]>0||i[1]<b)&&l("div",{class:"\
+end:b}=n,h=x=>Kt(n,x)-m,v=x=>Math.min(Math.max(x.offsetX/(p-m),0),1)*b,y=(x,_)=>({left:h(Math.min(x,_)),width:Math.max(2,Math.abs(h(_)-h(x)))}),w=x=>{if(a===null)
+return;let _=v(x);if(c(null),Math.abs(h(_)-h(a))>=ti)return e.window([Math.min(_,a),Math.max(_,a)]);t.set({playing:!1}),e.scrub(_),e.show(_)};return l("div",{class:"\
+plot-area",style:{left:m,top:f,width:p-m,height:g-f},onPointerDown:x=>{x.button===0&&(x.currentTarget.setPointerCapture(x.pointerId),c(v(x)))},onPointerMove:x=>{
+d(!0),t.set({hover:v(x)})},onPointerUp:w,onPointerCancel:()=>c(null),onPointerLeave:()=>{d(!1),t.set({hover:null})},children:[(i[0]>0||i[1]<b)&&l("div",{class:"\
 window",style:y(...i)}),a!==null&&l("div",{class:"selection",style:y(a,s??a)}),s!==null&&l("div",{class:"hover",style:{left:h(s)}}),l("div",{class:"playhead",style:{
 translate:`${h(o)}px`}}),u&&s!==null&&a===null&&l("div",{class:"readout",style:s>b/2?{left:4}:{right:4},children:[l("span",{children:R(s)}),l("span",{}),[...r].
-reverse().map(_=>[l("span",{children:[l("i",{style:{background:_.color}})," ",_.label]}),l("span",{class:"number",children:z(ni(_,s))})])]})]})}var Cr=t=>t===B?"protocol state\u2026":X(t);function Tr({store:t,cursor:e}){let n=L(t,"run","revision","recordings","metrics","node","expanded");Gn();let{run:r,
+reverse().map(x=>[l("span",{children:[l("i",{style:{background:x.color}})," ",x.label]}),l("span",{class:"number",children:z(ni(x,s))})])]})]})}var Cr=t=>t===B?"protocol state\u2026":X(t);function Tr({store:t,cursor:e}){let n=L(t,"run","revision","recordings","metrics","node","expanded");Gn();let{run:r,
 metrics:o,expanded:i}=n,[s,a]=M(!1),[c,u]=M([]),d=fr(n,c),m=hr(d,o.some(y=>y.startsWith(B))),p=m[n.recording],g=(p instanceof Error?[]:p?.names??[]).map(y=>B+y),
-[b=B]=g;A(()=>{if(b===B||!o.includes(B))return;let y=o.map(x=>x===B?b:x);t.set({metrics:[...new Set(y)]})},[b,o]);let h=[...r.metrics,...g];g.length===0&&n.capabilities.
-exact&&r.events>0&&h.push(B);let v=h.filter(y=>!o.includes(y));return l(I,{children:[l("div",{class:"chart-toolbar",children:[l("select",{"aria-label":"Add a me\
+[b=B]=g;A(()=>{if(b===B||!o.includes(B))return;let y=o.map(w=>w===B?b:w);t.set({metrics:[...new Set(y)]})},[b,o]);let h=[...r.metrics,...g];g.length===0&&n.capabilities.
+exact&&r.events>0&&h.push(B);let v=h.filter(y=>!o.includes(y));return l(F,{children:[l("div",{class:"chart-toolbar",children:[l("select",{"aria-label":"Add a me\
 tric",value:"",disabled:v.length===0,onChange:y=>t.set({metrics:[y.currentTarget.value,...o]}),children:[l("option",{value:"",hidden:!0,children:"Add a metric"}),
 v.map(y=>l("option",{value:y,children:Cr(y)}))]}),l("span",{class:"space"}),l("button",{type:"button",class:"plain","aria-pressed":s,onClick:()=>a(!s),children:"\
 smooth"}),l("button",{type:"button",class:"plain",title:"Give the charts the whole window (c)","aria-pressed":i,onClick:()=>t.set({expanded:!i}),children:"expan\
-d"})]}),l(wr,{store:t,cursor:e,overlay:d,hidden:c,setHidden:u}),l("div",{class:"chart-list",children:o.map(y=>l(oi,{store:t,cursor:e,overlay:d,metric:y,smooth:s,
+d"})]}),l(_r,{store:t,cursor:e,overlay:d,hidden:c,setHidden:u}),l("div",{class:"chart-list",children:o.map(y=>l(oi,{store:t,cursor:e,overlay:d,metric:y,smooth:s,
 offered:h,states:m},y))})]})}function ri(t){return t?t instanceof Error?t.message:t.names.length>0?"":"The protocol declares no state.":"Re-executing the run\u2026"}
 function oi({store:t,cursor:e,overlay:n,metric:r,smooth:o,offered:i,states:s}){let{state:a}=t,{run:c,recording:u,recordings:d,metrics:m}=a,p=ee(null),f=ee(null),
-g=Kn(p),[b,h]=M(null),v=r.startsWith(B),y=s[u],x=v&&!(y instanceof Error)&&y?.norms.includes(r.slice(B.length)),_=n.revision+(v?JSON.stringify(s):""),w=gr(a,{...n,
-revision:_},r),k=br(a,n,w,o),T=xr(k),N=b??Qn(T),S=!ke(a,n),C=kr(g,T,N,n.end,S),j=T.length+k.nonFinite.length===0,Ee=w[u]?.non_finite[0],G=`${c.name}-${r}`,ve=(...K)=>t.
-set({metrics:m.flatMap(He=>He===r?K:He)}),ae=()=>P("curves",{recording:u,...qt(r,n)}).then(K=>Gt(vr(c,K),"text/csv",`${G}.csv`)).catch(e.onError),wo=()=>f.current&&
-Gt(yr(f.current),"image/svg+xml",`${G}.svg`),Pt=(K,He,xo)=>l("button",{type:"button",class:"plain",title:He,onClick:xo,children:K});return l("section",{class:"c\
+g=Kn(p),[b,h]=M(null),v=r.startsWith(B),y=s[u],w=v&&!(y instanceof Error)&&y?.norms.includes(r.slice(B.length)),x=n.revision+(v?JSON.stringify(s):""),_=gr(a,{...n,
+revision:x},r),k=br(a,n,_,o),T=wr(k),N=b??Qn(T),S=!ke(a,n),C=kr(g,T,N,n.end,S),j=T.length+k.nonFinite.length===0,Ee=_[u]?.non_finite[0],G=`${c.name}-${r}`,ve=(...K)=>t.
+set({metrics:m.flatMap(He=>He===r?K:He)}),ae=()=>P("curves",{recording:u,...qt(r,n)}).then(K=>Gt(vr(c,K),"text/csv",`${G}.csv`)).catch(e.onError),_o=()=>f.current&&
+Gt(yr(f.current),"image/svg+xml",`${G}.svg`),Pt=(K,He,wo)=>l("button",{type:"button",class:"plain",title:He,onClick:wo,children:K});return l("section",{class:"c\
 hart","aria-label":r,children:[l("div",{class:"chart-toolbar",children:[l("select",{"aria-label":"Metric",value:r,onChange:K=>ve(K.currentTarget.value),children:[
-...new Set([...i,r])].filter(K=>K===r||!m.includes(K)).map(K=>l("option",{value:K,children:Cr(K)}))}),x&&l("span",{class:"muted",children:"norm"}),Ee&&l("button",
+...new Set([...i,r])].filter(K=>K===r||!m.includes(K)).map(K=>l("option",{value:K,children:Cr(K)}))}),w&&l("span",{class:"muted",children:"norm"}),Ee&&l("button",
 {type:"button",class:"link error",title:`Go to the first NaN or infinity, at ${R(Ee[0])}`,onClick:()=>void e.go(`goto ${Ee[2]}`),children:"\u25B2 NaN or inf"}),
 l("span",{class:"space"}),l("button",{type:"button",class:"plain",title:"Logarithmic y axis","aria-pressed":N,onClick:()=>h(!N),children:"log"}),Pt("CSV","Expor\
-t the data",ae),Pt("SVG","Export the chart",wo),Pt("\xD7","Remove the chart",()=>ve())]}),l("div",{class:"plot",ref:p,children:[!j&&S&&l(_r,{series:k,overlay:n}),
-j&&u in w&&l("p",{children:v&&ri(y)||"No data for this metric."}),!j&&g.width>0&&l(I,{children:[l(Sr,{frame:C,series:k,svg:f,branches:mr(d,n),title:`${X(r)}, ${c.
+t the data",ae),Pt("SVG","Export the chart",_o),Pt("\xD7","Remove the chart",()=>ve())]}),l("div",{class:"plot",ref:p,children:[!j&&S&&l(xr,{series:k,overlay:n}),
+j&&u in _&&l("p",{children:v&&ri(y)||"No data for this metric."}),!j&&g.width>0&&l(F,{children:[l(Sr,{frame:C,series:k,svg:f,branches:mr(d,n),title:`${X(r)}, ${c.
 name}`}),l(Mr,{store:t,cursor:e,frame:C,lines:k.lines})]})]})]})}var yt=class{constructor(e){this.store=e;this.#e=new W("moment",(n,r)=>{let{playing:o,event:i,time:s}=this.store.state,a="time"in r;this.store.set({moment:n}),a&&
 (o||s===r.time)?this.store.set({event:n.event??this.start}):!a&&i!==(n.event??this.start)&&this.refresh()},this.onError),e.subscribe(n=>{n.has("colorMetric")&&this.
 refresh()})}#e;#n=!1;#t=Promise.resolve();get start(){return this.store.state.run.first-1}onError=e=>{this.store.set({error:e instanceof Error?e.message:String(
@@ -269,7 +269,7 @@ refresh()}show(e){let[n,r]=this.store.state.window;if(e>=n&&e<=r)return;let o=r-
 let[r,o]=this.store.state.window;this.window([n-(n-r)*e,n+(o-n)*e])}async why(e=this.store.state.event){let{recording:n,run:r}=this.store.state;if(e===null||e<r.
 first)return this.store.set({chain:[]});try{let o=await P("command",{recording:n,event:e,line:`why ${e} 200`}),i=o.answer.chain.map(s=>s.sequence);this.store.set(
 {chain:i}),se.set(e,o.answer.chain)}catch(o){this.onError(o)}}},se=new Map;function Pr({store:t,cursor:e}){let{recording:n,event:r,run:o,playing:i,chain:s,capabilities:a,pinned:c}=L(t,"recording","event","run","playing","chain","revisi\
-on","pinned"),{result:u,error:d}=we(n,r,i||o.events===0?"":"where");if(o.events===0)return l("section",{children:l("p",{class:"muted",children:o.state===2?`This\
+on","pinned"),{result:u,error:d}=_e(n,r,i||o.events===0?"":"where");if(o.events===0)return l("section",{children:l("p",{class:"muted",children:o.state===2?`This\
  recording contains only metrics (recording.level = "${o.level}").`:"No events yet. Events of a multi-process run appear when it finishes."})});if(i)return l(ii,
 {store:t});let m=u?.answer.event;if(r<o.first||u&&!m)return l("section",{children:[l("h2",{children:"Start"}),l("p",{class:"muted",children:["Press ",l("kbd",{children:"\
 space"})," to play or ",l("kbd",{children:"\u2192"})," to step to the first event. Press ",l("kbd",{children:"/"})," to search."]}),o.ended?.text&&l("p",{class:"\
@@ -284,10 +284,10 @@ null:{recording:n,event:r}})}function ii({store:t}){let{moment:e,run:n}=L(t,"mom
 l("h2",{children:R(e?.time??0,n.pace/10)}),l("p",{class:"muted",children:["event ",e?.event??0," of ",n.events]}),l("dl",{children:[l("dt",{children:"computing"}),
 l("dd",{children:r(1)}),l("dt",{children:"waiting"}),l("dd",{children:r(2)}),l("dt",{children:"idle"}),l("dd",{children:r(0)}),l("dt",{children:"down"}),l("dd",
 {children:r(3)})]})]})}function si({event:t}){let e=t.source>=0&&t.source!==t.destination,n=[["latency",e&&t.sent!==null?R(t.time-t.sent):null],["compute time",
-!e&&t.kind==="gradient_ready"&&t.sent!==null?R(t.time-t.sent):null],["size",e&&t.bytes>0?xe(t.bytes):null],["staleness",t.staleness===null?null:String(t.staleness)],
+!e&&t.kind==="gradient_ready"&&t.sent!==null?R(t.time-t.sent):null],["size",e&&t.bytes>0?we(t.bytes):null],["staleness",t.staleness===null?null:String(t.staleness)],
 ["loss",t.loss===null?null:z(t.loss)],["gradient norm",t.norm===null?null:z(t.norm)],["local step",String(t.node_step)]];return l("dl",{children:n.map(([r,o])=>o!==
 null&&[l("dt",{children:r}),l("dd",{children:o})])})}function ai({recording:t,event:e}){let[n,r]=M(!1),o=e.source>=0&&e.source!==e.destination,i=n&&o?"show mess\
-age":"",{result:s,error:a}=we(t,e.sequence,i);if(!o)return null;let c=s?.position===e.sequence,u=c?s.answer.fields:[],d=m=>m.description??(m.shape!=="[]"?`${m.shape}\
+age":"",{result:s,error:a}=_e(t,e.sequence,i);if(!o)return null;let c=s?.position===e.sequence,u=c?s.answer.fields:[],d=m=>m.description??(m.shape!=="[]"?`${m.shape}\
 , norm ${z(m.norm)}`:Number.isInteger(m.mean)?m.mean:z(m.mean));return l("details",{open:n,onToggle:m=>r(m.currentTarget.open),children:[l("summary",{children:"\
 Fields"}),u.length===0&&l("p",{class:"muted",children:a||(c?"None.":"Re-executing\u2026")}),l("dl",{children:u.map(m=>[l("dt",{children:m.name}),l("dd",{children:d(
 m)})])})]})}var Xt=30;function li({store:t,cursor:e}){let{chain:n,event:r}=t.state,o=n.at(-1),i=se.get(o)??[];return l("ol",{class:"chain","aria-label":"causes,\
@@ -306,7 +306,7 @@ g.currentTarget.value)}),l("p",{class:"presets",children:ci(t.state).map(({name:
 
 ${b}`:b),children:g}))}),i&&l("p",{class:"error",children:i}),l("button",{type:"button",class:"play",disabled:a||!r.trim(),onClick:()=>void f(),children:a?"Star\
 ting\u2026":"Run"})," ",l("button",{type:"button",onClick:p,children:"Cancel"})]})}var he=class{canvas=document.createElement("canvas");width=0;height=0;#e;constructor(e,n){e.append(this.canvas),this.#e=this.canvas.getContext("2d"),new ResizeObserver(
-()=>{this.width=e.clientWidth,this.height=e.clientHeight,n()}).observe(e),_e(n)}clear(){let e=devicePixelRatio,n=Math.round(this.width*e),r=Math.round(this.height*
+()=>{this.width=e.clientWidth,this.height=e.clientHeight,n()}).observe(e),xe(n)}clear(){let e=devicePixelRatio,n=Math.round(this.width*e),r=Math.round(this.height*
 e);return(this.canvas.width!==n||this.canvas.height!==r)&&(this.canvas.width=n,this.canvas.height=r),this.#e.setTransform(e,0,0,e,0,0),this.#e.clearRect(0,0,this.
 width,this.height),this.#e}};function ui(t){let e=+this._x.call(null,t),n=+this._y.call(null,t);return Nr(this.cover(e,n),e,n,t)}function Nr(t,e,n,r){if(isNaN(e)||isNaN(n))return t;var o,i=t.
 _root,s={data:r},a=t._x0,c=t._y0,u=t._x1,d=t._y1,m,p,f,g,b,h,v,y;if(!i)return t._root=s,t;for(;i.length;)if((b=e>=(m=(a+u)/2))?a=m:u=m,(h=n>=(p=(c+d)/2))?c=p:d=
@@ -322,68 +322,68 @@ t}function fi(t){return arguments.length?this.cover(+t[0][0],+t[0][1]).cover(+t[
 function V(t,e,n,r,o){this.node=t,this.x0=e,this.y0=n,this.x1=r,this.y1=o}function hi(t,e,n){var r,o=this._x0,i=this._y0,s,a,c,u,d=this._x1,m=this._y1,p=[],f=this.
 _root,g,b;for(f&&p.push(new V(f,o,i,d,m)),n==null?n=1/0:(o=t-n,i=e-n,d=t+n,m=e+n,n*=n);g=p.pop();)if(!(!(f=g.node)||(s=g.x0)>d||(a=g.y0)>m||(c=g.x1)<o||(u=g.y1)<
 i))if(f.length){var h=(s+c)/2,v=(a+u)/2;p.push(new V(f[3],h,v,c,u),new V(f[2],s,v,h,u),new V(f[1],h,a,c,v),new V(f[0],s,a,h,v)),(b=(e>=v)<<1|t>=h)&&(g=p[p.length-
-1],p[p.length-1]=p[p.length-1-b],p[p.length-1-b]=g)}else{var y=t-+this._x.call(null,f.data),x=e-+this._y.call(null,f.data),_=y*y+x*x;if(_<n){var w=Math.sqrt(n=_);
-o=t-w,i=e-w,d=t+w,m=e+w,r=f.data}}return r}function gi(t){if(isNaN(d=+this._x.call(null,t))||isNaN(m=+this._y.call(null,t)))return this;var e,n=this._root,r,o,i,
+1],p[p.length-1]=p[p.length-1-b],p[p.length-1-b]=g)}else{var y=t-+this._x.call(null,f.data),w=e-+this._y.call(null,f.data),x=y*y+w*w;if(x<n){var _=Math.sqrt(n=x);
+o=t-_,i=e-_,d=t+_,m=e+_,r=f.data}}return r}function gi(t){if(isNaN(d=+this._x.call(null,t))||isNaN(m=+this._y.call(null,t)))return this;var e,n=this._root,r,o,i,
 s=this._x0,a=this._y0,c=this._x1,u=this._y1,d,m,p,f,g,b,h,v;if(!n)return this;if(n.length)for(;;){if((g=d>=(p=(s+c)/2))?s=p:c=p,(b=m>=(f=(a+u)/2))?a=f:u=f,e=n,!(n=
 n[h=b<<1|g]))return this;if(!n.length)break;(e[h+1&3]||e[h+2&3]||e[h+3&3])&&(r=e,v=h)}for(;n.data!==t;)if(o=n,!(n=n.next))return this;return(i=n.next)&&delete n.
 next,o?(i?o.next=i:delete o.next,this):e?(i?e[h]=i:delete e[h],(n=e[0]||e[1]||e[2]||e[3])&&n===(e[3]||e[2]||e[1]||e[0])&&!n.length&&(r?r[v]=n:this._root=n),this):
 (this._root=i,this)}function bi(t){for(var e=0,n=t.length;e<n;++e)this.remove(t[e]);return this}function vi(){return this._root}function yi(){var t=0;return this.
-visit(function(e){if(!e.length)do++t;while(e=e.next)}),t}function _i(t){var e=[],n,r=this._root,o,i,s,a,c;for(r&&e.push(new V(r,this._x0,this._y0,this._x1,this.
+visit(function(e){if(!e.length)do++t;while(e=e.next)}),t}function xi(t){var e=[],n,r=this._root,o,i,s,a,c;for(r&&e.push(new V(r,this._x0,this._y0,this._x1,this.
 _y1));n=e.pop();)if(!t(r=n.node,i=n.x0,s=n.y0,a=n.x1,c=n.y1)&&r.length){var u=(i+a)/2,d=(s+c)/2;(o=r[3])&&e.push(new V(o,u,d,a,c)),(o=r[2])&&e.push(new V(o,i,d,
-u,c)),(o=r[1])&&e.push(new V(o,u,s,a,d)),(o=r[0])&&e.push(new V(o,i,s,u,d))}return this}function wi(t){var e=[],n=[],r;for(this._root&&e.push(new V(this._root,this.
+u,c)),(o=r[1])&&e.push(new V(o,u,s,a,d)),(o=r[0])&&e.push(new V(o,i,s,u,d))}return this}function _i(t){var e=[],n=[],r;for(this._root&&e.push(new V(this._root,this.
 _x0,this._y0,this._x1,this._y1));r=e.pop();){var o=r.node;if(o.length){var i,s=r.x0,a=r.y0,c=r.x1,u=r.y1,d=(s+c)/2,m=(a+u)/2;(i=o[0])&&e.push(new V(i,s,a,d,m)),
 (i=o[1])&&e.push(new V(i,d,a,c,m)),(i=o[2])&&e.push(new V(i,s,m,d,u)),(i=o[3])&&e.push(new V(i,d,m,c,u))}n.push(r)}for(;r=n.pop();)t(r.node,r.x0,r.y0,r.x1,r.y1);
-return this}function xi(t){return t[0]}function ki(t){return arguments.length?(this._x=t,this):this._x}function Si(t){return t[1]}function Mi(t){return arguments.
-length?(this._y=t,this):this._y}function Jt(t,e,n){var r=new Qt(e??xi,n??Si,NaN,NaN,NaN,NaN);return t==null?r:r.addAll(t)}function Qt(t,e,n,r,o,i){this._x=t,this.
+return this}function wi(t){return t[0]}function ki(t){return arguments.length?(this._x=t,this):this._x}function Si(t){return t[1]}function Mi(t){return arguments.
+length?(this._y=t,this):this._y}function Jt(t,e,n){var r=new Qt(e??wi,n??Si,NaN,NaN,NaN,NaN);return t==null?r:r.addAll(t)}function Qt(t,e,n,r,o,i){this._x=t,this.
 _y=e,this._x0=n,this._y0=r,this._x1=o,this._y1=i,this._root=void 0}function Rr(t){for(var e={data:t.data},n=e;t=t.next;)n=n.next={data:t.data};return e}var U=Jt.
 prototype=Qt.prototype;U.copy=function(){var t=new Qt(this._x,this._y,this._x0,this._y0,this._x1,this._y1),e=this._root,n,r;if(!e)return t;if(!e.length)return t.
 _root=Rr(e),t;for(n=[{source:e,target:t._root=new Array(4)}];e=n.pop();)for(var o=0;o<4;++o)(r=e.source[o])&&(r.length?n.push({source:r,target:e.target[o]=new Array(
-4)}):e.target[o]=Rr(r));return t};U.add=ui;U.addAll=di;U.cover=pi;U.data=mi;U.extent=fi;U.find=hi;U.remove=gi;U.removeAll=bi;U.root=vi;U.size=yi;U.visit=_i;U.visitAfter=
-wi;U.x=ki;U.y=Mi;var Ci={value:()=>{}};function Zt(){for(var t=0,e=arguments.length,n={},r;t<e;++t){if(!(r=arguments[t]+"")||r in n||/[\s.]/.test(r))throw new Error("illegal typ\
-e: "+r);n[r]=[]}return new _t(n)}function _t(t){this._=t}function Ti(t,e){return t.trim().split(/^|\s+/).map(function(n){var r="",o=n.indexOf(".");if(o>=0&&(r=n.
-slice(o+1),n=n.slice(0,o)),n&&!e.hasOwnProperty(n))throw new Error("unknown type: "+n);return{type:n,name:r}})}_t.prototype=Zt.prototype={constructor:_t,on:function(t,e){
+4)}):e.target[o]=Rr(r));return t};U.add=ui;U.addAll=di;U.cover=pi;U.data=mi;U.extent=fi;U.find=hi;U.remove=gi;U.removeAll=bi;U.root=vi;U.size=yi;U.visit=xi;U.visitAfter=
+_i;U.x=ki;U.y=Mi;var Ci={value:()=>{}};function Zt(){for(var t=0,e=arguments.length,n={},r;t<e;++t){if(!(r=arguments[t]+"")||r in n||/[\s.]/.test(r))throw new Error("illegal typ\
+e: "+r);n[r]=[]}return new xt(n)}function xt(t){this._=t}function Ti(t,e){return t.trim().split(/^|\s+/).map(function(n){var r="",o=n.indexOf(".");if(o>=0&&(r=n.
+slice(o+1),n=n.slice(0,o)),n&&!e.hasOwnProperty(n))throw new Error("unknown type: "+n);return{type:n,name:r}})}xt.prototype=Zt.prototype={constructor:xt,on:function(t,e){
 var n=this._,r=Ti(t+"",n),o,i=-1,s=r.length;if(arguments.length<2){for(;++i<s;)if((o=(t=r[i]).type)&&(o=Pi(n[o],t.name)))return o;return}if(e!=null&&typeof e!="\
 function")throw new Error("invalid callback: "+e);for(;++i<s;)if(o=(t=r[i]).type)n[o]=$r(n[o],t.name,e);else if(e==null)for(o in n)n[o]=$r(n[o],t.name,null);return this},
-copy:function(){var t={},e=this._;for(var n in e)t[n]=e[n].slice();return new _t(t)},call:function(t,e){if((o=arguments.length-2)>0)for(var n=new Array(o),r=0,o,
+copy:function(){var t={},e=this._;for(var n in e)t[n]=e[n].slice();return new xt(t)},call:function(t,e){if((o=arguments.length-2)>0)for(var n=new Array(o),r=0,o,
 i;r<o;++r)n[r]=arguments[r+2];if(!this._.hasOwnProperty(t))throw new Error("unknown type: "+t);for(i=this._[t],r=0,o=i.length;r<o;++r)i[r].value.apply(e,n)},apply:function(t,e,n){
 if(!this._.hasOwnProperty(t))throw new Error("unknown type: "+t);for(var r=this._[t],o=0,i=r.length;o<i;++o)r[o].value.apply(e,n)}};function Pi(t,e){for(var n=0,
 r=t.length,o;n<r;++n)if((o=t[n]).name===e)return o.value}function $r(t,e,n){for(var r=0,o=t.length;r<o;++r)if(t[r].name===e){t[r]=Ci,t=t.slice(0,r).concat(t.slice(
-r+1));break}return n!=null&&t.push({name:e,value:n}),t}var Se=0,De=0,Fe=0,Ar=1e3,wt,ze,xt=0,ge=0,kt=0,Oe=typeof performance=="object"&&performance.now?performance:Date,Ir=typeof window=="object"&&window.requestAnimationFrame?
-window.requestAnimationFrame.bind(window):function(t){setTimeout(t,17)};function Fr(){return ge||(Ir(Ei),ge=Oe.now()+kt)}function Ei(){ge=0}function en(){this._call=
+r+1));break}return n!=null&&t.push({name:e,value:n}),t}var Se=0,De=0,Ie=0,Ar=1e3,_t,ze,wt=0,ge=0,kt=0,Oe=typeof performance=="object"&&performance.now?performance:Date,Fr=typeof window=="object"&&window.requestAnimationFrame?
+window.requestAnimationFrame.bind(window):function(t){setTimeout(t,17)};function Ir(){return ge||(Fr(Ei),ge=Oe.now()+kt)}function Ei(){ge=0}function en(){this._call=
 this._time=this._next=null}en.prototype=nn.prototype={constructor:en,restart:function(t,e,n){if(typeof t!="function")throw new TypeError("callback is not a func\
-tion");n=(n==null?Fr():+n)+(e==null?0:+e),!this._next&&ze!==this&&(ze?ze._next=this:wt=this,ze=this),this._call=t,this._time=n,tn()},stop:function(){this._call&&
-(this._call=null,this._time=1/0,tn())}};function nn(t,e,n){var r=new en;return r.restart(t,e,n),r}function Ri(){Fr(),++Se;for(var t=wt,e;t;)(e=ge-t._time)>=0&&t.
-_call.call(void 0,e),t=t._next;--Se}function Lr(){ge=(xt=Oe.now())+kt,Se=De=0;try{Ri()}finally{Se=0,$i(),ge=0}}function Ni(){var t=Oe.now(),e=t-xt;e>Ar&&(kt-=e,
-xt=t)}function $i(){for(var t,e=wt,n,r=1/0;e;)e._call?(r>e._time&&(r=e._time),t=e,e=e._next):(n=e._next,e._next=null,e=t?t._next=n:wt=n);ze=t,tn(r)}function tn(t){
-if(!Se){De&&(De=clearTimeout(De));var e=t-ge;e>24?(t<1/0&&(De=setTimeout(Lr,Math.ceil(t-Oe.now()-kt)+1)),Fe&&(Fe=clearInterval(Fe))):(Fe||(xt=Oe.now(),Fe=setInterval(
-Ni,Ar)),Se=1,Ir(Lr))}}function Or(t,e){var n,r=1;t==null&&(t=0),e==null&&(e=0);function o(){var i,s=n.length,a,c=0,u=0;for(i=0;i<s;++i)a=n[i],c+=a.x,u+=a.y;for(c=(c/s-t)*r,u=(u/s-e)*
+tion");n=(n==null?Ir():+n)+(e==null?0:+e),!this._next&&ze!==this&&(ze?ze._next=this:_t=this,ze=this),this._call=t,this._time=n,tn()},stop:function(){this._call&&
+(this._call=null,this._time=1/0,tn())}};function nn(t,e,n){var r=new en;return r.restart(t,e,n),r}function Ri(){Ir(),++Se;for(var t=_t,e;t;)(e=ge-t._time)>=0&&t.
+_call.call(void 0,e),t=t._next;--Se}function Lr(){ge=(wt=Oe.now())+kt,Se=De=0;try{Ri()}finally{Se=0,$i(),ge=0}}function Ni(){var t=Oe.now(),e=t-wt;e>Ar&&(kt-=e,
+wt=t)}function $i(){for(var t,e=_t,n,r=1/0;e;)e._call?(r>e._time&&(r=e._time),t=e,e=e._next):(n=e._next,e._next=null,e=t?t._next=n:_t=n);ze=t,tn(r)}function tn(t){
+if(!Se){De&&(De=clearTimeout(De));var e=t-ge;e>24?(t<1/0&&(De=setTimeout(Lr,Math.ceil(t-Oe.now()-kt)+1)),Ie&&(Ie=clearInterval(Ie))):(Ie||(wt=Oe.now(),Ie=setInterval(
+Ni,Ar)),Se=1,Fr(Lr))}}function Or(t,e){var n,r=1;t==null&&(t=0),e==null&&(e=0);function o(){var i,s=n.length,a,c=0,u=0;for(i=0;i<s;++i)a=n[i],c+=a.x,u+=a.y;for(c=(c/s-t)*r,u=(u/s-e)*
 r,i=0;i<s;++i)a=n[i],a.x-=c,a.y-=u}return o.initialize=function(i){n=i},o.x=function(i){return arguments.length?(t=+i,o):t},o.y=function(i){return arguments.length?
 (e=+i,o):e},o.strength=function(i){return arguments.length?(r=+i,o):r},o}function Y(t){return function(){return t}}function Me(t){return(t()-.5)*1e-6}function Li(t){return t.index}function Dr(t,e){var n=t.get(e);if(!n)throw new Error("node not found: "+e);return n}function Hr(t){var e=Li,n=m,r,o=Y(30),i,s,a,c,
-u,d=1;t==null&&(t=[]);function m(h){return 1/Math.min(a[h.source.index],a[h.target.index])}function p(h){for(var v=0,y=t.length;v<d;++v)for(var x=0,_,w,k,T,N,S,
-C;x<y;++x)_=t[x],w=_.source,k=_.target,T=k.x+k.vx-w.x-w.vx||Me(u),N=k.y+k.vy-w.y-w.vy||Me(u),S=Math.sqrt(T*T+N*N),S=(S-i[x])/S*h*r[x],T*=S,N*=S,k.vx-=T*(C=c[x]),
-k.vy-=N*C,w.vx+=T*(C=1-C),w.vy+=N*C}function f(){if(s){var h,v=s.length,y=t.length,x=new Map(s.map((w,k)=>[e(w,k,s),w])),_;for(h=0,a=new Array(v);h<y;++h)_=t[h],
-_.index=h,typeof _.source!="object"&&(_.source=Dr(x,_.source)),typeof _.target!="object"&&(_.target=Dr(x,_.target)),a[_.source.index]=(a[_.source.index]||0)+1,a[_.
-target.index]=(a[_.target.index]||0)+1;for(h=0,c=new Array(y);h<y;++h)_=t[h],c[h]=a[_.source.index]/(a[_.source.index]+a[_.target.index]);r=new Array(y),g(),i=new Array(
+u,d=1;t==null&&(t=[]);function m(h){return 1/Math.min(a[h.source.index],a[h.target.index])}function p(h){for(var v=0,y=t.length;v<d;++v)for(var w=0,x,_,k,T,N,S,
+C;w<y;++w)x=t[w],_=x.source,k=x.target,T=k.x+k.vx-_.x-_.vx||Me(u),N=k.y+k.vy-_.y-_.vy||Me(u),S=Math.sqrt(T*T+N*N),S=(S-i[w])/S*h*r[w],T*=S,N*=S,k.vx-=T*(C=c[w]),
+k.vy-=N*C,_.vx+=T*(C=1-C),_.vy+=N*C}function f(){if(s){var h,v=s.length,y=t.length,w=new Map(s.map((_,k)=>[e(_,k,s),_])),x;for(h=0,a=new Array(v);h<y;++h)x=t[h],
+x.index=h,typeof x.source!="object"&&(x.source=Dr(w,x.source)),typeof x.target!="object"&&(x.target=Dr(w,x.target)),a[x.source.index]=(a[x.source.index]||0)+1,a[x.
+target.index]=(a[x.target.index]||0)+1;for(h=0,c=new Array(y);h<y;++h)x=t[h],c[h]=a[x.source.index]/(a[x.source.index]+a[x.target.index]);r=new Array(y),g(),i=new Array(
 y),b()}}function g(){if(s)for(var h=0,v=t.length;h<v;++h)r[h]=+n(t[h],h,t)}function b(){if(s)for(var h=0,v=t.length;h<v;++h)i[h]=+o(t[h],h,t)}return p.initialize=
 function(h,v){s=h,u=v,f()},p.links=function(h){return arguments.length?(t=h,f(),p):t},p.id=function(h){return arguments.length?(e=h,p):e},p.iterations=function(h){
 return arguments.length?(d=+h,p):d},p.strength=function(h){return arguments.length?(n=typeof h=="function"?h:Y(+h),g(),p):n},p.distance=function(h){return arguments.
-length?(o=typeof h=="function"?h:Y(+h),b(),p):o},p}var Ai=1664525,Ii=1013904223,zr=4294967296;function Fi(){let t=1;return()=>(t=(Ai*t+Ii)%zr)/zr}function Di(t){
+length?(o=typeof h=="function"?h:Y(+h),b(),p):o},p}var Ai=1664525,Fi=1013904223,zr=4294967296;function Ii(){let t=1;return()=>(t=(Ai*t+Fi)%zr)/zr}function Di(t){
 return t.x}function zi(t){return t.y}var Oi=10,Hi=Math.PI*(3-Math.sqrt(5));function Wr(t){var e,n=1,r=.001,o=1-Math.pow(r,1/300),i=0,s=.6,a=new Map,c=nn(m),u=Zt(
-"tick","end"),d=Fi();t==null&&(t=[]);function m(){p(),u.call("tick",e),n<r&&(c.stop(),u.call("end",e))}function p(b){var h,v=t.length,y;b===void 0&&(b=1);for(var x=0;x<
-b;++x)for(n+=(i-n)*o,a.forEach(function(_){_(n)}),h=0;h<v;++h)y=t[h],y.fx==null?y.x+=y.vx*=s:(y.x=y.fx,y.vx=0),y.fy==null?y.y+=y.vy*=s:(y.y=y.fy,y.vy=0);return e}
+"tick","end"),d=Ii();t==null&&(t=[]);function m(){p(),u.call("tick",e),n<r&&(c.stop(),u.call("end",e))}function p(b){var h,v=t.length,y;b===void 0&&(b=1);for(var w=0;w<
+b;++w)for(n+=(i-n)*o,a.forEach(function(x){x(n)}),h=0;h<v;++h)y=t[h],y.fx==null?y.x+=y.vx*=s:(y.x=y.fx,y.vx=0),y.fy==null?y.y+=y.vy*=s:(y.y=y.fy,y.vy=0);return e}
 function f(){for(var b=0,h=t.length,v;b<h;++b){if(v=t[b],v.index=b,v.fx!=null&&(v.x=v.fx),v.fy!=null&&(v.y=v.fy),isNaN(v.x)||isNaN(v.y)){var y=Oi*Math.sqrt(.5+b),
-x=b*Hi;v.x=y*Math.cos(x),v.y=y*Math.sin(x)}(isNaN(v.vx)||isNaN(v.vy))&&(v.vx=v.vy=0)}}function g(b){return b.initialize&&b.initialize(t,d),b}return f(),e={tick:p,
+w=b*Hi;v.x=y*Math.cos(w),v.y=y*Math.sin(w)}(isNaN(v.vx)||isNaN(v.vy))&&(v.vx=v.vy=0)}}function g(b){return b.initialize&&b.initialize(t,d),b}return f(),e={tick:p,
 restart:function(){return c.restart(m),e},stop:function(){return c.stop(),e},nodes:function(b){return arguments.length?(t=b,f(),a.forEach(g),e):t},alpha:function(b){
 return arguments.length?(n=+b,e):n},alphaMin:function(b){return arguments.length?(r=+b,e):r},alphaDecay:function(b){return arguments.length?(o=+b,e):+o},alphaTarget:function(b){
 return arguments.length?(i=+b,e):i},velocityDecay:function(b){return arguments.length?(s=1-b,e):1-s},randomSource:function(b){return arguments.length?(d=b,a.forEach(
-g),e):d},force:function(b,h){return arguments.length>1?(h==null?a.delete(b):a.set(b,g(h)),e):a.get(b)},find:function(b,h,v){var y=0,x=t.length,_,w,k,T,N;for(v==
-null?v=1/0:v*=v,y=0;y<x;++y)T=t[y],_=b-T.x,w=h-T.y,k=_*_+w*w,k<v&&(N=T,v=k);return N},on:function(b,h){return arguments.length>1?(u.on(b,h),e):u.on(b)}}}function Br(){
+g),e):d},force:function(b,h){return arguments.length>1?(h==null?a.delete(b):a.set(b,g(h)),e):a.get(b)},find:function(b,h,v){var y=0,w=t.length,x,_,k,T,N;for(v==
+null?v=1/0:v*=v,y=0;y<w;++y)T=t[y],x=b-T.x,_=h-T.y,k=x*x+_*_,k<v&&(N=T,v=k);return N},on:function(b,h){return arguments.length>1?(u.on(b,h),e):u.on(b)}}}function Br(){
 var t,e,n,r,o=Y(-30),i,s=1,a=1/0,c=.81;function u(f){var g,b=t.length,h=Jt(t,Di,zi).visitAfter(m);for(r=f,g=0;g<b;++g)e=t[g],h.visit(p)}function d(){if(t){var f,
-g=t.length,b;for(i=new Array(g),f=0;f<g;++f)b=t[f],i[b.index]=+o(b,f,t)}}function m(f){var g=0,b,h,v=0,y,x,_;if(f.length){for(y=x=_=0;_<4;++_)(b=f[_])&&(h=Math.
-abs(b.value))&&(g+=b.value,v+=h,y+=h*b.x,x+=h*b.y);f.x=y/v,f.y=x/v}else{b=f,b.x=b.data.x,b.y=b.data.y;do g+=i[b.data.index];while(b=b.next)}f.value=g}function p(f,g,b,h){
-if(!f.value)return!0;var v=f.x-e.x,y=f.y-e.y,x=h-g,_=v*v+y*y;if(x*x/c<_)return _<a&&(v===0&&(v=Me(n),_+=v*v),y===0&&(y=Me(n),_+=y*y),_<s&&(_=Math.sqrt(s*_)),e.vx+=
-v*f.value*r/_,e.vy+=y*f.value*r/_),!0;if(f.length||_>=a)return;(f.data!==e||f.next)&&(v===0&&(v=Me(n),_+=v*v),y===0&&(y=Me(n),_+=y*y),_<s&&(_=Math.sqrt(s*_)));do
-f.data!==e&&(x=i[f.data.index]*r/_,e.vx+=v*x,e.vy+=y*x);while(f=f.next)}return u.initialize=function(f,g){t=f,n=g,d()},u.strength=function(f){return arguments.length?
+g=t.length,b;for(i=new Array(g),f=0;f<g;++f)b=t[f],i[b.index]=+o(b,f,t)}}function m(f){var g=0,b,h,v=0,y,w,x;if(f.length){for(y=w=x=0;x<4;++x)(b=f[x])&&(h=Math.
+abs(b.value))&&(g+=b.value,v+=h,y+=h*b.x,w+=h*b.y);f.x=y/v,f.y=w/v}else{b=f,b.x=b.data.x,b.y=b.data.y;do g+=i[b.data.index];while(b=b.next)}f.value=g}function p(f,g,b,h){
+if(!f.value)return!0;var v=f.x-e.x,y=f.y-e.y,w=h-g,x=v*v+y*y;if(w*w/c<x)return x<a&&(v===0&&(v=Me(n),x+=v*v),y===0&&(y=Me(n),x+=y*y),x<s&&(x=Math.sqrt(s*x)),e.vx+=
+v*f.value*r/x,e.vy+=y*f.value*r/x),!0;if(f.length||x>=a)return;(f.data!==e||f.next)&&(v===0&&(v=Me(n),x+=v*v),y===0&&(y=Me(n),x+=y*y),x<s&&(x=Math.sqrt(s*x)));do
+f.data!==e&&(w=i[f.data.index]*r/x,e.vx+=v*w,e.vy+=y*w);while(f=f.next)}return u.initialize=function(f,g){t=f,n=g,d()},u.strength=function(f){return arguments.length?
 (o=typeof f=="function"?f:Y(+f),d(),u):o},u.distanceMin=function(f){return arguments.length?(s=f*f,u):Math.sqrt(s)},u.distanceMax=function(f){return arguments.length?
 (a=f*f,u):Math.sqrt(a)},u.theta=function(f){return arguments.length?(c=f*f,u):Math.sqrt(c)},u}function Vr(t){var e=Y(.1),n,r,o;typeof t!="function"&&(t=Y(t==null?0:+t));function i(a){for(var c=0,u=n.length,d;c<u;++c)d=n[c],d.vx+=(o[c]-d.x)*r[c]*a}function s(){
 if(n){var a,c=n.length;for(r=new Array(c),o=new Array(c),a=0;a<c;++a)r[a]=isNaN(o[a]=+t(n[a],a,n))?0:+e(n[a],a,n)}}return i.initialize=function(a){n=a,s()},i.strength=
@@ -435,8 +435,8 @@ lanes:r}=this.#t;if(!n||!r||r.from!==this.#n||n.to!==r.to)return;let o=new Map;f
 {from:r.from,to:r.to,events:n.events,spans:o}],this.#t={}}};var Yi=450,Ji=200,Ct=class{constructor(e,n,r,o){this.store=n;this.player=o;this.#e=new he(e,()=>this.#k());let i=this.#h=n.redraw(["run","event","time","moment",
 "node","chain","colorMetric"],()=>this.#$());this.#n=new he(e,()=>this.#$()),this.#n.canvas.classList.add("front"),this.#b=new W("traffic",({events:s})=>{this.#p=
 s,i()},r.onError),n.subscribe(s=>{s.has("grouped")&&(this.#i=null),["run","grouped","edges"].some(d=>s.has(d))&&this.#y();let{playing:a,event:c,following:u}=n.state;
-a||!["event","playing","time","run"].some(d=>s.has(d))||(s.has("event")&&(this.#m={event:c,at:qn.matches||u?0:performance.now()}),this.#g())}),_e(()=>this.#k()),
-this.#y(),this.#g(),this.#w()}#e;#n;#t={points:[],groups:[],groupOf:[]};#i=null;#r=0;#l=0;#s=[];#c=[];#p=[];#b;#m={event:-1,at:0};#a=null;#o=null;#v=[0,0];#h;#w(){
+a||!["event","playing","time","run"].some(d=>s.has(d))||(s.has("event")&&(this.#m={event:c,at:qn.matches||u?0:performance.now()}),this.#g())}),xe(()=>this.#k()),
+this.#y(),this.#g(),this.#_()}#e;#n;#t={points:[],groups:[],groupOf:[]};#i=null;#r=0;#l=0;#s=[];#c=[];#p=[];#b;#m={event:-1,at:0};#a=null;#o=null;#v=[0,0];#h;#_(){
 let{canvas:e}=this.#n;e.addEventListener("pointermove",n=>{this.#a=this.#C(n),e.style.cursor=this.#a===null?"":"pointer",this.#h()}),e.addEventListener("pointer\
 leave",()=>{this.#a=null,this.#h()}),e.addEventListener("click",n=>{let r=this.#C(n),o=r===null?void 0:this.#u(r);if(o&&!o.open)this.#i=this.#t.groups.indexOf(o),
 this.#y();else{let{node:i}=this.store.state;this.store.set({node:r===i?null:r})}})}#g(){let{recording:e,time:n}=this.store.state,r=Math.floor(n);this.#b.request(
@@ -445,21 +445,21 @@ let o=a=>{let c=this.#u(a);return c&&!c.open?c.members[0]:a},i=new Map;for(let[a
 get(m.join(" "))??0;i.set(m.join(" "),r==="bytes"?p+u:Math.max(p,d))}let s=1;for(let a of i.values())s=Math.max(s,a);this.#s=[...i].map(([a,c])=>{let[u=0,d=0]=a.
 split(" ").map(Number),{points:m}=this.#t,p=.75+(r==="bytes"?1.5:3.5)*Math.sqrt(c/s);return{a:m[u],b:m[d],width:p}}),this.#k(),this.#h()}get#S(){return this.#r+
 (this.#r<ln?16:26)}#d(e){let{width:n,height:r}=this.#e,o=Math.max(1,Math.min(n,r)/2-this.#S),i=Math.min(Math.max(1,(n/2-this.#S)/o),1.5);return{x:n/2+e.x*o*i,y:r/
-2+e.y*o}}#x({x:e,y:n},r){let{width:o,height:i}=this.#e,s=Math.atan2(i/2-n,o/2-e);return{x:e+r*Math.cos(s),y:n+r*Math.sin(s)}}#f(e){return this.#d(this.#t.points[e]??
-{x:0,y:0})}#_(e){let n=this.#u(e);return n&&(!n.open||n.members.length===1)?this.#l:this.#r}#P(){let{width:e,height:n}=this.#e,{groups:r,points:o}=this.#t,i=Math.
+2+e.y*o}}#w({x:e,y:n},r){let{width:o,height:i}=this.#e,s=Math.atan2(i/2-n,o/2-e);return{x:e+r*Math.cos(s),y:n+r*Math.sin(s)}}#f(e){return this.#d(this.#t.points[e]??
+{x:0,y:0})}#x(e){let n=this.#u(e);return n&&(!n.open||n.members.length===1)?this.#l:this.#r}#P(){let{width:e,height:n}=this.#e,{groups:r,points:o}=this.#t,i=Math.
 min(e,n)/2-26,s=c=>{let u=Math.sqrt(e*n/Math.max(c.length,1)),d=Math.min(24,u*.13,i*qr(c)*.4);return Math.max(2.5,d)},a=r[this.#i??-1]?.members;this.#r=s(a?.map(
 c=>o[c])??o),this.#l=s(r)}#M(){let{groups:e,points:n}=this.#t,[,r]=Q(this.store.state.run.nodes.map(o=>o.events));this.#c=this.#r<ln||e.length>0?[]:Xr(n.map(o=>this.#d(
 o)),this.#r,this.#s.map(({a:o,b:i})=>[this.#d(o),this.#d(i)]),this.#e,`step ${r}`.length)}#C(e){let n=null,r=Number.POSITIVE_INFINITY;return this.#t.points.forEach(
-(o,i)=>{let{x:s,y:a}=this.#f(i),c=Math.hypot(e.offsetX-s,e.offsetY-a);c<r&&c<Math.max(this.#_(i),8)+3&&([n,r]=[i,c])}),n}#k(){this.#P(),this.#M();let e=this.#e.
+(o,i)=>{let{x:s,y:a}=this.#f(i),c=Math.hypot(e.offsetX-s,e.offsetY-a);c<r&&c<Math.max(this.#x(i),8)+3&&([n,r]=[i,c])}),n}#k(){this.#P(),this.#M();let e=this.#e.
 clear(),n=this.#s.length>Ji;e.strokeStyle=$().edge,e.globalAlpha=n?Math.min(1,800/this.#s.length):1;for(let{a:r,b:o,width:i}of this.#s)e.lineWidth=n?.75:i,e.beginPath(),
 this.#T(e,[this.#d(r),this.#d(o)]),e.stroke();e.globalAlpha=1}#$(){let{run:e,time:n,moment:r,node:o,event:i,playing:s}=this.store.state,a=r?.nodes.findIndex(m=>m[4]===
-i)??-1;this.#o=s||a<0?null:a;let c=this.#n.clear();this.#I(c),this.#t.groups.length===0&&this.#F(c,n),this.#D(c,e);let u=this.#z(c,n);this.#v=Q(r?.values??[]);for(let m of this.#t.
+i)??-1;this.#o=s||a<0?null:a;let c=this.#n.clear();this.#F(c),this.#t.groups.length===0&&this.#I(c,n),this.#D(c,e);let u=this.#z(c,n);this.#v=Q(r?.values??[]);for(let m of this.#t.
 groups)m.open||this.#O(c,m,n);let d=[this.#o,o,this.#a];e.nodes.forEach((m,p)=>{d.includes(p)||this.#A(c,p,n)});for(let m of new Set(d))m!==null&&this.#A(c,m,n);
-u&&this.#h()}#E(e,n){let r=this.#f(e),o=this.#f(n),i=Math.hypot(o.x-r.x,o.y-r.y)||1,s=Math.min(4,this.#r/4),[a,c]=[(o.x-r.x)/i,(o.y-r.y)/i],[u,d]=[this.#_(e)+1,
-this.#_(n)+1];return[{x:r.x+a*u-c*s,y:r.y+c*u+a*s},{x:o.x-a*d-c*s,y:o.y-c*d+a*s}]}#T(e,[n,r]){e.moveTo(n.x,n.y),e.lineTo(r.x,r.y)}#I(e){let{node:n,run:r}=this.store.
+u&&this.#h()}#E(e,n){let r=this.#f(e),o=this.#f(n),i=Math.hypot(o.x-r.x,o.y-r.y)||1,s=Math.min(4,this.#r/4),[a,c]=[(o.x-r.x)/i,(o.y-r.y)/i],[u,d]=[this.#x(e)+1,
+this.#x(n)+1];return[{x:r.x+a*u-c*s,y:r.y+c*u+a*s},{x:o.x-a*d-c*s,y:o.y-c*d+a*s}]}#T(e,[n,r]){e.moveTo(n.x,n.y),e.lineTo(r.x,r.y)}#F(e){let{node:n,run:r}=this.store.
 state;if(n!==null){e.strokeStyle=$().faint,e.lineWidth=2,e.beginPath();for(let[o,i]of r.edges)(o===n||i===n)&&this.#T(e,[this.#f(o),this.#f(i)]);e.stroke()}}#R(e,n){
 let{playing:r,moment:o}=this.store.state,i=r?this.player.spanAt(e,n):void 0;if(i)return[i[2],i[3],(n-i[0])/Math.max(i[1]-i[0],1)];let s=o?.nodes[e];return s?[s[0],
-s[1],-1]:[0,-1,-1]}#F(e,n){e.strokeStyle=$().waiting,e.fillStyle=$().waiting,e.lineWidth=2,this.store.state.run.nodes.forEach((r,o)=>{let[i,s]=this.#R(o,n);if(i!==
+s[1],-1]:[0,-1,-1]}#I(e,n){e.strokeStyle=$().waiting,e.fillStyle=$().waiting,e.lineWidth=2,this.store.state.run.nodes.forEach((r,o)=>{let[i,s]=this.#R(o,n);if(i!==
 2||s<0)return;let[a,c]=this.#E(o,s);e.setLineDash([2,5]),e.beginPath(),this.#T(e,[a,c]),e.stroke(),e.setLineDash([]);let u=Math.atan2(c.y-a.y,c.x-a.x),d=Math.min(
 8,this.#r*.6);e.beginPath(),e.moveTo(c.x,c.y);for(let m of[-.5,.5])e.lineTo(c.x-d*Math.cos(u+m),c.y-d*Math.sin(u+m));e.fill()})}#D(e,n){let r=this.store.state.chain.
 at(-1),o=r===void 0?[]:se.get(r)??[],i=new Map(n.nodes.map((s,a)=>[s.id,a]));e.strokeStyle=$().accent,o.slice(-60).forEach((s,a,c)=>{let u=i.get(s.source),d=i.get(
@@ -471,8 +471,8 @@ r,o),u=a.x+(c.x-a.x)*i,d=a.y+(c.y-a.y)*i,{kinds:m,background:p}=$();e.fillStyle=
 arc(u,d,s,0,2*Math.PI),e.fill(),e.stroke()}#L(e){let{colorMetric:n,moment:r}=this.store.state;if(!n)return;let o=e.map(c=>r?.values?.[c]).filter(c=>c!=null);if(o.
 length===0)return null;let[i,s]=this.#v,a=o.reduce((c,u)=>c+u,0)/o.length;return s>i?(a-i)/(s-i):.5}#O(e,n,r){let{node:o}=this.store.state,i=this.#d(n),s=this.#l;
 for(let c of[this.#a,o])c!==null&&n.members.includes(c)&&un(e,i,s+2,c===o);let a=n.members.map(c=>this.#R(c,r)[0]);Qr(e,i,s,a,this.#L(n.members))}#A(e,n,r){let o=this.#u(
-n);if(o&&!o.open)return;let{moment:i,node:s,run:a}=this.store.state,c=this.#f(n),u=this.#_(n),d=n===s||n===this.#a;d&&un(e,c,u,n===s);let m=this.#R(n,r),p=this.#L(
-[n]),f=Jr(e,c,u,m,p),g=String(a.nodes[n]?.id??n),b=p===void 0&&m[2]>=0,h=$();u>=Gr?Kr(e,c,u,g,f,b):(d||n===this.#o)&&cn(e,this.#x(c,u+16),g,h.text);let v=this.#c[n],
+n);if(o&&!o.open)return;let{moment:i,node:s,run:a}=this.store.state,c=this.#f(n),u=this.#x(n),d=n===s||n===this.#a;d&&un(e,c,u,n===s);let m=this.#R(n,r),p=this.#L(
+[n]),f=Jr(e,c,u,m,p),g=String(a.nodes[n]?.id??n),b=p===void 0&&m[2]>=0,h=$();u>=Gr?Kr(e,c,u,g,f,b):(d||n===this.#o)&&cn(e,this.#w(c,u+16),g,h.text);let v=this.#c[n],
 y=i?.nodes[n]?.[2];v&&y!==void 0&&cn(e,v,`step ${y}`,h.muted)}};var Qi=[["space","play or pause"],["\u2192  \u2190","next or previous event"],["shift \u2192  \u2190","next or previous round"],["home  end","go to the start or\
  end"],[",  .","slower, faster"],["+  \u2212  0","zoom in, zoom out, whole run"],["\u2191  \u2193","select a node"],["w","show the causal chain"],["f","fork the\
  run at this event"],["b","show the time breakdown"],["c","expand the charts"],["p","pin this event for comparison"],["m","bookmark this event"],["l","follow a \
@@ -487,10 +487,10 @@ i]=M([]);return A(()=>{P("command",{recording:r,event:0,line:"marks"}).then(s=>i
 children:o.map(s=>l("button",{type:"button",title:`event ${s.event}`,onClick:()=>void e.go(`goto ${s.mark}`),children:s.mark}))})}async function es(t,e){let n={
 recording:t,event:0,line:e},{position:r,answer:o}=await P("command",n);return o.found?r:null}var ts=4;function no({store:t,cursor:e}){let[n,r]=M(0),[o,i]=M({text:"",
 isError:!1}),[s,a]=M([]),[c,u]=M(null),d=ee([]),m=ee(0),p=ee(null),f=async()=>{let h=p.current?.value.trim()??"";if(u(null),!h)return i({text:"",isError:!1});d.
-current.push(h),m.current=0,a([]),i({text:"\u2026",isError:!1});try{let{recording:v,event:y}=t.state,x=await e.command(h);if(i({text:x?.text??"",isError:!1}),h.
-startsWith("mark")&&r(n+1),/^until\s/.test(h)&&y>e.start){let _=await es(v,h);_!==null&&_<x.position&&u(_)}}catch(v){i({text:v.message,isError:!0})}},g=async h=>{
-let{recording:v}=t.state,y=h.value,{words:x}=await P("words",{recording:v,line:y}),_=y.slice(0,Math.max(y.lastIndexOf(" "),y.lastIndexOf("	"))+1),w=x[0]??"";for(let k of x)
-for(;!k.startsWith(w);)w=w.slice(0,-1);_.length+w.length>y.length&&(h.value=_+w+(x.length===1?" ":"")),a(x.length>1?x:[])};return l("section",{class:"prompt",children:[
+current.push(h),m.current=0,a([]),i({text:"\u2026",isError:!1});try{let{recording:v,event:y}=t.state,w=await e.command(h);if(i({text:w?.text??"",isError:!1}),h.
+startsWith("mark")&&r(n+1),/^until\s/.test(h)&&y>e.start){let x=await es(v,h);x!==null&&x<w.position&&u(x)}}catch(v){i({text:v.message,isError:!0})}},g=async h=>{
+let{recording:v}=t.state,y=h.value,{words:w}=await P("words",{recording:v,line:y}),x=y.slice(0,Math.max(y.lastIndexOf(" "),y.lastIndexOf("	"))+1),_=w[0]??"";for(let k of w)
+for(;!k.startsWith(_);)_=_.slice(0,-1);x.length+_.length>y.length&&(h.value=x+_+(w.length===1?" ":"")),a(w.length>1?w:[])};return l("section",{class:"prompt",children:[
 l(Zi,{store:t,cursor:e,revision:n}),l("label",{children:[l("span",{"aria-hidden":"true",children:"\u203A"}),l("input",{ref:p,id:"prompt","aria-label":"Debugger \
 command",placeholder:"until staleness > 4",spellcheck:!1,autocomplete:"off",onFocus:()=>t.set({playing:!1,following:!1}),onKeyDown:h=>{let v=h.currentTarget;if(h.
 stopPropagation(),h.key==="Enter")f();else if(h.key==="Tab"&&v.value&&!h.shiftKey)g(v).catch(e.onError);else{if(h.key==="Escape")return v.blur();if(h.key==="Arr\
@@ -499,8 +499,8 @@ h.preventDefault()}}),l("kbd",{children:"/"})]}),s.length>0&&l("p",{class:"compl
 ror":o.text.trim().split(`
 `).length>ts?"long":"",role:"status",tabIndex:-1,children:o.text}),c!==null&&l("p",{class:"earlier-match muted",children:["The run's first match is earlier:"," ",
 l("button",{type:"button",class:"link",onClick:()=>void e.go(`goto ${c}`),children:["event ",c]})]})]})}function ro(t,e,n){let r=i=>{let{node:s,run:a}=t.state,c=gt(a),u=s===null?Math.min(i,0):c.indexOf(s)+i;t.set({node:c.at(u%c.length)??null})},o={" ":()=>n.toggle(),
-ArrowRight:i=>void e.go(i?"step round":"step"),ArrowLeft:i=>void e.go(i?"back round":"back"),Home:()=>void e.go("goto start"),End:()=>void e.go("goto end"),",":()=>Ie(
-t,-1),".":()=>Ie(t,1),"+":()=>e.zoom(.5),"=":()=>e.zoom(.5),"-":()=>e.zoom(2),0:()=>e.window([0,t.state.run.end]),ArrowDown:()=>r(1),ArrowUp:()=>r(-1),w:()=>void e.
+ArrowRight:i=>void e.go(i?"step round":"step"),ArrowLeft:i=>void e.go(i?"back round":"back"),Home:()=>void e.go("goto start"),End:()=>void e.go("goto end"),",":()=>Fe(
+t,-1),".":()=>Fe(t,1),"+":()=>e.zoom(.5),"=":()=>e.zoom(.5),"-":()=>e.zoom(2),0:()=>e.window([0,t.state.run.end]),ArrowDown:()=>r(1),ArrowUp:()=>r(-1),w:()=>void e.
 why(),f:()=>t.set({forking:t.state.capabilities.fork}),b:()=>t.set({breakdown:!t.state.breakdown}),c:()=>t.set({expanded:!t.state.expanded}),p:()=>Yt(t),m:()=>to(),
 l:()=>Qe(t),g:()=>t.set({grouped:!t.state.grouped}),a:()=>t.set({arrows:!t.state.arrows}),t:()=>st(),"/":()=>document.getElementById("prompt")?.focus(),"?":()=>t.
 set({help:!t.state.help}),Escape:()=>t.set(t.state.help||t.state.breakdown?{help:!1,breakdown:!1}:{node:null,chain:[],tour:null,error:""})};addEventListener("ke\
@@ -530,24 +530,24 @@ recording:t,event:e});function us({store:t,cursor:e,id:n}){let{result:r}=at(t,`w
 ed when ",dt(t.state.run,o),","," ",l("button",{type:"button",class:"link",onClick:()=>void e.go(`goto ${o.sequence}`),children:["event ",o.sequence]})]}):null}
 function lo({store:t,cursor:e,node:n}){let{run:r,recordings:o,recording:i,pinned:s,capabilities:a}=t.state,[c,u]=M("weights"),[d,m]=M(""),[p,f]=M(""),[g,b]=M(0);
 A(()=>m(""),[i]);let{response:h,error:v}=lt(t,`${n} ${c} ${d} ${p} ${g}`,async(S,C)=>P("layers",{...ao(S,C),node:n,kind:c,layer:p,...await cs(S,n,C,d)})),y=()=>void P(
-"command",{recording:i,event:0,line:"exact on"}).then(()=>b(g+1)).catch(e.onError),x=S=>t.set({metrics:[...new Set([B+S,...t.state.metrics])]}),_=h?.layers??[],
-w=_.find(S=>S.name===p),k=S=>d?S.distance:S.shape.length===0?S.max:S.norm,T=Math.max(..._.map(S=>k(S)??0),1e-30),N=r.nodes[n]?.id??n;return l(I,{children:[l("di\
+"command",{recording:i,event:0,line:"exact on"}).then(()=>b(g+1)).catch(e.onError),w=S=>t.set({metrics:[...new Set([B+S,...t.state.metrics])]}),x=h?.layers??[],
+_=x.find(S=>S.name===p),k=S=>d?S.distance:S.shape.length===0?S.max:S.norm,T=Math.max(...x.map(S=>k(S)??0),1e-30),N=r.nodes[n]?.id??n;return l(F,{children:[l("di\
 v",{class:"choice",children:[l("select",{"aria-label":"State",value:c,onChange:S=>u(S.currentTarget.value),children:ls.map(([S,C])=>l("option",{value:S,children:C}))}),
 l("select",{"aria-label":"Compared with",value:d,onChange:S=>m(S.currentTarget.value),children:[l("option",{value:"",children:"norm"}),c==="weights"&&l("option",
 {value:"mean",children:"distance to the mean"}),s&&l("option",{value:"pinned",children:"distance to the pinned event"}),o.map((S,C)=>C!==i&&l("option",{value:`r\
 un ${C}`,children:["distance to ",J(o,C)]})),r.nodes.slice(0,500).map((S,C)=>C!==n&&l("option",{value:`node ${C}`,children:["distance to ",S.name]}))]})]}),v&&l(
 "p",{class:"muted",children:v}),a.exact&&(v||h&&!h.exact)&&l("p",{class:"muted",children:[h&&!v&&`Showing the snapshot at event ${h.event}. `,l("button",{type:"\
-button",class:"link",onClick:y,children:"Re-execute for the exact state"})]}),c==="state"&&h&&_.length===0&&l("p",{class:"muted",children:"This node has no prot\
-ocol state."}),_.length>0&&l("table",{children:l("tbody",{children:_.map(S=>l("tr",{"aria-current":S.name===p,children:[l("td",{children:l("button",{type:"butto\
+button",class:"link",onClick:y,children:"Re-execute for the exact state"})]}),c==="state"&&h&&x.length===0&&l("p",{class:"muted",children:"This node has no prot\
+ocol state."}),x.length>0&&l("table",{children:l("tbody",{children:x.map(S=>l("tr",{"aria-current":S.name===p,children:[l("td",{children:l("button",{type:"butto\
 n",class:"link",onClick:()=>f(S.name===p?"":S.name),children:S.name})}),l("td",{class:"number",children:z(k(S))}),l("td",{class:"bars",children:l("meter",{min:0,
-max:T,value:k(S)??0,"aria-label":S.name})}),c==="state"&&l("td",{children:l("button",{type:"button",class:"link","aria-label":`Plot ${S.name} over time`,onClick:()=>x(
-S.name),children:"plot"})})]}))})}),w&&l(so,{layer:w}),c==="weights"&&l(us,{store:t,cursor:e,id:N})]})}function co(t){return String(t).replace(" ","\u2423").replace(`
+max:T,value:k(S)??0,"aria-label":S.name})}),c==="state"&&l("td",{children:l("button",{type:"button",class:"link","aria-label":`Plot ${S.name} over time`,onClick:()=>w(
+S.name),children:"plot"})})]}))})}),_&&l(so,{layer:_}),c==="weights"&&l(us,{store:t,cursor:e,id:N})]})}function co(t){return String(t).replace(" ","\u2423").replace(`
 `,"\u21B5").replace("	","\u21E5")}function uo({store:t,node:e}){let{response:n,error:r}=lt(t,String(e),({recording:a},c)=>P("predictions",{recording:a,event:c,node:e}));
 if(r)return l("p",{class:"muted",children:r});if(!n)return l("p",{class:"muted",children:"Loading the data\u2026"});let[o=1,i=1]=n.shape.slice(-2),s=n.samples.filter(
-a=>a.classes?.[0]?.[0]===a.target).length;return l(I,{children:[n.samples[0]?.classes&&l("p",{class:"muted",children:[s," of ",n.samples.length," test samples c\
+a=>a.classes?.[0]?.[0]===a.target).length;return l(F,{children:[n.samples[0]?.classes&&l("p",{class:"muted",children:[s," of ",n.samples.length," test samples c\
 lassified correctly."]}),l("ul",{class:"samples",children:n.samples.map(({pixels:a,context:c,target:u,classes:d,output:m})=>l("li",{class:d&&d[0]?.[0]!==u?"wron\
 g":"",children:[a&&l(Te,{values:a,width:i,height:o,scale:Math.max(1,56/i),label:`True class: ${u}`}),c&&l("samp",{children:[c,l("mark",{children:co(u)})]}),d?d.
-map(([p,f])=>l("span",{"aria-current":p===u,children:[co(p)," ",l("meter",{min:0,max:1,value:f})]})):`${z(m)} (target ${z(Number(u))})`]}))}),n.maps&&l(I,{children:[
+map(([p,f])=>l("span",{"aria-current":p===u,children:[co(p)," ",l("meter",{min:0,max:1,value:f})]})):`${z(m)} (target ${z(Number(u))})`]}))}),n.maps&&l(F,{children:[
 l("p",{class:"muted",children:["Activations of ",n.maps.layer," for the first sample:"]}),l("div",{class:"maps",children:n.maps.maps.map((a,c)=>l(Te,{values:a,width:n.
 maps?.width??1,height:n.maps?.height??1,scale:Math.max(1,44/(n.maps?.width??1)),label:`Channel ${c}`}))})]})]})}var ds=["Parameters","Predictions","Inbox","Links","Options"];function po({store:t,cursor:e}){let{node:n,run:r,moment:o,capabilities:i}=L(t,"node","run","moment"),
 [s,a]=M("Parameters"),c=ds.filter(b=>b==="Predictions"?r.has_model&&i.predict:r.has_model||b!=="Parameters"),u=c.includes(s)?s:c[0];if(n===null)return null;let d=r.
@@ -562,8 +562,8 @@ i.kind)}),l("td",{children:i.source>=0&&i.source!==i.destination?`from ${i.sourc
 store:t,node:e}){let{run:n}=t.state,r=n.edges.filter(([o,i])=>o===e||i===e);return l("table",{children:[l("thead",{children:l("tr",{children:[l("th",{children:"\
 edge"}),l("th",{class:"number",children:"messages"}),l("th",{class:"number",children:"sent"}),l("th",{class:"number",children:"mean latency"})]})}),l("tbody",{children:r.
 slice(0,200).map(([o,i,s,a,c])=>l("tr",{children:[l("td",{children:l("button",{type:"button",class:"link",onClick:()=>t.set({node:o===e?i:o}),children:o===e?`to\
- ${n.nodes[i]?.id}`:`from ${n.nodes[o]?.id}`})}),l("td",{class:"number",children:s}),l("td",{class:"number",children:xe(a)}),l("td",{class:"number",children:R(c)})]}))})]})}
-function fs({store:t,id:e}){let{recording:n}=t.state,{result:r,error:o}=we(n,0,`show ${e} options`);return l("pre",{children:r?.text??o})}var H=112,te=28,be=18,hs=400,gs=26;function mo(t,e,n){let r=$(),{run:o,window:i}=n,[s,a]=i;t.font=`11px ${r.font}`,t.textBaseline="middle",t.textAlign="center";
+ ${n.nodes[i]?.id}`:`from ${n.nodes[o]?.id}`})}),l("td",{class:"number",children:s}),l("td",{class:"number",children:we(a)}),l("td",{class:"number",children:R(c)})]}))})]})}
+function fs({store:t,id:e}){let{recording:n}=t.state,{result:r,error:o}=_e(n,0,`show ${e} options`);return l("pre",{children:r?.text??o})}var H=112,te=28,be=18,hs=400,gs=26;function mo(t,e,n){let r=$(),{run:o,window:i}=n,[s,a]=i;t.font=`11px ${r.font}`,t.textBaseline="middle",t.textAlign="center";
 let c=mt(s,a,e.width-H);for(let{value:u,label:d}of c){if(u>o.end)continue;let m=e.x(u);t.strokeStyle=r.line,t.lineWidth=1,t.beginPath(),t.moveTo(m,be+2),t.lineTo(
 m,e.height),t.stroke();let p=d.length*re/2;m-p<H||m+p>e.width||(t.fillStyle=r.muted,t.fillText(d,m,be/2+1))}}function fo(t,e,n){let r=$(),{node:o,run:i}=n;t.textAlign=
 "right",t.textBaseline="middle";for(let s of e.visible){t.font=`${s===o?600:400} 12px ${r.font}`,t.fillStyle=s===o?r.accent:r.muted;let a=O(i,s)+(bt(i,s)?" (slo\
@@ -571,7 +571,7 @@ w)":"");t.fillText(a,H-10,e.y(s),H-12)}}function ho(t,e,{lanes:n},r){if(e.laneHe
 "center",t.textBaseline="bottom";for(let{node:i,spans:s}of n)for(let[a,c,,u]of s??[]){if(u<0)continue;let d=`waits for ${O(r,u)}`,m=Math.max(e.x(a),H),p=Math.min(
 e.x(c),e.width);t.measureText(d).width+8<p-m&&t.fillText(d,(m+p)/2,e.y(i)-4)}}function go(t,e,n){let r=$(),o=[r.idle,r.computing,r.waiting,r.down],i=Math.max(6,
 e.laneHeight-6),{from:s,to:a,lanes:c}=n;for(let{node:u,spans:d,shades:m}of c){let p=e.y(u)-i/2;for(let[g,b,h]of d??[]){let v=e.x(g);t.fillStyle=o[h]??"";let y=h===
-0||h===2,x=Math.max(e.x(b)-v-(h===1?1:0),.75);t.fillRect(v,y?p+i*.35:p,x,y?i*.3:i)}if(!m)continue;let f=(a-s)/m.length;for(let g=0;g<m.length;++g){let b=m[g],h=e.
+0||h===2,w=Math.max(e.x(b)-v-(h===1?1:0),.75);t.fillRect(v,y?p+i*.35:p,w,y?i*.3:i)}if(!m)continue;let f=(a-s)/m.length;for(let g=0;g<m.length;++g){let b=m[g],h=e.
 x(s+g*f),v=e.x(s+(g+1)*f)-h+.5,y=b==="-"||b==="!"?0:(b.charCodeAt(0)-65)/25;if(b==="-"){t.fillStyle=r.idle,t.fillRect(h,p+i*.35,v,i*.3);continue}t.fillStyle=b===
 "!"?r.down:r.waiting,t.fillRect(h,p,v,i),t.fillStyle=r.computing,t.fillRect(h,p+i*(1-y),v,i*y)}}}function bo(t,e,n,r){let{whole:o,messages:i,events:s}=n,{arrows:a,
 node:c,run:u}=r,{kinds:d,text:m}=$(),p=a&&i<=hs;for(let[,f,g,b,h,v]of s){let y=e.x(v);p&&g>=0&&(t.globalAlpha=c===null||c===g||c===b?.55:.12,t.strokeStyle=d[pe(
@@ -579,25 +579,25 @@ u,f)]??"",t.lineWidth=1,t.beginPath(),t.moveTo(e.x(h),e.y(g)),t.lineTo(y,e.y(b))
 t.arc(y,e.y(b),g>=0?2.5:1.5,0,2*Math.PI),t.fill())}t.globalAlpha=1}function vo(t,e,n){let{chain:r,run:o}=n,i=r.at(-1);if(i===void 0)return;let s=new Map(o.nodes.
 map((d,m)=>[d.id,m])),a=d=>[e.x(d.time),e.y(s.get(d.destination)??0)],{accent:c,background:u}=$();t.strokeStyle=c,t.lineWidth=2.5,t.lineJoin="round",t.beginPath();
 for(let d of se.get(i)??[])t.lineTo(...a(d));t.stroke(),t.lineWidth=1;for(let d of(se.get(i)??[]).slice(-60))t.beginPath(),t.arc(...a(d),4,0,2*Math.PI),t.fillStyle=
-c,t.fill(),t.strokeStyle=u,t.stroke()}var bs=13,vs=32,ys=4e3,_s=6,Tt=class{constructor(e,n,r,o){this.container=e;this.tip=n;this.store=r;this.cursor=o;this.#s=document.createElement("div"),this.#s.className=
-"spacer";let i=r.redraw(["run","revision","event","time","window","node","chain","hover","arrows"],()=>this.#d());this.#e=new he(e,()=>{this.#w(),this.#b(),this.#d()}),
+c,t.fill(),t.strokeStyle=u,t.stroke()}var bs=13,vs=32,ys=4e3,xs=6,Tt=class{constructor(e,n,r,o){this.container=e;this.tip=n;this.store=r;this.cursor=o;this.#s=document.createElement("div"),this.#s.className=
+"spacer";let i=r.redraw(["run","revision","event","time","window","node","chain","hover","arrows"],()=>this.#d());this.#e=new he(e,()=>{this.#_(),this.#b(),this.#d()}),
 e.append(this.#s),this.#i=new W("lanes",s=>{this.#n=s,i()},o.onError),this.#r=new W("traffic",s=>{this.#t=s,i()},o.onError),r.subscribe(s=>{(s.has("run")||s.has(
-"revision"))&&this.#m(),s.has("run")&&(this.#n=null,this.#t=null,this.container.scrollTop=0),(s.has("window")||s.has("run")||s.has("revision"))&&this.#w(),s.has(
-"node")&&this.#b()}),e.addEventListener("scroll",()=>this.#w()),this.#m(),this.#_()}#e;#n=null;#t=null;#i;#r;#l=null;#s;#c=[];#p=[];#b(){let{node:e}=this.store.
+"revision"))&&this.#m(),s.has("run")&&(this.#n=null,this.#t=null,this.container.scrollTop=0),(s.has("window")||s.has("run")||s.has("revision"))&&this.#_(),s.has(
+"node")&&this.#b()}),e.addEventListener("scroll",()=>this.#_()),this.#m(),this.#x()}#e;#n=null;#t=null;#i;#r;#l=null;#s;#c=[];#p=[];#b(){let{node:e}=this.store.
 state;if(e===null)return;let n=(this.#p[e]??0)*this.#o,r=this.#e.height-te-this.#o;(n<this.container.scrollTop||n>this.container.scrollTop+r)&&(this.container.scrollTop=
 n-r/2)}#m(){this.#c=gt(this.store.state.run);for(let[e,n]of this.#c.entries())this.#p[n]=e;this.container.style.setProperty("--lanes",String(this.#a))}get#a(){return this.
 store.state.run.nodes.length}get#o(){let e=(this.#e.height-te-2)/Math.max(this.#a,1);return Math.min(vs,Math.max(bs,e))}get#v(){return Math.floor(this.container.
-scrollTop/this.#o)}get#h(){let e=Math.ceil(this.#e.height/this.#o)+1;return this.#c.slice(this.#v,this.#v+e)}#w(){let{recording:e,window:n}=this.store.state,[r,
+scrollTop/this.#o)}get#h(){let e=Math.ceil(this.#e.height/this.#o)+1;return this.#c.slice(this.#v,this.#v+e)}#_(){let{recording:e,window:n}=this.store.state,[r,
 o]=n,i=Math.min(4e3,Math.max(1,Math.floor((this.#e.width-H)/2)));this.#s.style.height=`${Math.max(0,this.#o*this.#a+te-this.#e.height)}px`,this.#i.request({recording:e,
 from:r,to:o,nodes:this.#h,columns:i}),this.#r.request({recording:e,from:r,to:o,limit:ys})}#g(e){let[n,r]=this.store.state.window;return H+(e-n)/(r-n)*(this.#e.width-
 H)}#u(e){let[n,r]=this.store.state.window;return n+(e-H)/(this.#e.width-H)*(r-n)}#y(e){let n=this.#p[e]??-1;return te+(n-this.#v+.5)*this.#o}#S(){return{width:this.#e.
 width,height:this.#e.height,laneHeight:this.#o,visible:this.#h,x:e=>this.#g(e),y:e=>this.#y(e)}}#d(){let e=this.#e.clear(),{width:n,height:r}=this.#e,{time:o,hover:i,
 run:s,recordings:a,recording:c}=this.store.state,u=$();e.save(),e.beginPath(),e.rect(H,0,n-H,r),e.clip();let d=this.#S(),{state:m}=this.store;mo(e,d,m),this.#n&&
 go(e,d,this.#n),this.#t&&bo(e,d,this.#t,m),this.#n&&ho(e,d,this.#n,s),vo(e,d,m);let p=Math.min(r,te+this.#o*s.nodes.length),f=a[c]?.fork;e.setLineDash([4,3]),f&&
-this.#x(e,f.time,u.text,p),e.setLineDash([]),i!==null&&this.#x(e,i,u.faint,p),this.#x(e,o,u.accent,p),e.fillStyle=u.accent,e.beginPath();let g=this.#g(o);e.moveTo(
-g-5,be),e.lineTo(g+5,be),e.lineTo(g,be+8),e.fill(),e.restore(),fo(e,d,m)}#x(e,n,r,o){e.strokeStyle=r,e.lineWidth=1.5,e.beginPath(),e.moveTo(this.#g(n),be),e.lineTo(
-this.#g(n),o),e.stroke()}#f(e,n){if(!this.#t?.whole)return null;let r=null,o=_s;for(let i of this.#t.events){let s=Math.abs(this.#g(i[5])-e);s<=o&&Math.abs(this.#y(
-i[3])-n)<this.#o/2&&([r,o]=[i,s])}return r}#_(){let e=this.#e.canvas,n=!1;e.addEventListener("pointerdown",o=>{if(o.button!==0)return;if(o.offsetX<H){let s=this.#M(
+this.#w(e,f.time,u.text,p),e.setLineDash([]),i!==null&&this.#w(e,i,u.faint,p),this.#w(e,o,u.accent,p),e.fillStyle=u.accent,e.beginPath();let g=this.#g(o);e.moveTo(
+g-5,be),e.lineTo(g+5,be),e.lineTo(g,be+8),e.fill(),e.restore(),fo(e,d,m)}#w(e,n,r,o){e.strokeStyle=r,e.lineWidth=1.5,e.beginPath(),e.moveTo(this.#g(n),be),e.lineTo(
+this.#g(n),o),e.stroke()}#f(e,n){if(!this.#t?.whole)return null;let r=null,o=xs;for(let i of this.#t.events){let s=Math.abs(this.#g(i[5])-e);s<=o&&Math.abs(this.#y(
+i[3])-n)<this.#o/2&&([r,o]=[i,s])}return r}#x(){let e=this.#e.canvas,n=!1;e.addEventListener("pointerdown",o=>{if(o.button!==0)return;if(o.offsetX<H){let s=this.#M(
 o.offsetY);this.store.set({node:s===this.store.state.node?null:s});return}e.setPointerCapture(o.pointerId),n=!0,this.store.set({playing:!1});let i=this.#f(o.offsetX,
 o.offsetY);i?this.cursor.visit(i[0]).catch(this.cursor.onError):this.cursor.scrub(this.#u(o.offsetX))}),e.addEventListener("pointermove",o=>{this.#l={x:o.offsetX,
 y:o.offsetY},n&&o.movementX!==0&&this.cursor.scrub(this.#u(o.offsetX)),this.store.set({hover:o.offsetX<H?null:this.#u(o.offsetX)}),this.#C(o)});let r=()=>{n=!1};
@@ -607,7 +607,7 @@ te>this.#e.height+1,[r,o]=this.store.state.window;if(Math.abs(e.deltaX)>Math.abs
 window([r+i,o+i])}else{if(n&&!e.ctrlKey&&!e.metaKey&&!e.altKey)return;this.cursor.zoom(Math.exp(e.deltaY/400),this.#u(e.offsetX))}e.preventDefault()}#M(e){let n=this.#v+
 Math.floor((e-te)/this.#o);return e>te?this.#c[n]??null:null}#C(e){let n=this.#l&&e.offsetX>H?this.#k(e.offsetX,e.offsetY):"";this.tip.hidden=n==="",this.tip.textContent=
 n;let r=Math.min(e.clientX+14,innerWidth-this.tip.offsetWidth-8);this.tip.style.transform=`translate(${r}px, ${e.clientY-this.tip.offsetHeight-12}px)`}#k(e,n){let{
-run:r}=this.store.state,o=this.#f(e,n);if(o){let[g,b,h,v,y,x]=o,_=h>=0?` from ${O(r,h)}, latency ${R(x-y)}`:"";return`#${g} ${X(r.kinds[b]??"")}${_} \u2192 ${O(
+run:r}=this.store.state,o=this.#f(e,n);if(o){let[g,b,h,v,y,w]=o,x=h>=0?` from ${O(r,h)}, latency ${R(w-y)}`:"";return`#${g} ${X(r.kinds[b]??"")}${x} \u2192 ${O(
 r,v)}`}let i=this.#M(n),s=this.#u(e),c=this.#n?.lanes.find(g=>g.node===i)?.spans?.find(([g,b])=>s>=g&&s<b);if(!c||i===null)return"";let[u,d,m,p]=c,f=ut(r,m,p);return`${O(
 r,i)} ${f}, ${R(d-u)}`}};var mn=[{title:"Four nodes train one model",text:"Each circle is a node. It fills while the node computes a gradient. The dots are messages: parameters in fligh\
 t to a neighbor.",selector:".graph",onEnter:({store:t,player:e})=>{t.set({node:null,chain:[]}),t.state.playing||e.toggle()}},{title:"Stragglers",text:"Node 2 is\
@@ -624,21 +624,21 @@ let a=document.querySelector(i.selector);return a?.classList.add("tour-target"),
 mn.length-1;return l("section",{class:`tour ${i.selector===".aside"?"":"right"}`,role:"dialog","aria-label":"Tour","aria-live":"polite",children:[l("p",{class:"\
 muted",children:[o+1," of ",mn.length]}),l("h2",{children:i.title}),l("p",{children:i.text}),l("p",{children:[o>0&&l("button",{type:"button",onClick:()=>t.set({
 tour:o-1}),children:"Back"})," ",l("button",{type:"button",class:"play",onClick:()=>s?r():t.set({tour:o+1}),children:s?"Done":"Next"})," ",!s&&l("button",{type:"\
-button",class:"plain",onClick:r,children:"Skip"})]})]})}var ws=250;function _o(t,e,n){let r=t.state===1,o=m=>r||t.metrics.includes(m??"")?m:void 0,i=[...new Set(n.metrics)].filter(m=>o(m)||m.startsWith(B)),{window:s,
-speed:a}=Ne(t),{from:c,to:u}=n,d=c!==void 0&&u!==void 0&&u>c;return{recording:e,run:t,following:r&&n.event===void 0,grouped:t.nodes.length>ws,event:Math.min(Math.
+button",class:"plain",onClick:r,children:"Skip"})]})]})}var _s=250;function xo(t,e,n){let r=t.state===1,o=m=>r||t.metrics.includes(m??"")?m:void 0,i=[...new Set(n.metrics)].filter(m=>o(m)||m.startsWith(B)),{window:s,
+speed:a}=Ne(t),{from:c,to:u}=n,d=c!==void 0&&u!==void 0&&u>c;return{recording:e,run:t,following:r&&n.event===void 0,grouped:t.nodes.length>_s,event:Math.min(Math.
 max(n.event??0,t.first-1),t.first+t.events-1),time:0,playing:!1,speed:a,window:d?[c,u]:s,node:n.node!==void 0&&n.node>=0&&n.node<t.nodes.length?n.node:null,chain:[],
-metrics:i.length>0?i:$e(t),colorMetric:o(n.colorMetric)??"",moment:null,error:""}}function xs({window:t,node:e,metrics:n,colorMetric:r}){let[o,i]=t;return{from:o,
+metrics:i.length>0?i:$e(t),colorMetric:o(n.colorMetric)??"",moment:null,error:""}}function ws({window:t,node:e,metrics:n,colorMetric:r}){let[o,i]=t;return{from:o,
 to:i,metrics:n,colorMetric:r,...e===null?{}:{node:e}}}function q(t,e,n="div"){let r=document.createElement(n);return r.className=t,e.append(r),r}async function ks(){
 jn();let t=oo(),e=()=>P("recordings",{}),{recordings:n,can:r}=await e(),o=Math.min(Math.max(t.recording??0,0),n.length-1),i=await P("run",{recording:o}),s=new Ye(
-{recordings:n,capabilities:r,revision:0,hover:null,arrows:!0,edges:"bytes",pinned:null,expanded:!1,help:!1,breakdown:!1,forking:!1,tour:null,..._o(i,o,t)}),a=new yt(
-s),c=new Mt(s,a),u=new Je(s,a),d=async(G,ve={})=>{try{s.set({playing:!1});let ae=await P("run",{recording:G});s.set({recordings:(await e()).recordings,..._o(ae,
+{recordings:n,capabilities:r,revision:0,hover:null,arrows:!0,edges:"bytes",pinned:null,expanded:!1,help:!1,breakdown:!1,forking:!1,tour:null,...xo(i,o,t)}),a=new yt(
+s),c=new Mt(s,a),u=new Je(s,a),d=async(G,ve={})=>{try{s.set({playing:!1});let ae=await P("run",{recording:G});s.set({recordings:(await e()).recordings,...xo(ae,
 G,ve)}),a.refresh()}catch(ae){a.onError(ae)}},m=null,p=async()=>{s.set({help:!1,playing:!1,expanded:!1});try{let{recording:G}=await P("tour",{});m=s.state.recording,
 await d(G),s.set({tour:0})}catch(G){a.onError(G)}},f=()=>{s.set({tour:null,playing:!1}),m!==null&&d(m),m=null},g=document.body;document.title=`${i.name} \u2013 CaPS`;
-let b=q("top",g),h=q("stage",g,"main"),v=q("network",h),y=q("legend-container",v),x=q("graph",v),_=q("splitter",h),w=q("charts",h),k=q("aside",h,"aside"),T=q("s\
-plitter",g),N=q("middle",g),S=q("timeline",g),C=q("tip",g),j=q("help",g);C.hidden=!0,pn(_,w,"width","--charts-width"),pn(T,S,"height","--timeline-height"),s.subscribe(
+let b=q("top",g),h=q("stage",g,"main"),v=q("network",h),y=q("legend-container",v),w=q("graph",v),x=q("splitter",h),_=q("charts",h),k=q("aside",h,"aside"),T=q("s\
+plitter",g),N=q("middle",g),S=q("timeline",g),C=q("tip",g),j=q("help",g);C.hidden=!0,pn(x,_,"width","--charts-width"),pn(T,S,"height","--timeline-height"),s.subscribe(
 ()=>g.classList.toggle("expanded",s.state.expanded));let Ee=r.tour&&Le("toured")===void 0;if(ce(l(ar,{store:s,open:G=>void d(G),tour:Ee?()=>void p():null}),b),ce(
-l(cr,{store:s}),y),ce(l(lr,{store:s,cursor:a,player:c}),N),ce(l(Tr,{store:s,cursor:a}),w),ce(l(I,{children:[l(eo,{store:s,tour:()=>void p()}),l(pr,{store:s}),l(
-Er,{store:s,open:async(G,ve)=>{let{speed:ae}=s.state;await d(G,xs(s.state)),s.set({speed:ae}),await u.seekWhenAvailable(ve)}}),l(yo,{store:s,cursor:a,player:c,end:f})]}),
-j),ce(l(I,{children:[l("div",{class:"cards",children:[l(po,{store:s,cursor:a}),l(Pr,{store:s,cursor:a})]}),l(no,{store:s,cursor:a})]}),k),new Ct(x,s,a,c),new Tt(
+l(cr,{store:s}),y),ce(l(lr,{store:s,cursor:a,player:c}),N),ce(l(Tr,{store:s,cursor:a}),_),ce(l(F,{children:[l(eo,{store:s,tour:()=>void p()}),l(pr,{store:s}),l(
+Er,{store:s,open:async(G,ve)=>{let{speed:ae}=s.state;await d(G,ws(s.state)),s.set({speed:ae}),await u.seekWhenAvailable(ve)}}),l(yo,{store:s,cursor:a,player:c,end:f})]}),
+j),ce(l(F,{children:[l("div",{class:"cards",children:[l(po,{store:s,cursor:a}),l(Pr,{store:s,cursor:a})]}),l(no,{store:s,cursor:a})]}),k),new Ct(w,s,a,c),new Tt(
 S,C,s,a),ro(s,a,c),io(s),i.events!==0){if(a.refresh(),i.name==="tour"&&Le("toured")===void 0)return s.set({tour:0});t.event!==void 0&&await a.go(t.event<i.first?
 "goto start":`goto ${t.event}`)}}ks().catch(t=>{q("failed",document.body,"p").textContent=t.message});})();

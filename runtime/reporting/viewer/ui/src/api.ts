@@ -27,12 +27,15 @@ export interface RunProgress {
   state: LoadState;
   events: number;
   end: number;
-  /** The median time per gradient. */
+  /** The median time per gradient. It sets the initial zoom and speed. */
   pace: number;
-  /** When the first three steps, or federated rounds, have ended. */
+  /** The time at which the first three steps, or federated rounds, have ended.
+   * The timeline initially shows at least this range. */
   opening: number;
-  /** Node, and its mean compute time over the median node's; slowest first. */
+  /** Pairs of a slow node and the ratio of its mean compute time to the median
+   * node's, the slowest first. */
   stragglers: [number, number][];
+  /** The names of the event kinds. A `TrafficEvent` has an index into them. */
   kinds: string[];
   metrics: string[];
 }
@@ -43,6 +46,7 @@ export interface Run extends RunProgress {
   scenario: Record<string, string>;
   clock: string;
   seed: string;
+  /** The scenario's `recording.level`. */
   level: string;
   ended: {
     code: number;
@@ -53,13 +57,16 @@ export interface Run extends RunProgress {
   } | null;
   /** Why reading stopped early; empty if it did not. */
   problem: string;
-  /** False for a launched program, which keeps its model to itself. */
+  /** False for a launched program, whose model the runtime cannot access. */
   has_model: boolean;
+  /** The sequence number of the recording's first event. */
   first: number;
   nodes: RunNode[];
   edges: Edge[];
 }
 
+/** A recording that the server has opened. Requests refer to it by its index in
+ * the response of `recordings`. */
 export interface Recording {
   name: string;
   file: string;
@@ -75,6 +82,7 @@ export interface Recording {
 
 /** Optional features of the server. */
 export interface Capabilities {
+  /** Whether it can re-execute a run, to get the state between snapshots. */
   exact: boolean;
   fork: boolean;
   tour: boolean;
@@ -91,11 +99,13 @@ export enum Activity {
 /** Begin, end, activity, and the awaited node (-1: none). */
 export type Span = [number, number, Activity, number];
 
+/** One node's activity over time, which is one row of the timeline. */
 export interface Lane {
   node: number;
   spans?: Span[];
-  /** Replaces `spans` if there are too many. One character per column: "A"
-   * (waiting) to "Z" (computing), "-" (idle) or "!" (down). */
+  /** Replaces `spans` if there are too many. One character per column: "-"
+   * (idle), "!" (down), or a letter for the share of computing, from "A" (only
+   * waiting) to "Z" (only computing). */
   shades?: string;
 }
 
@@ -105,7 +115,8 @@ export interface Lanes {
   lanes: Lane[];
 }
 
-/** Sequence number, kind, source (-1: none), node, begin, end, cause. */
+/** Sequence number, kind, source (-1: none), node, begin, end, cause. For a
+ * message, `source` sent it at `begin` and `node` received it at `end`. */
 export type TrafficEvent = [
   number,
   number,
@@ -116,6 +127,7 @@ export type TrafficEvent = [
   number | null,
 ];
 
+/** The messages and other events of a time range. */
 export interface Traffic {
   from: number;
   to: number;
@@ -137,6 +149,8 @@ export interface RunState {
   values?: (number | null)[];
 }
 
+/** One metric over time. All value arrays are parallel to `times`, with null
+ * for a gap. The curve with a null `node` belongs to the whole run. */
 export interface Curves {
   times: number[];
   curves: { node: number | null; values: (number | null)[] }[];
@@ -173,6 +187,8 @@ export interface Layer {
   values?: (number | null)[];
 }
 
+/** A node's tensors. Unless `exact` is set, they come from the snapshot at
+ * `event`, which may be earlier than the requested event. */
 export interface Layers {
   event: number;
   step: number;
@@ -201,6 +217,8 @@ export interface Predictions {
   } | null;
 }
 
+/** An event as the debugger reports it. Unlike elsewhere in this API, `source`
+ * and `destination` are node ids, not indices. */
 export interface RunEvent {
   sequence: number;
   time: number;
@@ -219,6 +237,7 @@ export interface RunEvent {
 }
 
 export interface CommandResult {
+  /** The current event after the command. */
   position: number;
   text: string;
   // The command's output in the format of `replay --json`.
@@ -227,13 +246,13 @@ export interface CommandResult {
 
 export class ConnectionError extends Error {}
 
-/** Calls the endpoint named `view`. Throws the server's error message, or a
- * `ConnectionError` if the server does not answer. */
-export async function request<T>(view: string, params: object): Promise<T> {
+/** Calls an endpoint. Throws the server's error message, or a `ConnectionError`
+ * if the server does not answer. */
+export async function request<T>(endpoint: string, params: object): Promise<T> {
   const token = new URLSearchParams(location.search).get("token") ?? "";
   let response: Response;
   try {
-    response = await fetch(`/api/1/${view}`, {
+    response = await fetch(`/api/1/${endpoint}`, {
       method: "POST",
       headers: { authorization: `Bearer ${token}` },
       body: JSON.stringify(params),
@@ -255,13 +274,14 @@ export async function request<T>(view: string, params: object): Promise<T> {
 }
 
 /** Calls one endpoint with at most one request in flight. Of the requests made
- * in the meantime, only the latest is sent. */
+ * in the meantime, only the latest is sent, so that dragging or zooming does
+ * not build up a queue of outdated requests. */
 export class CoalescingClient<T> {
   #busy = false;
   #pending: object | undefined;
 
   constructor(
-    private readonly view: string,
+    private readonly endpoint: string,
     private readonly onResponse: (response: T, params: object) => void,
     private readonly onError: (error: unknown) => void,
   ) {}
@@ -277,7 +297,7 @@ export class CoalescingClient<T> {
       const params = this.#pending;
       this.#pending = undefined;
       try {
-        const response = await request<T>(this.view, params);
+        const response = await request<T>(this.endpoint, params);
         this.onResponse(response, params);
       } catch (error) {
         this.onError(error);

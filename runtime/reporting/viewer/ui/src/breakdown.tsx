@@ -41,11 +41,13 @@ interface Breakdown {
 /** Only the busiest links are listed. */
 const maxLinks = 6;
 
-const percent = (x: number) => `${(100 * x).toFixed(1)}%`;
+const percent = (fraction: number) => `${(100 * fraction).toFixed(1)}%`;
 
+/** One stacked bar per row of `overview`. Its first row is the mean of the
+ * training nodes, so it is longer than `nodes` unless nodes were omitted. */
 function NodeBars({ overview, nodes }: Breakdown) {
-  const longest = Math.max(...overview.map((x) => x.total));
-  const used = parts.filter((part) => overview.some((x) => x[part] > 0));
+  const longest = Math.max(...overview.map((row) => row.total));
+  const used = parts.filter((part) => overview.some((row) => row[part] > 0));
   return (
     <>
       <p class="presets">
@@ -56,21 +58,21 @@ function NodeBars({ overview, nodes }: Breakdown) {
         ))}
       </p>
       <table aria-label="Time per node">
-        {overview.map((x) => (
+        {overview.map((row) => (
           <tr>
-            <td>{x.name}</td>
+            <td>{row.name}</td>
             <td class="stack">
               {parts
-                .filter((part) => x[part] > 0)
+                .filter((part) => row[part] > 0)
                 .map((part) => (
                   <span
                     class={`part-${part}`}
-                    style={{ width: `${(100 * x[part]) / longest}%` }}
-                    title={`${part}: ${formatTime(1e9 * x[part])} (${percent(x[part] / x.total)})`}
+                    style={{ width: `${(100 * row[part]) / longest}%` }}
+                    title={`${part}: ${formatTime(1e9 * row[part])} (${percent(row[part] / row.total)})`}
                   />
                 ))}
             </td>
-            <td class="number">{formatTime(1e9 * x.total)}</td>
+            <td class="number">{formatTime(1e9 * row.total)}</td>
           </tr>
         ))}
       </table>
@@ -86,16 +88,16 @@ function LinkTable({ links }: Breakdown) {
     <table aria-label="Busiest links">
       <tr>
         <th>link</th>
-        {["Mbit/s", "traffic", "utilization"].map((x) => (
-          <th class="number">{x}</th>
+        {["Mbit/s", "traffic", "utilization"].map((heading) => (
+          <th class="number">{heading}</th>
         ))}
       </tr>
-      {links.slice(0, maxLinks).map((x) => (
+      {links.slice(0, maxLinks).map((link) => (
         <tr>
-          <td>{x.name}</td>
-          <td class="number">{formatNumber((8 * x.capacity) / 1e6)}</td>
-          <td class="number">{formatBytes(Math.round(x.bytes))}</td>
-          <td class="number">{percent(x.utilization)}</td>
+          <td>{link.name}</td>
+          <td class="number">{formatNumber((8 * link.capacity) / 1e6)}</td>
+          <td class="number">{formatBytes(Math.round(link.bytes))}</td>
+          <td class="number">{percent(link.utilization)}</td>
         </tr>
       ))}
     </table>
@@ -112,13 +114,13 @@ function BreakdownContent({ recording }: { recording: number }) {
   if (result instanceof Error) return <p class="error">{result.message}</p>;
   return (
     <>
-      {result.findings.map((x) => (
-        <p>{x}</p>
+      {result.findings.map((finding) => (
+        <p>{finding}</p>
       ))}
       {result.overview.length > 0 && <NodeBars {...result} />}
       {result.links.length > 0 && <LinkTable {...result} />}
-      {result.notes.map((x) => (
-        <p class="muted">{x}</p>
+      {result.notes.map((note) => (
+        <p class="muted">{note}</p>
       ))}
     </>
   );

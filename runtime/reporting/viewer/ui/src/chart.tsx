@@ -45,21 +45,28 @@ export function Charts({ store, cursor }: { store: Store; cursor: Cursor }) {
   const overlay = useOverlay(state, hidden);
   const states = useStateFields(
     overlay,
-    metrics.some((x) => x.startsWith(statePrefix)),
+    metrics.some((metric) => metric.startsWith(statePrefix)),
   );
-  const own = states[state.recording];
-  const fields = own instanceof Error ? [] : (own?.names ?? []);
-  const ofState = fields.map((x) => statePrefix + x);
-  const [first = statePrefix] = ofState;
+  // Only re-executing the run reveals the protocol's state fields, so the menu
+  // first offers a placeholder. Choosing it loads the fields, and the first of
+  // them then takes its place.
+  const currentFields = states[state.recording];
+  const fields =
+    currentFields instanceof Error ? [] : (currentFields?.names ?? []);
+  const stateMetrics = fields.map((field) => statePrefix + field);
+  const [firstStateMetric = statePrefix] = stateMetrics;
   useEffect(() => {
-    if (first === statePrefix || !metrics.includes(statePrefix)) return;
-    const resolved = metrics.map((x) => (x === statePrefix ? first : x));
+    if (firstStateMetric === statePrefix || !metrics.includes(statePrefix))
+      return;
+    const resolved = metrics.map((metric) =>
+      metric === statePrefix ? firstStateMetric : metric,
+    );
     store.set({ metrics: [...new Set(resolved)] });
-  }, [first, metrics]);
-  const offered = [...run.metrics, ...ofState];
-  if (ofState.length === 0 && state.capabilities.exact && run.events > 0)
+  }, [firstStateMetric, metrics]);
+  const offered = [...run.metrics, ...stateMetrics];
+  if (stateMetrics.length === 0 && state.capabilities.exact && run.events > 0)
     offered.push(statePrefix);
-  const unused = offered.filter((x) => !metrics.includes(x));
+  const unused = offered.filter((metric) => !metrics.includes(metric));
   return (
     <>
       <div class="chart-toolbar">
@@ -74,8 +81,8 @@ export function Charts({ store, cursor }: { store: Store; cursor: Cursor }) {
           <option value="" hidden>
             Add a metric
           </option>
-          {unused.map((x) => (
-            <option value={x}>{metricLabel(x)}</option>
+          {unused.map((metric) => (
+            <option value={metric}>{metricLabel(metric)}</option>
           ))}
         </select>
         <span class="space" />
@@ -143,12 +150,13 @@ function Chart({
   const size = useSize(container);
   const [chosenLog, setLog] = useState<boolean | null>(null);
   const isState = metric.startsWith(statePrefix);
-  const own = states[recording];
+  const currentFields = states[recording];
   const isNorm =
     isState &&
-    !(own instanceof Error) &&
-    own?.norms.includes(metric.slice(statePrefix.length));
-  // The server has the curves of state only after it has re-executed the run.
+    !(currentFields instanceof Error) &&
+    currentFields?.norms.includes(metric.slice(statePrefix.length));
+  // The server has curves of the protocol's state only after it has re-executed
+  // the run, so request them again when `states` changes.
   const revision = overlay.revision + (isState ? JSON.stringify(states) : "");
   const curves = useCurves(state, { ...overlay, revision }, metric);
   const series = seriesOf(state, overlay, curves, smooth);
@@ -160,10 +168,12 @@ function Chart({
   const firstNonFinite = curves[recording]?.non_finite[0];
   const fileName = `${run.name}-${metric}`;
   const replaceWith = (...others: string[]) =>
-    store.set({ metrics: metrics.flatMap((x) => (x === metric ? others : x)) });
+    store.set({
+      metrics: metrics.flatMap((name) => (name === metric ? others : name)),
+    });
   const exportCsv = () =>
     request<Curves>("curves", { recording, ...curveParams(metric, overlay) })
-      .then((x) => download(toCsv(run, x), "text/csv", `${fileName}.csv`))
+      .then((data) => download(toCsv(run, data), "text/csv", `${fileName}.csv`))
       .catch(cursor.onError);
   const exportSvg = () =>
     svg.current &&
@@ -182,9 +192,9 @@ function Chart({
           onChange={(e) => replaceWith(e.currentTarget.value)}
         >
           {[...new Set([...offered, metric])]
-            .filter((x) => x === metric || !metrics.includes(x))
-            .map((x) => (
-              <option value={x}>{metricLabel(x)}</option>
+            .filter((name) => name === metric || !metrics.includes(name))
+            .map((name) => (
+              <option value={name}>{metricLabel(name)}</option>
             ))}
         </select>
         {isNorm && <span class="muted">norm</span>}
@@ -215,7 +225,10 @@ function Chart({
       <div class="plot" ref={container}>
         {!isEmpty && hasLegend && <SeriesLegend {...{ series, overlay }} />}
         {isEmpty && recording in curves && (
-          <p>{(isState && stateNote(own)) || "No data for this metric."}</p>
+          <p>
+            {(isState && stateNote(currentFields)) ||
+              "No data for this metric."}
+          </p>
         )}
         {!isEmpty && size.width > 0 && (
           <>

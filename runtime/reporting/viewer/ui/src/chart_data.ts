@@ -53,7 +53,7 @@ export interface Overlay {
   revision: string;
 }
 
-/** More nodes are drawn as a median with a min-max band. */
+/** Runs with more nodes than this are drawn as a median with a min-max band. */
 const maxCurves = 8;
 const maxRecordings = 6;
 const pollMs = 1000;
@@ -89,7 +89,8 @@ export function branchTimes(all: Recording[], overlay: Overlay): number[] {
   return overlay.recordings.flatMap((i) => all[i]?.fork?.time ?? []);
 }
 
-/** Follows the length of the other recordings until they are complete. */
+/** Returns the recordings to overlay. Polls the others until they are complete,
+ * because the common time axis must cover the longest. */
 export function useOverlay(state: State, hidden: number[]): Overlay {
   const others = comparable(state).filter((i) => !hidden.includes(i));
   const [progress, setProgress] = useState<Record<number, RunProgress>>({});
@@ -98,11 +99,12 @@ export function useOverlay(state: State, hidden: number[]): Overlay {
     const follow = async (recording: number) => {
       const next = await request<RunProgress>("growth", { recording });
       if (!active) return;
-      setProgress((x) => ({ ...x, [recording]: next }));
+      setProgress((known) => ({ ...known, [recording]: next }));
       if (next.state !== LoadState.complete)
         setTimeout(start, pollMs, recording);
     };
-    // The current recording's requests report a lost connection.
+    // Ignore errors: if the connection is lost, the requests for the current
+    // recording report that.
     const start = (recording: number) => void follow(recording).catch(() => {});
     others.forEach(start);
     return () => {
@@ -129,8 +131,9 @@ export function curveParams(metric: string, { end }: Overlay): object {
   return { metric, from: 0, to: end, columns: 700 };
 }
 
-/** Has the server re-execute the overlaid recordings, if `isNeeded`. Returns
- * their protocols' state by recording, undefined while it loads. */
+/** Returns the fields of the protocol's state, by recording; undefined while
+ * they load. The server must re-execute each run for this, so nothing is
+ * requested until `isNeeded` is set. */
 export function useStateFields(
   overlay: Overlay,
   isNeeded: boolean,
@@ -140,8 +143,8 @@ export function useStateFields(
   useEffect(() => {
     if (!isNeeded) return;
     for (const recording of overlay.recordings) {
-      const store = (x: StateFields | Error) =>
-        setAll((others) => ({ ...others, [recording]: x }));
+      const store = (fields: StateFields | Error) =>
+        setAll((others) => ({ ...others, [recording]: fields }));
       (clients[recording] ??= new CoalescingClient<StateFields>(
         "states",
         store,
@@ -165,16 +168,18 @@ export function useCurves(
   const clients = useMemo(
     () =>
       state.recordings.map((_, i) => {
-        const store = (x: Curves | null) =>
+        const store = (response: Curves | null) =>
           setCurves((all) => ({
             ...all,
-            [metric]: { ...all[metric], [i]: x },
+            [metric]: { ...all[metric], [i]: response },
           }));
         return new CoalescingClient<Curves>("curves", store, () => store(null));
       }),
     [metric, state.recordings.length],
   );
-  // The `loss` of a federated server's event is only that of one client.
+  // Request only the curves that `seriesOf` draws; an empty list means all.
+  // Omit a federated server's `loss`, because each of its events carries the
+  // loss of only one client.
   const isPartial = metric === "loss" && state.run.nodes[0]?.role === "client";
   const servers = isPartial ? [] : nodesWithRole(state.run, "server");
   const nodes = showsAllNodes(state, overlay)
@@ -194,9 +199,9 @@ export function useCurves(
 /** Returns the exponential moving average with decay 0.9. */
 function smoothed(values: Values): Values {
   let mean: number | null = null;
-  return values.map((x) => {
-    if (x === null) return null;
-    mean = mean === null ? x : 0.9 * mean + 0.1 * x;
+  return values.map((value) => {
+    if (value === null) return null;
+    mean = mean === null ? value : 0.9 * mean + 0.1 * value;
     return mean;
   });
 }
@@ -211,7 +216,7 @@ export function seriesOf(
   smooth: boolean,
 ): Series {
   const { run, node, recordings } = state;
-  const filter = smooth ? smoothed : (x: Values) => x;
+  const filter = smooth ? smoothed : (values: Values) => values;
   const [server] = nodesWithRole(run, "server");
   const result: Series = { lines: [], band: null, nonFinite: [] };
   for (const recording of [...overlay.recordings].reverse()) {
@@ -219,31 +224,41 @@ export function seriesOf(
     if (!data) continue;
     const { times, spread } = data;
     const color = recordingColor(state, recording);
-    const selected = data.curves.find((x) => node !== null && x.node === node);
+    const selected = data.curves.find(
+      (curve) => node !== null && curve.node === node,
+    );
     const add = (line: Omit<Line, "times">) =>
       result.lines.push({ ...line, times, values: filter(line.values) });
     if (showsAllNodes(state, overlay)) {
-      // Servers come last and repeat the losses of their workers.
-      for (const x of [...data.curves].reverse())
+      // A server repeats the losses of its workers, and would hide their lines.
+      // Servers have the highest indices, so draw in reverse order.
+      for (const curve of [...data.curves].reverse())
         add({
-          label: nodeName(run, x.node),
-          color: seriesColor(x.node ?? 0),
-          emphasis: !selected ? "normal" : x === selected ? "strong" : "faint",
-          values: x.values,
+          label: nodeName(run, curve.node),
+          color: seriesColor(curve.node ?? 0),
+          emphasis: !selected
+            ? "normal"
+            : curve === selected
+              ? "strong"
+              : "faint",
+          values: curve.values,
         });
       for (const [time, i] of data.non_finite)
         result.nonFinite.push({ time, color: seriesColor(i ?? 0) });
       continue;
     }
-    const middle = spread.count > 1 ? "median" : spread.of;
-    const label = selected ? nodeName(run, node) : middle;
-    const served = data.curves.find((x) => x.node === server && x !== selected);
-    if (served && spread.count > 1 && overlay.recordings.length === 1)
+    // With many nodes or several runs, one line stands for each recording.
+    const spreadLabel = spread.count > 1 ? "median" : spread.of;
+    const label = selected ? nodeName(run, node) : spreadLabel;
+    const serverCurve = data.curves.find(
+      (curve) => curve.node === server && curve !== selected,
+    );
+    if (serverCurve && spread.count > 1 && overlay.recordings.length === 1)
       add({
-        label: nodeName(run, served.node),
+        label: nodeName(run, serverCurve.node),
         color: seriesColor(1),
         emphasis: "normal",
-        values: served.values,
+        values: serverCurve.values,
       });
     add({
       label:
@@ -262,7 +277,7 @@ export function seriesOf(
         low: filter(spread.low),
         high: filter(spread.high),
       };
-    for (const time of new Set(data.non_finite.map(([x]) => x)))
+    for (const time of new Set(data.non_finite.map(([at]) => at)))
       result.nonFinite.push({ time, color });
   }
   return result;

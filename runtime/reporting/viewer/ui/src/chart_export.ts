@@ -5,9 +5,11 @@ import { nodeName } from "./format";
 
 /** Returns CSV with the time in seconds and one column per curve. */
 export function toCsv(run: Run, data: Curves): string {
-  const names = data.curves.map((x) => nodeName(run, x.node));
+  const names = data.curves.map((curve) => nodeName(run, curve.node));
   const rows = data.times.map((time, i) =>
-    [time / 1e9, ...data.curves.map((x) => x.values[i] ?? "")].join(","),
+    [time / 1e9, ...data.curves.map((curve) => curve.values[i] ?? "")].join(
+      ",",
+    ),
   );
   return [["seconds", ...names].join(","), ...rows, ""].join("\n");
 }
@@ -27,8 +29,8 @@ export function toSvg(plot: SVGSVGElement): string {
     if (color) text.setAttribute("fill", color);
     copy.append(text);
   }
-  for (const x of [copy, copy.querySelector("rect")])
-    x?.setAttribute("height", String(y + lineHeight));
+  for (const element of [copy, copy.querySelector("rect")])
+    element?.setAttribute("height", String(y + lineHeight));
   return new XMLSerializer().serializeToString(copy);
 }
 

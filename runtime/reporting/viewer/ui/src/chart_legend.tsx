@@ -32,13 +32,14 @@ function FirstDifference({ store, cursor, other }: Props & { other: number }) {
     setFound(null);
     if (run.state === LoadState.complete)
       request<typeof found>("apart", { recording, other })
-        .then((x) => active && setFound(x))
+        .then((difference) => active && setFound(difference))
         .catch(() => undefined); // the runs are not comparable
     return () => {
       active = false;
     };
   }, [run, other]);
-  // Even unrelated runs share their startup events.
+  // Even unrelated runs share their startup events. If the runs already differ
+  // around there, they have no common history that is worth a link.
   const startupEnd = run.first + 2 * run.nodes.length;
   if (!found || (found.event !== null && found.event < startupEnd)) return null;
   const name = recordingName(recordings, other);
@@ -78,8 +79,9 @@ function BranchPoint({ store, cursor }: Props) {
   );
 }
 
-/** Names the lines and the band of one chart, which depend on its metric. Among
- * several runs, it names only the current one's. */
+/** Names the lines and the band of one chart, which depend on its metric. If
+ * several runs are overlaid, it names only the current run's line, and
+ * `ChartLegend` names the runs. */
 export function SeriesLegend({
   series: { lines, band },
   overlay,
@@ -123,7 +125,9 @@ export function ChartLegend({
   const swatch = (background: string) => <i style={{ background }} />;
   const toggle = (i: number) =>
     setHidden(
-      hidden.includes(i) ? hidden.filter((x) => x !== i) : [...hidden, i],
+      hidden.includes(i)
+        ? hidden.filter((other) => other !== i)
+        : [...hidden, i],
     );
   return (
     <div class="chart-legend">
@@ -144,13 +148,13 @@ export function ChartLegend({
         </button>
       ))}
       {showsAllNodes(state, overlay) &&
-        run.nodes.map((x, i) => (
+        run.nodes.map((entry, i) => (
           <button
             type="button"
             aria-current={i === node}
             onClick={() => store.set({ node: i === node ? null : i })}
           >
-            {swatch(seriesColor(i))} {x.name}
+            {swatch(seriesColor(i))} {entry.name}
           </button>
         ))}
       <BranchPoint store={store} cursor={cursor} />

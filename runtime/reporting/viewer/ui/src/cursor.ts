@@ -8,7 +8,8 @@ import {
 } from "./api";
 import type { Store, TimeWindow } from "./store";
 
-/** Navigates a recording: moves the playhead and the timeline's window. */
+/** Navigates a recording: moves the playhead (the current time and event) and
+ * the timeline's window (the visible time range). */
 export class Cursor {
   #stateClient: CoalescingClient<RunState>;
   #busy = false;
@@ -35,6 +36,7 @@ export class Cursor {
     });
   }
 
+  /** The position before the first event. */
   get start(): number {
     return this.store.state.run.first - 1;
   }
@@ -64,7 +66,8 @@ export class Cursor {
     this.#stateClient.request({ recording, time: target, metric: colorMetric });
   }
 
-  /** Like `scrub`, but without rounding, for playback. */
+  /** Like `scrub`, but for playback. It does not round the time, so that the
+   * small advances of slow playback add up. */
   follow(time: number): void {
     const { recording, colorMetric } = this.store.state;
     this.store.set({ time });
@@ -80,7 +83,8 @@ export class Cursor {
     await this.command(event <= this.start ? "goto start" : `goto ${event}`);
   }
 
-  /** Queues a debugger command to run after the previous one. */
+  /** Queues a debugger command to run after the previous one, because each
+   * command starts at the event that the previous one reached. */
   command(line: string): Promise<CommandResult> {
     const result = this.#queue.then(() => this.#execute(line));
     this.#queue = result.then(
@@ -142,7 +146,8 @@ export class Cursor {
     this.window([time - width / 4, time + (width * 3) / 4]);
   }
 
-  /** Sets the visible range, clamped to the run and at least 1 µs wide. */
+  /** Sets the visible range. It is at least 1 µs wide, and extends at most 2%
+   * of the run's length beyond either end. */
   window([from, to]: TimeWindow): void {
     const { end } = this.store.state.run;
     const margin = end / 50;
@@ -171,7 +176,9 @@ export class Cursor {
         event,
         line: `why ${event} 200`,
       });
-      const chain = (result.answer.chain as RunEvent[]).map((x) => x.sequence);
+      const chain = (result.answer.chain as RunEvent[]).map(
+        (cause) => cause.sequence,
+      );
       this.store.set({ chain });
       chains.set(event, result.answer.chain as RunEvent[]);
     } catch (error) {

@@ -79,8 +79,8 @@ export function EventCard({ store, cursor }: { store: Store; cursor: Cursor }) {
       {capabilities.exact && (
         <MessageFields recording={recording} event={current} />
       )}
-      {notes.map((x) => (
-        <p class="note">{x.text}</p>
+      {notes.map((note) => (
+        <p class="note">{note.text}</p>
       ))}
       <button
         type="button"
@@ -115,11 +115,12 @@ export function togglePin(store: Store): void {
   store.set({ pinned: same ? null : { recording, event } });
 }
 
-/** Replaces the event details, which would flicker during playback. */
+/** Counts the nodes by activity. During playback it replaces the event details,
+ * which would flicker. */
 function PlaybackSummary({ store }: { store: Store }) {
   const { moment, run } = useStore(store, "moment");
   const count = (activity: number) =>
-    moment?.nodes.filter((x) => x[0] === activity).length ?? 0;
+    moment?.nodes.filter((nodeState) => nodeState[0] === activity).length ?? 0;
   return (
     <section>
       <h2>{formatTime(moment?.time ?? 0, run.pace / 10)}</h2>
@@ -140,24 +141,26 @@ function PlaybackSummary({ store }: { store: Store }) {
   );
 }
 
-function EventDetails({ event: x }: { event: RunEvent }) {
-  const isMessage = x.source >= 0 && x.source !== x.destination;
+function EventDetails({ event }: { event: RunEvent }) {
+  const isMessage = event.source >= 0 && event.source !== event.destination;
   const rows: [string, string | null][] = [
     [
       "latency",
-      isMessage && x.sent !== null ? formatTime(x.time - x.sent) : null,
+      isMessage && event.sent !== null
+        ? formatTime(event.time - event.sent)
+        : null,
     ],
     [
       "compute time",
-      !isMessage && x.kind === "gradient_ready" && x.sent !== null
-        ? formatTime(x.time - x.sent)
+      !isMessage && event.kind === "gradient_ready" && event.sent !== null
+        ? formatTime(event.time - event.sent)
         : null,
     ],
-    ["size", isMessage && x.bytes > 0 ? formatBytes(x.bytes) : null],
-    ["staleness", x.staleness === null ? null : String(x.staleness)],
-    ["loss", x.loss === null ? null : formatNumber(x.loss)],
-    ["gradient norm", x.norm === null ? null : formatNumber(x.norm)],
-    ["local step", String(x.node_step)],
+    ["size", isMessage && event.bytes > 0 ? formatBytes(event.bytes) : null],
+    ["staleness", event.staleness === null ? null : String(event.staleness)],
+    ["loss", event.loss === null ? null : formatNumber(event.loss)],
+    ["gradient norm", event.norm === null ? null : formatNumber(event.norm)],
+    ["local step", String(event.node_step)],
   ];
   return (
     <dl>
@@ -179,7 +182,8 @@ interface MessageField {
   mean: number | null;
 }
 
-/** Lists a message's fields on request, because that re-executes the run. */
+/** Lists a message's fields. Loads them only once the user opens the list,
+ * because the server must re-execute the run to get them. */
 function MessageFields({
   recording,
   event,
@@ -194,20 +198,25 @@ function MessageFields({
   if (!isMessage) return null;
   const isCurrent = result?.position === event.sequence;
   const fields = isCurrent ? (result.answer.fields as MessageField[]) : [];
-  const describe = (x: MessageField) =>
-    x.description ??
-    (x.shape !== "[]"
-      ? `${x.shape}, norm ${formatNumber(x.norm)}`
-      : Number.isInteger(x.mean)
-        ? x.mean
-        : formatNumber(x.mean));
+  const describe = (field: MessageField) =>
+    field.description ??
+    (field.shape !== "[]"
+      ? `${field.shape}, norm ${formatNumber(field.norm)}`
+      : Number.isInteger(field.mean)
+        ? field.mean
+        : formatNumber(field.mean));
   return (
     <details open={isOpen} onToggle={(e) => setOpen(e.currentTarget.open)}>
       <summary>Fields</summary>
       {fields.length === 0 && (
         <p class="muted">{error || (isCurrent ? "None." : "Re-executing…")}</p>
       )}
-      <dl>{fields.map((x) => [<dt>{x.name}</dt>, <dd>{describe(x)}</dd>])}</dl>
+      <dl>
+        {fields.map((field) => [
+          <dt>{field.name}</dt>,
+          <dd>{describe(field)}</dd>,
+        ])}
+      </dl>
     </details>
   );
 }
@@ -223,20 +232,20 @@ function CausalChain({ store, cursor }: { store: Store; cursor: Cursor }) {
       {all
         .slice(-maxCauses)
         .reverse()
-        .map((x) => (
+        .map((cause) => (
           <li>
             <button
               type="button"
               class="row"
-              aria-current={x.sequence === event}
-              onClick={() => void cursor.go(`goto ${x.sequence}`)}
+              aria-current={cause.sequence === event}
+              onClick={() => void cursor.go(`goto ${cause.sequence}`)}
             >
-              <span class="time">{formatTime(x.time)}</span>
+              <span class="time">{formatTime(cause.time)}</span>
               <span>
-                {x.source >= 0 && x.source !== x.destination
-                  ? `${x.source} → ${x.destination}`
-                  : x.destination}{" "}
-                {humanize(x.kind)}
+                {cause.source >= 0 && cause.source !== cause.destination
+                  ? `${cause.source} → ${cause.destination}`
+                  : cause.destination}{" "}
+                {humanize(cause.kind)}
               </span>
             </button>
           </li>

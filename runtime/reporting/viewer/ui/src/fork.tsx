@@ -20,7 +20,8 @@ function presets({ run, node, time }: Store["state"]): Preset[] {
   const name = nodeName(run, node ?? 0);
   const edge = run.edges.find(([from]) => from === (node ?? 0));
   const crashMs = Math.ceil(time / 1e6) + 1;
-  // The fork of a real-clock run has a trace of the measured latencies.
+  // The fork of a real-clock run takes its latencies from a trace of the
+  // measured ones, so a preset that sets a latency must clear that trace.
   const hasTrace = run.clock === "real";
   return [
     { name: "20% message loss", setting: "link.message_loss=0.2" },
@@ -66,7 +67,7 @@ export function ForkDialog({
   const submit = async () => {
     const settings = text
       .split("\n")
-      .map((x) => x.trim())
+      .map((line) => line.trim())
       .filter(Boolean);
     setBusy(true);
     setError("");
@@ -75,8 +76,8 @@ export function ForkDialog({
       const response = await request<{ recording: number }>("fork", params);
       close();
       await open(response.recording, event);
-    } catch (x) {
-      setError((x as Error).message);
+    } catch (failure) {
+      setError((failure as Error).message);
     }
     setBusy(false);
   };

@@ -11,7 +11,7 @@ const units: [string, number][] = [
 
 /** Returns the name and size of the largest unit that does not exceed `ns`. */
 export function timeUnit(ns: number): [string, number] {
-  return units.find(([, x]) => Math.abs(ns) >= x) ?? ["ns", 1];
+  return units.find(([, size]) => Math.abs(ns) >= size) ?? ["ns", 1];
 }
 
 /** Formats a time as "12.5 ms", with enough digits to show `resolution` ns. */
@@ -27,24 +27,24 @@ export function formatTime(ns: number, resolution = 0): string {
   return ns === 0 ? "0" : `${text} ${unit}`;
 }
 
-export function formatNumber(x: number | null | undefined): string {
-  if (x === null || x === undefined) return "–";
-  if (Number.isInteger(x) && Math.abs(x) < 1e6) return String(x);
-  const size = Math.abs(x);
+export function formatNumber(value: number | null | undefined): string {
+  if (value === null || value === undefined) return "–";
+  if (Number.isInteger(value) && Math.abs(value) < 1e6) return String(value);
+  const size = Math.abs(value);
   if (size >= 1e6 || (size < 1e-3 && size > 0))
-    return x.toExponential(2).replace("e+", "e");
-  return String(Number(x.toPrecision(4)));
+    return value.toExponential(2).replace("e+", "e");
+  return String(Number(value.toPrecision(4)));
 }
 
-export function formatBytes(x: number): string {
+export function formatBytes(bytes: number): string {
   for (const [unit, scale] of [
     ["TB", 1e12],
     ["GB", 1e9],
     ["MB", 1e6],
     ["kB", 1e3],
   ] as const)
-    if (x >= scale) return `${(x / scale).toPrecision(3)} ${unit}`;
-  return `${x} B`;
+    if (bytes >= scale) return `${(bytes / scale).toPrecision(3)} ${unit}`;
+  return `${bytes} B`;
 }
 
 /** Turns "gradient_ready" into "gradient ready". */
@@ -72,23 +72,23 @@ export function describeActivity(
 }
 
 /** Describes an event, as in "client 3 computed a gradient". */
-export function describeEvent(run: Run, x: RunEvent): string {
+export function describeEvent(run: Run, event: RunEvent): string {
   const name = (id: number) =>
     run.nodes.find((node) => node.id === id)?.name ?? `node ${id}`;
-  const isMessage = x.source >= 0 && x.source !== x.destination;
-  const origin = isMessage ? ` from ${name(x.source)}` : "";
-  return `${name(x.destination)} ${actionOf(x)}${origin}`;
+  const isMessage = event.source >= 0 && event.source !== event.destination;
+  const origin = isMessage ? ` from ${name(event.source)}` : "";
+  return `${name(event.destination)} ${actionOf(event)}${origin}`;
 }
 
-function actionOf(x: RunEvent): string {
-  if (x.kind === "gradient_ready")
-    return x.norm === null ? "finished computing" : "computed a gradient";
-  if (x.kind === "start") return "started";
-  if (x.kind === "stop") return "stopped";
-  if (x.kind === "evaluation_due") return "reported its model";
-  if (x.kind === "crash" || x.kind === "down") return "went down";
-  if (x.kind === "timer") return "handled a timer";
-  return `received “${humanize(x.kind)}”`;
+function actionOf(event: RunEvent): string {
+  if (event.kind === "gradient_ready")
+    return event.norm === null ? "finished computing" : "computed a gradient";
+  if (event.kind === "start") return "started";
+  if (event.kind === "stop") return "stopped";
+  if (event.kind === "evaluation_due") return "reported its model";
+  if (event.kind === "crash" || event.kind === "down") return "went down";
+  if (event.kind === "timer") return "handled a timer";
+  return `received “${humanize(event.kind)}”`;
 }
 
 export function describeRun(run: Run): string {
@@ -97,7 +97,7 @@ export function describeRun(run: Run): string {
   for (const node of run.nodes)
     roles.set(node.role, (roles.get(node.role) ?? 0) + 1);
   const nodes = [...roles]
-    .map(([role, n]) => `${n} ${role}${n === 1 ? "" : "s"}`)
+    .map(([role, count]) => `${count} ${role}${count === 1 ? "" : "s"}`)
     .join(", ");
   const details = [protocol, model && data ? `${model} on ${data}` : model];
   return [nodes, ...details, `${run.clock} clock`, formatTime(run.end)]
@@ -114,7 +114,7 @@ export function recordingName(
   const recording = recordings[i];
   if (!recording) return "";
   const unique =
-    recordings.filter((x) => x.name === recording.name).length === 1;
+    recordings.filter((other) => other.name === recording.name).length === 1;
   return unique
     ? recording.name
     : (recording.file.split("/").at(-2) ?? recording.file);

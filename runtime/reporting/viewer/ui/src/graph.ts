@@ -63,12 +63,16 @@ export class Graph {
   #lines: Line[] = [];
   /** Where each node shows its step, in CSS pixels. */
   #captions: (Point | null)[] = [];
+  /** The messages in flight while paused. During playback, `player` has
+   * them. */
   #pausedTraffic: TrafficEvent[] = [];
   #trafficClient: CoalescingClient<Traffic>;
+  /** The event whose message is animated, and when that animation began. */
   #lastDelivery: { event: number; at: number } = { event: -1, at: 0 };
   #hovered: number | null = null;
   /** The node that handled the current event; null during playback. */
   #eventNode: number | null = null;
+  /** The minimum and maximum of the color metric over all nodes. */
   #range: [number, number] = [0, 0];
   #scheduleDraw: () => void;
 
@@ -95,13 +99,13 @@ export class Graph {
     );
     store.subscribe((changed) => {
       if (changed.has("grouped")) this.#expandedGroup = null;
-      if (["run", "grouped", "edges"].some((x) => changed.has(x as "run")))
+      if (["run", "grouped", "edges"].some((key) => changed.has(key as "run")))
         this.#updateLayout();
       const { playing, event, following } = store.state;
       if (
         playing ||
-        !["event", "playing", "time", "run"].some((x) =>
-          changed.has(x as "run"),
+        !["event", "playing", "time", "run"].some((key) =>
+          changed.has(key as "run"),
         )
       )
         return;
@@ -162,7 +166,9 @@ export class Graph {
   #updateLayout(): void {
     const { run, grouped, edges } = this.store.state;
     this.#layout = layoutGraph(run, grouped, this.#expandedGroup);
-    // One line for both directions, weighted by bytes or latency.
+    // Merge the edges into one line per pair of circles, whatever their
+    // direction. A collapsed group is one circle, which its first member stands
+    // for. A line's weight is its total bytes or its largest latency.
     const key = (node: number) => {
       const group = this.#groupOf(node);
       return group && !group.open ? (group.members[0] as number) : node;
@@ -253,12 +259,14 @@ export class Graph {
     const { groups, points } = this.#layout;
     // Reserve room for the largest step number. A node handles at least one
     // event per step, so its event count is an upper bound.
-    const [, events] = range(this.store.state.run.nodes.map((x) => x.events));
+    const [, events] = range(
+      this.store.state.run.nodes.map((node) => node.events),
+    );
     this.#captions =
       this.#radius < minCaptionRadius || groups.length > 0
         ? []
         : placeCaptions(
-            points.map((x) => this.#toPixels(x)),
+            points.map((point) => this.#toPixels(point)),
             this.#radius,
             this.#lines.map(({ a, b }) => [
               this.#toPixels(a),
@@ -274,9 +282,9 @@ export class Graph {
     let distance = Number.POSITIVE_INFINITY;
     this.#layout.points.forEach((_, i) => {
       const { x, y } = this.#position(i);
-      const d = Math.hypot(e.offsetX - x, e.offsetY - y);
-      if (d < distance && d < Math.max(this.#radiusOf(i), 8) + 3)
-        [best, distance] = [i, d];
+      const offset = Math.hypot(e.offsetX - x, e.offsetY - y);
+      if (offset < distance && offset < Math.max(this.#radiusOf(i), 8) + 3)
+        [best, distance] = [i, offset];
     });
     return best;
   }
@@ -299,7 +307,8 @@ export class Graph {
 
   #draw(): void {
     const { run, time, moment, node, event, playing } = this.store.state;
-    const handler = moment?.nodes.findIndex((x) => x[4] === event) ?? -1;
+    const handler =
+      moment?.nodes.findIndex((state) => state[4] === event) ?? -1;
     this.#eventNode = playing || handler < 0 ? null : handler;
     const ctx = this.#nodeLayer.clear();
     this.#drawSelectedEdges(ctx);
@@ -318,17 +327,27 @@ export class Graph {
     if (animating) this.#scheduleDraw();
   }
 
-  /** Returns a directed edge's endpoints, offset from the reverse edge. */
+  /** Returns a directed edge's endpoints on the borders of its nodes. They are
+   * shifted sideways, so that the two directions do not overlap. */
   #segment(from: number, to: number): [Point, Point] {
     const a = this.#position(from);
     const b = this.#position(to);
     const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
     const offset = Math.min(4, this.#radius / 4);
     const [dx, dy] = [(b.x - a.x) / length, (b.y - a.y) / length];
-    const [r, s] = [this.#radiusOf(from) + 1, this.#radiusOf(to) + 1];
+    const [fromRadius, toRadius] = [
+      this.#radiusOf(from) + 1,
+      this.#radiusOf(to) + 1,
+    ];
     return [
-      { x: a.x + dx * r - dy * offset, y: a.y + dy * r + dx * offset },
-      { x: b.x - dx * s - dy * offset, y: b.y - dy * s + dx * offset },
+      {
+        x: a.x + dx * fromRadius - dy * offset,
+        y: a.y + dy * fromRadius + dx * offset,
+      },
+      {
+        x: b.x - dx * toRadius - dy * offset,
+        y: b.y - dy * toRadius + dx * offset,
+      },
     ];
   }
 
@@ -388,11 +407,11 @@ export class Graph {
   #drawChain(ctx: CanvasRenderingContext2D, run: Run): void {
     const last = this.store.state.chain.at(-1);
     const events = last === undefined ? [] : (chains.get(last) ?? []);
-    const indices = new Map(run.nodes.map((x, i) => [x.id, i]));
+    const indices = new Map(run.nodes.map((node, i) => [node.id, i]));
     ctx.strokeStyle = currentTheme().accent;
-    events.slice(-60).forEach((x, i, all) => {
-      const from = indices.get(x.source);
-      const to = indices.get(x.destination);
+    events.slice(-60).forEach((event, i, all) => {
+      const from = indices.get(event.source);
+      const to = indices.get(event.destination);
       if (from === undefined || to === undefined || from === to) return;
       // Older events fade out.
       ctx.globalAlpha = 0.15 + 0.85 * ((i + 1) / all.length) ** 3;
@@ -412,6 +431,7 @@ export class Graph {
       for (const [, kind, source, node, begin, end] of this.player.eventsAt(
         time,
       )) {
+        // Slow down a fast message, which would otherwise be invisible.
         const duration = Math.max(end - begin, speed * minFlightSeconds);
         const progress = (time - begin) / duration;
         if (source >= 0 && progress > 0 && progress < 1)
@@ -419,8 +439,9 @@ export class Graph {
       }
       return false;
     }
-    // While paused, animate only the current event's message. The other
-    // messages in flight stand still.
+    // While paused, animate only the current event's message. The others stand
+    // still, clear of the nodes at either end. Several events can have the same
+    // time, so event numbers decide whether a message is in flight.
     const remaining =
       1 - (performance.now() - this.#lastDelivery.at) / arrivalMs;
     for (const [number, kind, source, node, begin, end, cause] of this
@@ -476,22 +497,30 @@ export class Graph {
     if (!colorMetric) return undefined;
     const values = nodes
       .map((i) => moment?.values?.[i])
-      .filter((x): x is number => x !== null && x !== undefined);
+      .filter(
+        (value): value is number => value !== null && value !== undefined,
+      );
     if (values.length === 0) return null;
     const [low, high] = this.#range;
-    const mean = values.reduce((a, b) => a + b, 0) / values.length;
+    const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
     return high > low ? (mean - low) / (high - low) : 0.5;
   }
 
   #drawGroup(ctx: CanvasRenderingContext2D, group: Group, time: number): void {
     const { node } = this.store.state;
     const point = this.#toPixels(group);
-    const r = this.#groupRadius;
-    for (const x of [this.#hovered, node])
-      if (x !== null && group.members.includes(x))
-        drawHighlight(ctx, point, r + 2, x === node);
+    const radius = this.#groupRadius;
+    for (const marked of [this.#hovered, node])
+      if (marked !== null && group.members.includes(marked))
+        drawHighlight(ctx, point, radius + 2, marked === node);
     const activities = group.members.map((i) => this.#activity(i, time)[0]);
-    drawGroup(ctx, point, r, activities, this.#normalizedMetric(group.members));
+    drawGroup(
+      ctx,
+      point,
+      radius,
+      activities,
+      this.#normalizedMetric(group.members),
+    );
   }
 
   #drawNode(ctx: CanvasRenderingContext2D, node: number, time: number): void {
@@ -499,18 +528,24 @@ export class Graph {
     if (group && !group.open) return;
     const { moment, node: selected, run } = this.store.state;
     const point = this.#position(node);
-    const r = this.#radiusOf(node);
+    const radius = this.#radiusOf(node);
     const highlighted = node === selected || node === this.#hovered;
-    if (highlighted) drawHighlight(ctx, point, r, node === selected);
+    if (highlighted) drawHighlight(ctx, point, radius, node === selected);
     const activity = this.#activity(node, time);
     const fraction = this.#normalizedMetric([node]);
-    const textColor = drawNode(ctx, point, r, activity, fraction);
+    const textColor = drawNode(ctx, point, radius, activity, fraction);
     const name = String(run.nodes[node]?.id ?? node);
     const halo = fraction === undefined && activity[2] >= 0;
     const theme = currentTheme();
-    if (r >= minNamedRadius) drawName(ctx, point, r, name, textColor, halo);
+    if (radius >= minNamedRadius)
+      drawName(ctx, point, radius, name, textColor, halo);
     else if (highlighted || node === this.#eventNode)
-      drawCaption(ctx, this.#towardCenter(point, r + 16), name, theme.text);
+      drawCaption(
+        ctx,
+        this.#towardCenter(point, radius + 16),
+        name,
+        theme.text,
+      );
     const caption = this.#captions[node];
     const step = moment?.nodes[node]?.[2];
     if (caption && step !== undefined)

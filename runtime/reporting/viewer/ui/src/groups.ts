@@ -26,6 +26,8 @@ export interface GraphLayout {
   groupOf: number[];
 }
 
+/** Positions the nodes. If `grouped` is set and the run is large, it also
+ * groups them, and opens the group with the index `expanded`. */
 export function layoutGraph(
   run: Run,
   grouped: boolean,
@@ -41,8 +43,12 @@ export function layoutGraph(
   // Lay out the groups as a smaller graph with one node per group.
   const groupEdges = new Map<string, Edge>();
   for (const [from, to, ...sums] of run.edges) {
-    const [a, b] = [groupOf[from] as number, groupOf[to] as number];
-    if (a !== b) groupEdges.set(`${a} ${b}`, [a, b, ...sums]);
+    const [fromGroup, toGroup] = [
+      groupOf[from] as number,
+      groupOf[to] as number,
+    ];
+    if (fromGroup !== toGroup)
+      groupEdges.set(`${fromGroup} ${toGroup}`, [fromGroup, toGroup, ...sums]);
   }
   const centers = layout({
     ...run,
@@ -54,6 +60,8 @@ export function layoutGraph(
     members,
     open: i === expanded || members.length === 1,
   }));
+  // The members of a collapsed group all lie at its center, so that their edges
+  // and messages end there. Those of an open group form a small ring.
   const points: Point[] = [];
   for (const { members, open, x, y } of groups)
     members.forEach((node, i) => {
@@ -73,7 +81,9 @@ export function layoutGraph(
  * part of its own. */
 function splitSites(run: Run): number[][] {
   const size = Math.ceil(run.nodes.length / targetGroupCount);
-  const parts = run.nodes.flatMap((x, i) => (isAggregator(x) ? [[i]] : []));
+  const parts = run.nodes.flatMap((node, i) =>
+    isAggregator(node) ? [[i]] : [],
+  );
   for (const members of nodesBySite(run).values())
     for (let i = 0; i < members.length; i += size)
       parts.push(members.slice(i, i + size));
@@ -98,14 +108,17 @@ function partition(run: Run): number[][] {
           partOf[other] = parts.length;
           members.push(other);
         }
-    // Merge a small remainder into an adjacent part.
+    // The search leaves small remainders between the full parts. Merge such a
+    // remainder into an adjacent part, to keep the number of groups low.
     const adjacent = neighbors[first]?.find(
-      (x) => partOf[x] !== -1 && partOf[x] !== parts.length,
+      (neighbor) =>
+        partOf[neighbor] !== -1 && partOf[neighbor] !== parts.length,
     );
     const target =
       adjacent === undefined ? undefined : parts[partOf[adjacent] as number];
     if (target && members.length < size / 3) {
-      for (const x of members) partOf[x] = partOf[adjacent as number] as number;
+      for (const member of members)
+        partOf[member] = partOf[adjacent as number] as number;
       target.push(...members);
     } else parts.push(members);
   }

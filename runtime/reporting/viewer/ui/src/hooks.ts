@@ -8,7 +8,7 @@ import { onThemeChange } from "./theme";
 
 /** Returns the state and rerenders when one of `keys` changes. */
 export function useStore(store: Store, ...keys: (keyof State)[]): State {
-  const [, rerender] = useReducer((x: number) => x + 1, 0);
+  const [, rerender] = useReducer((renders: number) => renders + 1, 0);
   const rendered = store.state;
   useEffect(() => {
     // The state may have changed between rendering and subscribing.
@@ -20,9 +20,10 @@ export function useStore(store: Store, ...keys: (keyof State)[]): State {
   return store.state;
 }
 
-/** Rerenders when the theme changes. The component must never unmount. */
+/** Rerenders when the theme changes. The component must never unmount, because
+ * theme listeners cannot be removed. */
 export function useTheme(): void {
-  const [, rerender] = useReducer((x: number) => x + 1, 0);
+  const [, rerender] = useReducer((renders: number) => renders + 1, 0);
   useEffect(() => onThemeChange(() => rerender(0)), []);
 }
 
@@ -109,7 +110,8 @@ export function useQuery<T>(
     if (playing) return undefined;
     let active = true;
     const timer = setTimeout(() => {
-      // At the start, use the initial states, which the start events record.
+      // No state is recorded before the first event. Query after the last
+      // node's start event instead, which gives every node's initial state.
       const { first, nodes } = store.state.run;
       query(store.state, event < first ? first + nodes.length - 1 : event).then(
         (response) => active && setResult({ response, error: "" }),

@@ -7,9 +7,9 @@ import { characterWidth } from "./ticks";
 
 type Context = CanvasRenderingContext2D;
 
-/** Smaller nodes have no room for their name. */
+/** A node with a smaller radius, in CSS pixels, has no room for its name. */
 export const minNamedRadius = 7;
-/** Smaller nodes have no caption. */
+/** A node with a smaller radius, in CSS pixels, gets no caption. */
 export const minCaptionRadius = 16;
 
 const captionHeight = 14;
@@ -89,10 +89,15 @@ export function placeCaptions(
     Math.min(at.x, canvas.width - at.x) >= half.x &&
     Math.min(at.y, canvas.height - at.y) >= half.y &&
     !edges.some((edge) => crosses(edge, at, grown(edgeClearance))) &&
-    !nodes.some((x) => x !== own && crosses([x, x], at, grown(radius + 4))) &&
-    !placed.some((x) => crosses([x, x], at, { x: 2 * half.x, y: 2 * half.y }));
+    !nodes.some(
+      (node) => node !== own && crosses([node, node], at, grown(radius + 4)),
+    ) &&
+    !placed.some((other) =>
+      crosses([other, other], at, { x: 2 * half.x, y: 2 * half.y }),
+    );
   const reach = grown(radius + 6);
-  // Below, above, right, left, and farther below, between two spokes.
+  // Try below, above, right and left. The last candidate is farther below,
+  // where the edges of a hub have spread enough to leave room.
   const offsets = [
     [0, reach.y],
     [0, -reach.y],

@@ -18,8 +18,10 @@ import { chains } from "./cursor";
 /** Width of the lane labels, in CSS pixels. */
 export const gutterWidth = 112;
 export const rulerHeight = 28;
-/** The ruler's labels end here, and its lines and markers begin. */
+/** The y coordinate at which the ruler's labels end, and its grid lines and
+ * markers begin. */
 export const labelBottom = 18;
+/** If more messages are in view, the timeline draws no lines for them. */
 const maxArrows = 400;
 /** Lanes below this height have no room for a label above a wait. */
 const minLabeledHeight = 26;
@@ -136,6 +138,9 @@ export function drawBars(
         thin ? height * 0.3 : height,
       );
     }
+    // A lane with too many spans has one letter per column instead (see
+    // `Lane.shades`). Fill each column from the bottom by its share of
+    // computing.
     if (!shades) continue;
     const step = (to - from) / shades.length;
     for (let i = 0; i < shades.length; ++i) {
@@ -200,20 +205,23 @@ export function drawChain(
   const { chain, run } = state;
   const last = chain.at(-1);
   if (last === undefined) return;
-  const lanes = new Map(run.nodes.map((x, i) => [x.id, i]));
-  const at = (x: RunEvent) =>
-    [geometry.x(x.time), geometry.y(lanes.get(x.destination) ?? 0)] as const;
+  const lanes = new Map(run.nodes.map((node, i) => [node.id, i]));
+  const at = (event: RunEvent) =>
+    [
+      geometry.x(event.time),
+      geometry.y(lanes.get(event.destination) ?? 0),
+    ] as const;
   const { accent, background } = currentTheme();
   ctx.strokeStyle = accent;
   ctx.lineWidth = 2.5;
   ctx.lineJoin = "round";
   ctx.beginPath();
-  for (const x of chains.get(last) ?? []) ctx.lineTo(...at(x));
+  for (const event of chains.get(last) ?? []) ctx.lineTo(...at(event));
   ctx.stroke();
   ctx.lineWidth = 1;
-  for (const x of (chains.get(last) ?? []).slice(-60)) {
+  for (const event of (chains.get(last) ?? []).slice(-60)) {
     ctx.beginPath();
-    ctx.arc(...at(x), 4, 0, 2 * Math.PI);
+    ctx.arc(...at(event), 4, 0, 2 * Math.PI);
     ctx.fillStyle = accent;
     ctx.fill();
     ctx.strokeStyle = background;

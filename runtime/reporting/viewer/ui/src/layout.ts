@@ -43,8 +43,8 @@ function normalize(points: Point[]): Point[] {
   }));
 }
 
-function onCircle(i: number, n: number, radius = 1): Point {
-  const angle = (2 * Math.PI * i) / n;
+function onCircle(i: number, count: number, radius = 1): Point {
+  const angle = (2 * Math.PI * i) / count;
   return { x: radius * Math.sin(angle), y: -radius * Math.cos(angle) };
 }
 
@@ -61,7 +61,7 @@ function radialTree(run: Run): Point[] {
   nodesWithRole(run, "site").forEach((node, i, { length }) => {
     points[node] = onCircle(i + 0.5, length, siteRadius);
   });
-  const count = run.nodes.filter((x) => !isAggregator(x)).length;
+  const count = run.nodes.filter((node) => !isAggregator(node)).length;
   let next = 0;
   for (const [site, members] of nodesBySite(run)) {
     const middle = next + (members.length - 1) / 2;
@@ -92,6 +92,8 @@ function forceLayout(run: Run, initial: Point[]): Point[] {
   const links = run.edges
     .filter(([from, to]) => from < to)
     .map(([source, target]) => ({ source, target }));
+  // The simulation runs synchronously and blocks the page, so a large graph
+  // gets fewer iterations.
   const ticks = Math.min(300, Math.max(60, Math.round(60_000 / points.length)));
   forceSimulation(points)
     .force("edges", forceLink(links).distance(40))

@@ -32,7 +32,7 @@ import { Tour } from "./tour";
 import { Cursor } from "./cursor";
 import "./page.css";
 
-/** Larger graphs are grouped by default. */
+/** Graphs with more nodes are grouped by default. */
 const maxUngroupedNodes = 250;
 
 /** Returns the state for a newly opened recording. Valid settings in the URL
@@ -47,7 +47,7 @@ function initialState(
   const known = (name: string | undefined) =>
     isGrowing || run.metrics.includes(name ?? "") ? name : undefined;
   const metrics = [...new Set(urlState.metrics)].filter(
-    (x) => known(x) || x.startsWith(statePrefix),
+    (metric) => known(metric) || metric.startsWith(statePrefix),
   );
   const { window, speed } = initialView(run);
   const { from, to } = urlState;
@@ -131,6 +131,7 @@ async function start(): Promise<void> {
   const cursor = new Cursor(store);
   const player = new Player(store, cursor);
   const poller = new ProgressPoller(store, cursor);
+  // Switching recordings reuses the store and all panels.
   const open = async (next: number, at: UrlState = {}) => {
     try {
       store.set({ playing: false });
@@ -144,7 +145,7 @@ async function start(): Promise<void> {
       cursor.onError(error);
     }
   };
-  // Reopened when the tour ends.
+  // The tour switches to a demo run, and returns to this recording at its end.
   let recordingBeforeTour: number | null = null;
   const tour = async () => {
     store.set({ help: false, playing: false, expanded: false });
@@ -196,7 +197,7 @@ async function start(): Promise<void> {
   render(
     <Header
       store={store}
-      open={(x) => void open(x)}
+      open={(index) => void open(index)}
       tour={offerTour ? () => void tour() : null}
     />,
     head,
@@ -213,9 +214,9 @@ async function start(): Promise<void> {
       <BreakdownDialog store={store} />
       <ForkDialog
         store={store}
-        open={async (x, event) => {
+        open={async (fork, event) => {
           const { speed } = store.state;
-          await open(x, forkUrlState(store.state));
+          await open(fork, forkUrlState(store.state));
           store.set({ speed });
           await poller.seekWhenAvailable(event);
         }}

@@ -35,10 +35,10 @@ export function NodeCard({ store, cursor }: { store: Store; cursor: Cursor }) {
     "moment",
   );
   const [chosen, setTab] = useState<Tab>("Parameters");
-  const offered = tabs.filter((x) =>
-    x === "Predictions"
+  const offered = tabs.filter((name) =>
+    name === "Predictions"
       ? run.has_model && capabilities.predict
-      : run.has_model || x !== "Parameters",
+      : run.has_model || name !== "Parameters",
   );
   const tab = offered.includes(chosen) ? chosen : offered[0];
   if (node === null) return null;
@@ -70,14 +70,14 @@ export function NodeCard({ store, cursor }: { store: Store; cursor: Cursor }) {
         </p>
       )}
       <div role="tablist" class="tabs">
-        {offered.map((x) => (
+        {offered.map((name) => (
           <button
             type="button"
             role="tab"
-            aria-selected={x === tab}
-            onClick={() => setTab(x)}
+            aria-selected={name === tab}
+            onClick={() => setTab(name)}
           >
-            {x}
+            {name}
           </button>
         ))}
       </div>
@@ -101,15 +101,15 @@ function Inbox({ store, id }: { store: Store; id: number }) {
   return (
     <table>
       <tbody>
-        {all.slice(0, 50).map((x) => (
+        {all.slice(0, 50).map((message) => (
           <tr>
-            <td>{humanize(x.kind)}</td>
+            <td>{humanize(message.kind)}</td>
             <td>
-              {x.source >= 0 && x.source !== x.destination
-                ? `from ${x.source}`
+              {message.source >= 0 && message.source !== message.destination
+                ? `from ${message.source}`
                 : "local"}
             </td>
-            <td class="number">at {formatTime(x.time)}</td>
+            <td class="number">at {formatTime(message.time)}</td>
           </tr>
         ))}
       </tbody>

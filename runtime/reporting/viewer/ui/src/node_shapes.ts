@@ -38,7 +38,7 @@ export function drawHighlight(
 export function drawNode(
   ctx: Context,
   point: Point,
-  r: number,
+  radius: number,
   [activity, , progress]: NodeActivity,
   fraction: number | null | undefined,
 ): string {
@@ -46,12 +46,13 @@ export function drawNode(
   const { x, y } = point;
   let textColor = theme.text;
   ctx.fillStyle = theme.background;
-  circle(ctx, point, r);
+  circle(ctx, point, radius);
   ctx.fill();
   if (fraction !== undefined) {
     if (fraction !== null) {
       ctx.fillStyle = colormap(fraction);
       ctx.fill();
+      // The colormap runs from dark to light.
       textColor = fraction > 0.55 ? "#111" : "#fff";
     }
   } else if (activity === Activity.computing) {
@@ -64,18 +65,18 @@ export function drawNode(
       const begin = -Math.PI / 2;
       ctx.beginPath();
       ctx.moveTo(x, y);
-      ctx.arc(x, y, r, begin, begin + 2 * Math.PI * Math.min(progress, 1));
+      ctx.arc(x, y, radius, begin, begin + 2 * Math.PI * Math.min(progress, 1));
       ctx.fill();
     }
   }
   ctx.strokeStyle = activityColor(theme, activity);
-  ctx.lineWidth = r > 8 ? 2.5 : 1.5;
-  circle(ctx, point, r);
-  if (fraction === undefined || r > 8) ctx.stroke();
+  ctx.lineWidth = radius > 8 ? 2.5 : 1.5;
+  circle(ctx, point, radius);
+  if (fraction === undefined || radius > 8) ctx.stroke();
   if (activity === Activity.down) {
     ctx.beginPath();
-    ctx.moveTo(x - r * 0.7, y - r * 0.7);
-    ctx.lineTo(x + r * 0.7, y + r * 0.7);
+    ctx.moveTo(x - radius * 0.7, y - radius * 0.7);
+    ctx.lineTo(x + radius * 0.7, y + radius * 0.7);
     ctx.stroke();
   }
   return textColor;
@@ -86,7 +87,7 @@ export function drawNode(
 export function drawGroup(
   ctx: Context,
   point: Point,
-  r: number,
+  radius: number,
   activities: Activity[],
   fraction: number | null | undefined,
 ): void {
@@ -96,10 +97,10 @@ export function drawGroup(
     fraction === undefined || fraction === null
       ? theme.background
       : colormap(fraction);
-  circle(ctx, point, r);
+  circle(ctx, point, radius);
   ctx.fill();
   let begin = -Math.PI / 2;
-  ctx.lineWidth = Math.max(3, r * 0.3);
+  ctx.lineWidth = Math.max(3, radius * 0.3);
   for (const activity of [
     Activity.computing,
     Activity.waiting,
@@ -107,16 +108,17 @@ export function drawGroup(
     Activity.down,
   ]) {
     const part =
-      activities.filter((z) => z === activity).length / activities.length;
+      activities.filter((other) => other === activity).length /
+      activities.length;
     if (part === 0) continue;
     ctx.strokeStyle = activityColor(theme, activity);
     ctx.beginPath();
-    ctx.arc(x, y, r, begin, begin + 2 * Math.PI * part);
+    ctx.arc(x, y, radius, begin, begin + 2 * Math.PI * part);
     ctx.stroke();
     begin += 2 * Math.PI * part;
   }
-  if (r < 8) return;
-  ctx.font = `600 ${Math.min(11, r)}px ${theme.font}`;
+  if (radius < 8) return;
+  ctx.font = `600 ${Math.min(11, radius)}px ${theme.font}`;
   ctx.textAlign = "center";
   ctx.textBaseline = "middle";
   ctx.fillStyle =

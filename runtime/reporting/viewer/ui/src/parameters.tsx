@@ -122,10 +122,10 @@ export function Parameters({
       metrics: [...new Set([statePrefix + name, ...store.state.metrics])],
     });
   const layers = response?.layers ?? [];
-  const selected = layers.find((x) => x.name === layer);
-  const value = (x: (typeof layers)[number]) =>
-    other ? x.distance : x.shape.length === 0 ? x.max : x.norm;
-  const max = Math.max(...layers.map((x) => value(x) ?? 0), 1e-30);
+  const selected = layers.find((entry) => entry.name === layer);
+  const value = (entry: (typeof layers)[number]) =>
+    other ? entry.distance : entry.shape.length === 0 ? entry.max : entry.norm;
+  const max = Math.max(...layers.map((entry) => value(entry) ?? 0), 1e-30);
   const id = run.nodes[node]?.id ?? node;
   return (
     <>
@@ -162,9 +162,11 @@ export function Parameters({
           {run.nodes
             .slice(0, 500)
             .map(
-              (x, i) =>
+              (otherNode, i) =>
                 i !== node && (
-                  <option value={`node ${i}`}>distance to {x.name}</option>
+                  <option value={`node ${i}`}>
+                    distance to {otherNode.name}
+                  </option>
                 ),
             )}
         </select>
@@ -186,24 +188,26 @@ export function Parameters({
       {layers.length > 0 && (
         <table>
           <tbody>
-            {layers.map((x) => (
-              <tr aria-current={x.name === layer}>
+            {layers.map((entry) => (
+              <tr aria-current={entry.name === layer}>
                 <td>
                   <button
                     type="button"
                     class="link"
-                    onClick={() => setLayer(x.name === layer ? "" : x.name)}
+                    onClick={() =>
+                      setLayer(entry.name === layer ? "" : entry.name)
+                    }
                   >
-                    {x.name}
+                    {entry.name}
                   </button>
                 </td>
-                <td class="number">{formatNumber(value(x))}</td>
+                <td class="number">{formatNumber(value(entry))}</td>
                 <td class="bars">
                   <meter
                     min={0}
                     max={max}
-                    value={value(x) ?? 0}
-                    aria-label={x.name}
+                    value={value(entry) ?? 0}
+                    aria-label={entry.name}
                   />
                 </td>
                 {kind === "state" && (
@@ -211,8 +215,8 @@ export function Parameters({
                     <button
                       type="button"
                       class="link"
-                      aria-label={`Plot ${x.name} over time`}
-                      onClick={() => plot(x.name)}
+                      aria-label={`Plot ${entry.name} over time`}
+                      onClick={() => plot(entry.name)}
                     >
                       plot
                     </button>

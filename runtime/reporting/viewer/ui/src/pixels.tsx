@@ -25,14 +25,15 @@ export function Pixels({
     const image = ctx.createImageData(width, height);
     const count = width * height;
     const max = values.reduce<number>(
-      (a, b) => Math.max(a, Math.abs(b ?? 0)),
+      (largest, value) => Math.max(largest, Math.abs(value ?? 0)),
       1e-30,
     );
     for (let i = 0; i < count; ++i) {
       const rgb = signed
         ? parseRgb(colormap(0.5 + (0.5 * (values[i] ?? 0)) / max))
         : [0, 1, 2].map(
-            (k) => values[values.length >= 3 * count ? i + k * count : i] ?? 0,
+            (channel) =>
+              values[values.length >= 3 * count ? i + channel * count : i] ?? 0,
           );
       image.data.set([...rgb, 255], 4 * i);
     }

@@ -11,7 +11,8 @@ import type { Cursor } from "./cursor";
 
 /** Playback time covered by one request. */
 const prefetchSeconds = 4;
-/** Minimum playback time for which a message is visible. */
+/** A message stays visible for at least this many seconds of playback, even if
+ * its real flight is shorter. */
 export const minFlightSeconds = 0.5;
 const maxChunkEvents = 1500;
 
@@ -81,7 +82,7 @@ export class Player {
   }
 
   #chunkAt(time: number): Chunk | undefined {
-    return this.#chunks.find((x) => time >= x.from && time < x.to);
+    return this.#chunks.find((chunk) => time >= chunk.from && time < chunk.to);
   }
 
   #reset(): void {
@@ -110,10 +111,13 @@ export class Player {
         ? from
         : Math.min(from + elapsed * speed, run.end);
     ++this.frames;
+    // The playhead moves in every frame, but the nodes' states need a request,
+    // so refresh those only about eight times per second.
     if (now - this.#lastRefreshAt > 120 || time === run.end) {
       this.#lastRefreshAt = now;
       this.cursor.follow(time);
     } else this.store.set({ time });
+    // When the playhead nears the right edge of the timeline, page forward.
     const width = window[1] - window[0];
     if (time > window[1] - width / 5 && window[1] < run.end)
       this.cursor.window([time - width / 5, time + (width * 4) / 5]);
@@ -137,6 +141,8 @@ export class Player {
       return;
     this.#requestedFrom = from;
     const to = from + Math.max(2, Math.ceil(speed * prefetchSeconds));
+    // Include messages that arrived shortly before the chunk, because the graph
+    // still shows them (see `minFlightSeconds`).
     const begin = from - Math.ceil(speed * minFlightSeconds);
     this.#traffic.request({
       recording,
@@ -168,6 +174,7 @@ export class Player {
     for (const lane of lanes.lanes)
       if (lane.spans) spans.set(lane.node, lane.spans);
     this.#chunks = [
+      // The previous chunk is still being played.
       ...this.#chunks.slice(-1),
       {
         from: lanes.from,

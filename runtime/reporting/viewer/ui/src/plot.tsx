@@ -21,14 +21,18 @@ export interface PlotFrame {
 
 /** Minimum distance between y ticks, in CSS pixels. */
 const tickSpacing = 22;
-/** Shorter lines also show their points. */
+/** A line with fewer points than this also marks each point with a dot. */
 const maxPoints = 25;
 
 /** Returns all finite values of a series. */
 export function valuesOf({ lines, band }: Series): number[] {
-  return [...lines.map((x) => x.values), band?.low ?? [], band?.high ?? []]
+  return [
+    ...lines.map((line) => line.values),
+    band?.low ?? [],
+    band?.high ?? [],
+  ]
     .flat()
-    .filter((x): x is number => x !== null);
+    .filter((value): value is number => value !== null);
 }
 
 /** Fits the axes to the values and the left margin to their labels. */
@@ -42,7 +46,7 @@ export function plotFrame(
   const [top, bottom] = [hasLegend ? 28 : 16, height - 22];
   const intervals = Math.min(8, (bottom - top) / tickSpacing);
   const scale = valueScale(values.length > 0 ? values : [0], log, intervals);
-  const longest = Math.max(5, ...scale.ticks.map((x) => x.label.length));
+  const longest = Math.max(5, ...scale.ticks.map((tick) => tick.label.length));
   const left = longest * characterWidth + 14;
   return { width, height, left, right: width - 24, top, bottom, end, scale };
 }
@@ -77,7 +81,8 @@ export function Plot({
         : `${x(times[i] ?? 0).toFixed(1)} ${y(value).toFixed(1)}`,
     );
   // Draw a staircase, because a sloped line would suggest a value before it was
-  // measured.
+  // measured. `first` is the SVG command that begins each step: horizontal, or
+  // vertical for the band's lower edge, which is drawn from right to left.
   const steps = (all: string[], first: "H" | "V" = "H") =>
     all
       .map((at, i) =>
@@ -101,7 +106,7 @@ export function Plot({
     );
   };
   const { band } = series;
-  // One label for branch points that are too close for two.
+  // Branch points that are too close for separate labels share the first one's.
   const labeled = (time: number, i: number) =>
     !branches.slice(0, i).some((other) => Math.abs(x(other) - x(time)) < 30);
   return (
@@ -160,7 +165,12 @@ export function Plot({
             stroke-dasharray="4 3"
           />
           {labeled(time, i) && (
-            <text x={x(time)} y={top - 6} text-anchor="middle" fill={theme.text}>
+            <text
+              x={x(time)}
+              y={top - 6}
+              text-anchor="middle"
+              fill={theme.text}
+            >
               fork
             </text>
           )}

@@ -6,7 +6,7 @@ import { useStore } from "./hooks";
 import { xOf, type PlotFrame } from "./plot";
 import type { Store } from "./store";
 
-/** A shorter drag is a click, in CSS pixels. */
+/** A drag of fewer CSS pixels than this counts as a click. */
 const minDrag = 4;
 
 /** Returns the value of a line that is closest in time. */
@@ -14,8 +14,8 @@ function valueNear({ times, values }: Line, time: number): number | null {
   let best: number | null = null;
   let distance = Number.POSITIVE_INFINITY;
   values.forEach((value, i) => {
-    const d = Math.abs((times[i] ?? 0) - time);
-    if (value !== null && d < distance) [best, distance] = [value, d];
+    const gap = Math.abs((times[i] ?? 0) - time);
+    if (value !== null && gap < distance) [best, distance] = [value, gap];
   });
   return best;
 }
@@ -40,9 +40,9 @@ export function PlotPointer({
   const x = (at: number) => xOf(frame, at) - left;
   const timeAt = (e: PointerEvent) =>
     Math.min(Math.max(e.offsetX / (right - left), 0), 1) * end;
-  const span = (a: number, b: number) => ({
-    left: x(Math.min(a, b)),
-    width: Math.max(2, Math.abs(x(b) - x(a))),
+  const span = (from: number, to: number) => ({
+    left: x(Math.min(from, to)),
+    width: Math.max(2, Math.abs(x(to) - x(from))),
   });
   const release = (e: PointerEvent) => {
     if (dragStart === null) return;

@@ -11,6 +11,6 @@ export function loadPreference(name: string): string | undefined {
   const start = `caps_${name}=`;
   return document.cookie
     .split("; ")
-    .find((x) => x.startsWith(start))
+    .find((cookie) => cookie.startsWith(start))
     ?.slice(start.length);
 }

@@ -17,7 +17,8 @@ export function toggleFollow(store: Store): void {
 /** Polls for new events while a recording loads or grows. */
 export class ProgressPoller {
   #busy = false;
-  /** Whether the server has yet to report that the opened run is live. */
+  /** Whether the recording was still loading when the page opened. The server
+   * can tell whether a run is live only after loading it. */
   #mayBeLive: boolean;
 
   constructor(
@@ -70,6 +71,7 @@ export class ProgressPoller {
     // Totals, such as edge traffic, need the complete recording.
     const next = needsReload ? await request<Run>("run", { recording }) : null;
     const { state } = this.store;
+    // The user may have opened another recording during the requests.
     if (state.recording !== recording || state.run !== run) return;
     const hadDefaults = state.metrics.join() === defaultMetrics(run).join();
     const before = initialView(run);
@@ -77,6 +79,9 @@ export class ProgressPoller {
       this.store.set({ run: next, revision: state.revision + 1 });
     } else {
       const same = progress.events === run.events && progress.end === run.end;
+      // Update in place, because a new `run` object would reset the graph's
+      // layout, the timeline's scroll position and the player's prefetched
+      // data.
       Object.assign(run, progress);
       if (!same) this.store.set({ revision: state.revision + 1 });
     }
@@ -88,10 +93,13 @@ export class ProgressPoller {
     const shown = state.window.join();
     if (shown === before.window.join() && shown !== window.join())
       this.store.set({ window });
-    // A live run reports its metrics one by one.
+    // A live run reports its metrics one by one, so the default charts change
+    // too. Keep charts that the user has chosen.
     const metrics = defaultMetrics(next ?? run);
     if (hadDefaults && metrics.join() !== state.metrics.join())
       this.store.set({ metrics });
+    // If the run turns out to be live, follow it, unless the user has already
+    // begun to navigate.
     if (this.#mayBeLive && progress.state !== LoadState.reading) {
       this.#mayBeLive = false;
       const untouched = state.event === this.cursor.start && !state.playing;

@@ -27,19 +27,19 @@ function Bookmarks({
   const [marks, setMarks] = useState<{ mark: string; event: number }[]>([]);
   useEffect(() => {
     request<CommandResult>("command", { recording, event: 0, line: "marks" })
-      .then((x) => setMarks(x.answer.marks as typeof marks))
+      .then((result) => setMarks(result.answer.marks as typeof marks))
       .catch(cursor.onError);
   }, [recording, revision]);
   if (marks.length === 0) return null;
   return (
     <p class="marks">
-      {marks.map((x) => (
+      {marks.map((bookmark) => (
         <button
           type="button"
-          title={`event ${x.event}`}
-          onClick={() => void cursor.go(`goto ${x.mark}`)}
+          title={`event ${bookmark.event}`}
+          onClick={() => void cursor.go(`goto ${bookmark.mark}`)}
         >
-          {x.mark}
+          {bookmark.mark}
         </button>
       ))}
     </p>
@@ -101,6 +101,7 @@ export function Prompt({ store, cursor }: { store: Store; cursor: Cursor }) {
       0,
       Math.max(line.lastIndexOf(" "), line.lastIndexOf("\t")) + 1,
     );
+    // As in a shell, complete up to the common prefix of all candidates.
     let common = words[0] ?? "";
     for (const word of words)
       while (!word.startsWith(common)) common = common.slice(0, -1);
@@ -111,6 +112,7 @@ export function Prompt({ store, cursor }: { store: Store; cursor: Cursor }) {
 
   const onKeyDown = (e: KeyboardEvent) => {
     const field = e.currentTarget as HTMLInputElement;
+    // Typing must not trigger the page's shortcuts.
     e.stopPropagation();
     if (e.key === "Enter") void run();
     else if (e.key === "Tab" && field.value && !e.shiftKey)

@@ -4,7 +4,8 @@ import type { Run, RunNode } from "./api";
 
 /** The timeline shows this many lanes without scrolling. */
 const visibleLanes = 8;
-/** More stragglers would displace all other lanes. */
+/** At most this many stragglers move to the top of the timeline. More would
+ * push all other nodes out of view. */
 const maxLeadingStragglers = 3;
 
 /** Whether a node is a server or a site. */
@@ -14,7 +15,7 @@ export function isAggregator({ role }: RunNode): boolean {
 
 /** Returns the indices of the nodes with a role. */
 export function nodesWithRole(run: Run, role: RunNode["role"]): number[] {
-  return run.nodes.flatMap((x, i) => (x.role === role ? i : []));
+  return run.nodes.flatMap((node, i) => (node.role === role ? i : []));
 }
 
 /** Returns the training nodes by the index of their site; -1: no site. */
@@ -50,5 +51,5 @@ export function laneOrder(run: Run): number[] {
 
 /** Returns a straggler's compute time relative to the median node's. */
 export function slowdownOf(run: Run, node: number): number | undefined {
-  return run.stragglers.find(([x]) => x === node)?.[1];
+  return run.stragglers.find(([straggler]) => straggler === node)?.[1];
 }

@@ -21,11 +21,15 @@ export function RunStatus({ ended }: Pick<Run, "ended">) {
           <h2>Status: {status}</h2>
           <ul class="run-warnings">
             {text && <li>{text}</li>}
-            {warnings.map((x) => (
-              <li>{x}</li>
+            {warnings.map((warning) => (
+              <li>{warning}</li>
             ))}
           </ul>
-          <button type="button" ref={(x) => x?.focus()} onClick={close}>
+          <button
+            type="button"
+            ref={(button) => button?.focus()}
+            onClick={close}
+          >
             Close
           </button>
         </Dialog>

@@ -14,7 +14,8 @@ export function installShortcuts(
   cursor: Cursor,
   player: Player,
 ): void {
-  const node = (delta: number) => {
+  // Moves up or down the timeline's lanes, and wraps around at the ends.
+  const moveSelection = (delta: number) => {
     const { node: selected, run } = store.state;
     const order = laneOrder(run);
     const lane =
@@ -33,8 +34,8 @@ export function installShortcuts(
     "=": () => cursor.zoom(0.5),
     "-": () => cursor.zoom(2),
     "0": () => cursor.window([0, store.state.run.end]),
-    ArrowDown: () => node(1),
-    ArrowUp: () => node(-1),
+    ArrowDown: () => moveSelection(1),
+    ArrowUp: () => moveSelection(-1),
     w: () => void cursor.why(),
     f: () => store.set({ forking: store.state.capabilities.fork }),
     b: () => store.set({ breakdown: !store.state.breakdown }),

@@ -13,7 +13,8 @@ export interface State {
   recordings: Recording[];
   capabilities: Capabilities;
   recording: number;
-  /** Mutated in place as events arrive; each update increments `revision`. */
+  /** Mutated in place as events arrive. Subscribe to `revision`, which each
+   * such update increments. */
   run: Run;
   revision: number;
   /** Whether the playhead follows the end of a live run. */
@@ -80,10 +81,11 @@ export function initialView(run: Run): Pick<State, "window" | "speed"> {
  * the run diverged, the gradient norm. */
 export function defaultMetrics({ metrics, ended, nodes }: Run): string[] {
   const diverged = ended?.status === "diverged";
-  // The loss of a client's steps jumps at the start of each round.
+  // A federated client's loss per step jumps at the start of each round, so
+  // prefer "train_loss", which has one value per evaluation.
   const byRound = nodes[0]?.role === "client" && !diverged;
   const first = (...names: string[]) =>
-    names.find((x) => metrics.includes(x)) ?? [];
+    names.find((name) => metrics.includes(name)) ?? [];
   const known = [
     first(
       ...(byRound ? ["train_loss"] : []),

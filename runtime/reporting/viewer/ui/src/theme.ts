@@ -22,8 +22,8 @@ export interface Theme {
   font: string;
 }
 
-/** Returns an event kind's index in `Theme.kinds`; -1 for local and control
- * events. */
+/** Returns the index of a message kind's color in `Theme.kinds`, or -1 for
+ * local and control events. The colors repeat after six kinds. */
 export function messageColorIndex(run: Run, kind: number): number {
   let colorIndex = 0;
   for (let i = 0; i < kind; ++i)
@@ -72,8 +72,8 @@ export function currentTheme(): Theme {
   return cachedTheme;
 }
 
-export function onThemeChange(f: () => void): void {
-  listeners.push(f);
+export function onThemeChange(listener: () => void): void {
+  listeners.push(listener);
 }
 
 function notifyThemeChange(): void {
@@ -116,13 +116,13 @@ const cividis = [
 ] as const;
 
 /** Maps a value in [0, 1] to a CSS color. */
-export function colormap(x: number): string {
-  const at = Math.min(Math.max(x, 0), 1) * (cividis.length - 1);
+export function colormap(fraction: number): string {
+  const at = Math.min(Math.max(fraction, 0), 1) * (cividis.length - 1);
   const i = Math.min(Math.floor(at), cividis.length - 2);
   const low = cividis[i] as readonly number[];
   const high = cividis[i + 1] as readonly number[];
-  const mix = low.map((y, k) =>
-    Math.round(y + ((high[k] as number) - y) * (at - i)),
+  const mix = low.map((level, channel) =>
+    Math.round(level + ((high[channel] as number) - level) * (at - i)),
   );
   return `rgb(${mix.join(",")})`;
 }

@@ -16,8 +16,8 @@ export const characterWidth = 7;
 export function roundStep(least: number): number {
   const exponent = Math.floor(Math.log10(least));
   return [1, 2, 5, 10]
-    .map((x) => Number(`${x}e${exponent}`))
-    .find((x) => x >= least * (1 - 1e-9)) as number;
+    .map((factor) => Number(`${factor}e${exponent}`))
+    .find((step) => step >= least * (1 - 1e-9)) as number;
 }
 
 /** Returns the multiples of `step` in [from, to], free of rounding noise. */

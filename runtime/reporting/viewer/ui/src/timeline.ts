@@ -41,6 +41,8 @@ export class Timeline {
   #laneClient: CoalescingClient<Lanes>;
   #trafficClient: CoalescingClient<Traffic>;
   #pointer: { x: number; y: number } | null = null;
+  /** The canvas draws only the visible lanes. This empty element has the height
+   * of the others, so that the container gets a scroll bar. */
   #spacer: HTMLElement;
   /** The node of each lane, and its inverse. */
   #order: number[] = [];
@@ -132,6 +134,7 @@ export class Timeline {
     return Math.min(maxLaneHeight, Math.max(minLaneHeight, available));
   }
 
+  /** The index of the topmost visible lane. */
   get #first(): number {
     return Math.floor(this.container.scrollTop / this.#laneHeight);
   }
@@ -145,6 +148,7 @@ export class Timeline {
   #fetchVisible(): void {
     const { recording, window } = this.store.state;
     const [from, to] = window;
+    // One column per two pixels, up to the API's limit.
     const columns = Math.min(
       4000,
       Math.max(1, Math.floor((this.#layer.width - gutterWidth) / 2)),
@@ -250,12 +254,12 @@ export class Timeline {
     let best: TrafficEvent | null = null;
     let distance = hitRadius;
     for (const event of this.#traffic.events) {
-      const d = Math.abs(this.#x(event[5]) - x);
+      const gap = Math.abs(this.#x(event[5]) - x);
       if (
-        d <= distance &&
+        gap <= distance &&
         Math.abs(this.#y(event[3]) - y) < this.#laneHeight / 2
       )
-        [best, distance] = [event, d];
+        [best, distance] = [event, gap];
     }
     return best;
   }
@@ -348,7 +352,9 @@ export class Timeline {
     }
     const node = this.#nodeAt(y);
     const time = this.#time(x);
-    const lane = this.#lanes?.lanes.find((z) => z.node === node);
+    const lane = this.#lanes?.lanes.find(
+      (candidate) => candidate.node === node,
+    );
     const span = lane?.spans?.find(
       ([begin, end]) => time >= begin && time < end,
     );

@@ -64,8 +64,8 @@ export function Header({
           value={recording}
           onChange={(e) => open(Number(e.currentTarget.value))}
         >
-          {recordings.map((x, i) => (
-            <option value={i} title={x.file}>
+          {recordings.map((entry, i) => (
+            <option value={i} title={entry.file}>
               {recordingName(recordings, i)}
             </option>
           ))}
@@ -236,7 +236,7 @@ export function Legend({ store }: { store: Store }) {
     .filter(([, colorIndex]) => colorIndex >= 0)
     .slice(0, 6);
   const find = (id: number) => {
-    const node = run.nodes.findIndex((x) => x.id === id);
+    const node = run.nodes.findIndex((candidate) => candidate.id === id);
     if (node >= 0) store.set({ node });
   };
   return (
@@ -247,8 +247,8 @@ export function Legend({ store }: { store: Store }) {
         onChange={(e) => store.set({ colorMetric: e.currentTarget.value })}
       >
         <option value="">activity</option>
-        {run.metrics.map((x) => (
-          <option value={x}>{humanize(x)}</option>
+        {run.metrics.map((metric) => (
+          <option value={metric}>{humanize(metric)}</option>
         ))}
       </select>
       {colorMetric ? (
@@ -257,9 +257,9 @@ export function Legend({ store }: { store: Store }) {
           <i class="ramp" /> {Number.isFinite(high) ? formatNumber(high) : ""}
         </span>
       ) : (
-        ["computing", "waiting", "idle", "down"].map((x) => (
+        ["computing", "waiting", "idle", "down"].map((activity) => (
           <span>
-            <i class={x} /> {x}
+            <i class={activity} /> {activity}
           </span>
         ))
       )}

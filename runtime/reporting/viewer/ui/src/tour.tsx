@@ -10,7 +10,7 @@ interface Step {
   text: string;
   /** CSS selector of the element to highlight. */
   selector: string;
-  onEnter?: (x: { store: Store; cursor: Cursor; player: Player }) => unknown;
+  onEnter?: (page: { store: Store; cursor: Cursor; player: Player }) => unknown;
 }
 
 // The steps describe the run of runtime/reporting/viewer/tour.cpp: a ring of

@@ -47,7 +47,8 @@ function toFragment({
   return `#${fields}`;
 }
 
-/** Keeps the URL fragment in sync with the view. */
+/** Keeps the URL fragment in sync with the page. Waits until the state has
+ * settled, because it changes in every frame of a drag or of playback. */
 export function syncUrlState(store: Store): void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   store.subscribe(() => {

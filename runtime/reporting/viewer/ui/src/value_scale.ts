@@ -15,16 +15,16 @@ export interface ValueScale {
 export function range(values: (number | null)[]): [number, number] {
   let low = Number.POSITIVE_INFINITY;
   let high = Number.NEGATIVE_INFINITY;
-  for (const x of values) {
-    if (x === null) continue;
-    low = Math.min(low, x);
-    high = Math.max(high, x);
+  for (const value of values) {
+    if (value === null) continue;
+    low = Math.min(low, value);
+    high = Math.max(high, value);
   }
   return [low, high];
 }
 
 const magnitudes = (values: number[]) =>
-  values.filter((x) => x !== 0).map(Math.abs);
+  values.filter((value) => value !== 0).map(Math.abs);
 
 /** Whether a linear axis would hide the values: a quarter of them would lie
  * within 1% of zero, or they span more than six orders of magnitude. */
@@ -50,7 +50,9 @@ export function valueScale(
   if (high >= 10 * low) return logScale(low, high, count);
   // Less than a decade has too few logarithmic ticks, so place linear ticks on
   // the logarithmic axis.
-  const ticks = linearScale(values, count).ticks.filter((x) => x.value > 0);
+  const ticks = linearScale(values, count).ticks.filter(
+    (tick) => tick.value > 0,
+  );
   return ticks.length < 2
     ? logScale(low, high, count)
     : between(ticks, Math.log10, low);
@@ -59,20 +61,20 @@ export function valueScale(
 /** Returns the axis from the first tick, or `low`, to the last tick. */
 function between(
   ticks: Tick[],
-  transform: (x: number) => number,
+  transform: (value: number) => number,
   low = Number.POSITIVE_INFINITY,
 ): ValueScale {
-  const [first, last] = range(ticks.map((x) => x.value));
+  const [first, last] = range(ticks.map((tick) => tick.value));
   const bottom = transform(Math.min(first, low));
   const span = transform(last) - bottom;
-  return { ticks, position: (x) => (transform(x) - bottom) / span };
+  return { ticks, position: (value) => (transform(value) - bottom) / span };
 }
 
 const isPlain = (size: number) => size >= 1e-3 && size < 1e6;
 
 /** Formats 2.5e34 as "2.5e34". */
-const scientific = (x: number) =>
-  x.toExponential().replace("e+", "e").replace(/e0$/, "");
+const scientific = (value: number) =>
+  value.toExponential().replace("e+", "e").replace(/e0$/, "");
 
 /** Rounds [low, high] outward to multiples of `step` and returns them all. */
 function cover(low: number, high: number, step: number): number[] {
@@ -95,7 +97,7 @@ function linearScale(values: number[], count: number): ValueScale {
     value,
     label: plain ? value.toFixed(decimals(step)) : scientific(value),
   }));
-  return between(ticks, (x) => x);
+  return between(ticks, (value) => value);
 }
 
 /** Labels all values in plain notation, or else all in scientific notation. */
@@ -115,9 +117,11 @@ function exponents(low: number, high: number, count: number): number[] {
 }
 
 function logScale(low: number, high: number, count: number): ValueScale {
+  // Add ticks at 2 and 5 times each power of ten if there is room for three
+  // ticks per decade. Then drop all but one tick beyond each end of the data.
   const factors = 3 * Math.log10(high / low) < count ? [1, 2, 5] : [1];
   const all = exponents(low, high, count).flatMap((exponent) =>
-    factors.map((x) => Number(`${x}e${exponent}`)),
+    factors.map((factor) => Number(`${factor}e${exponent}`)),
   );
   const needed = all.filter(
     (_, i) => (all[i + 1] ?? Infinity) > low && (all[i - 1] ?? 0) < high,
@@ -135,9 +139,13 @@ function symmetricLogScale(values: number[], count: number): ValueScale {
   const side = (sign: number, limit: number) =>
     powers
       .filter((_, i) => (i === 0 ? 0 : 10 ** (powers[i - 1] ?? 0)) < limit)
-      .map((x) => sign * Number(`1e${x}`));
+      .map((exponent) => sign * Number(`1e${exponent}`));
   return between(
     logTicks([...side(-1, -low).reverse(), 0, ...side(1, high)]),
-    (x) => x && Math.sign(x) * (Math.log10(Math.abs(x)) + second - 2 * first),
+    // Shift the exponents so that the smallest tick, 10^first, lies one tick
+    // interval (second - first) from zero.
+    (value) =>
+      value &&
+      Math.sign(value) * (Math.log10(Math.abs(value)) + second - 2 * first),
   );
 }
