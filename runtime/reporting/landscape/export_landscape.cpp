@@ -52,6 +52,7 @@ fs::path landscape_folder(const landscape_options& options) {
                                 text));
 }
 
+/// Parses one "MIN:MAX" of `--range`. `text` is the whole argument, for errors.
 std::array<double, 2> parse_axis_range(const std::string& side,
                                        const std::string& text) {
   std::array<double, 2> result{};
@@ -105,17 +106,17 @@ public:
   row_progress(const row_progress&) = delete;
   row_progress& operator=(const row_progress&) = delete;
 
-  void show(int64_t rows, int64_t of) {
+  void show(int64_t rows, int64_t total) {
     auto now = time_.seconds();
     if (first_ < 0)
       first_ = rows - 1;
     if (!visible_ || now < due_)
       return;
     due_ = terminal_ ? now + 0.2 : 2 * now;
-    auto left = now * static_cast<double>(of - rows)
+    auto left = now * static_cast<double>(total - rows)
                 / static_cast<double>(rows - first_);
     auto text
-      = fmt::format("{} of {} rows, {} left", rows, of, human_seconds(left));
+      = fmt::format("{} of {} rows, {} left", rows, total, human_seconds(left));
     std::fputs((terminal_ ? "\r\x1b[K" + text : text + "\n").c_str(), stderr);
   }
 
@@ -124,7 +125,8 @@ private:
   bool terminal_;
   stopwatch time_;
   double due_;
-  /// Rows completed by an earlier invocation.
+  /// The rows that an earlier invocation completed, which must not count toward
+  /// the speed in the time estimate. -1 until the first call of `show`.
   int64_t first_ = -1;
 };
 
@@ -260,6 +262,8 @@ exit_code export_landscape(const landscape_options& options,
   input_settings.whose = parse_trajectory_choice(options.trajectory);
   input_settings.samples = options.split == "test" ? landscape_samples::test
                                                    : landscape_samples::train;
+  // Compute with the run's CPU kernels, because other kernels round
+  // differently.
   select_kernels_for_run(options.input_runs.front());
   const auto& interrupted = watch_interrupts(!options.json);
   setup_phase setup{{&interrupted, !options.json}};
@@ -278,7 +282,7 @@ exit_code export_landscape(const landscape_options& options,
     outcome = compute_landscape(
       inputs, plan,
       {folder, options.force, &interrupted,
-       [&](int64_t rows, int64_t of) { progress.show(rows, of); }});
+       [&](int64_t rows, int64_t total) { progress.show(rows, total); }});
   }
   if (!outcome.grid)
     throw error(

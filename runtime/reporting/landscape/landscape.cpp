@@ -29,14 +29,16 @@ namespace {
 /// Margin around the trajectories, as a fraction of their extent.
 constexpr double margin = 0.25;
 
+/// Returns a sorted random subset of `wanted` sample indices; all of them if
+/// `wanted` is 0.
 std::vector<int64_t> drawn_samples(std::vector<int64_t> all, int64_t wanted,
                                    uint64_t seed) {
-  auto n = static_cast<size_t>(wanted);
-  if (n == 0 || n >= all.size())
+  auto count = static_cast<size_t>(wanted);
+  if (count == 0 || count >= all.size())
     return all;
   random_stream stream{seed, no_node, "landscape samples"};
   stream.shuffle(std::span{all});
-  all.resize(n);
+  all.resize(count);
   std::ranges::sort(all);
   return all;
 }
@@ -169,6 +171,8 @@ public:
 private:
   struct pending_row {
     int64_t row;
+    /// The number of points that are still missing. The job that computes the
+    /// last one saves the row.
     int64_t left;
     std::vector<evaluation> values;
   };

@@ -79,6 +79,8 @@ private:
       throw input_error(fmt::format("{}: uses a different model than {}",
                                     reader.run().source.string(),
                                     first_.string()));
+    // Each point holds a whole parameter vector, so limit their number to this
+    // run's share of the memory budget.
     auto bytes = plan.model->layout().numel() * int64_t{sizeof(float)};
     auto points
       = std::min(trajectory_points_max,
@@ -106,7 +108,7 @@ private:
           = path.name.empty() ? name : fmt::format("{}, {}", name, path.name);
       else if (path.name.empty())
         path.name = plan.result.server ? "server" : "mean of all nodes";
-      // Convert to a common dtype.
+      // The runs may differ in dtype, but are all projected onto one plane.
       for (auto& point : path.points)
         point.weights = point.weights.to(result_.origin.scalar_type());
       result_.trajectories.push_back(std::move(path));
@@ -165,8 +167,8 @@ private:
                              const run_plan& plan) const {
     auto models = read_final_models(plan, reader);
     if (options_.whose.node)
-      std::erase_if(models, [&](const final_model& m) {
-        return m.node != *options_.whose.node;
+      std::erase_if(models, [&](const final_model& model) {
+        return model.node != *options_.whose.node;
       });
     if (models.empty())
       throw input_error(fmt::format("{}: the run saved no final parameters",

@@ -97,8 +97,10 @@ public:
   }
 
 private:
-  /// Returns the nodes that reached one of the last two epochs or, in a run
-  /// that counts steps, the last periodic snapshot.
+  /// Returns the nodes that trained until the end, because a node that was lost
+  /// early would cut the mean trajectory short. These are the nodes that
+  /// reached one of the last two epochs or, in a run that counts steps, the
+  /// last periodic snapshot.
   std::vector<node_id> surviving_nodes() const {
     int64_t required = 0;
     auto counts_epochs = file_.unit() == progress_unit::epoch;

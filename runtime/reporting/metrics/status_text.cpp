@@ -1,4 +1,5 @@
-// Reads the metrics of one node's JSON status.
+// Converts a run's live status to JSON, and formats that JSON as the text of
+// `caps_runtime status`.
 
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 
@@ -108,6 +109,8 @@ std::string status_text(const nlohmann::json& status) {
         "{:>8}  {:<13}  nodes {}\n", host.at("name").get<std::string>(),
         host.at("state").get<std::string>(),
         host.value("nodes", nlohmann::json::array()).dump());
+  // A node is marked as the slowest only if some online node is not in
+  // `behind`, so that nodes in lockstep get no mark.
   const auto& behind = status.at("behind");
   const auto& nodes = status.at("nodes");
   auto online = std::ranges::count_if(

@@ -54,6 +54,8 @@ void availability::add_metrics(const node_metrics& metrics) {
 std::optional<double> availability::median_step_time() const {
   std::vector<double> step_times;
   for (const auto& interval : intervals_) {
+    // A membership change stalls training from its cause until the new view
+    // takes effect. Such an interval does not show the normal step time.
     auto disturbed = std::ranges::any_of(views_, [&](const view_row& view) {
       return to_seconds(view.time) >= interval.begin
              && to_seconds(view.happened) <= interval.end;

@@ -71,6 +71,7 @@ private:
   bool has_servers_;
   int64_t local_steps_;
   bool has_interval_;
+  /// Each node's latest row, and the row at which its open interval began.
   std::map<node_id, time_and_step> last_;
   std::map<node_id, time_and_step> interval_starts_;
   std::vector<row_span> intervals_;

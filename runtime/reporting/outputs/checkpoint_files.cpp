@@ -161,6 +161,8 @@ void checkpoint_files::copy_earlier() {
 bool checkpoint_files::precedes_resume(const metadata& saved) const {
   auto node = static_cast<node_id>(number_in(saved, "node"));
   auto found = steps_.find(node);
+  // A node's final checkpoint is kept only if the node had finished at the
+  // resume point. Otherwise the node trains on.
   return found != steps_.end()
          && number_in(saved,
                       saved.contains(node_step_key) ? node_step_key : "step")
@@ -191,8 +193,11 @@ std::string checkpoint_files::name_of(int64_t position) const {
 }
 
 /// Whether a multiple of `every` was reached since the previous evaluation.
+/// Checkpoints are written only at evaluations, which may skip that multiple.
 bool checkpoint_files::is_due(int64_t position) const {
-  // The real clock skips evaluations by time while the evaluator is behind.
+  // On the real clock, evaluations at fixed times are skipped while the
+  // evaluator is behind, so compare with the last saved position. That position
+  // stays due for the nodes that report it later.
   if (options_.unit == progress_unit::interval && options_.every > 0) {
     auto last = saved_positions_.empty() ? 0 : *saved_positions_.rbegin();
     if (position == last || position / options_.every > last / options_.every)

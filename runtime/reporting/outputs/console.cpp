@@ -142,8 +142,9 @@ void console::notify(const run_event& event) {
 }
 
 void console::count_steps(node_id node, int64_t step) {
-  // If the run counts rounds, progress is the first server's step count.
-  // Otherwise it is the sum of the training nodes' steps.
+  // If the run counts rounds, progress is the step count of the first server,
+  // whose id is `training_nodes`. Otherwise it is the sum of the training
+  // nodes' steps.
   if (run_.facts.rounds ? node != run_.roles().training_nodes
                         : node >= run_.roles().training_nodes)
     return;
@@ -247,7 +248,8 @@ double console::fraction_done(double now) const {
   if (run_.facts.steps_total)
     return static_cast<double>(steps_done_)
            / static_cast<double>(*run_.facts.steps_total);
-  // Simulated time is known only from evaluations.
+  // The run is limited by `training.duration`. Simulated time is known only
+  // from evaluations, but on the real clock the bar can advance between them.
   return std::max(seconds_done_, run_.clock == "virtual" ? 0.0 : now)
          / run_.duration_seconds;
 }
@@ -285,6 +287,8 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   }
   const auto& first = rows.front();
   const auto* clock = run_.clock == "virtual" ? "simulated time" : "elapsed";
+  // A launched program logs at steps of its own choice, so an evaluation may
+  // have nothing to show.
   auto has_metrics
     = [](const metrics_row& x) { return !x.train.empty() || is_scored(x); };
   if (!run_.facts.has_model && std::ranges::none_of(rows, has_metrics))
@@ -293,6 +297,7 @@ void console::print_evaluation(const std::vector<metrics_row>& rows) {
   auto text = fmt::format("{} {}{}  {:.1f} s ({} {:.2f} s)",
                           unit_name(run_.unit), first.position, length,
                           stopwatch_.seconds(), clock, cuts.at(first.position));
+  // Say so if the means cover only some of the training nodes.
   if (auto nodes = std::ssize(rows) - (run_.roles().servers > 0 ? 1 : 0);
       nodes > 0 && nodes < run_.roles().training_nodes)
     text += fmt::format("  {} of {} nodes", nodes, run_.roles().training_nodes);
@@ -324,7 +329,8 @@ void console::print_table(const std::vector<node_id>& excluded) {
                     loss_title, test.header(), "sent", "messages"));
   size_t shown = 0;
   for (const auto& [node, row] : last_) {
-    // The first server may have the test metrics.
+    // Show the first server even beyond the limit, because its row may have the
+    // run's test metrics.
     if (shown >= table_rows_max && node != run_.roles().training_nodes)
       continue;
     ++shown;

@@ -88,7 +88,7 @@ private:
   /// The latest time of any row, on the run's clock.
   double seconds_done_ = 0;
   std::vector<metrics_row> pending_rows_;
-  /// Nodes that crashed earlier.
+  /// The number of crashed nodes, whose rows `collect` no longer waits for.
   size_t crashed_ = 0;
   std::map<node_id, metrics_row> last_;
 };

@@ -24,12 +24,12 @@ void csv_file::add_columns(const std::vector<std::string>& names) {
   // Append the names to the header, and empty fields to every other line. A
   // newline within quotes does not end a line.
   auto in_quotes = false;
-  for (auto c : text_of_file(out_.path())) {
-    if (c == '"')
+  for (auto character : text_of_file(out_.path())) {
+    if (character == '"')
       in_quotes = !in_quotes;
-    else if (c == '\n' && !in_quotes)
+    else if (character == '\n' && !in_quotes)
       text += std::exchange(suffix, std::string(names.size(), ','));
-    text += c;
+    text += character;
   }
   out_.replace(text);
 }

@@ -16,11 +16,12 @@ namespace {
 
 constexpr double idle_fraction_min = 0.4;
 
-/// In rounds of the slowest node, because even synchronous nodes can finish a
-/// round apart.
+/// The second bound is in rounds of the slowest node, because even synchronous
+/// nodes can finish a round apart.
 constexpr double idle_rounds_min = 2;
 
-/// On the real clock only, where scheduling alone delays nodes.
+/// The third bound applies only on the real clock, where the operating system's
+/// scheduling alone can delay a node.
 constexpr double idle_real_seconds_min = 10;
 
 } // namespace

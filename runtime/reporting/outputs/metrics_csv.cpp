@@ -15,6 +15,8 @@ namespace caps {
 
 namespace {
 
+/// Returns the columns with which metrics.csv starts. It omits the columns of
+/// metrics that the task has not `declared`, such as accuracy in a regression.
 std::vector<std::string> initial_columns(const metric_names& declared,
                                          progress_unit unit) {
   std::vector<std::string> result{"node",

@@ -27,7 +27,10 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto manifest_name = "files.txt";
+/// Holds the earlier results until the new ones are committed. The backup is
+/// complete once it contains a manifest, which is moved there last.
 constexpr auto backup_name = "earlier_results";
+/// The name of the backup while `commit` deletes it.
 constexpr auto dropped_name = "dropped_results";
 
 /// Reads a manifest, skipping entries that escape the directory. Returns
@@ -100,8 +103,8 @@ void move_file(const fs::path& from, const fs::path& to, const fs::path& file) {
   prune(from, file);
 }
 
-/// Moves the manifest last, so that it always lists the files of an interrupted
-/// move.
+/// Moves all results, and moves them back on failure. The manifest goes last,
+/// so that it still lists the files if the process is killed midway.
 void move_results(const fs::path& from, const fs::path& to) {
   std::vector<fs::path> moved;
   try {
@@ -157,7 +160,8 @@ output_directory::output_directory(fs::path folder, bool force,
                   "--force to replace its results (other files are kept)",
                   option_, folder_.string()));
   try {
-    // Recover from a killed command.
+    // Recover from a killed command. If it left a complete backup, it never
+    // committed its own results, so the backup replaces them.
     fs::remove_all(folder_ / dropped_name);
     auto backup = path_beneath(folder_, backup_name);
     remove_partial_results(folder_);
@@ -239,6 +243,7 @@ bool output_directory::commit_carrying(
 void output_directory::drop_carried() noexcept {
   for (const auto& [name, written] : carried_) {
     std::error_code gone;
+    // An unchanged modification time means that the file was not replaced.
     if (fs::last_write_time(folder_ / name, gone) == written && !gone)
       fs::remove(folder_ / name, gone);
   }

@@ -118,7 +118,9 @@ std::optional<double> privacy_report::epsilon_of(const history& events) const {
   return accountant_.epsilon(events);
 }
 
-/// The nodes' data are disjoint, so their budgets do not add up.
+/// Returns the epsilon of the whole run, or `nullopt` if any node's is unknown.
+/// The nodes' data are disjoint, so it is the maximum of their epsilons and not
+/// the sum (parallel composition).
 std::optional<double> privacy_report::largest_epsilon() const {
   std::optional<double> result;
   for (const auto& events : worst_histories()) {
@@ -131,14 +133,15 @@ std::optional<double> privacy_report::largest_epsilon() const {
 }
 
 /// Adds epsilon to a row. A node that adds noise gets its own epsilon. A server
-/// gets the largest epsilon of any node, but only in simulated rounds:
-/// otherwise its model may contain steps that are not reported yet.
+/// gets the largest epsilon of any node, but only in a simulated federated run.
+/// In other runs, its model may contain steps that are not reported yet.
 metrics_row privacy_report::with_epsilon(metrics_row row) const {
   std::lock_guard lock{mutex_};
   auto steps = row.privacy.get(privacy_steps_metric);
   if (auto last = spent_.find(row.node); steps && last != spent_.end()) {
     auto events = last->second.events;
-    events.front().steps = std::llround(*steps); // it may have reported again
+    // Use the row's step count, because the node's last report may be newer.
+    events.front().steps = std::llround(*steps);
     row.privacy.set(epsilon_metric, epsilon_of(events));
   } else if (row.node >= plan_.scenario.nodes && config_.is_simulated()
              && plan_.training.has_idle_nodes) {

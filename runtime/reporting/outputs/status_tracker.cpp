@@ -115,7 +115,8 @@ run_end status_tracker::assess(run_end end) const {
       end.degraded = true;
       end.warnings.insert(end.warnings.begin(), *text);
     }
-  // Lost nodes have their own warnings.
+  // A lost node also causes timeouts, but it degrades the run and has its own
+  // warning.
   if (!late_edge_.empty() && !end.degraded)
     end.warnings.push_back(late_edge_);
   if (auto first = timed_warnings_.upper_bound(time_);
@@ -227,7 +228,8 @@ void status_tracker::check_row(const metrics_row& row) {
 void status_tracker::check_edge(const edge_row& row) {
   if (link_backlog_)
     edges_[{row.from, row.to}] = row;
-  // Occasional timeouts are no reason to warn, but over three quarters are.
+  // Occasional timeouts are normal. Warn only if the receiver missed at least
+  // three messages, and more than three quarters of all.
   if (late_edge_.empty() && row.missed >= 3
       && 4 * row.missed > 3 * row.messages_sent)
     late_edge_ = fmt::format(

@@ -106,7 +106,8 @@ void add_recording(json_object& out, const recording_outcome& outcome) {
     out["warnings"].push_back("the recording: " + text);
 }
 
-/// An extrapolated count may exceed 64 bits.
+/// Returns a count as a JSON integer, or as a float if it exceeds 64 bits, as
+/// an extrapolated count can.
 json_object count_json(double count) {
   return count < 0x1p63 ? json_object(std::llround(count)) : json_object(count);
 }
@@ -145,6 +146,7 @@ json_object to_json(const std::map<node_id, node_metrics>& metrics) {
   for (const auto& [node, latest] : metrics) {
     auto& own = result[std::to_string(node)];
     for (const auto& metric : latest.values) {
+      // A metric counts as a histogram if any of its values has a nonzero bin.
       auto in_histogram
         = std::ranges::any_of(latest.values, [&](const metric_value& other) {
             return other.name == metric.name && other.bin != 0;
@@ -187,8 +189,8 @@ void summary::notify(const run_event& event) {
 
 int64_t summary::steps() const {
   int64_t result = 0;
-  for (const auto& [node, n] : steps_)
-    result += n;
+  for (const auto& [node, count] : steps_)
+    result += count;
   return result;
 }
 

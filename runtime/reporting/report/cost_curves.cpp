@@ -84,6 +84,7 @@ public:
     find_departures();
   }
 
+  /// Returns the total bytes that all nodes have sent, by time.
   std::map<double, uint64_t> traffic() const {
     std::map<node_id, uint64_t> sent;
     std::map<int64_t, uint64_t> by_position;
@@ -198,7 +199,9 @@ private:
     for (auto node : run_.excluded_nodes) {
       if (!last.contains(node))
         continue;
-      // A crash leaves a row without scores, but a lost process leaves none.
+      // A crashed node's last row has no scores, and gives the time of the
+      // crash. A node whose process was lost has no such row, so use the time
+      // of the view that removed it.
       const auto& row = *last.at(node);
       auto time = row.test.empty() && row.validation.empty()
                     ? row.time
@@ -229,8 +232,9 @@ private:
     };
     updates.insert(updates.end(), departures_.begin(), departures_.end());
     std::ranges::stable_sort(updates, {}, &curve_update::time);
-    // Add points between the cuts, except in a federated run, whose traffic is
-    // known only once the server has reported its own bytes.
+    // A curve has a point at each cut. Add points between the cuts too, except
+    // in a federated run, whose traffic is known only once the server has
+    // reported its own bytes.
     auto times = cut_times_;
     auto stride = updates.size() / points_between_cuts_max + 1;
     if (!is_federated())

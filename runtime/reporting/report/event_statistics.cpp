@@ -91,7 +91,8 @@ std::vector<staleness_interval> staleness_by_time(recording_file& file) {
 }
 
 std::vector<step_loss> step_losses(recording_file& file) {
-  // A node that does not report its loss records 0 with its gradient.
+  // Skip non-finite losses. Also skip a loss of 0 with a nonzero gradient,
+  // which is what a node records if it does not report its loss.
   constexpr auto rows = " FROM event WHERE kind = 'gradient_ready' AND "
                         "abs(loss) < 1e300 AND NOT (loss = 0 AND norm > 0)";
   query count{file, std::string{"SELECT count(*)"} + rows};
@@ -131,7 +132,8 @@ std::vector<idle_time> idle_times(recording_file& file,
       continue;
     auto length = computed.integer(2).value_or(0);
     first->computed += length;
-    // An evaluation by time may fall within the computation.
+    // An evaluation at a fixed time may fall within the computation. Move the
+    // part before that evaluation to the earlier intervals.
     for (; run.unit == progress_unit::interval && first != i->second.begin()
            && first[-1].time > time - length;
          --first) {

@@ -26,7 +26,8 @@ final_metrics final_metrics_of(const finished_run& run) {
       result.consensus_distance = row.consensus_distance;
     if (!served && !row.mean_model.empty())
       result.metrics.mean_model = row.mean_model;
-    // Fast workers may get ahead of the run.
+    // With servers, only their rows give the run's length, because fast workers
+    // may get ahead of them.
     if (!served || run.is_server(row.node))
       result.length = std::max(result.length, row.position);
   }

@@ -59,9 +59,10 @@ models_from_checkpoints(const run_plan& plan,
   std::vector<final_model> result;
   for (const auto& node : plan.nodes) {
     auto file = folder / fmt::format("{}.safetensors", node.id);
+    // A crashed node has no file, nor has any server but the first.
     if ((node.role == node_role::worker) != of_workers
         || !std::filesystem::exists(file))
-      continue; // also a server other than the first, or a crashed node
+      continue;
     auto model = empty_model(plan, node.id);
     auto contents = read_safetensors(file);
     if (result.empty()) // All nodes have the same data.

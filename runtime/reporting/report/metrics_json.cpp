@@ -175,7 +175,9 @@ json_object views_json(const finished_run& run) {
   return result;
 }
 
-/// Empty if membership was static or the initial members are unknown.
+/// Describes the training that was lost to membership changes, by replaying the
+/// run's rows through `availability`. Empty if membership was static or the
+/// initial members are unknown.
 std::string availability_text(const finished_run& run) {
   if (run.views.empty() || !run.joining)
     return "";
@@ -218,7 +220,8 @@ json_object json_real(const std::optional<double>& value) {
 json_object metrics_json(const finished_run& run) {
   auto results = final_metrics_of(run);
   auto costs = cost_curves_of(run);
-  // Python finds the start of the JSON by its first key.
+  // Keep "program_version" first: report/data.py searches the program's output
+  // for that key to find the start of the JSON.
   return {{"program_version", version_text()},
           {"source", run.source.string()},
           {"recording", run.recording.string()},

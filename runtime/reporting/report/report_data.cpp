@@ -24,7 +24,8 @@ namespace caps {
 
 namespace {
 
-/// With more nodes, only the averaged model is evaluated by default.
+/// In a run with more nodes than this, only the averaged model is classified by
+/// default.
 constexpr int64_t classified_nodes_max = 16;
 
 /// @param file the run's recording; may be null
@@ -125,6 +126,8 @@ json_object speedups_json(const speedup_table& table) {
   return {{"rows", std::move(rows)}, {"notes", table.notes}};
 }
 
+/// Returns the length and time that `find_speedups` must reproduce. For an
+/// extrapolated run, they are those of the full-length run.
 measured_run measured_run_of(const finished_run& run, const run_plan& plan) {
   measured_run result{plan.training.steps_total(), 0,
                       run.wall_seconds.value_or(0)};

@@ -131,7 +131,7 @@ void read_late_joiners(const toml::table& table, finished_run& to) {
       if (absence.starts_offline())
         to.joining->insert(absence.nodes.front());
   } catch (const error&) {
-    to.joining.reset();
+    to.joining.reset(); // the late joiners are unknown
   }
 }
 
@@ -154,6 +154,7 @@ void read_scenario_metadata(const std::string& origin, finished_run& to) {
   to.nodes = table["nodes"]["count"].value_or(int64_t{0});
   to.length = table["training"][unit_plural(to.unit)].value_or(int64_t{0});
   to.selection.name = table["evaluation"]["metric"].value_or("auto");
+  // Find the nodes that join late, which the mean curves must not wait for.
   if (auto faults = table["fault"].as_array())
     for (auto& entry : *faults)
       if (auto one = entry.as_table(); one && one->at_path("kind") == "join")
@@ -197,6 +198,8 @@ void read_summary(const fs::path& folder, finished_run& to) {
       to.extrapolated[key] = saved->number(key).value_or(0);
 }
 
+/// Excludes the nodes outside `members` from the final metrics. This is for an
+/// unfinished run, which has no summary that lists its excluded nodes.
 void exclude_all_but(const std::vector<node_id>& members, finished_run& to) {
   std::set<node_id> others;
   for (const auto& row : to.rows)
@@ -206,6 +209,7 @@ void exclude_all_but(const std::vector<node_id>& members, finished_run& to) {
   to.excluded_nodes.assign(others.begin(), others.end());
 }
 
+/// Reads a run from the CSV, TOML and JSON files in its directory.
 finished_run read_run_folder(const fs::path& folder) {
   finished_run result;
   result.source = folder;
@@ -362,10 +366,13 @@ private:
   }
 
   finished_run& to_;
+  /// The index in `to_.rows` by node and position, and in `to_.edges` by
+  /// position, sender and receiver.
   std::map<std::pair<node_id, int64_t>, size_t> rows_;
   std::map<std::tuple<int64_t, node_id, node_id>, size_t> edges_;
 };
 
+/// Reads a run from its recording alone.
 finished_run read_recorded_run(recording_file& file) {
   finished_run result;
   result.source = file.path();
@@ -390,6 +397,7 @@ finished_run read_recorded_run(recording_file& file) {
   return result;
 }
 
+/// Adds the recording's metadata, also to a run that was read from a directory.
 void read_recorded_metadata(recording_file& file, finished_run& to) {
   to.recording = file.path();
   to.selection.directions = read_metric_directions(file);

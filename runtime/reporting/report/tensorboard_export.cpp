@@ -146,8 +146,8 @@ exit_code export_tensorboard(const tensorboard_export_options& options) {
   std::set<std::string> names;
   for (size_t i = 0; i < all.size(); ++i) {
     auto name = folder_name_of(all[i].run);
-    for (auto n = 2; !names.insert(name).second; ++n)
-      name = fmt::format("{}-{}", folder_name_of(all[i].run), n);
+    for (auto suffix = 2; !names.insert(name).second; ++suffix)
+      name = fmt::format("{}-{}", folder_name_of(all[i].run), suffix);
     to.claim({name});
     export_run(all[i], std::move(runs[i]), to.path() / name);
   }

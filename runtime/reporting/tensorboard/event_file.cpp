@@ -19,10 +19,10 @@ using crc32c
   = boost::crc_optimal<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, true>;
 
 template <class Integer>
-std::string little_endian_bytes(Integer x) {
+std::string little_endian_bytes(Integer value) {
   std::string result;
-  for (size_t i = 0; i < sizeof x; ++i)
-    result += static_cast<char>(x >> (8 * i) & 0xFF);
+  for (size_t i = 0; i < sizeof value; ++i)
+    result += static_cast<char>(value >> (8 * i) & 0xFF);
   return result;
 }
 
@@ -84,6 +84,7 @@ void record_file::append(std::string_view record) {
 
 event_file::event_file(std::filesystem::path file, double seconds)
   : out_(std::move(file)) {
+  // TensorBoard expects the format's version in the first event of a file.
   auto first = event_at({seconds, 0});
   first.set_file_version("brain.Event:2");
   first.mutable_source()->set_writer("caps_runtime");

@@ -33,7 +33,8 @@ std::optional<double> seconds_in(const std::string& text) {
   }
 }
 
-/// TensorBoard hides rows that contain an infinite number.
+/// Converts a non-finite number to text, because TensorBoard hides rows that
+/// contain an infinite number.
 hyperparameter number_or_text(double value) {
   if (std::isfinite(value))
     return value;
@@ -135,6 +136,7 @@ plugin_value session_start_value(const hyperparameters& settings,
 plugin_value session_end_value(bool success, double ended) {
   tensorboard::HyperparameterData data;
   auto& end = *data.mutable_end();
+  // The values of TensorBoard's STATUS_SUCCESS and STATUS_FAILURE.
   end.set_status(success ? 1 : 2);
   end.set_ended(ended);
   return hparams_value("session_end_info", data);

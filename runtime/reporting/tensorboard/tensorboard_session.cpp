@@ -162,6 +162,9 @@ void tensorboard_session::wait_for(const std::vector<node_id>& live_nodes) {
 }
 
 void tensorboard_session::write_complete_means() {
+  // The oldest pending mean is complete once the slowest expected node has
+  // reached its position. While nodes are absent, also wait for the next
+  // evaluation to begin, because a crashed node may still report a final row.
   auto all = std::ssize(expected_nodes_) == run_info_.roles.all_nodes();
   while (!open_.empty() && !expected_by_position_.empty()
          && open_.begin()->first <= expected_by_position_.begin()->first

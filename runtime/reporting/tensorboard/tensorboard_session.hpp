@@ -125,6 +125,7 @@ private:
   int64_t closed_ = 0;
   /// Latest completed position of each node.
   std::map<node_id, int64_t> ended_;
+  /// Whether `write_means_when_complete` was called.
   bool waits_ = false;
   /// The nodes that means wait for, and their count by latest completed
   /// position (0 for none).

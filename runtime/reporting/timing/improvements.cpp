@@ -113,6 +113,8 @@ void add_connections(scenario& setup) {
     = std::min<int64_t>(16 * setup.network.connections, 1024);
 }
 
+/// Whether one TCP connection may be unable to fill `link`, so that more
+/// connections could help.
 bool limits_a_connection(const link_properties& link) {
   return link.latency.count() > 0 || link.packet_loss > 0
          || link.connection_rate != unlimited;
@@ -156,6 +158,8 @@ struct stragglers {
 
   /// Gives the slower nodes the compute settings of the median node.
   void operator()(scenario& setup) const {
+    // Removing their overrides gives the slower nodes the scenario's defaults.
+    // That suffices unless the median node has an override too.
     auto& all = setup.node_overrides;
     std::erase_if(all, [&](const node_override& own) {
       return std::ranges::count(nodes, own.id) > 0;
@@ -179,6 +183,8 @@ std::vector<improvement> improvements_of(const run_plan& plan) {
                  std::vector<std::string> parts = {}) {
     auto changed = plan.scenario;
     change(changed);
+    // Scaling a matrix without bandwidths has no effect, so keep that key out
+    // of the suggested settings.
     if (!has_matrix_bandwidth)
       changed.network.matrix_bandwidth_scale
         = plan.scenario.network.matrix_bandwidth_scale;

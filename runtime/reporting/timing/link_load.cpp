@@ -25,6 +25,8 @@ public:
   /// @pre messages are added in the order of their causes
   void add(const indexed_event& event) {
     const auto& route = network_.route(event.source, event.node);
+    // A message occupies its links from its sending until one latency before
+    // its arrival.
     auto sent = events_.begin_of(event);
     auto begin = std::max(sent, start_);
     auto end = std::max(sent, event.time - route.latency);
@@ -53,6 +55,8 @@ public:
   }
 
 private:
+  /// Returns the bytes that a message puts on its links, with packet headers
+  /// and expected retransmissions.
   double wire_bytes(const indexed_event& event, const edge_route& route) {
     if (std::exchange(cause_, event.cause) != event.cause)
       delivered_.clear();

@@ -88,6 +88,8 @@ private:
       result.transfer += seconds_between(begin, event.time);
       return;
     }
+    // A fork may have changed the network. Use the latest settings that were in
+    // effect when the message was sent.
     auto network = networks_.rbegin();
     while (network + 1 != networks_.rend()
            && network->after() >= events_.number_of(event.cause))
@@ -98,7 +100,8 @@ private:
     rest_of_delay(route, result) += seconds_between(begin, transferred);
   }
 
-  /// Returns the part for a message's delay beyond the mean latency.
+  /// Returns the member of `times` to which a message's delay beyond the mean
+  /// latency is added.
   double& rest_of_delay(const edge_route& route, node_time& times) const {
     if (!is_simulated_ || route.uses_network || !route.links.empty())
       return times.transfer;
@@ -157,6 +160,10 @@ private:
     last_computation_ = index;
   }
 
+  /// Adds the time from `covered_` until `event`, in which the node did not
+  /// compute. If a round began without this client in the meantime, the client
+  /// was unsampled until the message that woke it was sent. The critical path
+  /// explains the rest.
   void idle_until(uint32_t event) {
     const auto& trigger = events_[events_.trigger_of(event, last_computation_)];
     auto sent = trigger.has_route() ? events_.begin_of(trigger) : trigger.time;
@@ -197,7 +204,8 @@ private:
   uint32_t last_computation_ = 0;
 };
 
-/// Returns the start events of late joiners and restarted nodes.
+/// Returns the start events of late joiners and restarted nodes. Their
+/// `message` column is nonzero; see start_sequence.hpp.
 std::set<int64_t> offline_starts(recording_file& file) {
   std::set<int64_t> result;
   query rows{file,

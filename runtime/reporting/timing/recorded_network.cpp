@@ -27,7 +27,8 @@ bool is_network_table(std::string_view name) {
   return std::ranges::count(network_tables, name) > 0;
 }
 
-/// Returns the recorded scenario without its other tables, as TOML.
+/// Returns the recorded scenario's network tables as TOML. Without the other
+/// tables, it can be parsed without the run's plugins, code or data.
 std::string network_scenario(recording_file& file) {
   auto all = parse_toml(file.meta("scenario").value_or(""), "scenario");
   for (auto i = all.begin(); i != all.end();)

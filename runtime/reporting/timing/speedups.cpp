@@ -31,6 +31,8 @@ constexpr double control_error_max = 0.03;
 /// length of the experiments.
 double wall_seconds_per_event(const run_plan& plan, const measured_run& run,
                               double events) {
+  // Assume 40 µs per event plus 1 ns per parameter. If the experiments must
+  // compute gradients, they are no faster than the original run.
   auto own = 40e-6 + 1e-9 * static_cast<double>(plan.facts.parameters);
   return plan.training.is_timing_only
            ? own
@@ -46,7 +48,9 @@ public:
     : plan_(for_timing(plan)), length_(run.length), settings_(settings) {
     auto events = events_per_step(plan_) * static_cast<double>(length_);
     auto per_event = wall_seconds_per_event(plan_, run, events);
-    // Faults have fixed times, so a short run says nothing about a long one.
+    // Extrapolate a long run from two short ones. That is impossible with
+    // faults: they have fixed times, so a short run says nothing about a long
+    // one.
     if (events * per_event > 2 * experiment_seconds
         && plan.scenario.faults.empty() && !plan.membership)
       short_runs_

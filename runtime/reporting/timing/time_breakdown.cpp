@@ -27,7 +27,8 @@ std::string percent_text(double fraction) {
   return fmt::format("{:.0f} %", 100 * fraction);
 }
 
-/// Servers and sites do not train, so they would distort the mean.
+/// Returns the mean time of the training nodes. Servers and sites do not train,
+/// so they would distort it.
 node_time mean_time(const time_breakdown& breakdown) {
   const auto& nodes = breakdown.nodes;
   auto count = std::ranges::count(nodes, false, &node_time::is_server);
@@ -123,6 +124,8 @@ std::vector<node_time> overview_of(const time_breakdown& breakdown) {
     result.insert(result.end(), breakdown.nodes.begin(), breakdown.nodes.end());
     return result;
   }
+  // A large run shows three groups: the first servers and sites, the busiest
+  // training nodes, and the most idle ones.
   std::vector<node_time> others;
   for (const auto& node : breakdown.nodes)
     if (!node.is_server)

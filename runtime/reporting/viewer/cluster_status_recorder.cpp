@@ -28,6 +28,8 @@ constexpr std::array status_curves{std::pair{"step", "steps"},
                                    std::pair{"bytes_sent", "bytes_sent"},
                                    std::pair{"messages_sent", "messages_sent"}};
 
+/// Returns the metadata of a recording that has only metrics. The status does
+/// not tell the nodes' roles, so all are recorded as peers.
 recording_metadata facts_of(const nlohmann::json& status) {
   recording_metadata result;
   result.meta = {{"schema", std::to_string(recording_version)},
@@ -69,6 +71,8 @@ cluster_status_recorder::~cluster_status_recorder() {
 }
 
 void cluster_status_recorder::work() {
+  // Poll until the run ends or the head stops answering. In both cases, finish
+  // the recording, so that the viewer no longer treats it as live.
   std::string ending = "the run has ended";
   auto code = exit_code::success;
   try {

@@ -49,10 +49,11 @@ float value_of(const indexed_event& event, const std::string& name) {
 /// a diverged step and an abandoned step are both recorded without a loss.
 std::set<int64_t> divergences(recording_file& file) {
   std::set<int64_t> result;
-  for (query q{file, "SELECT sequence, text FROM note WHERE kind = 'failure'"};
-       q.next();)
-    if (q.text(1).find("diverged") != std::string::npos)
-      result.insert(q.integer(0).value_or(0));
+  for (query notes{file,
+                   "SELECT sequence, text FROM note WHERE kind = 'failure'"};
+       notes.next();)
+    if (notes.text(1).find("diverged") != std::string::npos)
+      result.insert(notes.integer(0).value_or(0));
   return result;
 }
 
@@ -84,6 +85,7 @@ std::vector<metric_point> read_metric(recording_file& file,
   std::unordered_map<int64_t, uint32_t> indices;
   for (const auto& node : file.nodes())
     indices.emplace(node.id, static_cast<uint32_t>(indices.size()));
+  // A metric of the whole run gets the index after the last node.
   auto all = static_cast<uint32_t>(indices.size());
   std::vector<metric_point> result;
   for (metric_reader metrics{file, name}; auto metric = metrics.next();) {
@@ -94,7 +96,9 @@ std::vector<metric_point> read_metric(recording_file& file,
        metric->value ? static_cast<float>(*metric->value) : non_finite});
   }
   std::ranges::stable_sort(result, {}, &metric_point::time);
-  int64_t latest = 0; // rows with equal times may be out of sequence
+  // `curves::between` searches by time and `curves::at` by sequence number, so
+  // both must ascend. Rows with equal times may be out of sequence.
+  int64_t latest = 0;
   for (auto& point : result) {
     latest = std::max(latest, point.sequence);
     point.sequence = latest;

@@ -21,10 +21,10 @@ constexpr size_t parameters_read_max = 20'000'000;
 /// event of its last snapshot.
 std::vector<int64_t> last_events_by_position(recording_file& file) {
   std::vector<int64_t> result;
-  for (query q{file, "SELECT max(sequence) FROM snapshot WHERE kind = "
-                     "'parameters' AND epoch > 0 GROUP BY epoch ORDER BY 1"};
-       q.next();)
-    result.push_back(q.integer(0).value_or(0));
+  for (query rows{file, "SELECT max(sequence) FROM snapshot WHERE kind = "
+                        "'parameters' AND epoch > 0 GROUP BY epoch ORDER BY 1"};
+       rows.next();)
+    result.push_back(rows.integer(0).value_or(0));
   return result;
 }
 
@@ -65,11 +65,11 @@ std::vector<metric_point> waiting_times(const event_index& events,
 std::vector<metric_point> distances_to_mean(recording_file& file,
                                             const event_index& events) {
   std::vector<int64_t> peers;
-  std::vector<uint32_t> positions;
+  std::vector<uint32_t> peer_indices;
   for (size_t i = 0; i < file.nodes().size(); ++i)
     if (file.nodes()[i].role == "peer") {
       peers.push_back(file.nodes()[i].id);
-      positions.push_back(static_cast<uint32_t>(i));
+      peer_indices.push_back(static_cast<uint32_t>(i));
     }
   std::vector<metric_point> result;
   auto ends = last_events_by_position(file);
@@ -87,7 +87,7 @@ std::vector<metric_point> distances_to_mean(recording_file& file,
                                   / parameters_read_max);
       for (size_t k = 0; k < peers.size(); ++k)
         result.push_back(
-          {events[place].time, ends[i], positions[k],
+          {events[place].time, ends[i], peer_indices[k],
            static_cast<float>(distance(
              *states.find(state_kind::weights, peers[k], ends[i]), mean))});
     } catch (const input_error&) {

@@ -11,8 +11,6 @@
 
 namespace caps {
 
-// Viewer metrics that are computed from a recording rather than stored in it.
-
 /// Computes "waited": the duration in seconds of each wait, at the time it
 /// ended.
 std::vector<metric_point> waiting_times(const event_index& events,

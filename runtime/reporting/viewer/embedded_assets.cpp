@@ -1,3 +1,6 @@
+// Embeds the viewer's page in the executable, so that serving it needs no
+// installed files.
+
 #include "runtime/reporting/viewer/embedded_assets.hpp"
 
 #include <algorithm>

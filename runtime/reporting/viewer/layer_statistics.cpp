@@ -45,8 +45,8 @@ double distance_of(const state_tensor& tensor, const state_tensor& other) {
   return std::sqrt(squares);
 }
 
-bool have_same_size(const state_tensor& x, const state_tensor& y) {
-  return x.values.size() == y.values.size();
+bool have_same_size(const state_tensor& tensor, const state_tensor& other) {
+  return tensor.values.size() == other.values.size();
 }
 
 json number_of(double x) {

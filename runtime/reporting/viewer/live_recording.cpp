@@ -123,7 +123,7 @@ live_recording::poll_result live_recording::poll() {
 }
 
 bool live_recording::is_live() const {
-  // A finalized part is about to be merged.
+  // If only the head's part has ended, the merged recording is still to come.
   if (has_ended_)
     return opened_ != path_;
   return written_here_ || lock_probe_->find();

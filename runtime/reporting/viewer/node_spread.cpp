@@ -13,6 +13,7 @@ namespace caps {
 
 namespace {
 
+/// Returns the median of the nodes' latest values.
 /// @pre some node has a value
 float median_of_nodes(const latest_values& latest) {
   std::vector<float> values;
@@ -41,6 +42,9 @@ node_spread spread_of(const curve_bundle& curves,
   for (size_t i = 0; i < curves.times.size(); ++i) {
     auto time = curves.times[i];
     auto round = rounds.rounds_at(time);
+    // Without a new value, a node keeps its latest one, unless it is down. In a
+    // federated run, a value other than a score also expires once it is older
+    // than the previous round, because its client is no longer taking part.
     for (auto node : nodes) {
       auto value = static_cast<double>(curves.nodes[node][i]);
       if (!std::isnan(value)) {

@@ -19,7 +19,8 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-/// Graphs with more edges are not drawn.
+/// A graph with more edges is sent without any, so the page draws only its
+/// nodes.
 constexpr size_t edges_max = 20'000;
 
 struct edge_sum {
@@ -68,6 +69,7 @@ json edges_json(const recording_file& file, const event_index& events) {
   auto key = [](size_t from, size_t to) {
     return static_cast<uint64_t>(from) << 32 | static_cast<uint64_t>(to);
   };
+  // Enter the topology's edges first, so that those without traffic appear too.
   std::unordered_map<uint64_t, edge_sum> sums;
   std::unordered_map<int64_t, size_t> indices;
   for (size_t i = 0; i < file.nodes().size(); ++i)
@@ -104,8 +106,9 @@ json edges_json(const recording_file& file, const event_index& events) {
 } // namespace
 
 int64_t end_of(recording_file& file, const event_index& events) {
-  query q{file, "SELECT max(time) FROM metric"};
-  return std::max(events.end(), q.next() ? q.integer(0).value_or(0) : 0);
+  query latest{file, "SELECT max(time) FROM metric"};
+  return std::max(events.end(),
+                  latest.next() ? latest.integer(0).value_or(0) : 0);
 }
 
 json facts_of(recording_file& file, const event_index& events) {

@@ -176,7 +176,8 @@ json run_panels::traffic(time_window window, size_t limit) const {
 
 json run_panels::moment(uint32_t event, const std::string& metric) {
   auto nodes = json::array();
-  // A message is in flight if it was sent up to `event` and arrives later.
+  // A message is in flight if it was sent up to `event` and arrives later. No
+  // message spans more than `max_event_gap` events, which bounds the search.
   std::vector<size_t> inbox(nodes_);
   auto begun = event != indexed_event::no_event;
   auto next = begun ? event + 1 : 0;
@@ -217,6 +218,8 @@ json run_panels::spread(const curve_bundle& all, bool is_score) const {
   std::string name = training.empty() ? "servers" : roles_.training_role + "s";
   if (nodes.size() == 1)
     name = nodes[0] < nodes_ ? file_.nodes()[nodes[0]].name : "all";
+  // A curve of scores starts once all initial nodes have one, because an
+  // earlier median would describe only the fastest nodes.
   std::optional<std::set<size_t>> awaited;
   if (is_score) {
     awaited.emplace();

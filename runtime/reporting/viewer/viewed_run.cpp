@@ -110,6 +110,8 @@ nlohmann::ordered_json viewed_run::command(int64_t from,
   // The page may already show events that this reader has not seen.
   refresh_debugger();
   auto& commands = debugger_->commands;
+  // The page keeps the cursor and sends it with each command, so that several
+  // pages can share one debugger.
   auto& place = commands.place();
   place.to_position(std::clamp(from, place.start(), place.end()));
   if (words in{line}; !in.done())

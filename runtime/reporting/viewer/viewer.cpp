@@ -173,6 +173,7 @@ exit_code serve_viewer(const viewer_options& options,
           const node_state* buffers) {
         return predictor.of(file, weights, buffers);
       };
+  // The page reads its initial event from the URL; see ui/src/url_state.ts.
   std::string url_state;
   if (!options.at.empty()) {
     recording_file first{

@@ -71,6 +71,7 @@ public:
   /// Returns a non-owning view of a nested object.
   fields inside(const char* name) const { return fields{all_.at(name)}; }
 
+  /// Returns an array of node indices; empty if the field is missing.
   std::vector<size_t> places(const char* name) const {
     std::vector<size_t> result;
     auto i = all_.find(name);
@@ -101,6 +102,8 @@ private:
 
   static int64_t checked(const char* name, const nlohmann::json& value,
                          int64_t least, int64_t most) {
+    // Bound an unsigned value first, because a huge one would wrap around in
+    // the conversion to `int64_t`.
     auto good
       = value.is_number_integer()
         && (!value.is_number_unsigned() || value.get<uint64_t>() <= number_max)
@@ -114,6 +117,8 @@ private:
   const nlohmann::json& all_;
 };
 
+/// Returns the recording whose index is in the field `name`; by default the
+/// first.
 viewed_run& run_of(viewer_api& api, const fields& in,
                    const char* name = "recording") {
   auto last = static_cast<int64_t>(api.size()) - 1;
@@ -192,6 +197,8 @@ json traffic_endpoint(viewer_api& api, const fields& in) {
     static_cast<size_t>(in.number("limit", 1, traffic_events_max)));
 }
 
+/// Returns the state of all nodes after "event", or else after the last event
+/// up to "time". Without either, returns the state before the first event.
 json moment_endpoint(viewer_api& api, const fields& in) {
   auto event = in.number_or("event", -1, -1, number_max);
   auto& panels = run_of(api, in).panels(event);
@@ -213,7 +220,9 @@ json curves_endpoint(viewer_api& api, const fields& in) {
     in.places("nodes"));
 }
 
-/// Returns the first event at which two runs diverge.
+/// Returns the first event in which two recordings differ. "event" is null if
+/// they are identical, and "time" is null if the first has no such event.
+/// Passing `number_max` to `panels` loads all events.
 json divergence_endpoint(viewer_api& api, const fields& in) {
   const auto& one = run_of(api, in).panels(number_max).events();
   const auto& other = run_of(api, in, "other").panels(number_max).events();
@@ -240,6 +249,7 @@ json completions_endpoint(viewer_api& api, const fields& in) {
   return {{"words", run_of(api, in).completions(in.text("line"))}};
 }
 
+/// Returns the id of the node whose index is in the field "node".
 int64_t id_of(const recording_file& file, const fields& in) {
   auto last = static_cast<int64_t>(file.nodes().size()) - 1;
   return file.nodes()[static_cast<size_t>(in.number("node", 0, last))].id;
@@ -360,6 +370,7 @@ viewer_api::viewer_api(options settings, const std::atomic<bool>& canceled)
   : options_(std::move(settings)), canceled_(canceled) {
   for (const auto& path : options_.recordings)
     add(path);
+  // Also open the parent of each given fork, so that the charts can overlay it.
   for (size_t i = 0, given = runs_.size(); i < given; ++i)
     if (auto parent = find_parent(runs_[i].file());
         parent && !parent->recording.empty())

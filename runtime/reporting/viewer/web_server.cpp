@@ -61,6 +61,8 @@ http_response asset_response(const http_request& request,
     return http_error(404, "not found");
   if (request.method != "GET")
     return http_error(405, "expected GET");
+  // Only the page needs the token. The browser requests its script and style
+  // sheet without one, and they contain no data of a run.
   if (request.path() == "/"
       && !auth.is_token(http_auth::token_in(request.target)))
     return http_error(403, "missing or invalid token; open the full URL that "
@@ -126,6 +128,7 @@ private:
     auto thread = viewer_api::thread_of(endpoint_name);
     if (!thread)
       return respond(http_error(404, "unknown API endpoint"));
+    // Copy the body, because `request` is valid only during this call.
     asio::post(thread_of(*thread),
                [this, endpoint_name, body = std::string{request.body},
                 respond = std::move(respond)] {
