@@ -22,7 +22,8 @@ namespace {
 /// The low bytes are noise, so higher levels gain nothing.
 constexpr int zstd_level = 1;
 
-/// Small enough for the L1 cache.
+/// The size of the buffers through which data streams to and from zstd. It is
+/// small enough for the L1 cache.
 constexpr size_t piece_bytes = 16384;
 
 /// Sampling stride of `distance`.

@@ -54,10 +54,12 @@ void throw_if_in_use(const std::filesystem::path& recording) {
   lock_probe probe{recording};
   auto deadline = std::chrono::steady_clock::now() + recording_lock_timeout;
   pid_t holder = 0;
+  // Wait for the lock to be released, but fail at once if the file changes.
   while (true) {
     auto current = probe.find();
     holder = current.value_or(holder);
-    // A run that has just closed its recording still writes its other results.
+    // A change shows that the holder is a run. Even after it has closed its
+    // recording, it still writes its other results.
     if (modified() != before)
       break;
     if (!current)

@@ -48,8 +48,8 @@ bool query::next() {
   return false;
 }
 
-/// Fetching the value only once is safe because a single thread owns the
-/// connection.
+/// Fetches the value once for both its type and its content. SQLite allows that
+/// because a single thread owns the connection.
 std::optional<int64_t> query::integer(int column) {
   auto value = sqlite3_column_value(statement_.get(), column);
   if (sqlite3_value_type(value) != SQLITE_INTEGER)

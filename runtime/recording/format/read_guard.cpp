@@ -72,10 +72,10 @@ bool lists_word(const Words& words, const char* word) {
 
 read_guard::read_guard(SQLite::Database& connection) : connection_(connection) {
   auto db = connection.getHandle();
-  for (auto [what, value] : guard_settings)
-    sqlite3_db_config(db, what, value, nullptr);
-  for (auto [what, value] : limits)
-    sqlite3_limit(db, what, value);
+  for (auto [setting, value] : guard_settings)
+    sqlite3_db_config(db, setting, value, nullptr);
+  for (auto [setting, value] : limits)
+    sqlite3_limit(db, setting, value);
   add_quantiles(connection);
   sqlite3_progress_handler(db, instructions_between_checks,
                            &read_guard::on_progress, this);

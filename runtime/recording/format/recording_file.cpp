@@ -52,7 +52,8 @@ std::string uri(const std::filesystem::path& path) {
   auto target = (is_link ? std::filesystem::canonical(path) : path).string();
   if (!has_content(target) || !has_content(target + "-wal"))
     return result + "&immutable=1";
-  // Even a reader opens them, and it writes the WAL index unless told not to.
+  // Even a reader opens these side files, so they must not lead to someone
+  // else's data. It also writes the WAL index, unless `readonly_shm` is set.
   for (auto suffix : {"-wal", "-shm", "-journal"})
     require_unshared(target + suffix);
   return is_link ? result + "&readonly_shm=1" : result;
@@ -131,6 +132,7 @@ bool recording_file::refresh() {
 void recording_file::fail(const SQLite::Exception& e) const {
   // If the guard aborted the query, report the cancellation or the timeout.
   guard_.check();
+  // The low byte of an extended result code is the primary code.
   auto code = e.getErrorCode() & 0xff;
   if (code == SQLITE_BUSY || code == SQLITE_LOCKED)
     throw error(fmt::format("{}: in use by another program: {}", path_.string(),
@@ -293,9 +295,9 @@ void recording_file::read_metrics() {
 }
 
 const recorded_node& recording_file::node(int64_t id) const {
-  auto i = std::ranges::find(nodes_, id, &recorded_node::id);
-  if (i != nodes_.end())
-    return *i;
+  auto found = std::ranges::find(nodes_, id, &recorded_node::id);
+  if (found != nodes_.end())
+    return *found;
   if (nodes_.empty())
     throw input_error("this recording has no nodes");
   throw input_error(fmt::format("node {} does not exist: expected {} to {}", id,

@@ -28,12 +28,12 @@ public:
   /// `std::string_view`, or a byte span. Passing several columns per call is
   /// faster.
   template <class... Columns>
-  [[gnu::flatten]] row_digest& add(const Columns&... xs) {
-    auto bytes = (size_max(xs) + ...);
+  [[gnu::flatten]] row_digest& add(const Columns&... columns) {
+    auto bytes = (size_max(columns) + ...);
     if (bytes > static_cast<size_t>(limit_ - end_))
       grow(bytes);
     auto to = end_;
-    ((to = put(to, xs)), ...);
+    ((to = put(to, columns)), ...);
     end_ = to;
     return *this;
   }
@@ -42,48 +42,51 @@ public:
 
 private:
   template <class Column>
-  static size_t size_max(const Column& x) {
+  static size_t size_max(const Column& column) {
     constexpr size_t tag_and_word = 1 + sizeof(uint64_t);
-    if constexpr (requires { x.size(); })
-      return tag_and_word + x.size();
+    if constexpr (requires { column.size(); })
+      return tag_and_word + column.size();
     else {
       static_assert(!std::is_convertible_v<Column, std::string_view>);
       return tag_and_word;
     }
   }
 
-  // Each of these functions returns the next write position.
+  // Each of these functions returns the next write position. A column begins
+  // with a type tag, and a blob also with its length, so that different rows
+  // never produce the same bytes.
 
   template <class... Words>
-  static std::byte* put_words(std::byte* to, Words... xs) {
-    ((std::memcpy(to, &xs, sizeof xs), to += sizeof xs), ...);
+  static std::byte* put_words(std::byte* to, Words... words) {
+    ((std::memcpy(to, &words, sizeof words), to += sizeof words), ...);
     return to;
   }
 
-  static std::byte* put(std::byte* to, int64_t x) {
-    return put_words(to, 'i', x);
+  static std::byte* put(std::byte* to, int64_t value) {
+    return put_words(to, 'i', value);
   }
 
-  static std::byte* put(std::byte* to, double x) {
-    return put_words(to, 'r', x == 0 ? 0 : x); // SQLite does not preserve -0.0
+  static std::byte* put(std::byte* to, double value) {
+    // SQLite does not preserve -0.0.
+    return put_words(to, 'r', value == 0 ? 0 : value);
   }
 
-  static std::byte* put(std::byte* to, std::span<const std::byte> x) {
-    return std::copy(x.begin(), x.end(),
-                     put_words(to, 'b', static_cast<uint64_t>(x.size())));
+  static std::byte* put(std::byte* to, std::span<const std::byte> value) {
+    return std::copy(value.begin(), value.end(),
+                     put_words(to, 'b', static_cast<uint64_t>(value.size())));
   }
 
-  static std::byte* put(std::byte* to, std::string_view x) {
-    return put(to, std::as_bytes(std::span{x}));
+  static std::byte* put(std::byte* to, std::string_view value) {
+    return put(to, std::as_bytes(std::span{value}));
   }
 
-  static std::byte* put(std::byte* to, const std::optional<int64_t>& x) {
-    return x ? put(to, *x) : put_words(to, 'n');
+  static std::byte* put(std::byte* to, const std::optional<int64_t>& value) {
+    return value ? put(to, *value) : put_words(to, 'n');
   }
 
   /// Recordings store NaN as NULL.
-  static std::byte* put(std::byte* to, const std::optional<double>& x) {
-    return x && !std::isnan(*x) ? put(to, *x) : put_words(to, 'n');
+  static std::byte* put(std::byte* to, const std::optional<double>& value) {
+    return value && !std::isnan(*value) ? put(to, *value) : put_words(to, 'n');
   }
 
   void grow(size_t bytes);

@@ -36,6 +36,8 @@ struct recording_table {
 /// - layout: the parameters and buffers as a JSON array of {name, shape,
 ///   offset, numel, kind}
 /// - outline: see `run_outline`
+/// - arithmetic, numerics: the CPU kernels and the `numerics_revision`, with
+///   which a replay explains a divergence
 /// - optional: preprocessing, data_digest (see `data_metadata`)
 /// - progress_unit: "epoch" (the default) or "step"; with "step", the `epoch`
 ///   columns of `metric` and `snapshot` hold the global step
@@ -44,13 +46,13 @@ struct recording_table {
 /// - with several processes: processes (the count), placement (a JSON array of
 ///   each process's nodes), clock_uncertainty (error bound of the alignment of
 ///   the hosts' clocks)
-/// - in a fork: changes (a JSON array of {after, set}), told (the length of the
-///   event prefix ordered by a real-clock recording), parent ({path, after,
-///   time, fingerprint}; see replay/fork_parent.hpp)
+/// - in a fork: changes (a JSON array of {after, set}), told (the number of
+///   leading events whose order comes from a real-clock recording), parent
+///   ({path, after, time, fingerprint}; see replay/fork_parent.hpp)
 /// - after the run: ended ({code, text, status, warnings, excluded_nodes}),
 ///   events (the count), chain (of the last event)
 ///
-/// `node`: role ("peer", "worker", "parameter_server"), name, neighbors (the
+/// `node`: role ("peer", "worker", "parameter_server"), name, neighbours (the
 /// out-neighbors as a JSON array).
 ///
 /// `event`:
@@ -93,8 +95,8 @@ struct recording_table {
 ///   "run" and "observed" (node -1) and one "node" row per node. Epoch and step
 ///   are 0, except that the step of "run" counts the snapshots skipped for
 ///   `recording.budget`. In a multi-process run, the head's recording part
-///   holds them, with the snapshot number as epoch and one "process" row per
-///   worker.
+///   holds them, with the snapshot number as epoch, the elapsed time as the
+///   step of "run", and one "process" row per node process.
 /// - Beyond the budget, one "reference" row (JSON, otherwise like "run") stands
 ///   for all kinds but "observed"; see store/latest_snapshot.hpp.
 /// - The encoding suffix "/zstd" marks compression (delta_codec.hpp), and

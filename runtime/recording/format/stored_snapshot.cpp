@@ -1,4 +1,4 @@
-// A decompressed row of the `snapshot` table.
+// Reads a row of the `snapshot` table: checks its checksum and decompresses it.
 
 #include "runtime/recording/format/stored_snapshot.hpp"
 
@@ -59,6 +59,8 @@ public:
 
 private:
   uint64_t checksum_of(int64_t id, const stored_snapshot& snapshot) {
+    // A checksum is chained to that of the previous row. Trusting the stored
+    // value lets this check one snapshot without reading all earlier ones.
     query before{file_, "SELECT checksum FROM snapshot WHERE id = ?"};
     before.bind(id - 1);
     auto chain = before.next() ? before.integer(0).value_or(0) : 0;

@@ -59,7 +59,7 @@ clock_offset reversed(const clock_offset& offset) {
 
 using recording_part_list = std::vector<std::unique_ptr<recording_part>>;
 
-/// Groups parts by host. The host of the first part has index 0.
+/// Groups parts by host. Index 0 is the host of the first part that has events.
 class part_hosts {
 public:
   explicit part_hosts(const recording_part_list& parts) {
@@ -79,8 +79,8 @@ public:
       if (is_new)
         names_.emplace_back();
       host_of_part_.push_back(found->second);
-      auto& own = names_[found->second];
-      own += (own.empty() ? "" : ", ") + part->name();
+      auto& part_names = names_[found->second];
+      part_names += (part_names.empty() ? "" : ", ") + part->name();
     }
   }
 
@@ -176,8 +176,8 @@ void clock_alignment::add(size_t from, size_t to, int64_t sent,
                           int64_t received) {
   auto forward = from < to;
   auto& all = pairs_[std::minmax(from, to)];
-  auto& own = all[(forward ? sent : received) / one_second];
-  auto& fastest = forward ? own.outbound : own.inbound;
+  auto& delays = all[(forward ? sent : received) / one_second];
+  auto& fastest = forward ? delays.outbound : delays.inbound;
   fastest = std::min(fastest.value_or(received - sent), received - sent);
 }
 

@@ -27,7 +27,8 @@ namespace caps {
 
 namespace {
 
-/// Commit interval.
+/// The size of the snapshots and payloads at which the merge commits a
+/// transaction.
 constexpr size_t merged_bytes_per_commit = size_t{8} << 20;
 
 /// Implements `merge_recordings`. Events are merged first, because this assigns
@@ -108,17 +109,17 @@ private:
   template <class Key>
   part_stream* find_stream(const std::map<Key, part_stream*>& all, Key key,
                            int64_t time) const {
-    auto i = all.find(key);
-    if (i == all.end())
+    auto found = all.find(key);
+    if (found == all.end())
       return nullptr;
-    auto late = late_starts_.find(i->second);
+    auto late = late_starts_.find(found->second);
     return late != late_starts_.end() && time < late->second ? nullptr
-                                                             : i->second;
+                                                             : found->second;
   }
 
   /// Returns the part that holds an event of `node` before the elapsed `time`,
-  /// or null if that part is missing. A negated event is from before the run
-  /// resumed.
+  /// or null if that part is missing. A negative event number refers to the
+  /// time before the run resumed, whose events are in the head's part.
   part_stream* stream_of_event(node_id node, int64_t event, int64_t time) {
     return event < 0 ? head_ : find_stream(stream_by_node_, node, time);
   }
@@ -191,6 +192,8 @@ private:
       return nullptr;
     part_stream* result = nullptr;
     for (auto& input : streams_) {
+      // A process that was down during the next snapshot has no cut in it, so
+      // only the times order its events relative to the snapshot.
       auto was_down = next_state() && cut_of(input, *next_state()) == nullptr;
       if (input.next && (was_down || precedes_state(input)) && is_ready(input)
           && (result == nullptr || input.next->time < result->next->time))
@@ -306,6 +309,7 @@ private:
       if (input.next && !wall_origin_)
         wall_origin_ = input.created();
     }
+    // The parts of a resumed run already hold elapsed times.
     origin_ = is_resumed ? 0 : origin();
     for (const auto& stream : streams_)
       if (stream.part->file.meta("late"))
@@ -362,7 +366,8 @@ private:
   }
 
   void add_snapshots() {
-    // Includes the run snapshots from before the run resumed.
+    // The run snapshots from before the run resumed have `epoch` 0. They need
+    // no translation, so they are copied along with the node snapshots.
     auto rows
       = rows_by_event("SELECT id, sequence FROM snapshot WHERE kind IN "
                       "('parameters', 'buffers') OR epoch = 0 ORDER BY id");
@@ -448,8 +453,8 @@ private:
   /// of `node`.
   int64_t events_until(node_id node, int64_t time) const {
     auto start = starts_.find(node);
-    auto all = time + (start != starts_.end() ? start->second : 0);
-    return std::ranges::upper_bound(latest_, all) - latest_.begin();
+    auto run_time = time + (start != starts_.end() ? start->second : 0);
+    return std::ranges::upper_bound(latest_, run_time) - latest_.begin();
   }
 
   void add_notes() {
@@ -585,6 +590,8 @@ merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
     result = merge.run();
     if (const auto& latest = merge.latest_snapshot())
       save_latest_snapshot(to, *latest);
+    // SQLite must not apply the side files of a replaced recording to the new
+    // one.
     for (auto ending : {"-wal", "-shm", "-journal"})
       std::filesystem::remove(to.string() + ending, unknown);
     std::filesystem::rename(temporary_path, to);

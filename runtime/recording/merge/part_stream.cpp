@@ -53,6 +53,8 @@ recording_metadata merged_metadata(const part_stream_list& parts) {
   query meta{source_file, "SELECT key, value FROM meta"};
   while (meta.next())
     result.meta[meta.text(0)] = meta.text(1);
+  // Drop the keys that describe only the source part. The merge writes new
+  // values for the first three when it finishes.
   for (auto key : {"ended", "events", "chain"})
     result.meta.erase(key);
   for (auto key : part_meta_keys)

@@ -151,6 +151,7 @@ private:
              const std::map<int64_t, part_mapping::place>& causes,
              const part_mapping& mapping) const {
     due_name name{tensor.name};
+    // A delivery must not be due before the time of the merged snapshot.
     if (name.field == "time")
       set(tensor, virtual_start.count()
                     + std::max(now_, mapping.time(integer_in(tensor)
@@ -233,11 +234,11 @@ run_snapshot translate_snapshot(const run_snapshot& snapshot,
   // Translate each node's state with the mapping of the process that hosted it.
   result.nodes = std::move(shares.nodes);
   for (node_id id = 0; auto& state : result.nodes) {
-    if (auto i = mapping_by_node.find(id); state != absent_node_state) {
-      if (i == mapping_by_node.end())
+    if (auto hosted = mapping_by_node.find(id); state != absent_node_state) {
+      if (hosted == mapping_by_node.end())
         throw data_error(fmt::format("{}: corrupt: no process hosts node {}",
                                      head.path().string(), id));
-      state = remap_node_state(state, id, *i->second);
+      state = remap_node_state(state, id, *hosted->second);
     }
     ++id;
   }

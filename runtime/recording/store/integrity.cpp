@@ -131,7 +131,8 @@ public:
       attempt(check);
     if (corruption_.empty())
       return {{}, result_.ended, {}};
-    // Even an empty prefix of a table is unreadable if its first page is.
+    // Fail now if the first page of a table is corrupt, because then not even
+    // an empty prefix of the table can be read.
     for (auto table : {"metric", "note", "snapshot", "payload"})
       query{file_, fmt::format("SELECT 1 FROM {} LIMIT 1", table)}.next();
     // The prefix ends at the last transaction that is intact in all tables.
@@ -166,14 +167,14 @@ private:
   std::vector<int64_t> rows_at_seals(const std::vector<int64_t>& chains,
                                      int64_t seal_row::* chain) const {
     std::vector<int64_t> result;
-    size_t n = 0;
+    size_t row_count = 0;
     for (const auto& seal : seals_) {
-      auto last = [&] { return n == 0 ? 0 : chains[n - 1]; };
-      while (n < chains.size() && last() != seal.*chain)
-        ++n;
+      auto last = [&] { return row_count == 0 ? 0 : chains[row_count - 1]; };
+      while (row_count < chains.size() && last() != seal.*chain)
+        ++row_count;
       if (last() != seal.*chain)
         break;
-      result.push_back(static_cast<int64_t>(n));
+      result.push_back(static_cast<int64_t>(row_count));
     }
     return result;
   }
@@ -305,12 +306,17 @@ private:
       result_.events = expected;
       close();
     }
+    // A seal that was not reached covers events that were removed from the end.
     if (seal != seals_.end())
       fail("event {}: row is missing", result_.events + 1);
   }
 
   /// Checks the checksum chain of one table.
   /// @param place the table's index in `chains_`
+  /// @param numbered whether the ids must be consecutive, starting at 1
+  /// @param count incremented for each intact row
+  /// @param sealed the checksum of the table's last row, according to the last
+  ///   seal
   /// @param read reads a row's columns after the id and returns its checksum,
   ///   chained to the previous row's
   template <class F>
@@ -330,6 +336,7 @@ private:
       if (keeps_chains_)
         chains_[place].push_back(signed_bits(before));
     }
+    // The chain alone cannot reveal that rows at its end were removed.
     if (signed_bits(before) != sealed)
       fail("{} {}: row is missing", table, count + 1);
   }
@@ -378,6 +385,8 @@ private:
                 true, result_.snapshots, seals_.back().snapshots,
                 [](int64_t, typed_columns& row, uint64_t before) {
                   row_digest digest{before};
+                  // The four integer columns, then the three text or blob
+                  // columns.
                   for (int i = 0; i < 4; ++i)
                     digest.add(row.integer());
                   for (int i = 0; i < 3; ++i)

@@ -112,6 +112,8 @@ void add_snapshot_reference(recording_writer& to, const run_snapshot& snapshot,
       snapshot.position, no_node, 0, snapshot.number, run_state_kind::observed,
       std::string{run_state_encoding}, std::as_bytes(std::span{bytes})});
   auto text = nlohmann::json(reference_to(snapshot)).dump();
+  // In a multi-process run, whose snapshots are numbered, the `step` column
+  // holds the elapsed time instead; see `read_latest_snapshot`.
   to.add(recording_writer::snapshot_row{
     snapshot.position, no_node,
     snapshot.number > 0 ? snapshot.elapsed : left_out, snapshot.number,
@@ -155,7 +157,8 @@ std::optional<run_snapshot> read_latest_snapshot(recording_file& file,
     if (result.nodes.size() != file.nodes().size()
         || reference_to(result).digest != digest)
       throw data_error("the states do not match their reference");
-    // The digest covers only the states.
+    // The digest covers only the states, so take the rest from the recording,
+    // whose rows have checksums.
     result.position = row->sequence;
     result.number = row->position;
     result.elapsed = result.number > 0 ? row->step : 0;

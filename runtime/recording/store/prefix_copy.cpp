@@ -13,7 +13,8 @@ namespace caps {
 
 namespace {
 
-/// Commit intervals, in bytes and in events.
+/// The amount of data, in bytes and in events, after which the copy lets the
+/// caller commit.
 constexpr size_t copied_bytes_per_commit = size_t{8} << 20;
 constexpr int64_t copied_events_per_commit = 100'000;
 

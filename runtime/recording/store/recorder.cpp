@@ -52,6 +52,7 @@ std::vector<char> bytes_of(const caf::message& message) {
 int64_t count_snapshot_nodes(const recording_metadata& metadata,
                              const std::vector<node_id>& recorded_nodes) {
   return std::ranges::count_if(metadata.nodes, [&](const node_row& node) {
+    // Workers take no snapshots, because their servers hold the model.
     return node.role != "worker"
            && (recorded_nodes.empty()
                || std::ranges::count(recorded_nodes, node.id) > 0);
@@ -150,7 +151,8 @@ void recorder::copy_prefix(bool on_real_clock) {
   needs_time_rebase_ = on_real_clock;
   if (options_.original->meta("clock") != "real")
     return;
-  // On the real clock, training continued during evaluation.
+  // On the real clock, evaluation lags training, so the position in the
+  // recording does not tell which metrics it already has; see `copied_`.
   copied_.emplace();
   query metrics{*options_.original, "SELECT name, node, epoch, step FROM "
                                     "metric WHERE sequence <= ?"};
@@ -465,7 +467,9 @@ void recorder::write(const event_row& row, const parameter_snapshot& snapshot) {
     auto host = to_tensor(content).cpu();
     std::span bytes{static_cast<const std::byte*>(host.data_ptr()),
                     host.nbytes()};
-    // Holding a view could pin a larger tensor, or a slot of the transport.
+    // The writer may keep the tensor as the base of later deltas. Share it only
+    // if it owns exactly its memory: a view could pin a larger tensor, or a
+    // slot of the transport.
     auto owns_memory = host.storage().allocator() != nullptr
                        && host.storage().nbytes() == host.nbytes();
     writer_->add(recording_writer::snapshot_row{
@@ -638,6 +642,7 @@ void recorder::record_metrics(const node_metrics& report) {
     auto name = metric.name;
     if (!metric.subject.empty())
       name += "." + metric.subject;
+    // Bin 0 gets a suffix only if the metric has other bins.
     auto in_histogram
       = std::ranges::any_of(report.values, [&](const metric_value& other) {
           return other.name == metric.name && other.bin != 0;

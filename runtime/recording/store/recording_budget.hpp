@@ -57,7 +57,7 @@ private:
   /// Bytes used, and the bytes that remained when `every_` was last doubled.
   size_t used_ = 0;
   size_t remaining_bytes_;
-  /// Snapshots are stored in every n-th of the epochs that offer them.
+  /// Of the epochs at which nodes offer snapshots, every `every_`-th is stored.
   int64_t every_ = 1;
   int64_t steps_between_;
   /// Step of each node's last stored snapshot.

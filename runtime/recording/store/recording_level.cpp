@@ -20,11 +20,11 @@ constexpr std::array<std::string_view, 4> level_names{"off", "metrics",
 } // namespace
 
 recording_level parse_recording_level(std::string_view name) {
-  auto i = std::ranges::find(level_names, name);
-  if (i == level_names.end())
+  auto found = std::ranges::find(level_names, name);
+  if (found == level_names.end())
     throw input_error(fmt::format("unknown recording level '{}'; known: {}",
                                   name, fmt::join(level_names, ", ")));
-  return static_cast<recording_level>(i - level_names.begin());
+  return static_cast<recording_level>(found - level_names.begin());
 }
 
 std::string_view to_text(recording_level level) {

@@ -39,6 +39,7 @@ bool is_cut_off(const std::filesystem::path& path) {
       result = result << 8 | static_cast<unsigned char>(header[i]);
     return result;
   };
+  // The header has the page count at offset 28, and the page size at offset 16.
   auto pages = big_endian(28, 4);
   return pages <= 1 || size < pages * big_endian(16, 2);
 }
@@ -146,6 +147,8 @@ bool part_exists(const std::filesystem::path& file) {
     recording_file{file};
     return true;
   } catch (const data_error&) {
+    // A tiny unreadable file was only just created. A larger one is a damaged
+    // part, which counts as existing so that its error is reported.
     return std::filesystem::file_size(file) > empty_database_bytes_max;
   }
 }

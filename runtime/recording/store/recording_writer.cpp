@@ -73,7 +73,8 @@ recording_writer::recording_writer(std::filesystem::path file,
       fmt::format("PRAGMA application_id = {}", recording_application_id));
     database_->exec(fmt::format("PRAGMA user_version = {}", recording_version));
     create_tables();
-    // The file is then a recording even if it is copied without SQLite's WAL.
+    // Move the tables from SQLite's WAL into the main file, so that the file is
+    // a valid recording even if it is copied without the WAL.
     if (uses_wal_)
       database_->tryExec("PRAGMA wal_checkpoint(PASSIVE)");
   });
@@ -242,7 +243,8 @@ void recording_writer::add(const snapshot_row& snapshot) {
   auto bytes = std::as_bytes(std::span{packed.bytes});
   guarded([&] {
     open_transaction();
-    // As a temporary, the digest frees its copy before SQLite makes one.
+    // The digest holds a copy of the bytes. As a temporary, it frees that copy
+    // before SQLite makes its own.
     snapshot_chain_
       = row_digest{snapshot_chain_}
           .add(snapshot.sequence, int64_t{snapshot.node}, snapshot.step,

@@ -11,12 +11,12 @@ namespace caps {
 template <class Row>
 class row_list {
 public:
-  template <class... Xs>
-  void emplace_back(Xs&&... xs) {
+  template <class... Args>
+  void emplace_back(Args&&... args) {
     if (blocks_.empty() || blocks_.back().size() == rows_in_block)
       blocks_.emplace_back().reserve(rows_in_block);
     auto& block = blocks_.back();
-    block.emplace_back(std::forward<Xs>(xs)...);
+    block.emplace_back(std::forward<Args>(args)...);
     if (block.size() + 1 < rows_in_block)
       fetch(block.data() + block.size() + 1);
   }

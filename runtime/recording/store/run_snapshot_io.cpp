@@ -46,6 +46,8 @@ void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
       std::string{run_state_encoding}, std::as_bytes(std::span{bytes})});
   };
   constexpr auto none = static_cast<size_t>(no_node);
+  // The head numbers its snapshots from 1 and stores the elapsed time in the
+  // `step` column. Other recordings have the number 0; see schema.hpp.
   add(snapshot.position, none,
       snapshot.number > 0 ? snapshot.elapsed : left_out, run_state_kind::run,
       snapshot.run);

@@ -23,7 +23,7 @@ inline constexpr const char* node = "node";
 /// A `run_snapshot::process_state`, in the head's recording part only. The
 /// columns `node`, `sequence` and `step` hold its process, position and time.
 inline constexpr const char* process = "process";
-/// Stands for all rows but `observed` if the snapshot exceeded the budget; see
+/// Replaces all rows but `observed` if the snapshot exceeded the budget; see
 /// latest_snapshot.hpp.
 inline constexpr const char* reference = "reference";
 

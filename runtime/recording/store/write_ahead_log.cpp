@@ -52,25 +52,25 @@ public:
   }
 
   template <class T>
-  record_writer& operator<<(const T& x) {
+  record_writer& operator<<(const T& value) {
     static_assert(std::is_arithmetic_v<T>);
-    bytes_.append(reinterpret_cast<const char*>(&x), sizeof x);
+    bytes_.append(reinterpret_cast<const char*>(&value), sizeof value);
     return *this;
   }
 
   template <class T>
-  record_writer& operator<<(const std::optional<T>& x) {
-    return *this << x.has_value() << x.value_or(T{});
+  record_writer& operator<<(const std::optional<T>& value) {
+    return *this << value.has_value() << value.value_or(T{});
   }
 
-  record_writer& operator<<(std::string_view x) {
-    *this << x.size();
-    bytes_ += x;
+  record_writer& operator<<(std::string_view value) {
+    *this << value.size();
+    bytes_ += value;
     return *this;
   }
 
-  record_writer& operator<<(const std::string& x) {
-    return *this << std::string_view{x};
+  record_writer& operator<<(const std::string& value) {
+    return *this << std::string_view{value};
   }
 
   const std::string& done() {
@@ -91,30 +91,30 @@ public:
   explicit record_reader(std::string_view bytes) : rest_(bytes) {}
 
   template <class T>
-  record_reader& operator>>(T& x) {
+  record_reader& operator>>(T& value) {
     static_assert(std::is_arithmetic_v<T>);
-    std::memcpy(&x, take(sizeof x).data(), sizeof x);
+    std::memcpy(&value, take(sizeof value).data(), sizeof value);
     return *this;
   }
 
-  record_reader& operator>>(bool& x) {
-    x = take(sizeof x)[0] != 0;
+  record_reader& operator>>(bool& value) {
+    value = take(sizeof value)[0] != 0;
     return *this;
   }
 
   template <class T>
-  record_reader& operator>>(std::optional<T>& x) {
+  record_reader& operator>>(std::optional<T>& target) {
     bool has_value = false;
     T value{};
     *this >> has_value >> value;
-    x = has_value ? std::optional{value} : std::nullopt;
+    target = has_value ? std::optional{value} : std::nullopt;
     return *this;
   }
 
-  record_reader& operator>>(std::string& x) {
+  record_reader& operator>>(std::string& text) {
     size_t size = 0;
     *this >> size;
-    x = take(size);
+    text = take(size);
     return *this;
   }
 

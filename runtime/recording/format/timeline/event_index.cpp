@@ -65,8 +65,8 @@ bool event_index::read(recording_file& file, std::chrono::nanoseconds time) {
 bool event_index::read_until(recording_file& file,
                              std::chrono::steady_clock::time_point end) {
   auto place = [&](std::optional<int64_t> id) {
-    auto i = positions_.find(id.value_or(-1));
-    return i == positions_.end() ? -1 : i->second;
+    auto found = positions_.find(id.value_or(-1));
+    return found == positions_.end() ? -1 : found->second;
   };
   auto latest = this->end();
   query rows{file, index_columns};
@@ -109,25 +109,25 @@ bool event_index::read_until(recording_file& file,
 }
 
 void event_index::add(const indexed_event& event) {
-  auto i = events_.size();
+  auto index = events_.size();
   events_.push_back(event);
   if (event.node >= 0)
     by_node_[static_cast<size_t>(event.node)].push_back(
-      static_cast<uint32_t>(i));
+      static_cast<uint32_t>(index));
   if (event.travels() && event.cause != indexed_event::no_event) {
     max_latency_ = std::max(max_latency_, event.time - begin_of(event));
-    max_event_gap_ = std::max(max_event_gap_, i - event.cause);
+    max_event_gap_ = std::max(max_event_gap_, index - event.cause);
   }
 }
 
 uint8_t event_index::kind_of(std::string_view name) {
-  auto i = std::ranges::find(kinds_, name);
-  if (i == kinds_.end()) {
+  auto found = std::ranges::find(kinds_, name);
+  if (found == kinds_.end()) {
     if (kinds_.size() == std::numeric_limits<uint8_t>::max())
       throw data_error("too many distinct event kinds");
-    i = kinds_.emplace(i, name);
+    found = kinds_.emplace(found, name);
   }
-  return static_cast<uint8_t>(i - kinds_.begin());
+  return static_cast<uint8_t>(found - kinds_.begin());
 }
 
 uint32_t event_index::place_of(int64_t number) const {
@@ -168,8 +168,9 @@ size_t event_index::common_prefix_length(const event_index& other) const {
 }
 
 size_t event_index::count_until(int64_t time) const {
-  auto i = std::ranges::upper_bound(events_, time, {}, &indexed_event::time);
-  return static_cast<size_t>(i - events_.begin());
+  auto first_later
+    = std::ranges::upper_bound(events_, time, {}, &indexed_event::time);
+  return static_cast<size_t>(first_later - events_.begin());
 }
 
 } // namespace caps

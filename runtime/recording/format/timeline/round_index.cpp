@@ -53,6 +53,8 @@ void round_index::add(uint32_t event) {
     round_ends_.push_back(current.time);
     wait_ends_.insert(event);
   }
+  // A client's message to an aggregator delivers the result of the computation
+  // that caused it.
   if (is_aggregator(node) && current.has_route()
       && !is_from_aggregator(current)) {
     auto origin = events_.trigger_of(current.cause, 0);

@@ -20,8 +20,8 @@ bool run_timeline::read(std::chrono::nanoseconds time) {
   // spans over the new events.
   auto more = events_.read(file_, time);
   rounds_.follow();
-  for (auto& own : spans_)
-    own.follow();
+  for (auto& spans_of_node : spans_)
+    spans_of_node.follow();
   return more;
 }
 

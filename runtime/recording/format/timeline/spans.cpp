@@ -14,6 +14,7 @@ namespace caps {
 
 void node_spans::add(int64_t end, uint32_t last, node_activity activity,
                      int32_t waited_for) {
+  // Skip a span that would cover neither an event nor any time.
   if (last <= last_ && end <= end_)
     return;
   all_.push_back({end_, end, last, waited_for, activity});
