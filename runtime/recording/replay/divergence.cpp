@@ -45,11 +45,12 @@ error divergence_error(const std::filesystem::path& recording,
 std::vector<std::string> differences(const event_row& recorded,
                                      const event_row& now) {
   std::vector<std::string> result;
-  auto compare = [&](const char* name, const auto& a, const auto& b) {
-    if (!(a == b))
-      result.push_back(
-        fmt::format("{}: {}, {}", name, value_text(a), value_text(b)));
-  };
+  auto compare
+    = [&](const char* name, const auto& expected, const auto& actual) {
+        if (!(expected == actual))
+          result.push_back(fmt::format("{}: {}, {}", name, value_text(expected),
+                                       value_text(actual)));
+      };
   compare("sequence", recorded.sequence, now.sequence);
   compare("time", recorded.time, now.time);
   compare("kind", recorded.kind, now.kind);

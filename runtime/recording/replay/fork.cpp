@@ -116,8 +116,9 @@ void check_fork(recording_file& file, int64_t after) {
 
 std::optional<int64_t> first_membership_change(recording_file& file,
                                                int64_t after, int64_t until) {
-  // A gradient without a digest was rejected, and a start after a run snapshot
-  // belongs to a restarted process.
+  // Two other events also mark a change: a gradient without a digest, which was
+  // rejected, and a start after a run snapshot, which belongs to a restarted
+  // process.
   query first{file,
               "SELECT sequence FROM event WHERE sequence > ? AND sequence <= ? "
               "AND (kind IN ('proposal', 'view', 'down', 'crash') OR (kind = "

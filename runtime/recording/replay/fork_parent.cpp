@@ -1,5 +1,5 @@
-// Identifies the run from which a fork was branched, and the event at which the
-// two part.
+// Identifies the run from which a fork was branched, and the last event that
+// the two share.
 
 #include "runtime/recording/replay/fork_parent.hpp"
 
@@ -18,12 +18,14 @@ namespace {
 
 namespace fs = std::filesystem;
 int64_t column_at(recording_file& file, const char* column, int64_t event) {
-  query q{file, fmt::format("SELECT {} FROM event WHERE sequence = ?", column)};
-  return q.bind(event).next() ? q.integer(0).value_or(0) : 0;
+  query row{file,
+            fmt::format("SELECT {} FROM event WHERE sequence = ?", column)};
+  return row.bind(event).next() ? row.integer(0).value_or(0) : 0;
 }
 
-/// Identifies a recording's events up to `event`. The chain alone would be
-/// predictable for a public scenario, so the wall-clock time is included.
+/// Identifies a recording's events up to `event`. The event's chained checksum
+/// alone would be predictable for a public scenario, so its wall-clock time is
+/// included.
 nlohmann::json fingerprint(recording_file& file, int64_t event) {
   event = std::max(event, file.first()); // the start has no row
   return {column_at(file, "chain", event), column_at(file, "wall", event)};

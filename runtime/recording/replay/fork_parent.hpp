@@ -10,8 +10,8 @@
 
 namespace caps {
 
-/// Identifies the run from which a fork was branched, and the event at which
-/// the two part.
+/// Identifies the run from which a fork was branched, and the last event that
+/// the two share.
 struct fork_parent {
   /// The last shared event, and its time in nanoseconds.
   int64_t event = 0;

@@ -103,6 +103,8 @@ public:
     if (environment_->model->describe().has_custom_step
         || std::isinf(length_of(used)))
       return std::nullopt;
+    // Recompute the gradient from the same inputs. Rounding may differ, so only
+    // a difference above the tolerance counts.
     auto correct = in_double_precision(compute(batches_).tensors.gradient);
     auto difference = used - correct;
     auto length = length_of(correct);

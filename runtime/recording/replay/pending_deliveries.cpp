@@ -103,8 +103,8 @@ int64_t pending_deliveries::copies_of(const in_flight_key& key) const {
   auto [to, kind, source, number] = key;
   if (!inputs_.counts || kind != in_flight_kind::message)
     return 1;
-  auto i = inputs_.counts->find({source, to, number});
-  return i == inputs_.counts->end() ? 0 : i->second;
+  auto found = inputs_.counts->find({source, to, number});
+  return found == inputs_.counts->end() ? 0 : found->second;
 }
 
 void pending_deliveries::take(node_id to, const observed_message& message,
@@ -125,6 +125,7 @@ bool pending_deliveries::restore(const due_delivery& delivery) {
   }
   auto key = in_flight_key_of(delivery.to, delivery.msg.origin);
   auto delay = due - std::chrono::nanoseconds{delivery.msg.origin.sent};
+  // A duplicated message appears once per copy, all under the same key.
   if (copies_of(key) > 0)
     ++messages.try_emplace(key, in_flight{delivery.msg, delay, 0})
         .first->second.deliveries_left;
@@ -151,19 +152,19 @@ std::string pending_deliveries::deliver(const event_row& event,
   const auto& to = nodes[static_cast<size_t>(event.destination)];
   auto key = key_of(event);
   if (std::get<in_flight_kind>(key) == in_flight_kind::computation) {
-    auto i = computations.find(event.destination);
-    if (i == computations.end())
+    auto computing = computations.find(event.destination);
+    if (computing == computations.end())
       return "the node has no pending computation";
     caf::anon_send(to, computed_message());
-    computations.erase(i);
+    computations.erase(computing);
     return {};
   }
-  auto i = messages.find(key);
-  if (i == messages.end())
+  auto held = messages.find(key);
+  if (held == messages.end())
     return "the message was never sent";
-  caf::anon_send(to, i->second.msg);
-  if (--i->second.deliveries_left == 0)
-    messages.erase(i);
+  caf::anon_send(to, held->second.msg);
+  if (--held->second.deliveries_left == 0)
+    messages.erase(held);
   return {};
 }
 

@@ -111,6 +111,8 @@ std::vector<double> losses_after(recording_file& file, const run_plan& plan,
                                  const race& race, bool swapped,
                                  int64_t gradients,
                                  const run_settings& settings) {
+  // Replay the recording up to the race, then the two events in the chosen
+  // order. From there on, the virtual clock decides.
   auto events = ordered_race_events(race, swapped);
   replay_spec spec{.order_until = race.first.sequence - 1,
                    .extra_events = {events.begin(), events.end()}};

@@ -130,8 +130,9 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
 }
 
 /// Returns the run snapshot from which checking resumes after the last gap in
-/// the recording. If the snapshot at the gap has been replaced, returns the
-/// latest one. Returns `nullopt` if there is no gap, or no event after it.
+/// the recording. The snapshot at the gap may be gone, because snapshots beyond
+/// the budget replace each other; then returns the latest one. Returns
+/// `nullopt` if there is no gap, or no event after it.
 std::optional<run_snapshot> snapshot_at_last_gap(recording_file& file) {
   auto gap = last_gap(file);
   if (!gap || *gap >= file.last())
@@ -192,8 +193,9 @@ public:
     return all_ || nodes_.contains(event.destination);
   }
 
-  /// Whether `divergence` could not be delivered because the event that sent it
-  /// is missing or was skipped. If so, its receiver is now undetermined too.
+  /// Whether the event of `divergence` could not be delivered because the event
+  /// that sent its message is missing or was skipped. If so, its receiver is
+  /// now undetermined too.
   bool explains(const divergence& divergence) {
     const auto& event = divergence.recorded;
     if (divergence.now || event.source == no_node
@@ -237,8 +239,9 @@ replay_report check_in_recorded_order(recording_file& file,
         plan, settings.threads, load_rerun_inputs(file, plan), *after_gap);
       undetermined.clear();
     }
+    // The outcome of an event that failed is not compared.
     if (failed.contains(event.sequence))
-      event.wall = 0; // see `is_incomplete`
+      event.wall = 0; // marks it as incomplete; see `is_incomplete`
     // An event that depends on missing events is skipped, and is no divergence.
     auto is_skipped = undetermined.precludes(event);
     auto found = is_skipped ? std::nullopt : replay->handle(event);
@@ -287,7 +290,8 @@ bool was_interrupted(recording_file& file, const time_plan& times) {
 
 /// Whether the simulator can reproduce the run from its first event.
 bool is_simulation(recording_file& file, const run_plan& plan) {
-  // Only the nodes can follow the real-clock prefix of a fork.
+  // A fork of a real-clock run replays its first events in recorded order. The
+  // nodes can follow that order, but the membership actor cannot.
   auto has_real_membership
     = plan.membership != nullptr && replay_prefix_length(file) > 0;
   // The simulator runs a little past the last event, so it would repeat the
@@ -315,6 +319,8 @@ public:
       = report.first_skipped ? *report.first_skipped - 1 : file_.last();
     auto before = until;
     int64_t partial = 0;
+    // Each snapshot has to reproduce only the events up to the next checked
+    // one, so all snapshots together replay the run once.
     while (auto from = run_states_before(file_, before)) {
       before = from->position;
       if (std::ranges::count(from->nodes, absent_node_state) > 0) {
@@ -370,7 +376,7 @@ private:
     for (event_row event; replay.position() < until && rows.next(event);) {
       throw_if_interrupted(settings_.interrupted);
       if (failed_.contains(event.sequence))
-        event.wall = 0; // see `is_incomplete`
+        event.wall = 0; // marks it as incomplete; see `is_incomplete`
       if (auto found = replay.handle(event))
         return found;
     }

@@ -53,6 +53,8 @@ pending_deliveries replay_driver::release() {
 }
 
 event_ticket replay_driver::next_ticket(int64_t time) {
+  // While deliveries are held, events keep their recorded numbers. Otherwise
+  // they are counted, and the first one sets the time origin.
   if (held_)
     return {expected_ ? expected_->sequence : position_, time - time_origin_};
   if (position_ == 0)
@@ -62,6 +64,7 @@ event_ticket replay_driver::next_ticket(int64_t time) {
 
 event_ticket replay_driver::begin(const event_begin& reported) {
   auto event = reported;
+  // A node's behavior may depend on the time, so it must see the recorded one.
   if (expected_)
     event.time = virtual_start.count() + expected_->time;
   auto ticket = options_.recorder != nullptr ? options_.recorder->begin(event)

@@ -64,12 +64,14 @@ void replay_prefix::schedule_pending(const actor_handles& actors,
                                      virtual_clock& clock) {
   auto known = recorded_times();
   auto pending = driver_.release();
+  // Use the next recorded arrival time if there is one. A duplicated message
+  // has one time per copy.
   auto deliver = [&](const in_flight_key& key, int64_t default_time,
                      caf::message content) {
-    auto& all = known[key];
-    auto time = all.empty() ? default_time : all.front();
-    if (!all.empty())
-      all.erase(all.begin());
+    auto& arrivals = known[key];
+    auto time = arrivals.empty() ? default_time : arrivals.front();
+    if (!arrivals.empty())
+      arrivals.erase(arrivals.begin());
     schedule_on_clock(clock,
                       std::max(clock.now().time_since_epoch(),
                                virtual_start + std::chrono::nanoseconds{time}),
@@ -88,6 +90,8 @@ void replay_prefix::schedule_pending(const actor_handles& actors,
 std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {
   std::map<in_flight_key, times> result;
   const auto& pending = driver_.held();
+  // Create an entry for each pending delivery, so that only their times are
+  // collected.
   for (const auto& [key, message] : pending.messages)
     result[key];
   for (const auto& [id, computation] : pending.computations)
@@ -98,8 +102,8 @@ std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {
     // A node computes one gradient at a time.
     if (std::get<in_flight_kind>(key) == in_flight_kind::computation)
       std::get<int64_t>(key) = 0;
-    if (auto i = result.find(key); i != result.end())
-      i->second.push_back(event.time);
+    if (auto found = result.find(key); found != result.end())
+      found->second.push_back(event.time);
   }
   return result;
 }

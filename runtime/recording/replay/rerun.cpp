@@ -130,6 +130,8 @@ public:
   }
 
   std::optional<divergence> handle(const event_row& next) {
+    // A second start of a node, or a start with a special message number, means
+    // that its process was restarted.
     if (next.kind == event_kind::start) {
       auto restarted = !started_.insert(next.destination).second;
       auto inherits = next.message == int64_t{inherited_start_sequence};
@@ -183,10 +185,10 @@ private:
 
   void spawn(const run_plan& plan) {
     discard_ = system_.spawn(discarding_actor);
-    for (const auto& own : plan.nodes)
-      nodes_.push_back(spawn_node(own));
-    for (const auto& own : plan.nodes)
-      introduce(own);
+    for (const auto& config : plan.nodes)
+      nodes_.push_back(spawn_node(config));
+    for (const auto& config : plan.nodes)
+      introduce(config);
     if (plan.membership != nullptr)
       configs_ = plan.nodes;
     scheduler_.run_ready();
@@ -220,13 +222,13 @@ private:
       return;
     auto retained = inherits ? at(id).withdraw() : std::string{};
     driver_.held().forget(id);
-    auto& own = configs_.at(static_cast<size_t>(id));
-    own.is_restarted = true;
+    auto& config = configs_.at(static_cast<size_t>(id));
+    config.is_restarted = true;
     auto& handle = nodes_[static_cast<size_t>(id)];
     caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
     scheduler_.run_ready();
-    handle = spawn_node(own);
-    introduce(own);
+    handle = spawn_node(config);
+    introduce(config);
     scheduler_.run_ready();
     at(id).inherit(retained);
   }

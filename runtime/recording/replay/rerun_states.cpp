@@ -174,12 +174,14 @@ std::shared_ptr<const state_history> rerun_states::history() {
     return history_;
   // Count each node's events first, to derive its sampling stride.
   std::map<int64_t, int64_t> totals;
-  query q{
+  query counts{
     file_,
     "SELECT destination, count(*) FROM event WHERE sequence <= ? GROUP BY 1"};
-  for (q.bind(file_.last()); q.next();)
-    totals[q.integer(0).value_or(-1)] = q.integer(1).value_or(0);
+  for (counts.bind(file_.last()); counts.next();)
+    totals[counts.integer(0).value_or(-1)] = counts.integer(1).value_or(0);
   auto remaining = totals;
+  // Sample every n-th event of a node. Counting down ensures that its last
+  // event is among them.
   auto result = std::make_shared<state_history>();
   go_to(0);
   advance(file_.last(), [&](const event_row& handled) {
@@ -204,6 +206,7 @@ message_contents rerun_states::message_at(int64_t event) {
   auto values = to_values(body, at::kCPU);
   message_contents result;
   std::vector<named_tensor> numbers;
+  // A string travels as a tensor whose name has a suffix; show it as text.
   for (const auto& field : values.fields()) {
     if (field.name.ends_with(typed::text_suffix)) {
       auto name = field.name.substr(0, field.name.rfind(typed::text_suffix));
@@ -283,6 +286,8 @@ rerun_states::find_gradient(node_id id, int64_t position) {
              ? entry
              : nullptr;
   };
+  // The gradient is cached only when its event is executed, so step over that
+  // event again.
   if (cached() == nullptr) {
     go_to(event - 1);
     advance(event);
@@ -355,6 +360,8 @@ bool rerun_states::restart_from_file(int64_t position, int64_t after) {
     uses_stored_ = false; // written by another program version
     return false;
   }
+  // A cached state is labeled with the last event that changed the node, which
+  // the run snapshot does not store.
   std::vector<int64_t> newest;
   for (size_t id = 0; id < plan_.nodes.size(); ++id) {
     query last{file_, "SELECT sequence FROM event WHERE sequence <= ? AND "
@@ -415,7 +422,8 @@ void rerun_states::take_snapshot() {
   try {
     added.state = rerun_->save();
   } catch (const error&) {
-    // A pending message has an unregistered type.
+    // The rerun cannot be saved, for example because a pending message has an
+    // unregistered type. Continue without snapshots.
   }
   takes_snapshots_ = added.state != nullptr;
   if (!takes_snapshots_)

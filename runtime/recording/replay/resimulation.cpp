@@ -46,6 +46,8 @@ void resimulation::run_until(stop_condition is_done) {
   null_observer no_outputs;
   execute(plan, {no_outputs});
   throw_if_interrupted(settings_.interrupted);
+  // A run that ends by itself before the last event to compare has diverged
+  // too.
   event_row missing;
   if (!stop_ && !divergence_ && matched_ < spec_.compare_until
       && rows_.next(missing))

@@ -24,12 +24,13 @@ namespace {
 /// the shorter one, up to its end. They receive the run's length, so the rates
 /// may differ, as with cosine decay.
 bool keeps_task_schedules(const run_plan& shorter, const run_plan& longer) {
-  auto agree = [](const schedule& a, const schedule& b, int64_t length) {
-    for (int64_t i = 0; i < length; ++i)
-      if (a.rate(1, i) != b.rate(1, i))
-        return false;
-    return true;
-  };
+  auto agree
+    = [](const schedule& first, const schedule& second, int64_t length) {
+        for (int64_t i = 0; i < length; ++i)
+          if (first.rate(1, i) != second.rate(1, i))
+            return false;
+        return true;
+      };
   const auto& before = shorter.training;
   const auto& after = longer.training;
   if (const auto& inner = shorter.optimizers.inner;
@@ -89,8 +90,9 @@ int64_t last_before_final_rounds(recording_file& file, const run_plan& plan) {
   const auto& training = plan.training;
   if (training.times.has_duration())
     return last_before_stop(file);
-  // Local-update protocols shorten or merge their last two rounds. Peers that
-  // do not wait suspend failure detection for the last eight.
+  // The nodes behave differently near the end of a run. Local-update protocols
+  // shorten or merge their last two rounds, and peers that do not wait suspend
+  // failure detection for the last eight. Stay one round clear of that.
   auto rounds = training.communication.mode == communication_mode::sync ? 3 : 9;
   auto step = training.steps_total()
               - rounds * training.communication.schedule->round();

@@ -22,8 +22,8 @@ node_id node_in(query& row, int column) {
 
 double run_throughput::mean_staleness() const {
   double sum = 0, count = 0;
-  for (auto [late, messages] : staleness) {
-    sum += static_cast<double>(late) * static_cast<double>(messages);
+  for (auto [versions, messages] : staleness) {
+    sum += static_cast<double>(versions) * static_cast<double>(messages);
     count += static_cast<double>(messages);
   }
   return count > 0 ? sum / count : 0;

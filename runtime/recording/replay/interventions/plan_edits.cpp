@@ -26,8 +26,9 @@ constexpr double standard_momentum = 0.9;
 
 constexpr int64_t standard_local_steps = 10;
 
-/// The `doubt` of settings that are never named as the cause. They are still
-/// tested, because if changing them helps too, no other suspect is certain.
+/// The `doubt` (see `suspect_setting`) of settings that are never named as the
+/// cause. They are still tested, because if changing them helps too, no other
+/// suspect is certain.
 constexpr auto valid_choice
   = "it is a valid choice, which may only expose a fault";
 

@@ -12,7 +12,9 @@ namespace caps {
 
 namespace {
 
+/// Number of pairs of probes. Each pair has its own random signs.
 constexpr uint64_t probe_pairs = 2;
+/// Number of samples from which a probe's typical result is estimated.
 constexpr size_t typical_samples = 48;
 
 /// An extreme sample exceeds a typical one by one of these factors. A squared
@@ -39,6 +41,7 @@ constexpr double suspect_group_factor = 1.5;
 sample_screen::sample_screen(const run_plan& plan, const read_guard& guard)
   : model_(plan, guard) {
   const auto& initial = model_.vectors().weights().read();
+  // Take the last weight matrix to be the output layer.
   element_range output{0, 0};
   for (const auto& entry : plan.training.layout().entries())
     if (entry.shape.size() > 1)
@@ -61,6 +64,8 @@ void sample_screen::add_probe(at::Tensor weights) {
   for (const auto& batches : model_.first_batches(typical_samples))
     results.push_back(evaluate(weights, batches.front().node,
                                std::span{batches.front().samples}.first(1)));
+  // For each quantity, the limit is a multiple of the median, raised if
+  // necessary to leave a gap above the largest ordinary result.
   batch_result typical, limit;
   for (auto field :
        {&batch_result::loss, &batch_result::norm, &batch_result::buffers}) {

@@ -1,4 +1,5 @@
-// The object with which the diagnosis simulates variants of a recorded run.
+// Simulates variants of a recorded run, with which the diagnosis tests its
+// suspects.
 
 #include "runtime/recording/replay/interventions/simulated_forks.hpp"
 
@@ -140,8 +141,8 @@ public:
   fork_result run(const intervention& change, size_t gradients) override {
     // Settings come first, because removing one may rebuild the whole plan.
     auto plan = plan_;
-    for (auto i : change.dropped_settings)
-      settings_.at(i).remove(plan);
+    for (auto setting : change.dropped_settings)
+      settings_.at(setting).remove(plan);
     if (!change.dropped_samples.empty())
       replace_samples(plan, change.dropped_samples);
     for (auto node : change.corrected_nodes)

@@ -17,8 +17,8 @@ namespace caps {
 
 namespace {
 
-double nan_to_infinity(double x) {
-  return std::isfinite(x) ? x : HUGE_VAL;
+double nan_to_infinity(double value) {
+  return std::isfinite(value) ? value : HUGE_VAL;
 }
 
 batch_result result_of(const gradient_job& job) {
@@ -57,6 +57,8 @@ single_model::first_batches(size_t count) const {
   std::vector<step_batches> result(count);
   for (size_t id = 0; id < std::min(nodes, count); ++id) {
     const auto& node = plan_.nodes[id];
+    // Use the node's own batch source, so that the batches are those of the
+    // run. Node `id` fills every `nodes`-th entry.
     gradient_runner source{environment_, node.id, true, node.shard, nullptr};
     auto steps = static_cast<int64_t>((count - id + nodes - 1) / nodes);
     for (size_t step = 0; auto& batches : source.peek(steps))
@@ -69,6 +71,7 @@ single_model::first_batches(size_t count) const {
 batch_result single_model::evaluate(const at::Tensor& weights,
                                     const mini_batch& batch) {
   guard_.check();
+  // Clipping would hide an extreme gradient.
   environment_->max_grad_norm = 0;
   auto buffers = vectors().all_buffers();
   gradient_job job;

@@ -21,8 +21,8 @@ constexpr double jump_share = 0.02;
 constexpr double early_jump_share = 0.25;
 constexpr size_t early_changes = 4;
 
-double l2_norm(const at::Tensor& x) {
-  return x.to(at::kDouble).norm().item<double>();
+double l2_norm(const at::Tensor& tensor) {
+  return tensor.to(at::kDouble).norm().item<double>();
 }
 
 } // namespace
@@ -32,6 +32,7 @@ weight_watch::weight_watch(const run_plan& plan, bool has_normal_start)
     paths_(plan.nodes.size()) {}
 
 void weight_watch::enter(node_context& node, std::string_view handler) {
+  // Credit the changes so far to the outer handler before a nested one runs.
   if (!running_.empty())
     measure(node);
   running_.emplace_back(handler);

@@ -49,7 +49,7 @@ private:
   /// from or to these weights is not training, and is ignored.
   at::Tensor placeholder_;
   std::map<std::string, handler_changes> handlers_;
-  /// The sum of the normal changes of each node.
+  /// The sum of the normal changes of each node: the length of its path so far.
   std::vector<double> paths_;
   std::optional<weight_jump> first_jump_;
   double rate_max_ = 0;
