@@ -65,7 +65,8 @@ std::string source_of(const event_row& event) {
   return event.kind == "gradient_ready" ? "own gradient" : event.kind;
 }
 
-/// A vector [P] of which a change may contain a multiple.
+/// A vector [P] of which a change may contain a multiple. `source` is empty for
+/// the node's own vectors.
 struct change_attribution::direction {
   std::string source;
   at::Tensor vector;
@@ -84,10 +85,10 @@ void change_attribution::add(const event_row& event) {
   if (!is_between_nodes(event) || !event.cause || event.kind == "acknowledgment"
       || event.kind == "pull")
     return;
-  auto& own = sent_at_[event.source];
-  if (own.size() == messages_per_sender)
-    own.erase(own.begin());
-  own.push_back(*event.cause);
+  auto& send_events = sent_at_[event.source];
+  if (send_events.size() == messages_per_sender)
+    send_events.erase(send_events.begin());
+  send_events.push_back(*event.cause);
 }
 
 std::vector<change_attribution::direction>
@@ -99,8 +100,9 @@ change_attribution::received_directions(const node_state& own) {
     result.push_back({fmt::format("node {}", sender),
                       kind == state_kind::weights ? values - weights : values});
   };
-  if (is_in_ring_) { // a chunk sums what all nodes had after their last
-                     // gradient
+  if (is_in_ring_) {
+    // A ring chunk sums what all nodes had after their last gradient, so every
+    // other node is a source, not only the sender.
     for (const auto& other : file_.nodes())
       if (auto last
           = states_.find(state_kind::gradient, other.id, event_.sequence - 1);
@@ -172,7 +174,8 @@ change_attribution::split(const std::string& layer) {
     auto factors
       = at::linalg_pinv(basis.mm(basis.t()), 1e-12).mv(basis.mv(change));
     auto residual = change - basis.t().mv(factors);
-    // Without a peer's gradient, the residual cannot be told from its step.
+    // If a peer's gradient is not known, the residual cannot be told apart from
+    // the peer's own step, and counts as part of it.
     auto is_explained
       = residual.norm().item<double>()
           <= residual_max * change.norm().item<double>()
@@ -194,6 +197,7 @@ change_attribution::split(const std::string& layer) {
     }
   }
 
+  // The fit covers the whole model. Return only the requested layer.
   std::map<std::string, std::vector<double>> result;
   for (const auto& [source, share] : shares) {
     const auto* first = share.data_ptr<double>() + offset;

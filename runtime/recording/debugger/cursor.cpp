@@ -52,10 +52,10 @@ int64_t steps_per_round_of(recording_file& file) {
 std::optional<stride> stride_of(std::string_view text) {
   if (text.ends_with('s'))
     text.remove_suffix(1);
-  auto i = std::ranges::find(strides, text, [](auto x) { return x.first; });
-  if (i == strides.end())
+  auto found = std::ranges::find(strides, text, [](auto x) { return x.first; });
+  if (found == strides.end())
     return std::nullopt;
-  return i->second;
+  return found->second;
 }
 
 cursor::cursor(recording_file& file)
@@ -139,14 +139,14 @@ void cursor::to(int64_t n, stride unit) {
   if (unit == stride::event)
     return to_event(n);
   if (unit == stride::epoch) {
-    auto i = std::ranges::find(epoch_ends(), n, &epoch_end::epoch);
-    if (i == epoch_ends().end())
+    auto found = std::ranges::find(epoch_ends(), n, &epoch_end::epoch);
+    if (found == epoch_ends().end())
       throw input_error(fmt::format(
         "no metrics were recorded for epoch {}{}", n,
         epoch_ends().empty() ? ""
                              : fmt::format("; the last recorded epoch is {}",
                                            epoch_ends().back().epoch)));
-    position_ = i->sequence;
+    position_ = found->sequence;
     return;
   }
   auto steps = unit == stride::round ? n * steps_per_round_ : n;
@@ -154,6 +154,7 @@ void cursor::to(int64_t n, stride unit) {
     position_ = *sequence;
     return;
   }
+  // The step was never completed. Name a node that fell short.
   auto last = index_.at(end());
   for (size_t i = 0; i < last.size(); ++i)
     if (marks_progress(file_.nodes()[i]) && last[i].step < steps)
@@ -267,6 +268,7 @@ bool cursor::move_epochs(int64_t n) {
       return true;
     }
   to_start();
+  // The start of the recording counts as one more boundary.
   return n == -1;
 }
 

@@ -101,7 +101,8 @@ private:
   /// Returns the event at which the last training node completed step `n`.
   std::optional<int64_t> find_step_completion(int64_t n);
   bool have_completed_step(const std::vector<node_progress>& nodes, int64_t n);
-  /// Whether the node with index `i` has crashed by the given progress.
+  /// Whether the node with index `i` has crashed at or before its last event in
+  /// `node`.
   bool is_dead(size_t i, const node_progress& node);
   const std::vector<epoch_end>& epoch_ends();
 

@@ -60,6 +60,7 @@ private:
   std::string_view separator_;
 };
 
+/// Labels the processes and threads, with metadata ("M") entries.
 void name_nodes(trace_writer& out, const recording_file& recording) {
   for (const auto& node : recording.nodes()) {
     auto name = fmt::format("node {} ({})", node.id, node.role);
@@ -67,18 +68,19 @@ void name_nodes(trace_writer& out, const recording_file& recording) {
              {"pid", node.id},
              {"name", "process_name"},
              {"args", {{"name", name}}}});
-    for (auto [thread, what] : {std::pair{actor_thread, "actor"},
-                                std::pair{compute_thread, "compute"}})
+    for (auto [thread, thread_name] : {std::pair{actor_thread, "actor"},
+                                       std::pair{compute_thread, "compute"}})
       out.add({{"ph", "M"},
                {"pid", node.id},
                {"tid", thread},
                {"name", "thread_name"},
-               {"args", {{"name", what}}}});
+               {"args", {{"name", thread_name}}}});
   }
 }
 
-/// Writes events as slices. Simultaneous events of a node are clipped at its
-/// next event, because trace viewers drop partially overlapping slices.
+/// Writes events as slices. A node's simultaneous events are held until its
+/// next later event, at which their slices are cut off: trace viewers drop
+/// partially overlapping slices.
 class trace_slice_writer {
 public:
   explicit trace_slice_writer(trace_writer& out) : out_(out) {}
@@ -142,6 +144,8 @@ void add_flow_or_compute_slice(trace_writer& out, const event_row& event) {
   }
   if (!is_between_nodes(event))
     return;
+  // An arrow is a pair of entries with the same id: start ("s") and finish
+  // ("f").
   nlohmann::ordered_json arrow{{"ph", "s"},
                                {"pid", event.source},
                                {"tid", actor_thread},
@@ -225,10 +229,10 @@ int64_t export_trace(recording_file& recording,
   auto sql
     = fmt::format("SELECT {} FROM event ORDER BY sequence", event_columns);
   int64_t count = 0;
-  trace_slice_writer all{out};
+  trace_slice_writer slices{out};
   for (query rows{recording, sql}; rows.next(); ++count)
-    all.add(event_of(rows));
-  all.finish();
+    slices.add(event_of(rows));
+  slices.finish();
   // Flow events bind to slices that precede them in the file.
   for (query rows{recording, sql}; rows.next();)
     add_flow_or_compute_slice(out, event_of(rows));

@@ -102,10 +102,14 @@ struct line_editor::state {
     auto words = of(editor).complete(before);
     if (words.empty())
       return CC_ERROR;
+    // As in a shell, insert what all completions have in common. If that adds
+    // nothing, list them.
     auto begin = before.find_last_of(" \t");
     auto typed
       = before.size() - (begin == std::string_view::npos ? 0 : begin + 1);
     auto more = common_word_prefix(words).substr(typed);
+    // A unique completion is finished, unless it is a "key=" that needs a
+    // value.
     if (words.size() == 1 && !words.front().ends_with('='))
       more += ' ';
     if (!more.empty())
@@ -117,6 +121,7 @@ struct line_editor::state {
 
 line_editor::line_editor(completer complete, std::filesystem::path history)
   : state_(std::make_unique<state>()) {
+  // libedit decodes multibyte characters by the user's locale.
   std::setlocale(LC_CTYPE, "");
   auto& self = *state_;
   self.complete = std::move(complete);
@@ -136,6 +141,7 @@ line_editor::line_editor(completer complete, std::filesystem::path history)
          "complete the word at the cursor", &state::complete_word);
   el_set(self.editor, EL_BIND, "^I", "complete-word", nullptr);
   el_set(self.editor, EL_BIND, "^R", "em-inc-search-prev", nullptr);
+  // Read ~/.editrc last, so that it can override these bindings.
   el_source(self.editor, nullptr);
 }
 

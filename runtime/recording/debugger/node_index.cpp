@@ -34,13 +34,13 @@ void node_index::walk(state& nodes, int64_t from, int64_t to, F f) {
                     "sequence > ? AND sequence <= ? ORDER BY sequence"};
   rows.bind(from).bind(to);
   while (rows.next()) {
-    auto i = index_of_.find(rows.integer(1).value_or(-1));
-    if (i == index_of_.end())
+    auto found = index_of_.find(rows.integer(1).value_or(-1));
+    if (found == index_of_.end())
       continue;
-    auto& node = nodes[i->second];
+    auto& node = nodes[found->second];
     auto before = node.step;
     node = {rows.integer(0).value_or(0), rows.integer(2).value_or(0)};
-    if (!f(node.sequence, i->second, before, node.step))
+    if (!f(node.sequence, found->second, before, node.step))
       return;
   }
 }

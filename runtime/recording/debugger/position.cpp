@@ -15,6 +15,7 @@ namespace caps {
 void move_to_position(cursor& place, std::string_view text,
                       const std::map<std::string, int64_t>& bookmarks) {
   words in{text};
+  // A bare number is an event. If a unit follows, as in "30 ms", it is a time.
   if (auto event = in.accept_number()) {
     if (in.done())
       place.to(*event, stride::event);

@@ -96,9 +96,9 @@ std::string time_text(int64_t nanoseconds) {
   };
   constexpr std::array units{unit{1e9, "s"}, unit{1e6, "ms"}, unit{1e3, "us"}};
   auto value = static_cast<double>(nanoseconds);
-  for (const auto& u : units)
-    if (std::abs(value) >= u.nanoseconds)
-      return to_text(value / u.nanoseconds) + u.name;
+  for (const auto& candidate : units)
+    if (std::abs(value) >= candidate.nanoseconds)
+      return to_text(value / candidate.nanoseconds) + candidate.name;
   return nanoseconds == 0 ? "0s" : fmt::format("{}ns", nanoseconds);
 }
 

@@ -1,4 +1,4 @@
-// The values of one metric at one node, in event order.
+// Reads the curves of metrics, event columns and protocol state for plots.
 
 #include "runtime/recording/debugger/series.hpp"
 
@@ -125,10 +125,10 @@ std::vector<series> collect_series(const std::vector<int64_t>& nodes,
 } // namespace
 
 std::optional<plot_axis> plot_axis_of(std::string_view text) {
-  auto i = std::ranges::find(axes, text, [](auto x) { return x.first; });
-  if (i == axes.end())
+  auto found = std::ranges::find(axes, text, [](auto x) { return x.first; });
+  if (found == axes.end())
     return std::nullopt;
-  return i->second;
+  return found->second;
 }
 
 std::string_view label_of(plot_axis axis) {
@@ -150,6 +150,8 @@ abbreviate_metrics(const std::vector<std::string>& names) {
   constexpr std::string_view edge_prefix = "edge.";
   std::map<std::string, std::vector<std::string>> families;
   for (const auto& name : names) {
+    // The pattern ends at the first dot after the metric's own name. Edge
+    // metrics have a dot within that name.
     auto dot
       = name.find('.', name.starts_with(edge_prefix) ? edge_prefix.size() : 0);
     auto is_plain = dot == std::string::npos || parse_metric_column(name);

@@ -68,7 +68,9 @@ void session::exact(bool enabled) {
     try {
       exact_ = make_exact_();
     } catch (const input_error& e) {
-      throw error(e.what(), e.code()); // not the fault of the command's words
+      // Rethrow as a plain error, so that `execute` does not append the
+      // command's usage: the arguments were not at fault.
+      throw error(e.what(), e.code());
     }
   }
 }
@@ -83,6 +85,7 @@ std::vector<std::string> session::completions(std::string_view line) const {
       all.emplace_back(command.name);
   } else {
     auto name = before.word("command");
+    // The value of `fork --at` is a position, as for `goto`.
     if (trimmed(line.substr(0, begin)).ends_with(" --at"))
       name = "goto";
     for (const auto& command : replay_commands())

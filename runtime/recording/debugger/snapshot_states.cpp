@@ -158,6 +158,7 @@ void snapshot_states::cut(const std::vector<double>& values,
     auto until = std::min(tensor.offset + tensor.numel, end);
     if (from >= until)
       continue;
+    // A server's slice may hold only a part of a tensor, which is then flat.
     auto whole = until - from == tensor.numel;
     take(tensor.name, whole ? tensor.shape : std::vector{until - from}, from,
          until);

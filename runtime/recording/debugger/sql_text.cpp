@@ -53,6 +53,7 @@ void check_sql_text(std::string_view text) {
       ++depth;
     if (c == ')' && depth-- == 0)
       throw refuse("unmatched )");
+    // These characters would start another statement or a bind parameter.
     if (c == ';' || c == '?' || c == ':' || c == '@' || c == '$' || c == '#')
       throw refuse(fmt::format("'{}' is not allowed in an expression", c));
     if (text.substr(i).starts_with("--") || text.substr(i).starts_with("/*"))

@@ -48,6 +48,7 @@ void table::add(std::vector<nlohmann::ordered_json> row) {
 }
 
 std::string table::text() const {
+  // Measure all cells first. A column with any string in it is left-aligned.
   std::vector<size_t> widths;
   std::vector<bool> left(columns_.size(), false);
   for (const auto& name : columns_)

@@ -69,6 +69,7 @@ std::string text_plot(const std::vector<series>& all, std::string_view title,
       auto& cell = rows[row][static_cast<size_t>(xs.cell(point.x, plot_width))];
       cell = cell == ' ' || cell == mark_of(i) ? mark_of(i) : '*';
     }
+  // Label only the ends of both axes.
   auto result = fmt::format("{}  ({})\n", title, legend(all));
   for (size_t i = 0; i < rows.size(); ++i) {
     auto label = i == 0                 ? fmt::format("{:.4g}", ys.high)

@@ -50,6 +50,7 @@ std::deque<std::string> split_fork_arguments(std::string_view line) {
   if (open_quote != 0 || depth != 0)
     throw input_error("unmatched quote or bracket in " + result.back());
   std::erase(result, std::string{});
+  // Remove the quotes around a whole argument, as a shell would.
   for (auto& argument : result)
     if (auto first = argument.front();
         (first == '\'' || first == '"') && argument.back() == first)
@@ -69,7 +70,7 @@ int64_t peek_position(session& debugger, const std::string& text) {
 } // namespace
 
 answer fork_command(session& debugger, words& in) {
-  auto& all = branches_of(debugger);
+  auto& branches = branches_of(debugger);
   expect_events(debugger);
   auto arguments = split_fork_arguments(in.rest());
   auto take_after = [&](const std::string& option) {
@@ -84,6 +85,7 @@ answer fork_command(session& debugger, words& in) {
     auto argument = take_after("fork");
     if (argument == "--at") {
       auto target = take_after(argument);
+      // A position such as "step 5" consists of two arguments.
       if (stride_of(target))
         target += " " + take_after(target);
       request.after = peek_position(debugger, target);
@@ -101,7 +103,7 @@ answer fork_command(session& debugger, words& in) {
         "expected key=value, such as optimizer.lr=0.1, found '{}'", argument));
     }
   }
-  return all.fork(std::move(request));
+  return branches.fork(std::move(request));
 }
 
 answer branch_command(session& debugger, words& in) {

@@ -31,6 +31,8 @@ answer run_to_breakpoint(session& debugger, words& in, bool forward) {
   auto from = place.position();
   auto target = forward ? place.end() : place.start();
   std::optional<int64_t> hit;
+  // Search for each breakpoint from the same position, and keep the nearest
+  // hit.
   for (const auto& [number, condition] : debugger.breakpoints()) {
     event_query filter{debugger.file(), {condition, {}, {}}};
     place.to_position(from);
@@ -57,6 +59,7 @@ answer run_to_breakpoint(session& debugger, words& in, bool forward) {
 answer break_command(session& debugger, words& in) {
   if (in.done())
     return list_breakpoints(debugger);
+  // Compile the condition now, so that an invalid one is rejected at once.
   event_query valid{debugger.file(), {in.rest(), {}, {}}};
   const auto& condition = valid.clauses().condition;
   auto& all = debugger.breakpoints();

@@ -100,6 +100,7 @@ answer messages_command(session& debugger, words& in) {
     count = in.accept_number().value_or(count);
   }
   event_query filter{debugger.file(), {in.rest(), {}, {}}};
+  // The query returns the nearest events first, so that LIMIT keeps those.
   auto rows = filter.ask(
     event_columns, back ? "AND sequence <= ? ORDER BY sequence DESC LIMIT ?"
                         : "AND sequence > ? ORDER BY sequence LIMIT ?");
@@ -182,6 +183,8 @@ answer print_command(session& debugger, words& in) {
     throw input_error("expected an expression, such as avg(staleness)");
   event_query filter{debugger.file(), parse_print_clauses(in.rest())};
   const auto& clauses = filter.clauses();
+  // Grouped and aggregate queries yield summary rows. Any other query yields
+  // one row per event, which needs columns that identify the event.
   std::string columns, tail;
   if (!clauses.groups.empty()) {
     columns = fmt::format("{}, {}", clauses.groups, clauses.expressions);
@@ -197,6 +200,7 @@ answer print_command(session& debugger, words& in) {
   for (int i = 0; i < matches.columns(); ++i)
     names.push_back(matches.name(i));
   table rows{names};
+  // Read past the row limit, to count all rows and to find the empty columns.
   std::vector<bool> has_value(names.size());
   size_t count = 0;
   for (; matches.next(); ++count) {

@@ -84,6 +84,8 @@ answer when_layer(session& debugger, int64_t node, const std::string& layer) {
         return result;
       }
     }
+    // Stop at the initial state. Otherwise, continue with the state before the
+    // write that produced this one.
     if (before->sequence <= debugger.place().start()
         || ++examined >= writes_examined_max)
       break;
@@ -130,14 +132,14 @@ answer diff_command(session& debugger, words& in) {
   const auto& one = read_node(debugger, in);
   const auto& other = read_node(debugger, in);
   in.finish();
-  auto a = state_of(debugger, state_kind::weights, one.id);
-  auto b = state_of(debugger, state_kind::weights, other.id);
+  auto first_state = state_of(debugger, state_kind::weights, one.id);
+  auto second_state = state_of(debugger, state_kind::weights, other.id);
   table layers{{"name", "elements", "differing", "max difference", "distance",
                 "relative"}};
   double squares = 0, norms = 0;
-  for (size_t i = 0; i < a.parts.size(); ++i) {
-    const auto& first = a.parts[i];
-    const auto& second = part_of(b, first.name);
+  for (size_t i = 0; i < first_state.parts.size(); ++i) {
+    const auto& first = first_state.parts[i];
+    const auto& second = part_of(second_state, first.name);
     if (first.values.size() != second.values.size())
       throw input_error(fmt::format("{} has {} elements at node {}, {} at node "
                                     "{}",
@@ -156,10 +158,10 @@ answer diff_command(session& debugger, words& in) {
   answer result;
   result.text = fmt::format(
     "node {} ({})\nnode {} ({})\n{}  distance {:.6g}, norm {:.6g}\n", one.id,
-    origin_text(a, start), other.id, origin_text(b, start), layers.text(),
-    std::sqrt(squares), std::sqrt(norms));
-  result.json["from"] = origin_json(a);
-  result.json["to"] = origin_json(b);
+    origin_text(first_state, start), other.id, origin_text(second_state, start),
+    layers.text(), std::sqrt(squares), std::sqrt(norms));
+  result.json["from"] = origin_json(first_state);
+  result.json["to"] = origin_json(second_state);
   result.json["layers"] = layers.json();
   result.json["distance"] = std::sqrt(squares);
   return result;

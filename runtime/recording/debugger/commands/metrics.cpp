@@ -23,7 +23,7 @@ void read_nodes(session& debugger, std::string list, std::vector<int64_t>& to) {
   for (words in{list}; !in.done();) {
     auto node = in.number("node");
     if (!debugger.file().nodes().empty())
-      debugger.file().node(node);
+      debugger.file().node(node); // throws if it does not exist
     to.push_back(node);
   }
 }
@@ -82,6 +82,7 @@ answer plot_command(session& debugger, words& in) {
   } else {
     all = read_series(debugger.file(), name, axis, nodes);
   }
+  // A plot of waits may rightly be empty: then no node has waited.
   if (all.empty() && (is_state || name != "waited"))
     throw input_error(fmt::format("no values of {} were recorded{}", name,
                                   nodes.empty() ? "" : " for these nodes"));
@@ -107,6 +108,7 @@ answer plot_command(session& debugger, words& in) {
     result.json["series"] = std::move(json);
     return result;
   }
+  // Python draws the image, from the series as JSON.
   auto plot = result.json;
   plot["series"] = std::move(json);
   write_file(file, run_python_command(
@@ -129,6 +131,8 @@ answer export_command(session& debugger, words& in) {
   std::filesystem::path file{in.word("file")};
   if (!force)
     refuse_existing(file, fmt::format("export {} --force", export_type));
+  // For events, the rest of the line is the condition. The other exports must
+  // reject extra words before they write the file.
   int64_t count = 0;
   if (export_type == "events")
     count = export_events(debugger.file(), in.rest(), file);

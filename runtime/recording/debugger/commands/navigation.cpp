@@ -40,6 +40,7 @@ std::string details(const event_row& event) {
   return text + "\n";
 }
 
+/// How far `step` and `back` move: `n` units.
 struct distance {
   int64_t n = 1;
   stride unit = stride::event;
@@ -47,8 +48,8 @@ struct distance {
 
 distance read_distance(words& in) {
   distance result;
-  auto n = in.accept_number();
-  result.n = n.value_or(1);
+  auto count = in.accept_number();
+  result.n = count.value_or(1);
   if (result.n == 0)
     throw input_error("the count must be at least 1");
   if (!in.done()) {
@@ -113,16 +114,16 @@ answer describe_position(session& debugger, const std::string& note) {
 
 answer step_command(session& debugger, words& in) {
   expect_events(debugger);
-  auto [n, unit] = read_distance(in);
-  return debugger.place().forward(n, unit)
+  auto [count, unit] = read_distance(in);
+  return debugger.place().forward(count, unit)
            ? describe_position(debugger)
            : describe_position(debugger, "the recording ends here");
 }
 
 answer back_command(session& debugger, words& in) {
   expect_events(debugger);
-  auto [n, unit] = read_distance(in);
-  return debugger.place().back(n, unit)
+  auto [count, unit] = read_distance(in);
+  return debugger.place().back(count, unit)
            ? describe_position(debugger)
            : describe_position(debugger, "the recording begins here");
 }
@@ -184,6 +185,7 @@ answer where_command(session& debugger, words&) {
 answer mark_command(session& debugger, words& in) {
   auto name = in.word("name");
   in.finish();
+  // A mark must not look like any other position that `goto` accepts.
   auto taken = stride_of(name) || name == "start" || name == "end";
   if (taken || std::isalpha(static_cast<unsigned char>(name.front())) == 0)
     throw input_error(

@@ -28,7 +28,8 @@ constexpr size_t inbox_rows_max = 50;
 /// Number of a layer's elements shown in text output.
 constexpr size_t values_shown = 8;
 
-/// Selects the pending messages, timers and computations of a node.
+/// Selects the pending messages, timers and computations of a node: its later
+/// events whose causes have already happened.
 query inbox_of(session& debugger, int64_t node) {
   query rows{
     debugger.file(),
@@ -257,6 +258,7 @@ current_activity activity_at_cursor(session& debugger, size_t index) {
   auto span
     = timeline.span_after(index, loaded.place_of(debugger.place().position()));
   current_activity result;
+  // If the timeline could not be loaded completely, its last span is a guess.
   if (!loaded.problem().empty()
       && (span == nullptr || span->last == loaded.size())) {
     result.name = "unknown";
@@ -266,7 +268,8 @@ current_activity activity_at_cursor(session& debugger, size_t index) {
     if (span->waited_for >= 0)
       result.waits_for
         = debugger.file().nodes()[static_cast<size_t>(span->waited_for)].id;
-    // The timeline knows only the messages that have arrived.
+    // The timeline knows a wait only from the message that ended it. For a
+    // message that never arrives, ask the re-executed node.
     if (!result.waits_for
         && (span->activity == node_activity::idle
             || span->activity == node_activity::waiting))

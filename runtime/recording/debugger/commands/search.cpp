@@ -99,6 +99,8 @@ private:
     else
       condition_.invalidate_all();
     before_ = after >= file_.first() ? values_of(condition_) : json(nullptr);
+    // Only events that write parameters can change the condition. The first
+    // event is always checked, because the condition may hold from the start.
     query rows{file_,
                "SELECT sequence, destination FROM event WHERE sequence > ? "
                "AND sequence <= ? AND (state IS NOT NULL OR sequence = ?) "
@@ -117,7 +119,8 @@ private:
         return event;
       before_ = after_;
     }
-    // An unrecorded write followed the last recorded one.
+    // The condition is true at `until`, so the parameters must have changed
+    // after the last write that the events show.
     holds(until);
     after_ = values_of(condition_);
     return until;
@@ -145,7 +148,9 @@ double norm_of(const std::vector<double>& values) {
 struct blame {
   int64_t events = 0;
   int64_t writes = 0;
+  /// The sum of the norms of all changes: the length of the path.
   double moved = 0;
+  /// The norm of the largest change, and its event.
   double largest = 0;
   int64_t largest_at = 0;
   /// The sum of all changes.
@@ -249,10 +254,10 @@ answer blame_command(session& debugger, words& in) {
   expect_events(debugger);
   const auto& node = read_node(debugger, in);
   auto layer = in.word("layer");
-  auto n
+  auto count
     = in.accept("last") ? in.number("number of events") : blamed_events_default;
   in.finish();
-  auto events = last_events_of(debugger, node.id, n);
+  auto events = last_events_of(debugger, node.id, count);
   if (events.empty())
     throw input_error(fmt::format(
       "node {} has no events up to this position, or the requested count is 0",
@@ -260,6 +265,8 @@ answer blame_command(session& debugger, words& in) {
   debugger.exact(true);
   // Throws if the layer does not exist.
   part_of(state_of(debugger, state_kind::weights, node.id), layer);
+  // The first update in the range may apply messages that arrived before it, so
+  // show the attribution some earlier events too.
   change_attribution changes{debugger.file(), debugger.states(), node.id};
   for (const auto& event : events_before(debugger, events.front()))
     changes.add(event);
@@ -285,6 +292,7 @@ answer blame_command(session& debugger, words& in) {
   for (const auto& [name, effect] : rows)
     source_table.add(
       {name, effect.events, effect.writes, effect.moved,
+       // Comparing first avoids the NaN of infinity divided by infinity.
        path > 0 ? json(effect.moved == path ? 1 : effect.moved / path)
                 : json(nullptr),
        norm_of(effect.change), effect.largest,

@@ -13,7 +13,7 @@ namespace caps {
 answer views_command(session& debugger, words&) {
   auto here = debugger.place().position();
   table views{{"event", "time", "view"}};
-  bool holds = false;
+  bool has_changed = false;
   query rows{debugger.file(),
              "SELECT sequence, time, text FROM note WHERE node = -1 AND "
              "text LIKE 'view %' ORDER BY id"};
@@ -21,7 +21,7 @@ answer views_command(session& debugger, words&) {
   while (rows.next()) {
     auto sequence = rows.integer(0).value_or(0);
     if (sequence <= here) {
-      holds = true;
+      has_changed = true;
       now = rows.text(2);
     }
     views.add({sequence, time_text(rows.integer(1).value_or(0)), rows.text(2)});
@@ -32,7 +32,7 @@ answer views_command(session& debugger, words&) {
                   : views.text();
   if (!views.empty())
     result.text
-      += holds ? "current: " + now + "\n" : "current: the initial view\n";
+      += has_changed ? "current: " + now + "\n" : "current: the initial view\n";
   result.json["views"] = views.json();
   return result;
 }
