@@ -25,6 +25,7 @@ namespace caps {
 
 namespace {
 
+/// How long an executor gets to exit by itself after its socket has closed.
 constexpr std::chrono::seconds python_exit_grace{3};
 
 const char* role_name(executor_role role) {

@@ -32,6 +32,7 @@ void python_executor_pool::reserve(size_t count) {
       std::async(std::launch::async, [this, i] { return start_executor(i); }));
   for (auto& executor : starting)
     slots_.push_back({slots_.size(), executor.get()});
+  // The number of slots may have changed, so assign the affinities anew.
   homes_.clear();
 }
 

@@ -82,7 +82,7 @@ private:
   std::condition_variable released_;
   /// Only grows, so references stay valid.
   std::deque<slot> slots_;
-  /// The slot of each affinity, assigned round-robin.
+  /// The index of the slot that each affinity is tied to, assigned round-robin.
   std::map<int64_t, size_t> homes_;
   /// The addresses of the vectors of each node's last job on a device.
   std::map<int64_t, std::set<const void*>> node_vectors_;

@@ -18,6 +18,7 @@ file_exchanges::add(node_id node, const program_wire::file_report& report) {
   for (const auto& [path, line] : report.read) {
     auto& file = files_[path];
     file.readers.emplace(node, line);
+    // A node that reads only its own files exchanges nothing.
     if (file.writers.size() > file.writers.count(node))
       lines.insert(line);
   }

@@ -134,6 +134,7 @@ public:
   std::optional<std::string> program() const override {
     if (app_.empty())
       return command_.name();
+    // Take the directory's name, whether or not the path ends with a slash.
     return (std::filesystem::path{app_} / "")
       .lexically_normal()
       .parent_path()
@@ -149,6 +150,7 @@ public:
       return command_.check(sources());
     }
     auto file = std::filesystem::path{app_} / "pyproject.toml";
+    // A replay uses the saved copy, so the original need not exist.
     if (sources().kept().contains(file.lexically_normal().string()))
       return;
     if (std::error_code unknown; app_.empty() || !exists(file, unknown))
@@ -205,6 +207,8 @@ public:
                 flower_simulation& simulation)
     : dynamic_role(node, "flower"), app_(app), simulation_(simulation),
       timer_(node) {
+    // A request to train costs at least one step, and any other at least a
+    // third of one; see launch_rules.md.
     for (std::string_view kind : flower_kinds)
       on_message(std::string{kind}, [this, kind](const event& request) {
         queue_.push_back({request, kind == "train" ? 1 : 1. / 3});
@@ -235,6 +239,8 @@ private:
     if (queue_.empty())
       return;
     const auto& [request, steps_min] = queue_.front();
+    // First let the minimum time pass, while the ClientApp computes in the
+    // background. `charge_rest` then adds the time that exceeds the minimum.
     auto time = node().speed().measure ? timer_.measured(0)
                                        : timer_.modeled(steps_min, 0);
     node().begin_round(static_cast<int64_t>(request.version));

@@ -30,8 +30,10 @@ namespace caps {
 
 namespace {
 
-/// Imports the archive as a package. The arguments are the descriptors of the
-/// archive, the launch file and the socket.
+/// The Python code with which the fork server starts. It removes the working
+/// directory from the module path, so that the user's files cannot shadow the
+/// server's imports, and then imports the archive as a package. The arguments
+/// are the descriptors of the archive, the launch file and the socket.
 constexpr auto fork_server_bootstrap
   = "import sys; sys.path[:] = filter(None, sys.path); "
     "import os; os.environ.pop('PYTHONSAFEPATH', None); "
@@ -52,11 +54,13 @@ std::vector<std::string> fork_server_environment() {
   // Results must depend neither on the core count nor on the order of sets.
   return {"OMP_NUM_THREADS=" + threads, "OPENBLAS_NUM_THREADS=" + threads,
           "MKL_NUM_THREADS=" + threads, "MKL_DYNAMIC=FALSE", "PYTHONHASHSEED=0",
-          // Python 3.13 imports `linecache` before the bootstrap code runs.
+          // Python 3.13 imports `linecache` before the bootstrap code runs, and
+          // must not take it from the working directory.
           "PYTHONSAFEPATH=1",
           // Keep freed activations instead of faulting them in at every step.
           "MALLOC_MMAP_THRESHOLD_=33554432",
           "MALLOC_TRIM_THRESHOLD_=1073741824",
+          // Do not pass on the server that this process may have inherited.
           fmt::format("{}=", python_fork_server::variable)};
 }
 
@@ -88,6 +92,7 @@ subprocess& start_python_fork_server() {
   auto archive = make_archive_file();
   auto launch = make_launch_file();
   auto command = fork_server_command();
+  // The child receives `files` as the descriptors 3, 4 and 5.
   command.insert(command.end(), {"3", "4", "5"});
   try {
     started.emplace_back(
@@ -176,7 +181,7 @@ bool forked_executor::request(const python_fork_server& server,
     reports_ = std::move(here);
     lifeline_ = std::move(held);
     auto directory = open_working_directory();
-    // In the order of `ForkRequest`.
+    // The descriptors are in the order of Python's `ForkRequest`.
     if (!send_fds(server.socket, fmt::format("{} {}", ::getpid(), options.role),
                   {make_archive_file().get(), make_launch_file().get(),
                    directory.get(), STDERR_FILENO, remote.get(), watched.get(),
@@ -189,10 +194,11 @@ bool forked_executor::request(const python_fork_server& server,
   for (auto waited = interval; !becomes_readable(reports_.get(), interval);
        waited += interval)
     if (options.timeout.count() > 0 && waited >= options.timeout)
-      return true;
+      return true; // `timed_out` tells the caller
   auto report = receive_report<executor_start_report>(reports_.get());
   if (!report)
     return false;
+  // Keep the first report forever, so that the pointer stays valid.
   static const auto first_report = *report;
   first_pytorch_version = first_report.pytorch_version;
   pid_ = report->pid;

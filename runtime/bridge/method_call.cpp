@@ -89,6 +89,8 @@ named_values method_call::run(executor_channel& channel, shared_arena& arena,
     request_.free = free_;
   }
   size_t sent = 0;
+  // Each message of the log carries tensors, which must be in the arena before
+  // the executor gets the message.
   auto send_next = [&](const auto& record) {
     for (const auto& [offset, host] : log_[sent++].tensors)
       if (auto size = host.nbytes(); size > 0)
@@ -122,6 +124,8 @@ named_values method_call::run(executor_channel& channel, shared_arena& arena,
     if (timeout.count() > 0 && spent > timeout)
       channel.fail_with_timeout();
   }
+  // The method has returned. Apply its last changes in place, and reject those
+  // that cannot be applied.
   auto result = reply.as<protocol_wire::returned>();
   reads = std::move(result.reads);
   write_back();
@@ -161,6 +165,7 @@ method_call::outcome method_call::execute(const wire_reader& request) {
     assign(label, tensor(value));
     return {};
   }
+  // Search from the end, because a later definition replaces an earlier one.
   auto latest = std::ranges::find(operations_.rbegin(), operations_.rend(),
                                   request.name(), &offered_operation::name);
   if (latest == operations_.rend())
@@ -211,6 +216,8 @@ protocol_wire::place method_call::attach(const at::Tensor& host) {
   constexpr size_t alignment = 64;
   auto size = host.nbytes();
   log_.back().tensors.emplace_back(free_, host);
+  // Even an empty tensor takes space, because `tensor` identifies a copy by its
+  // offset.
   return describe_copy(
     host, std::exchange(free_, free_ + (size / alignment + 1) * alignment));
 }
@@ -223,7 +230,8 @@ at::Tensor method_call::copy_from_arena(at::ScalarType type,
   return shape.empty() ? host : host.to(device_);
 }
 
-/// A value that Python only passes back needs no copy.
+/// If Python only passes back a value that it has received, this returns the
+/// original, which needs no copy.
 at::Tensor method_call::tensor(const protocol_wire::place& source) {
   const auto& [type, shape, offset] = source;
   auto known_copy
@@ -277,6 +285,8 @@ void method_call::write_back() {
       continue;
     assign(copy.label, copy_from_arena(copy.host.scalar_type(),
                                        copy.host.sizes(), copy.offset));
+    // The copy now matches the node's new value, so track that value from here
+    // on.
     copy.original = bindings_.at(copy.label).get();
     copy.host = copy.original.cpu();
   }

@@ -38,7 +38,7 @@ public:
   /// Starts a Python process. Throws like `executor_channel`.
   std::unique_ptr<executor_channel> start_process() const;
 
-  /// Real time for which a process may be silent; zero for no limit.
+  /// The real time for which a process may send nothing; zero for no limit.
   std::chrono::nanoseconds timeout() const noexcept { return timeout_; }
 
   /// Adds a warning to the run, unless another node has raised the same one.

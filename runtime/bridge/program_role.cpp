@@ -33,7 +33,9 @@ void program_role::start() {
     program_wire::run_program{options_.settings(node()),
                               node().role() == node_role::parameter_server},
     options_.timeout());
-  after({}, "program.proceed"); // once the other processes have started too
+  // Read the first command in a later event, so that all nodes start their
+  // processes before any of them blocks on one.
+  after({}, "program.proceed");
 }
 
 void program_role::proceed() {
@@ -88,6 +90,8 @@ bool program_role::execute(const program_wire::compute& command) {
                    command.id});
   if (work_.size() == 1)
     occupy({work_.front().time}, "program.computed");
+  // With an id, other threads of the program go on meanwhile. Without one,
+  // `end_work` continues with the next command.
   return command.id.has_value();
 }
 
@@ -107,7 +111,8 @@ bool program_role::execute(const program_wire::wait& command) {
     = {command.operations, command.call, node().now(), command.is_for_any};
   if (command.seconds)
     blocked_->timer = after(program_duration(*command.seconds), "program.wake");
-  // Without operations, the program sleeps or reads its clock.
+  // A timed wait without operations is a sleep, which only its timer ends. A
+  // wait without either just reads the clock, and ends at once.
   if (!blocked_->operations.empty() || !blocked_->timer)
     end_wait_if_done();
   return false;
@@ -156,7 +161,9 @@ void program_role::end_wait() {
                                       std::exchange(completed_, {}),
                                       absent_clients()},
                  options_.timeout());
-  after({}, "program.proceed"); // after the other nodes that resume now
+  // Read the next command in a later event. All nodes that resume at this time
+  // then get their answers first, and their programs compute in parallel.
+  after({}, "program.proceed");
 }
 
 std::vector<waiting> program_role::waits() const {

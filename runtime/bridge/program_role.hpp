@@ -38,7 +38,8 @@ protected:
   /// Returns a node that a pending operation waits for; `no_node` for any.
   virtual node_id awaited_node(int64_t /*operation*/) const { return no_node; }
 
-  /// Called after the program has waited for an operation with an idle device.
+  /// Called after the program has waited for an operation while none of its
+  /// threads was computing.
   virtual void count_wait(int64_t /*operation*/, duration /*time*/) {}
 
   virtual std::vector<node_id> absent_clients() const { return {}; }

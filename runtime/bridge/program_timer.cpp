@@ -13,8 +13,9 @@
 namespace caps {
 
 program_timer::duration program_timer::modeled(double steps, double flops) {
-  auto each = seconds_per_flop(node_.speed());
-  return each > 0 ? program_duration(flops * each) : time_of_steps(steps);
+  auto flop_time = seconds_per_flop(node_.speed());
+  return flop_time > 0 ? program_duration(flops * flop_time)
+                       : time_of_steps(steps);
 }
 
 program_timer::duration program_timer::time_of_steps(double steps) {

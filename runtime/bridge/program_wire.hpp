@@ -16,7 +16,7 @@
 /// nanoseconds since the start of the run.
 namespace caps::program_wire {
 
-/// What a program's process learns from the scenario.
+/// The settings that a program's process needs from the scenario.
 struct settings {
   node_id node = 0;
   /// The number of ranks or clients.
@@ -80,7 +80,7 @@ struct schedule {
   std::vector<transfer> transfers{};
 };
 
-/// What the ranks of a collective must agree on.
+/// The properties of a collective call on which all its ranks must agree.
 struct collective {
   /// Identifies the process group.
   int64_t group = 0;
@@ -103,7 +103,7 @@ struct rank_call {
   std::optional<program_wire::collective> collective{};
   std::variant<ring, schedule> algorithm{};
   std::vector<named_tensor> slots{};
-  /// The work that takes `compute.step_time`; 0 if unknown.
+  /// The FLOPs that correspond to `compute.step_time`; 0 if unknown.
   double step_flops = 0;
 };
 

@@ -137,6 +137,8 @@ void protocol_class::configure() {
     std::visit([&](const auto& domain) { values[option.name] = domain.value; },
                option.domain);
   protocol_wire::configure request{values.dump()};
+  // Scenarios are described many times, so instantiate the class only if the
+  // options have changed.
   if (request.options == configuration_)
     return;
   use_executor([&](executor_channel& channel, shared_arena&) {

@@ -117,7 +117,7 @@ private:
   /// The options of `instance_`, as a JSON object.
   std::string configuration_;
   protocol_wire::instance_description instance_;
-  /// Set once the executor is lost for good. Other nodes then fail at once,
+  /// Set once the executor is lost permanently. Other nodes then fail at once,
   /// instead of each waiting for a timeout.
   mutable std::optional<executor_lost_error> loss_;
   /// The labels that each method last read; see `method_call::run`. Each peer

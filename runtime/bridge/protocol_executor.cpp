@@ -23,6 +23,8 @@ protocol_executor::of(const std::string& entry_point, duration timeout) {
     executors;
   auto file = entry_point_file(entry_point);
   auto sources = source_files::being_parsed();
+  // The code is part of the cache key, so that an edited file, or the copy that
+  // an earlier run saved, gets an executor of its own.
   auto code = sources->kept();
   code.emplace(file, text_of_file(file));
   std::lock_guard lock{mutex};
@@ -62,7 +64,8 @@ std::string protocol_executor::start() {
   return reply;
 }
 
-/// The destructor of `process` would end the executor of the parent process.
+/// In a forked process, leaks the inherited `process` on purpose: its
+/// destructor would end the executor of the parent process.
 void protocol_executor::abandon_if_inherited() noexcept {
   if (parent_ != ::getpid())
     std::ignore = process_.release();

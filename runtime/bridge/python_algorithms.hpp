@@ -44,7 +44,7 @@ protected:
 };
 
 /// Makes the tensors and operations of `Node` in nodes.py available to `call`,
-/// and returns the node's plain attributes.
+/// and returns the node's other attributes, which are sent with the call.
 template <class Node>
 protocol_wire::common_node bind_node(method_call& call, Node& node) {
   call.bind(
@@ -72,7 +72,7 @@ protocol_wire::common_node bind_node(method_call& call, Node& node) {
           call.bind("node.state", node.state())};
 }
 
-/// Offers `node.gradient`.
+/// Lets the method read and assign `node.gradient`.
 inline void bind_gradient(method_call& call, node_context& node) {
   auto& gradient = node.parameters().gradient();
   call.bind(

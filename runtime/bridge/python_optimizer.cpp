@@ -15,7 +15,7 @@
 
 namespace caps {
 
-/// What all instances of an optimizer share.
+/// The settings that all instances of a task's optimizer share.
 struct optimizer_recipe {
   executor_runner run;
   /// The field of `Task`: "optimizer" or "outer_optimizer".
@@ -61,6 +61,7 @@ exported_state python_optimizer::export_state(python_executor& executor) const {
       result.optimizer_state.vectors[name] = wire_place(vector);
       result.vectors[name] = std::move(vector.tensor);
     }
+  // Send the structure only if the executor does not have it already.
   if (executor.last_structure != structure_)
     result.optimizer_state.structure = executor.last_structure = structure_;
   return result;
@@ -258,25 +259,26 @@ described_optimizer(const task_wire::description& description,
   const auto& all = description.optimizers;
   if (!all.contains(field))
     return std::nullopt;
-  const auto& own = all.at(field);
+  const auto& described = all.at(field);
   std::optional<schedule_unit> unit;
-  if (const auto& interval = own.interval; interval.has_value())
+  if (const auto& interval = described.interval; interval.has_value())
     unit = interval == "epoch"     ? schedule_unit::epoch
            : interval == "percent" ? schedule_unit::percent
                                    : schedule_unit::step;
-  optimizer_recipe recipe{run,
-                          field,
-                          own.rate,
-                          own.is_plain,
-                          own.state_vectors,
-                          {own.state_names.begin(), own.state_names.end()}};
+  optimizer_recipe recipe{
+    run,
+    field,
+    described.rate,
+    described.is_plain,
+    described.state_vectors,
+    {described.state_names.begin(), described.state_names.end()}};
   return task_optimizer{
-    own.name,
-    own.state_vectors,
-    own.couples_tensors,
+    described.name,
+    described.state_vectors,
+    described.couples_tensors,
     unit,
     std::bind_front(tabulate_schedule, std::move(recipe), unit),
-    own.sgd_momentum};
+    described.sgd_momentum};
 }
 
 } // namespace

@@ -39,7 +39,8 @@ std::string message_label(const peer_neighbor& peer) {
   return fmt::format("neighbor({}).message", peer.id);
 }
 
-/// Offers the members of `Neighbor` in nodes.py, and returns its attributes.
+/// Makes the tensors of `Neighbor` in nodes.py available to `call`, and returns
+/// its other attributes.
 protocol_wire::neighbor bind_neighbor(method_call& call,
                                       const peer_neighbor& peer) {
   return {.id = peer.id,

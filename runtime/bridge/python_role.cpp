@@ -171,7 +171,8 @@ named_values python_role::query(const std::string& method, const event& cause) {
   });
 }
 
-/// Only a method that cannot change the node returns values.
+/// Calls a method of the class. Returns its values if the call is read-only,
+/// and nothing otherwise.
 named_values python_role::call_python(const std::string& method,
                                       const event& cause,
                                       method_call::access access) {
@@ -278,6 +279,8 @@ void python_role::neighbor_finished(node_id peer) {
 }
 
 void python_role::schedule_callback(const char* name, node_id peer) {
+  // Without a handler, the callback is still needed for an idle node, which
+  // must check again whether any neighbor can wake it.
   if (code_.has_handler(name) || !watches_.empty())
     after(duration::zero(), {fmt::format("python.{}", name),
                              {{"peer", static_cast<double>(peer)}}});
@@ -299,6 +302,7 @@ void python_role::run_callback(const char* name, const event& timer) {
 void python_role::require_progress(int64_t step_before, bool has_updated) {
   constexpr int64_t updates_max = 100;
   auto is_server = node().role() == node_role::parameter_server;
+  // A passive client or site may serve any number of requests without a step.
   if (step() != step_before || (setup_.is_passive && !is_server)) {
     handlers_in_step_ = updates_in_step_ = 0;
     return;
@@ -308,6 +312,8 @@ void python_role::require_progress(int64_t step_before, bool has_updated) {
       "the server has changed its parameters {} times without counting a step, "
       "so the run would never end; call node.finish_step() after each update",
       updates_max));
+  // The limit grows with the number of nodes, because a step may need a handler
+  // for each of them.
   if (++handlers_in_step_ > 10'000 + 100 * int64_t{node().nodes()})
     throw error(fmt::format(
       "node {} has run {} handlers without counting a step, so the run would "
@@ -357,7 +363,8 @@ void python_role::handle_idleness() {
     watches_ = {after(node().communication().timeout, "python.watch")};
 }
 
-/// Lets the channel find lost neighbors, or a deadlock of idle nodes.
+/// Waits for a message from every available neighbor. The timeouts of these
+/// waits then reveal lost neighbors, or a deadlock of idle nodes.
 void python_role::watch_neighbors() {
   watches_.clear();
   for (auto peer : all_neighbors())

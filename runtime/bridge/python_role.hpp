@@ -25,7 +25,7 @@ namespace caps {
 /// that has no pending operation, and handlers that never count a step.
 class python_role : public dynamic_role {
 public:
-  /// What the class declares for this kind of node.
+  /// The parts of the class that apply to one kind of node, such as a server.
   struct setup {
     /// The handler that `start` runs, if the class has it.
     const char* start = "start";
@@ -41,7 +41,8 @@ public:
     bool retains_state = false;
   };
 
-  /// The arguments, and those in `own`, must outlive the role.
+  /// The arguments, and the objects to which `own` points, must outlive the
+  /// role.
   python_role(node_context& node, const role_class& code, const setup& own);
 
   // -- for `bind_node` --------------------------------------------------------
@@ -78,7 +79,8 @@ protected:
     return true;
   }
 
-  /// Whether the group has an operation that the channel does not know of.
+  /// Whether the group has a pending operation that the node's message channel
+  /// does not know of, so that the node is not idle.
   virtual bool awaits_group() const { return false; }
 
   /// Whether a message from another node may end an idle period.
@@ -110,7 +112,8 @@ private:
   /// The role's optimizers, keyed by their names in the state.
   std::map<std::string, std::unique_ptr<optimizer>> optimizers_;
   std::list<update_codec> codecs_;
-  /// The calls of each handler so far, which seed its generators.
+  /// How often each handler has been called. The count is part of the seed of
+  /// the handler's next call.
   std::vector<int64_t> calls_;
   /// Since the last step: handlers run, and those that changed the parameters.
   int64_t handlers_in_step_ = 0;

@@ -46,13 +46,14 @@ struct batch_origin {
       affinity = node;
   }
 
-  /// What all the batches have in common.
+  /// The fields that are the same for all batches.
   task_wire::training_batch common;
   /// The node, if one executor should serve all its batches, because it holds
   /// an open stream or prefetched batches.
   std::optional<int64_t> affinity;
 };
 
+/// Converts a step to its wire format.
 /// @param exported the optimizer whose rates the executor needs; null for none
 task_wire::training_step describe_step(const python_executor& executor,
                                        const step_request& request,
@@ -111,6 +112,8 @@ task_wire::step_report gradient_in(python_executor& executor,
   if (request.only_evaluates)
     return executor.call(
       task_wire::evaluate_step{model.offsets(), std::move(step)}, batches);
+  // Reserve the output, and send a task's own optimizer along, because a custom
+  // step may use it.
   auto& heap = executor.heap();
   auto gradient = heap.output(tensors.gradient, tensors.gradient.scalar_type());
   task_wire::gradient message{model.offsets(), wire_place(gradient),
@@ -122,6 +125,8 @@ task_wire::step_report gradient_in(python_executor& executor,
     message.optimizer_state = std::move(exported.optimizer_state);
   }
   auto reply = executor.call(message, batches);
+  // Fetching changed weights and importing the optimizer's state may take
+  // further requests. Change the node's tensors only after those.
   auto weights
     = reply.has_new_weights
         ? executor.fetch_model().weights.tensor.to(tensors.weights.options())
@@ -146,8 +151,8 @@ public:
     : executor_(executor), model_(model), tensors_(tensors), request_(request),
       origin_(origin), parts_(request.optimizers()) {
     for (const auto& part : parts_)
-      if (auto* own = dynamic_cast<python_optimizer*>(part.rule))
-        task_optimizers_.push_back(own);
+      if (auto* task_rule = dynamic_cast<python_optimizer*>(part.rule))
+        task_optimizers_.push_back(task_rule);
   }
 
   std::vector<step_record> steps(std::span<const session_step> planned,
@@ -169,6 +174,7 @@ public:
     std::vector<step_record> result;
     for (auto& report : reply.reports)
       result.push_back(complete_step(std::move(report)));
+    // The executor does not time single steps, so divide the time evenly.
     auto elapsed = std::chrono::steady_clock::now() - begin;
     for (auto& record : result)
       record.time = elapsed / std::ssize(result);
@@ -208,6 +214,8 @@ private:
     gradient_ = tensors_.gradient.defined()
                   ? heap.output(tensors_.gradient, executor_.dtype())
                   : executor_.new_vector();
+    // The executor needs the correction terms only if it steps the optimizer
+    // itself; otherwise `update_in_shared_memory` applies them.
     auto share
       = [&](const at::Tensor& term) -> std::optional<task_wire::place> {
       if (!term.defined() || task_optimizers_.empty())
@@ -221,9 +229,10 @@ private:
                                     .center = share(center),
                                     .mu = mu,
                                     .drift = share(drift)};
-    for (const auto* own : task_optimizers_)
+    for (const auto* task_rule : task_optimizers_)
       result.optimizer_states.push_back(
-        states_.emplace_back(own->export_state(executor_)).optimizer_state);
+        states_.emplace_back(task_rule->export_state(executor_))
+          .optimizer_state);
     return result;
   }
 
@@ -268,7 +277,8 @@ private:
     return result;
   }
 
-  /// Selects the flags of `part`, whose tensors are in the model's order.
+  /// Returns the flags that belong to the tensors of `part`. These tensors are
+  /// in the model's order, so one pass suffices.
   tensor_mask mask_of(const parameter_layout& part,
                       const tensor_mask& whole) const {
     if (executor_.is_whole(part))
@@ -304,8 +314,8 @@ private:
       count_memory_traffic(
         static_cast<double>(3 * size * parts_.front().layout->numel()));
     else
-      for (const auto* own : task_optimizers_)
-        own->count_step(size);
+      for (const auto* task_rule : task_optimizers_)
+        task_rule->count_step(size);
   }
 
   python_executor& executor_;

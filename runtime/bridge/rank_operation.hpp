@@ -63,7 +63,7 @@ private:
   size_t next_ = 0;
   std::optional<ring_allreduce> ring_;
   ring_allreduce::reduction reduction_ = ring_allreduce::reduction::sum;
-  /// The chunk that the ring has yet to send or to sum up.
+  /// The next chunk to send; undefined once it has been sent.
   at::Tensor chunk_;
   node_id awaited_ = no_node;
   program_wire::operation_result result_;

@@ -45,10 +45,12 @@ private:
   std::map<int64_t, entry> open_;
 };
 
-/// What the ranks of a run compare.
+/// The data that all ranks of a run share, to detect inconsistencies between
+/// them.
 struct rank_checks {
   collective_check calls;
-  /// The work that takes `compute.step_time` on the first rank to know it.
+  /// The FLOPs that correspond to `compute.step_time`, as reported by the first
+  /// rank that knew them.
   double step_flops = 0;
 };
 
@@ -106,13 +108,13 @@ private:
   }
 
   node_id awaited_node(int64_t id) const override {
-    auto i = operations_.find(id);
-    return i != operations_.end() ? i->second.awaited() : no_node;
+    auto found = operations_.find(id);
+    return found != operations_.end() ? found->second.awaited() : no_node;
   }
 
   void count_wait(int64_t operation, duration time) override {
-    if (auto i = operations_.find(operation); i != operations_.end())
-      call_sites_[i->second.call_site()].waited += time;
+    if (auto found = operations_.find(operation); found != operations_.end())
+      call_sites_[found->second.call_site()].waited += time;
   }
 
   void add_metrics(std::vector<metric_value>& values) override {
@@ -126,6 +128,8 @@ private:
 
   void receive(const event& message) {
     auto& edge = connections_[message.from];
+    // Hold the message until all earlier ones from its sender have arrived.
+    // Then file it under the key of the call that it belongs to.
     edge.early.emplace(message.values.count("number"), message.values);
     while (auto next = edge.early.extract(edge.delivered)) {
       ++edge.delivered;

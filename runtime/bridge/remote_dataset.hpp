@@ -31,16 +31,17 @@ public:
     : split_(std::move(split)), origin_(std::move(origin)),
       executor_(std::move(executor)) {
     auto is_train = split_ == "train";
-    const auto& own = is_train ? description.train : description.test.value();
-    size_ = own.size;
-    digest_ = own.digest;
+    const auto& described
+      = is_train ? description.train : description.test.value();
+    size_ = described.size;
+    digest_ = described.digest;
     shape_.has_perplexity = description.has_perplexity;
     if (const auto& loader = description.loader; is_train)
       loading({loader.has_sampler, loader.has_batch_sampler,
                loader.stream_sizes, loader.lookahead, loader.shares_stream});
-    if (own.labels) {
-      const auto* first = own.labels->data_ptr<int64_t>();
-      labels_.assign(first, first + own.labels->numel());
+    if (described.labels) {
+      const auto* first = described.labels->data_ptr<int64_t>();
+      labels_.assign(first, first + described.labels->numel());
     }
   }
 

@@ -20,10 +20,12 @@ public:
 
   /// A `caps_runtime.Optimizer`.
   struct declared_optimizer {
-    /// The attribute that declares it, such as "server_state", and its entry.
+    /// The class attribute that declares it, such as "server_state", and its
+    /// name within that attribute.
     std::string attribute;
     std::string name;
-    /// Its key of [protocol]. A task can replace "outer".
+    /// The key in [protocol] that configures it. If the key is "outer", a task
+    /// can supply the optimizer instead.
     std::string key;
     outer_optimizer_choice choice;
   };
@@ -49,7 +51,8 @@ public:
   /// Whether the class asks for `protocol.compressor`.
   bool is_compressible() const;
 
-  /// Returns the declared fields of a kind of message; unset for any.
+  /// Returns the declared fields of a kind of message; unset if any fields are
+  /// allowed.
   /// @param parameters the extent that "P" stands for
   std::optional<std::vector<field_spec>> fields_of(const std::string& kind,
                                                    int64_t parameters) const;

@@ -118,6 +118,7 @@ void offer_messages(method_call& call, dynamic_role& owner) {
       continuation_of(call, request.then), with_limits(request.limits));
   });
   call.define<protocol_wire::reply>([&](const auto& request) {
+    // Without an explicit request, answer the one that this handler belongs to.
     auto to = request.to ? request_id{request.to->sender, request.to->number}
                          : owner.bind({}).request;
     owner.reply(to, call.values(request.values), request.kind);
@@ -217,6 +218,8 @@ protocol_wire::event bind_event(method_call& call, const event& cause) {
     result.request = {cause.request.from, cause.request.number};
   if (!cause.batches.is_withheld)
     result.correct = cause.batches.correct;
+  // Compute the loss only if it is read, because reading a loss that [privacy]
+  // withholds is an error.
   call.bind("event.loss", [&cause] {
     return named_values::field{"", cause.batches.loss()}.value;
   });

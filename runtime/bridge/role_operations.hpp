@@ -18,10 +18,12 @@ wait_options with_limits(const protocol_wire::wait_limits& limits,
 
 protocol_wire::progress progress_of(const dynamic_role& owner);
 
-/// Offers the operations of `role`. `RoleNode` has validated their arguments.
+/// Lets `call` perform the operations that all roles have. Python's `RoleNode`
+/// has already validated their arguments.
 void offer_operations(method_call& call, dynamic_role& owner);
 
-/// Offers the values of an event, and returns the attributes of `Event`.
+/// Makes the tensors of an event available to `call`, and returns the other
+/// attributes of Python's `Event`.
 protocol_wire::event bind_event(method_call& call, const event& cause);
 
 } // namespace caps

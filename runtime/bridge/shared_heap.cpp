@@ -63,19 +63,22 @@ public:
 
   void remove(shared_heap* heap) {
     std::lock_guard lock{mutex_};
-    std::erase_if(routes_, [&](const route& own) { return own.heap == heap; });
+    std::erase_if(routes_,
+                  [&](const route& entry) { return entry.heap == heap; });
     if (routes_.empty())
       bytes_min_ = SIZE_MAX;
   }
 
-  // The virtual functions depend on the LibTorch version.
+  // Different LibTorch versions declare different virtual functions, so this
+  // class defines all variants, without `override`.
   c10::DataPtr allocate(size_t bytes) const {
     if (bytes >= bytes_min_) {
       std::lock_guard lock{mutex_};
       // A forked process would hand out the same blocks as its parent.
-      for (const auto& own : routes_ | std::views::reverse)
-        if (own.bytes == bytes && own.process == ::getpid()) {
-          auto block = own.heap->empty(static_cast<int64_t>(bytes), at::kByte);
+      for (const auto& entry : routes_ | std::views::reverse)
+        if (entry.bytes == bytes && entry.process == ::getpid()) {
+          auto block
+            = entry.heap->empty(static_cast<int64_t>(bytes), at::kByte);
           auto* address = block.tensor.data_ptr();
           blocks_[address] = std::move(block.tensor);
           return {address, address, &release, at::kCPU};
@@ -103,7 +106,8 @@ private:
 
   heap_router() { c10::SetCPUAllocator(this); }
 
-  /// Users of `raw_allocate` also pass memory of the standard allocator.
+  /// Frees a block. Users of `raw_allocate` also pass memory that came from the
+  /// standard allocator.
   static void release(void* address) {
     auto& self = instance();
     std::lock_guard lock{self.mutex_};

@@ -85,7 +85,7 @@ struct split_description {
   std::optional<at::Tensor> labels{};
 };
 
-/// As `loading_options`.
+/// The fields of `loading_options`.
 struct loader_description {
   bool has_sampler = false;
   bool has_batch_sampler = false;
@@ -94,7 +94,7 @@ struct loader_description {
   bool shares_stream = false;
 };
 
-/// As `task_optimizer` and `optimizer`.
+/// The fields of `task_optimizer` and `optimizer`.
 struct optimizer_description {
   std::string name{};
   double rate = 1;
@@ -156,7 +156,7 @@ struct load_node {
   int64_t node = 0;
 };
 
-/// As `batch_list`.
+/// The fields of `batch_list`.
 struct epoch_batches {
   std::vector<int64_t> samples{};
   std::vector<int64_t> ends{};
@@ -326,7 +326,7 @@ struct later_batch {
 
 struct training_batch {
   uint64_t seed = 0;
-  /// The node that has drawn it; negative for a dry run.
+  /// The node that drew the batch; negative for a dry run.
   int64_t node = -1;
   /// "train" or "test".
   std::string split{};
@@ -337,13 +337,13 @@ struct training_batch {
   std::optional<uint64_t> data_digest{};
 };
 
-/// As `step_request`.
+/// The fields of `step_request`.
 struct training_step {
   std::vector<training_batch> batches{};
   int64_t number = 0;
   double max_grad_norm = 0;
   bool measures_norm = false;
-  /// The parameters with these policies.
+  /// The indices of the personal and of the frozen parameters.
   std::vector<int64_t> personal{};
   std::vector<int64_t> frozen{};
   /// Set if the task's own optimizer takes part in the step.
@@ -368,7 +368,8 @@ struct step_report {
 
 struct computed_gradient {
   step_report report{};
-  /// Whether the model has changed its weights, which `store_model` then gives.
+  /// Whether the model has changed its own weights, which the runtime then
+  /// fetches with `store_model`.
   bool has_new_weights = false;
   std::optional<optimizer_output> optimizer_state{};
 };
@@ -410,7 +411,8 @@ struct taken_steps {
   std::optional<std::vector<optimizer_output>> optimizer_states{};
 };
 
-/// Takes the first step, and as many others as begin within `seconds`.
+/// Takes the first of `steps`, and as many of the others as begin within
+/// `seconds`.
 struct train {
   using reply = taken_steps;
   /// Set in the first request of a session.
