@@ -31,7 +31,8 @@ bool lacks_measurement(const compute_model& compute) {
   return compute.measure && compute.measured_step_time.count() == 0;
 }
 
-/// The parameters that steps and memory traffic are charged for.
+/// Returns the parameter count from which simulated times follow: that of the
+/// target model if there is one, and otherwise that of the trained model.
 double charged_parameters(const run_plan& plan) {
   const auto& target = plan.training.target;
   return static_cast<double>(
@@ -50,10 +51,10 @@ compute_model::duration step_time_of(double seconds) {
     std::max<int64_t>(1, std::llround(seconds * 1e9))};
 }
 
-/// Unless they are counted or given, a forward pass takes 2 FLOPs per parameter
-/// and token, and a backward pass 4 (Kaplan et al., "Scaling laws for neural
-/// language models", 2020). A frozen parameter needs no gradient of its own,
-/// which saves 2.
+/// Returns the FLOPs of training on one token. Unless `target.flops_per_token`
+/// has them, a forward pass takes 2 FLOPs per parameter, and a backward pass 4
+/// (Kaplan et al., "Scaling laws for neural language models", 2020). A frozen
+/// parameter needs no gradient of its own, which saves 2.
 double flops_per_token(const scenario& scenario, double trained_parameters) {
   if (scenario.target.flops_per_token > 0)
     return scenario.target.flops_per_token;
@@ -162,12 +163,13 @@ void warn_of_device_memory(run_plan& plan) {
   const auto& node = *std::ranges::min_element(plan.nodes, {}, memory_of);
   if (!training.target || memory_of(node) == unlimited)
     return;
-  double state = 0;
+  double state_vectors = 0;
   if (const auto& own = plan.optimizers.inner; node.duties.applies_optimizer)
-    state = own ? own->state_vectors
-                : optimizer_vectors_of(*training.optimizer,
-                                       training.describe_model().layout);
-  auto per_parameter = 8 + 4 * std::round(state);
+    state_vectors = own
+                      ? own->state_vectors
+                      : optimizer_vectors_of(*training.optimizer,
+                                             training.describe_model().layout);
+  auto per_parameter = 8 + 4 * std::round(state_vectors);
   auto needed
     = per_parameter * charged_parameters(plan)
       + static_cast<double>(training.target->element_bytes
@@ -181,7 +183,8 @@ void warn_of_device_memory(run_plan& plan) {
                   node.compute.gpus, node.compute.gpu));
 }
 
-/// Validates the keys of table `key`, and derives the other members.
+/// Validates the compute model of the table `key`, such as "node[2]". Then
+/// derives its step time from FLOPs or a measurement, and its memory costs.
 compute_model make_compute(compute_model compute, const std::string& key,
                            const run_plan& plan, const source_map& locations) {
   locations.locate(key, [&] { compute.check(); });
@@ -230,10 +233,10 @@ std::vector<compute_model> compute_models(const run_plan& plan,
   const auto& scenario = plan.scenario;
   std::vector<compute_model> result(static_cast<size_t>(scenario.nodes),
                                     common);
-  std::map<int64_t, size_t> first;
+  std::map<int64_t, size_t> entry_of_node;
   for (size_t i = 0; i < scenario.node_overrides.size(); ++i) {
     const auto& override = scenario.node_overrides[i];
-    if (auto [known, is_new] = first.emplace(override.id, i); !is_new)
+    if (auto [known, is_new] = entry_of_node.emplace(override.id, i); !is_new)
       throw_duplicate_entry("node", fmt::format("node {}", override.id),
                             known->second, i, locations);
     locations.locate(fmt::format("node[{}].id", i), [&] {
@@ -252,7 +255,7 @@ std::vector<compute_model> compute_models(const run_plan& plan,
   return result;
 }
 
-/// The times of a node of a target model, in seconds.
+/// The seconds that a node needs for the work of the target model.
 struct node_pace {
   double shortest_step = 0;
   double longest_step = 0;
@@ -260,9 +263,13 @@ struct node_pace {
   double pass = 0;
 };
 
+/// Estimates a node's range of step times from the scenario alone, without a
+/// plan.
 node_pace pace_of(compute_model node, const scenario& scenario,
                   const target_model& target, const std::string& key,
                   const source_map& locations) {
+  // Random times count up to 4 standard deviations above their mean. The
+  // optimizer is assumed to be Adam, which makes 7 passes over memory.
   constexpr double deviations = 4;
   constexpr double optimizer_passes = 7;
   auto parameters = static_cast<double>(target.layout.numel());
@@ -297,21 +304,25 @@ node_pace pace_of(compute_model node, const scenario& scenario,
 
 double straggler_seconds(const scenario& scenario, const target_model& target,
                          int64_t steps, const source_map& locations) {
-  // An update, compression, and the decompression of a message from each node.
+  // Allow for the memory passes of one exchange: 12 for an update and its
+  // compression, and one to decompress the message of each node.
   auto passes = 12 + static_cast<double>(scenario.nodes);
-  auto all = pace_of(scenario.compute, scenario, target, "compute", locations);
+  // The worst case pairs the fastest step of any node with the slowest.
+  auto extremes
+    = pace_of(scenario.compute, scenario, target, "compute", locations);
   for (size_t i = 0; i < scenario.node_overrides.size(); ++i) {
     auto own = pace_of(scenario.node_overrides[i].compute, scenario, target,
                        fmt::format("node[{}]", i), locations);
-    all = {std::min(all.shortest_step, own.shortest_step),
-           std::max(all.longest_step, own.longest_step),
-           std::max(all.pass, own.pass)};
+    extremes = {std::min(extremes.shortest_step, own.shortest_step),
+                std::max(extremes.longest_step, own.longest_step),
+                std::max(extremes.pass, own.pass)};
   }
   // A server may compress a reply for each node.
   auto compressed_bytes = 4 * static_cast<double>(target.layout.numel())
                           * static_cast<double>(1 + scenario.nodes);
-  return static_cast<double>(steps) * (all.longest_step - all.shortest_step)
-         + passes * all.pass
+  return static_cast<double>(steps)
+           * (extremes.longest_step - extremes.shortest_step)
+         + passes * extremes.pass
          + compressed_bytes / compression_rate(scenario, locations);
 }
 

@@ -148,7 +148,8 @@ void check_data_loading(const run_plan& plan, const source_map& locations) {
   reject("training.epochs",
          scenario.steps == 0 && scenario.rounds == 0 && !has_duration,
          instead(rounds ? "training.rounds" : "training.steps"));
-  // A client knows the length of its own sampler.
+  // Local epochs work with a sampler of private data, because each client knows
+  // the length of its own sampler.
   reject("protocol.local_epochs",
          rounds && rounds->local_steps == 0 && !train.is_private(),
          instead("protocol.local_steps"));
@@ -165,7 +166,9 @@ void check_data_loading(const run_plan& plan, const source_map& locations) {
   reject("task.python", by_epoch && has_task_scheduler(plan),
          instead("Task.scheduler_interval = \"step\""));
   reject("lr_schedule.unit", by_epoch, instead("lr_schedule.unit = \"step\""));
-  // The interval decides where a run stops, and which model is the best.
+  // An evaluation interval in epochs can be replaced by
+  // `default_interval_steps`, unless the results depend on it: it decides where
+  // a run stops, and which model is the best.
   auto needs_interval = scenario.evaluation_every > 1 || has_duration
                         || scenario.checkpoint_best
                         || scenario.stopping.is_enabled();
@@ -195,6 +198,8 @@ void warn_of_inexact_epochs(run_plan& plan) {
                     default_interval_steps, reason));
     return;
   }
+  // A task's sampler may give another number of batches in each epoch. That
+  // matters only if the run's length or schedule counts several epochs.
   if (!train.loading().has_sampler)
     return;
   std::string_view advice;

@@ -26,7 +26,8 @@ snapshot_frequency snapshot_frequency_of(const run_plan& plan) {
   const auto& scenario = plan.scenario;
   if (scenario.recording_every_steps > 0)
     return {.every = scenario.recording_every_steps, .is_required = true};
-  // The default of one epoch may be longer than a run that counts steps.
+  // The default of one snapshot per epoch may be too rare for a run that counts
+  // steps, so it follows the steps of the checkpoints or evaluations instead.
   if (scenario.recording_snapshots == 1
       && scenario.recording_snapshots_per_epoch == 0) {
     if (scenario.checkpoint_every_steps > 0)
@@ -42,6 +43,8 @@ snapshot_frequency snapshot_frequency_of(const run_plan& plan) {
 
 run_intervals intervals_of(const run_plan& plan) {
   const auto& scenario = plan.scenario;
+  // With `evaluation.interval`, the unit is that interval, and each ends with
+  // an evaluation.
   if (plan.training.times.has_interval())
     return {1, scenario.checkpoint_every, snapshot_frequency_of(plan)};
   return {in_run_units(plan, scenario.evaluation_every,

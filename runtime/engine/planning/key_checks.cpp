@@ -21,8 +21,9 @@ namespace caps {
 
 namespace {
 
-/// Rejects non-default keys under `key`, unless the protocol was selected with
-/// higher precedence.
+/// Rejects the non-default keys under `key`, which the protocol does not use. A
+/// key is accepted if the protocol was selected with higher precedence, for
+/// example by `--set` over a file that was written for another protocol.
 void refuse(const scenario& scenario, const std::string& key,
             const source_map& locations,
             std::string_view advice = "remove this key") {
@@ -58,8 +59,9 @@ void reset_other_units(scenario& scenario, const source_map& locations) {
         snapshots);
 }
 
-/// A default value counts as explicit only on the command line, because the
-/// resolved scenario files that runs write list every key.
+/// Whether `--set` assigns `key`, even to its default. A default in a file
+/// shows no such intent, because the scenario files that runs write list every
+/// key.
 bool set_on_command_line(const source_map& locations, const std::string& key) {
   return locations.is_set(key) && locations.location(key).starts_with("--set");
 }
@@ -96,6 +98,8 @@ void reject_overridden_keys(const loaded_scenario& loaded) {
 void reset_unused_keys(scenario& scenario, const used_settings& used,
                        const source_map& locations) {
   reset_other_units(scenario, locations);
+  // Each group of keys is first checked and then reset, because `refuse`
+  // accepts the keys that were written for an overridden protocol.
   if (!used.topology) {
     for (const auto& key : locations.changed_in("topology"))
       if (key != "topology.mixing" && key != "topology.lazy")
@@ -208,6 +212,8 @@ int64_t schedule_units(const run_plan& plan, schedule_unit unit) {
 
 namespace {
 
+/// Warns if the run ends before a phase of the learning rate schedule does,
+/// such as its warm-up.
 void warn_unreached_milestones(const run_plan& plan, source_map& locations) {
   auto unit = plan.training.rates->unit();
   auto is_by_time = unit == schedule_unit::percent;
@@ -233,7 +239,8 @@ void warn_unreached_milestones(const run_plan& plan, source_map& locations) {
 
 void warn_of_lossy_links(const run_plan& plan, source_map& locations) {
   const auto& scenario = plan.scenario;
-  // Only the exchanges of [communication] go without retransmission.
+  // Lost messages are retransmitted, except in the exchanges between neighbors
+  // that [communication] schedules. Only protocols that use those are at risk.
   if (auto factory = scenario.protocol.factory();
       factory->tolerates_drops()
       || !factory->uses(plan.training.communication).communication)
@@ -250,27 +257,28 @@ void warn_of_idle_trace(const run_plan& plan, source_map& locations) {
   if (plan.scenario.availability.file.empty())
     return;
   auto has_absence = false;
-  int64_t unused = 0;
+  int64_t never_available = 0;
   for (const auto& fault : plan.membership->faults)
     if (fault.kind == fault_kind::unavailable) {
       has_absence = true;
-      unused += fault.starts_offline() && !fault.lasts ? 1 : 0;
+      never_available += fault.starts_offline() && !fault.lasts ? 1 : 0;
     }
   if (!has_absence)
     locations.warn("availability.file",
                    "has no effect: all nodes are always available");
-  if (unused > 0)
+  if (never_available > 0)
     locations.warn(
       "availability.file",
       fmt::format("never makes {} of the {} nodes available; lower "
                   "nodes.count or availability.start",
-                  unused, plan.scenario.nodes));
+                  never_available, plan.scenario.nodes));
 }
 
 /// Warns if peers would time out in every exchange and use stale messages.
 void warn_of_late_messages(const run_plan& plan, source_map& locations) {
   const auto& training = plan.training;
   auto mode = training.communication.mode;
+  // In async mode, a node waits for its request to arrive and for the reply.
   auto trips = mode == communication_mode::async ? 2 : 1;
   auto on_link = plan.scenario.link.latency;
   auto on_network = plan.scenario.network.latency;
@@ -336,8 +344,9 @@ ineffective_network_keys(const run_plan& plan) {
 }
 
 /// Warns if a server is evaluated by epoch, and the epochs end within rounds.
-/// The server counts a round's steps only when the round ends. Such a row thus
-/// has the time of that end, but the model of the round before.
+/// The server counts a round's steps only when the round ends. The row of such
+/// an evaluation in metrics.csv thus has the time of that end, but the model of
+/// the round before.
 void warn_of_epochs_within_rounds(const run_plan& plan, source_map& locations) {
   const auto& training = plan.training;
   if (training.servers.empty() || !training.is_synchronous()
@@ -348,7 +357,8 @@ void warn_of_epochs_within_rounds(const run_plan& plan, source_map& locations) {
   auto round = training.protocol->local_steps();
   auto units = intervals_of(plan).evaluation;
   auto steps = units * training.steps_per_unit();
-  // If the interval divides a round, the last row of each time is current.
+  // No warning is needed if the interval divides a round. The last evaluation
+  // of each round then coincides with its end, and scores the current model.
   if (units < training.length() && steps % round != 0 && round % steps != 0)
     locations.warn(
       "evaluation.every",
@@ -359,7 +369,7 @@ void warn_of_epochs_within_rounds(const run_plan& plan, source_map& locations) {
                   round));
 }
 
-/// Warns of values that the run limits or rounds.
+/// Warns of values that the run limits, rounds or never reaches.
 void find_clamped_keys(const run_plan& plan, source_map& locations) {
   const auto& scenario = plan.scenario;
   auto warn
@@ -368,6 +378,7 @@ void find_clamped_keys(const run_plan& plan, source_map& locations) {
             && (locations.changes(key) || set_on_command_line(locations, key)))
           locations.warn(key, text);
       };
+  // A step cannot use more data than one pass over a shard.
   if (auto pass = longest_pass(plan)) {
     warn("training.batch_size",
          !plan.data.train->loading().has_batch_sampler
@@ -380,6 +391,8 @@ void find_clamped_keys(const run_plan& plan, source_map& locations) {
                      pass->batches));
   }
   const auto& training = plan.training;
+  // Intervals that are longer than the run. The message names the run's length
+  // in the unit in which the user gave it.
   auto never_reached
     = training.times.has_duration()
         ? fmt::format("is never reached: the run has {} intervals",
@@ -419,6 +432,7 @@ void find_clamped_keys(const run_plan& plan, source_map& locations) {
     = fmt::format("the server's model changes only once per round; use a "
                   "multiple of protocol.local_steps ({})",
                   round);
+  // A step interval should end where a server's round does.
   warn("evaluation.every_steps", scenario.evaluation_every_steps % round != 0,
        within_round);
   warn("checkpoint.every_steps", scenario.checkpoint_every_steps % round != 0,
@@ -496,15 +510,15 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
                                                source_map locations) {
   const auto& scenario = plan.scenario;
   auto warn_ineffective
-    = [&](const std::string& key, bool is_idle, std::string_view reason) {
-        if (is_idle)
+    = [&](const std::string& key, bool applies, std::string_view reason) {
+        if (applies)
           for (const auto& name : locations.changed_in(key))
             locations.warn(name, fmt::format("has no effect: {}", reason));
       };
 
   // Communication.
-  auto peers = plan.training.servers.empty();
-  auto never_waits = peers && scenario.mode == "overlap";
+  auto is_peer_to_peer = plan.training.servers.empty();
+  auto never_waits = is_peer_to_peer && scenario.mode == "overlap";
   warn_ineffective("communication.max_missed", never_waits,
                    "nodes never wait with mode = \"overlap\"");
   warn_ineffective(
@@ -514,15 +528,16 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
     "only ADMM and PDMM with mode = \"overlap\" relax duals");
 
   // Data, model and training.
-  int64_t largest = 0;
+  int64_t largest_shard = 0;
   for (const auto& shard : plan.node_shards)
-    largest = std::max(largest, static_cast<int64_t>(shard.size()));
-  warn_ineffective("data.samples_per_node",
-                   scenario.samples_per_node >= largest,
-                   fmt::format("the largest shard has {} samples", largest));
+    largest_shard = std::max(largest_shard, static_cast<int64_t>(shard.size()));
+  warn_ineffective(
+    "data.samples_per_node", scenario.samples_per_node >= largest_shard,
+    fmt::format("the largest shard has {} samples", largest_shard));
   auto weights = shard_weights(plan.training, plan.training.shard_sizes);
   warn_ineffective("protocol.weighting",
-                   !peers && plan.facts.has_model && !plan.training.shared
+                   !is_peer_to_peer && plan.facts.has_model
+                     && !plan.training.shared
                      && !plan.data.train->loading().has_unknown_sizes()
                      && protocol_choice(scenario, "weighting") != "count"
                      && scenario.privacy.level != "client"
@@ -613,7 +628,7 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   warn_unreached_milestones(plan, locations);
   auto round = scenario.protocol.factory()->local_steps();
   auto steps = most_steps(plan);
-  if (peers && round > steps)
+  if (is_peer_to_peer && round > steps)
     locations.warn(
       "protocol.local_steps",
       fmt::format("exceeds the run's {} steps, so no round is completed",

@@ -29,8 +29,9 @@ namespace caps {
 
 namespace {
 
-/// Returns undefined tensors if `model.init_from` is not set, or if it can
-/// only be loaded once `model.tensors` applies.
+/// Reads the weights of `model.init_from` for a built-in model. Returns
+/// undefined tensors if that key is not set, or if the file omits the frozen
+/// parameters; `load_task` loads such a file later.
 preset_weights load_initial_weights(const scenario& scenario,
                                     const parameter_layout& layout) {
   if (scenario.init_from.empty())
@@ -150,6 +151,8 @@ loaded_task load_whole_task(const scenario& scenario,
                             const source_map& locations) {
   if (scenario.task.python.empty())
     return load_native_task(scenario, locations);
+  // Python loads the initial weights of a task, but their digest and checksums
+  // are verified here first.
   if (!scenario.init_from.empty())
     locations.locate("model.init_from", [&] {
       read_pinned_file(scenario.init_from, scenario.init_from_digest,

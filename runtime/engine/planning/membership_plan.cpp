@@ -209,8 +209,8 @@ void reject_elastic_keys(const source_map& locations) {
                                   locations.location(key), key));
 }
 
-/// Every node gets the list of all members with each view, which takes 3.6 GB
-/// for this many.
+/// Every node gets the list of all members with each view, so memory grows
+/// quadratically. It reaches 3.6 GB for this many nodes.
 constexpr int64_t elastic_nodes_max = 30'000;
 
 void reject_large_views(const scenario& scenario, const source_map& locations) {
@@ -297,6 +297,7 @@ void add_availability(const scenario& scenario, const source_map& locations,
 std::shared_ptr<const resharding_data>
 make_resharding_data(const run_plan& plan) {
   const auto& training = plan.training;
+  // A sampler applies `data.samples_per_node`, so take the samples from one.
   auto result = std::make_shared<resharding_data>();
   for (const auto& node : plan.nodes) {
     if (!node.absent)
@@ -325,7 +326,9 @@ void default_to_elastic_membership(loaded_scenario& loaded) {
     return;
   }
   scenario.elastic = true;
-  // The adaptive timeout would evict processes that fixed membership waits for.
+  // The user did not ask for elastic membership, so be as patient with a silent
+  // process as fixed membership is. The adaptive timeout would evict it
+  // earlier.
   if (!locations.is_set("membership.failure_timeout"))
     scenario.failure_timeout
       = to_text(std::chrono::nanoseconds{heartbeat::limit});
@@ -355,14 +358,14 @@ void plan_membership(run_plan& plan, const source_map& locations) {
   reject_joining_servers(plan, locations);
   add_availability(scenario, locations, faults);
   auto rules = std::make_shared<membership_rules>();
-  auto peers = plan.training.servers.empty();
+  auto is_peer_to_peer = plan.training.servers.empty();
   auto uses_all_edges = plan.training.communication.schedule->uses_all_edges();
   rules->graph = {plan.topology.out,
                   plan.topology.in(),
                   plan.topology.directed,
                   scenario.mixing == "uniform",
                   scenario.lazy,
-                  scenario.heals && peers && uses_all_edges,
+                  scenario.heals && is_peer_to_peer && uses_all_edges,
                   scenario.protocol.factory()->forms_ring(),
                   plan.training.communication.ring};
   locations.locate("membership.heal", [&] {
@@ -390,11 +393,12 @@ void plan_membership(run_plan& plan, const source_map& locations) {
     scenario.min_nodes, scenario.protocol.factory()->servers().min_workers);
   rules->restore_own_state = scenario.state_from == "file";
   locations.locate("membership.state_from", [&] {
-    if (rules->restore_own_state && !peers)
+    if (rules->restore_own_state && !is_peer_to_peer)
       throw input_error(
         "membership.state_from: is not supported with parameter servers, "
         "because workers pull their parameters");
   });
+  // The nodes start with the edges of the first view.
   exclude_late_joiners(*rules, plan.nodes);
   plan.training.is_elastic = true;
   if (scenario.departed_data == "redistribute")

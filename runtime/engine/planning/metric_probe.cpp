@@ -40,7 +40,8 @@ metric_names probe_metrics(const run_plan& plan) {
   const auto& training = plan.training;
   auto initial = initial_weights{}.of(training, 0);
   auto batch_size = plan.scenario.evaluation_batch_size;
-  // A metric such as AUROC may be undefined for one batch.
+  // One batch is enough to learn the names, unless the task has a metric such
+  // as AUROC, which may be undefined for one batch.
   if (!plan.model->describe().has_whole_set_metrics
       && std::ssize(samples.indices) > batch_size)
     samples.indices.resize(static_cast<size_t>(batch_size));

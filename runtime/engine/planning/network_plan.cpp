@@ -31,6 +31,7 @@ public:
       add_host(options_.hosts[i], fmt::format("host[{}]", i));
     check_sites_have_hosts();
     add_remaining_hosts();
+    // One path describes all pairs of hosts, unless a matrix replaces it below.
     result_.paths
       = {{unlimited, delay(options_.latency, "network.latency"),
           options_.packet_loss,

@@ -11,6 +11,8 @@
 #include <cmath>
 #include <set>
 
+// Warns if a run would minimize another loss than its protocol declares.
+//
 // The functions named `..._bias` return the cause of a bias and its remedy, or
 // an empty string.
 
@@ -72,10 +74,11 @@ std::set<node_id> permanently_lost_nodes(const run_plan& plan) {
     if (node.crash_at)
       result.insert(node.id);
   if (plan.membership != nullptr)
-    for (const auto& each : plan.membership->faults)
-      if (!each.gap
-          && (each.kind == fault_kind::crash || each.kind == fault_kind::leave))
-        result.insert(each.nodes.begin(), each.nodes.end());
+    for (const auto& scheduled : plan.membership->faults)
+      if (!scheduled.gap
+          && (scheduled.kind == fault_kind::crash
+              || scheduled.kind == fault_kind::leave))
+        result.insert(scheduled.nodes.begin(), scheduled.nodes.end());
   return result;
 }
 
@@ -95,14 +98,16 @@ permanently_cut_edges(const std::vector<fault>& faults) {
   return result;
 }
 
+/// Returns the graph that remains after the permanent faults. Fixed membership
+/// only drops edges, whereas elastic membership also recomputes the weights.
 training_graph graph_after_faults(const run_plan& plan) {
   auto result = graph_of_all_nodes(plan);
   auto lost = permanently_lost_nodes(plan);
   for (auto id : lost)
     result.nodes.erase(id);
   if (plan.membership == nullptr) {
-    std::erase_if(result.edges, [&](const mixing_edge& each) {
-      return lost.contains(each.from) || lost.contains(each.to);
+    std::erase_if(result.edges, [&](const mixing_edge& edge) {
+      return lost.contains(edge.from) || lost.contains(edge.to);
     });
     return result;
   }
@@ -117,8 +122,9 @@ training_graph graph_after_faults(const run_plan& plan) {
   return result;
 }
 
-/// Calls `visit` with the edges that are due, for each exchange of one round of
-/// the schedule. Of a very long round, it takes the beginning.
+/// Calls `visit` once for each exchange in one round of the schedule, with the
+/// edges that carry a message in it. To keep planning fast, it covers only the
+/// beginning of a very long round.
 template <class F>
 void for_each_exchange(const run_plan& plan, const training_graph& peers,
                        F visit) {
@@ -132,15 +138,15 @@ void for_each_exchange(const run_plan& plan, const training_graph& peers,
     auto step = turn * local_steps - 1;
     std::vector<mixing_edge> due;
     node_numbers group_size{plan, 1};
-    for (const auto& each : peers.edges)
-      if (exchanges.due(step, each.from, each.to)) {
-        due.push_back(each);
-        ++group_size[each.to];
+    for (const auto& edge : peers.edges)
+      if (exchanges.due(step, edge.from, edge.to)) {
+        due.push_back(edge);
+        ++group_size[edge.to];
       }
     if (exchanges.averages_in_groups())
-      for (auto& each : due)
-        each.weight = exchanges.share(step, each.from, each.to)
-                        .value_or(1 / group_size[each.to]);
+      for (auto& edge : due)
+        edge.weight = exchanges.share(step, edge.from, edge.to)
+                        .value_or(1 / group_size[edge.to]);
     visit(due);
   }
 }
@@ -150,9 +156,9 @@ void for_each_exchange(const run_plan& plan, const training_graph& peers,
 bool preserves_mean(const run_plan& plan, const std::set<node_id>& ids,
                     const std::vector<mixing_edge>& edges) {
   node_numbers surplus{plan, 0};
-  for (const auto& each : edges) {
-    surplus[each.from] += each.weight;
-    surplus[each.to] -= each.weight;
+  for (const auto& edge : edges) {
+    surplus[edge.from] += edge.weight;
+    surplus[edge.to] -= edge.weight;
   }
   return surplus.are_equal_among(ids); // their sum is 0
 }
@@ -166,10 +172,10 @@ bool each_exchange_preserves_mean(const run_plan& plan,
   for_each_exchange(plan, peers, [&](std::vector<mixing_edge>& due) {
     if (splits_mass) {
       node_numbers parts{plan, 1};
-      for (const auto& each : due)
-        ++parts[each.from];
-      for (auto& each : due)
-        each.weight = 1 / parts[each.from];
+      for (const auto& edge : due)
+        ++parts[edge.from];
+      for (auto& edge : due)
+        edge.weight = 1 / parts[edge.from];
     }
     result = result && preserves_mean(plan, peers.nodes, due);
   });
@@ -177,10 +183,10 @@ bool each_exchange_preserves_mean(const run_plan& plan,
 }
 
 bool has_equal_degrees(const run_plan& plan, const training_graph& peers) {
-  node_numbers senders{plan, 0};
-  for (const auto& each : peers.edges)
-    ++senders[each.to];
-  return senders.are_equal_among(peers.nodes);
+  node_numbers in_degree{plan, 0};
+  for (const auto& edge : peers.edges)
+    ++in_degree[edge.to];
+  return in_degree.are_equal_among(peers.nodes);
 }
 
 /// Whether all nodes give their neighbors the same total weight in a round.
@@ -191,24 +197,28 @@ bool mixes_equally(const run_plan& plan, const training_graph& peers) {
     return has_equal_degrees(plan, peers);
   node_numbers given{plan, 0};
   for_each_exchange(plan, peers, [&](const std::vector<mixing_edge>& due) {
-    for (const auto& each : due)
-      given[each.to] += each.weight;
+    for (const auto& edge : due)
+      given[edge.to] += edge.weight;
   });
   return given.are_equal_among(peers.nodes);
 }
 
+/// Whether the self weights leave the minimizer unchanged, for a protocol in
+/// which only a node's own term of an average has the latest step.
+///
 /// The fixed point of x_i = W_ii (x_i - lr g_i) + sum_j W_ij x_j has lr g_i =
-/// sum_j (W_ij / W_ii) (x_j - x_i), however old the x_j are. Returns whether
-/// these gradients sum to 0. Groups do not mix old messages again.
+/// sum_j (W_ij / W_ii) (x_j - x_i), however old the x_j are. It is a minimizer
+/// of the sum of the losses if these gradients sum to 0. A schedule that
+/// averages in groups does not mix old messages again, so it has its own test.
 bool self_weights_cancel(const run_plan& plan, training_graph peers) {
   if (plan.training.communication.schedule->averages_in_groups())
     return mixes_equally(plan, peers)
            && each_exchange_preserves_mean(plan, peers, false);
-  node_numbers own{plan, 1};
-  for (const auto& each : peers.edges)
-    own[each.to] -= each.weight;
-  for (auto& each : peers.edges)
-    each.weight /= own[each.to];
+  node_numbers self_weight{plan, 1};
+  for (const auto& edge : peers.edges)
+    self_weight[edge.to] -= edge.weight;
+  for (auto& edge : peers.edges)
+    edge.weight /= self_weight[edge.to];
   return preserves_mean(plan, peers.nodes, peers.edges);
 }
 
@@ -239,7 +249,7 @@ std::string graph_bias(const run_plan& plan, graph_factor factor) {
   if (factor == graph_factor::none)
     return {};
   auto result = graph_bias(plan, factor, graph_of_all_nodes(plan));
-  // Without views, a lost neighbor still counts toward a node's degree.
+  // With fixed membership, a lost neighbor still counts toward a node's degree.
   auto ignores_faults = plan.membership == nullptr
                         && (factor == graph_factor::degree
                             || factor == graph_factor::push_sum_weight);
@@ -273,6 +283,8 @@ double model_round_trip_seconds(const run_plan& plan, const node_config& node) {
   return 2 * longest;
 }
 
+/// Finds nodes that would count more because they contribute more often. That
+/// can happen only if they do not wait for each other in every round.
 std::string speed_bias(const run_plan& plan, const objective_traits& declared) {
   constexpr double harmless_ratio = 1.05;
   const auto& factory = *plan.training.protocol;
@@ -342,8 +354,8 @@ std::string buffer_median_bias(const run_plan& plan) {
   for_each_exchange(
     plan, graph_of_all_nodes(plan), [&](const std::vector<mixing_edge>& due) {
       std::set<node_id> receivers;
-      for (const auto& each : due)
-        are_pairs = receivers.insert(each.to).second && are_pairs;
+      for (const auto& edge : due)
+        are_pairs = receivers.insert(edge.to).second && are_pairs;
     });
   if (are_pairs)
     return {};

@@ -40,6 +40,7 @@ void replace_table(run_plan& plan, const std::string& table,
   choice.reset();
 }
 
+/// Refuses several servers for an optimizer that must see all tensors at once.
 void require_one_slice(const run_plan& plan, const task_optimizer& source,
                        const source_map& locations) {
   if (source.couples_tensors && plan.training.servers.size() > 1)
@@ -72,6 +73,8 @@ scheduled_by_time(const task_optimizer& source, std::string_view field,
   return source.for_length(percent_per_run);
 }
 
+/// Makes the task's optimizer, and its scheduler if it has one, replace
+/// [optimizer] and [lr_schedule].
 void adopt_inner(run_plan& plan, const task_optimizer& inner,
                  const source_map& locations) {
   auto& scenario = plan.scenario;
@@ -104,6 +107,7 @@ void adopt_inner(run_plan& plan, const task_optimizer& inner,
     training.rates = std::move(rates);
 }
 
+/// Makes the task's outer optimizer replace that of the protocol.
 void adopt_outer(run_plan& plan, const task_optimizer& outer,
                  const source_map& locations) {
   auto& training = plan.training;
@@ -146,7 +150,7 @@ void check_custom_step(const run_plan& plan, const source_map& locations) {
       "modifies gradients; use a protocol that exchanges weights, such as "
       "dsgd, local_sgd, diloco or fedavg",
       locations.location("protocol.name"), plan.scenario.protocol.name()));
-  // The step does these itself if it needs them.
+  // `Task.step` must accumulate, clip and autocast by itself if it needs to.
   for (const char* key : {"training.accumulation_steps",
                           "training.max_grad_norm", "task.autocast"})
     if (locations.changes(key))

@@ -81,6 +81,9 @@ bool slices_whole_tensors(const run_plan& plan, const source_map& locations) {
             });
 }
 
+/// Divides the parameter vector among the servers, whose ids follow those of
+/// the workers. Without a model, as for a launched program, the slices are
+/// empty.
 std::vector<server_slice> slice_parameters(const run_plan& plan,
                                            int64_t servers, bool whole_tensors,
                                            const source_map& locations) {
@@ -101,6 +104,8 @@ std::vector<server_slice> slice_parameters(const run_plan& plan,
 /// Applies per-edge weight overrides to the mixing matrix.
 void apply_edge_weights(const scenario& scenario, const graph& topology,
                         const source_map& locations, mixing_matrix& mixing) {
+  // An edge's weight is the one that the receiver gives the sender, so it goes
+  // into the row of `to`.
   auto nodes = topology.nodes();
   for (size_t i = 0; i < scenario.link_overrides.size(); ++i) {
     const auto& edge = scenario.link_overrides[i];
@@ -155,6 +160,8 @@ mixing_report analyze_mixing(const mixing_matrix& mixing) {
   return result;
 }
 
+/// Divides `samples` among the nodes. [partition] applies only if the data does
+/// not already say which client or node owns each sample.
 shards partition_samples(const scenario& scenario, const dataset_pair& data,
                          std::span<const int64_t> samples,
                          const source_map& locations) {
@@ -208,7 +215,7 @@ link_model make_link(link_model link, const std::string& key,
 void override_links(const scenario& scenario, const graph& topology,
                     const source_map& locations,
                     std::vector<node_config>& nodes) {
-  std::map<std::pair<int64_t, int64_t>, size_t> first;
+  std::map<std::pair<int64_t, int64_t>, size_t> entry_of_edge;
   size_t current_entry = 0;
   auto set = [&](int64_t from, int64_t to, const link_model& link) {
     if (from >= topology.nodes() || to >= topology.nodes()
@@ -218,7 +225,7 @@ void override_links(const scenario& scenario, const graph& topology,
         locations.location(fmt::format("edge[{}]", current_entry)) + ": "
         + fmt::format("edge: node {} does not send to node {}", from, to));
     if (auto [known, is_new]
-        = first.emplace(std::pair{from, to}, current_entry);
+        = entry_of_edge.emplace(std::pair{from, to}, current_entry);
         !is_new)
       throw_duplicate_entry(
         "edge", fmt::format("the edge from node {} to node {}", from, to),
@@ -269,6 +276,7 @@ node_duties worker_duties(const run_plan& plan,
           .budget_workers = needs.shared_steps && !idles ? workers : 1};
 }
 
+/// If the run has servers, gives all nodes their roles and duties.
 void make_servers(const run_plan& plan, std::vector<node_config>& nodes) {
   const auto& training = plan.training;
   if (training.servers.empty())
@@ -304,6 +312,7 @@ std::vector<node_config> make_nodes(const run_plan& plan,
     node.new_link = link;
     for (auto to : plan.topology.out[i]) {
       node.out_neighbors.push_back(static_cast<node_id>(to));
+      // An ideal link needs no delay injector, and so no entry.
       if (!link.ideal())
         node.links[static_cast<node_id>(to)] = link;
     }
@@ -374,6 +383,7 @@ void check_step_count(const scenario& scenario, int64_t steps_per_epoch,
 }
 
 /// Makes a federated protocol's round the unit of all lengths and intervals.
+/// From here on, `training.steps` counts rounds, and an "epoch" is one round.
 void count_rounds(const scenario& scenario, const federated_rounds& rounds,
                   training_config& training) {
   auto per_round = rounds.local_steps_of(training.steps_per_epoch);
@@ -402,7 +412,9 @@ void plan_batches(const run_plan& plan, const source_map& locations,
   for (const auto& shard : plan.node_shards)
     training.shard_sizes.push_back(
       sampler{shard, training.sampling, random_stream{0}}.samples_per_epoch());
-  // Unknown sizes stay equal; `check_data_loading` refuses to weight by them.
+  // Streams of unknown length keep equal placeholder sizes.
+  // `check_data_loading` refuses a scenario that would weight the nodes by
+  // them.
   if (const auto& loading = training.train->loading();
       !loading.stream_sizes.empty() && !loading.has_unknown_sizes())
     training.shard_sizes = loading.stream_sizes;
@@ -481,6 +493,7 @@ void check_batch_size(const run_plan& plan, const source_map& locations) {
     auto index = find_single_sample_batch(plan, node);
     if (!index)
       continue;
+    // All nodes have the same model, so one successful dry run clears them all.
     if (trains_on_single_sample(plan.training, *probe_data(plan.data)))
       return;
     std::string_view remedy = "give every node at least two samples";
@@ -511,9 +524,9 @@ void warn_of_unassigned_classes(run_plan& plan,
       unassigned[static_cast<size_t>(data.labels()[static_cast<size_t>(i)])]
         = 0;
   std::vector<size_t> classes;
-  for (size_t c = 0; c < unassigned.size(); ++c)
-    if (unassigned[c] > 0)
-      classes.push_back(c);
+  for (size_t label = 0; label < unassigned.size(); ++label)
+    if (unassigned[label] > 0)
+      classes.push_back(label);
   if (!classes.empty())
     plan.warnings.push_back(
       fmt::format("partition '{}' assigns the classes {} to no node",
@@ -555,6 +568,8 @@ void add_data_warnings(run_plan& plan, std::span<const int64_t> samples) {
       plan.warnings.push_back(mismatch);
 }
 
+/// Whether a message may never arrive, because a link drops it or because of a
+/// fault under elastic membership.
 bool loses_messages(const run_plan& plan) {
   auto has_lossy_link = [](const node_config& config) {
     return std::ranges::any_of(
@@ -607,6 +622,7 @@ void check_node_count(const run_plan& plan, const source_map& locations) {
       cpu_nodes += is_cpu(own.device) ? 1 : -1;
   if (auto rounds = scenario.protocol.factory()->servers().rounds)
     cpu_nodes = std::min(cpu_nodes, rounds->concurrency_of(scenario.nodes));
+  // Each node holds at least two vectors: its parameters and its gradient.
   auto needed
     = 2. * width * static_cast<double>(numel) * static_cast<double>(cpu_nodes);
   locations.locate("nodes.count", [&] {
@@ -619,7 +635,8 @@ void check_node_count(const run_plan& plan, const source_map& locations) {
 /// Throws `input_error` if the sample indices alone exceed the memory. Every
 /// process lists all samples, even those that it never loads.
 void check_sample_count(const run_plan& plan, const source_map& locations) {
-  // The split, the shards, the nodes' configurations and their samplers.
+  // An index is stored four times: in the training split, in a shard, in the
+  // node's configuration and in its sampler.
   constexpr double bytes_per_sample = 4 * sizeof(int64_t);
   auto samples = plan.data.train->size();
   auto key = plan.scenario.node_sizes.empty() ? "data" : "data.node_sizes";
@@ -726,7 +743,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
     plan_program(scenario, locations);
   } else {
     directions = plan_task(result, locations);
-    // Refuses more nodes than samples before their graph is built.
+    // Partition first, so that more nodes than samples are refused before time
+    // is spent on their graph.
     begin("partitioning the data");
     partitioned = plan_shards(result, locations);
   }
@@ -805,7 +823,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   // Extrapolation shortens the run, so it follows everything that needs the
   // full length.
   plan_extrapolation(result, locations);
-  // A study recognizes its runs by their saved scenario, so leave it as given.
+  // `plan_task` may have switched to float64 for the task. Undo that in the
+  // scenario, because a study recognizes its runs by their saved scenario.
   scenario.dtype = std::move(requested_dtype);
   return result;
 }

@@ -39,10 +39,11 @@ std::string partition_name(const run_plan& plan) {
 }
 
 /// Throws `input_error` if the ledger has steps that cannot be combined with
-/// this run's. Steps under another data partition are charged as those of its
-/// busiest node. That requires the steps of all nodes to be in this ledger. It
-/// is also no bound at the level "client", because a client's samples may have
-/// been on several nodes.
+/// this run's. If earlier steps used another data partition, a sample may have
+/// been on any node, so it is charged the steps of the busiest one. That
+/// requires the steps of all nodes to be in this ledger. It is also no bound at
+/// the level "client", because a client's samples may have been on several
+/// nodes.
 void check_composable(const run_plan& plan, const privacy_ledger& ledger) {
   const auto& options = plan.scenario.privacy;
   const auto& privacy = *plan.training.privacy;
@@ -134,6 +135,7 @@ void open_privacy_ledgers(const run_plan& plan, std::span<const node_id> nodes,
     for (auto id : noising)
       check_budget_left(plan, ledger, id, continues);
   });
+  // A host with a budget of its own (`join --max-epsilon`) has a second ledger.
   if (const auto& host = privacy->host)
     privacy_ledger::update(host->ledger, [&](privacy_ledger& ledger) {
       for (auto id : noising)

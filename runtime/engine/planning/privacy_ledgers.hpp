@@ -16,8 +16,9 @@ namespace caps {
 /// @throws input_error if there is no directory for the ledger
 privacy_scope run_privacy_scope(const run_plan& plan);
 
-/// Opens the accounts of the nodes that run on this machine; without one, a
-/// node takes no step. Does nothing unless the run is private and real.
+/// Opens a ledger account for each node that runs on this machine. A node
+/// without an account takes no step. Does nothing unless the run is private and
+/// on the real clock.
 /// @param continues whether the nodes have run before. If the ledger does not
 ///   know one of them, its epsilon is then unknown.
 /// @throws error if a ledger is corrupt or not writable

@@ -68,6 +68,8 @@ void resolve_client_level(scenario& scenario, const source_map& locations) {
     factory->weight_uniformly();
     return factory;
   });
+  // If the run may not release its events, lower the default recording level,
+  // and refuse a request for payloads.
   if (release_policy_of(scenario).allows(disclosure::trace))
     return;
   refuse_if(
@@ -128,12 +130,14 @@ void check_disjoint_shards(const run_plan& plan, const source_map& locations) {
         "a partition with disjoint shards");
       is_taken[static_cast<size_t>(sample)] = true;
     }
-  // Otherwise, the files are compared where they are loaded.
+  // Loading the nodes' own files compares them. With `data.node_sizes`, they
+  // may be on other hosts, and are compared where they are loaded.
   if (plan.scenario.node_sizes.empty())
     locations.locate("data", [&] { load_all_node_data(plan); });
 }
 
-/// As in Opacus, the sampling rate is one over the steps of a pass.
+/// Returns a node's sampling rate and number of steps under DP-SGD. As in
+/// Opacus, the rate is one over the steps of a pass.
 node_mechanism gradient_mechanism(const run_plan& plan,
                                   const node_config& node) {
   const auto& training = plan.training;
@@ -152,7 +156,8 @@ node_mechanism mechanism_of(const run_plan& plan, const privacy_config& privacy,
   auto rounds = plan.training.steps_total();
   if (privacy.mode == privacy_mode::gradients)
     return gradient_mechanism(plan, node);
-  // Sampling does not hide a client from the server that samples it.
+  // Only noise at the server gains privacy from the sampling of clients. Noise
+  // at a client must protect against the server, which knows whom it sampled.
   return {.sampling_rate = node.duties.has_data ? 1 : privacy.client_rate,
           .planned_steps = rounds};
 }
@@ -179,6 +184,10 @@ void plan_noise(const scenario& scenario, privacy_config& privacy, node_id id) {
   }
 }
 
+/// Sets the noise on the count of unclipped updates. That count spends a part
+/// of the budget, and the updates get more noise to make up for it. This is
+/// possible only if the count's noise exceeds half the noise multiplier (Andrew
+/// et al. 2021, theorem 1).
 adaptive_clipping plan_adaptive_clipping(const scenario& scenario,
                                          const privacy_config& privacy) {
   const auto& options = scenario.privacy;
@@ -261,6 +270,8 @@ void resolve_privacy(scenario& scenario, const source_map& locations) {
   refuse_if(options.ledger.size() > 64
               || !std::ranges::all_of(options.ledger, is_allowed),
             "privacy.ledger", "expected up to 64 letters, digits and '_'");
+  // A run that names no ledger starts a new one. The name is saved with the
+  // scenario, so resuming continues the same ledger.
   if (scenario.clock == "real" && options.ledger.empty())
     options.ledger = fmt::format("{:016x}", private_random{}.next());
 }

@@ -54,8 +54,9 @@ std::vector<sample_set> own_test_sets(const run_plan& plan) {
                       group_by_client(clients.test, clients.ids.size()));
 }
 
-/// The validation set is split off before [partition] applies, so its samples
-/// have owners only if the data names them.
+/// Returns each node's own validation samples. The validation set is split off
+/// before [partition] applies, so its samples have owners only if the data
+/// names them.
 std::vector<sample_set> own_validation_sets(const run_plan& plan) {
   const auto& held_out = plan.validation_samples;
   const auto& clients = plan.data.clients;
@@ -126,7 +127,8 @@ void plan_result(run_plan& plan) {
   result.test.own = own_test_sets(plan);
   for (auto& samples : result.test.own)
     limit_test_samples(plan.scenario, samples.indices);
-  // The per-client metrics describe the same scores as the final mean.
+  // Limit the per-client test sets alike, so that clients.csv lists the scores
+  // that the final mean averages.
   for (auto& indices : plan.client_tests.samples)
     limit_test_samples(plan.scenario, indices);
   warn_of_missing_samples(plan);

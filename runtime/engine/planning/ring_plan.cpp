@@ -21,11 +21,12 @@ namespace {
 /// nearest-neighbor tour, improved by 2-opt (Croes 1958). The links of hosts
 /// and sites add the same latency to every tour.
 std::vector<size_t> short_tour(const network_description& network) {
-  auto n = network.places.size();
+  auto places = network.places.size();
   auto round_trip = [&](size_t a, size_t b) {
-    return network.paths[a * n + b].latency + network.paths[b * n + a].latency;
+    return network.paths[a * places + b].latency
+           + network.paths[b * places + a].latency;
   };
-  std::vector<size_t> tour(n);
+  std::vector<size_t> tour(places);
   std::iota(tour.begin(), tour.end(), 0);
   // Always continue to the nearest place that has not been visited.
   for (auto next = tour.begin() + 1; next != tour.end(); ++next)

@@ -23,12 +23,14 @@ namespace {
 
 /// A run with fewer events takes seconds, and is simulated in full by default.
 constexpr double full_run_events_max = 5e5;
+/// The events that all short runs of an extrapolation should take together.
 constexpr double extrapolation_events = 1e5;
 
 round_cost cost_of(const run_plan& plan, const node_config& node) {
   return plan.training.protocol->cost(setting_of(plan, node, 0));
 }
 
+/// Returns the periods that a run needs to reach its steady state.
 /// Communication that overlaps later steps takes some rounds to queue up.
 int64_t warm_up_periods(const run_plan& plan) {
   auto overlaps
@@ -66,7 +68,9 @@ bool has_built_in_protocol(const scenario& scenario) {
               > 0;
 }
 
-/// Approximates the mean of a normal time that is clamped at 0, in seconds.
+/// Approximates the mean of a normally distributed time that is clamped at 0,
+/// in seconds. Even for a mean of 0, it is deviation / sqrt(2 pi), about 0.4
+/// deviations.
 double clamped_mean_seconds(std::chrono::duration<double> mean,
                             std::chrono::duration<double> deviation) {
   return std::max(mean.count(), 0.4 * deviation.count());
@@ -74,29 +78,31 @@ double clamped_mean_seconds(std::chrono::duration<double> mean,
 
 /// @param batches the mean number of mini-batches in a step
 double modeled_step_seconds(const compute_model& compute, double batches) {
-  auto own
+  auto computing
     = batches * clamped_mean_seconds(compute.step_time, compute.step_time_std);
   if (compute.trace_times) {
     std::chrono::duration<double> sum{0};
-    for (auto each : *compute.trace_times)
-      sum += each;
-    own = sum.count() / static_cast<double>(compute.trace_times->size());
+    for (auto step_time : *compute.trace_times)
+      sum += step_time;
+    computing = sum.count() / static_cast<double>(compute.trace_times->size());
   }
-  return own * compute.slowdown
+  return computing * compute.slowdown
          + clamped_mean_seconds(compute.delay, compute.delay_std);
 }
 
-/// Returns the steps, or a client's uploads, per second of computation.
+/// Returns the steps, or a client's uploads, per second of computation. Here
+/// and below, "unhindered" means that the node never waits for a message.
 double unhindered_rate(const run_plan& plan, const node_config& node) {
   constexpr double clock_resolution = 1e-9;
   const auto& training = plan.training;
   auto batches = has_known_epochs(plan)
                    ? batches_per_pass(plan, training.sampling, node.id)
                    : training.accumulation_steps;
-  auto pass = (batches - 1) / training.accumulation_steps + 1;
-  auto each = modeled_step_seconds(node.compute, static_cast<double>(batches)
-                                                   / static_cast<double>(pass));
-  if (each < clock_resolution && training.times.has_duration()
+  auto steps_per_pass = (batches - 1) / training.accumulation_steps + 1;
+  auto seconds = modeled_step_seconds(node.compute,
+                                      static_cast<double>(batches)
+                                        / static_cast<double>(steps_per_pass));
+  if (seconds < clock_resolution && training.times.has_duration()
       && plan.scenario.clock == "virtual")
     throw input_error(
       fmt::format("training.duration: the steps of node {} take no simulated "
@@ -104,11 +110,13 @@ double unhindered_rate(const run_plan& plan, const node_config& node) {
                   "compute.step_time",
                   node.id));
   if (const auto& rounds = plan.facts.rounds)
-    each *= static_cast<double>(rounds->local_steps_of(pass));
-  return 1 / std::max(each, clock_resolution);
+    seconds *= static_cast<double>(rounds->local_steps_of(steps_per_pass));
+  return 1 / std::max(seconds, clock_resolution);
 }
 
-/// If only some clients train at a time, assumes that the fastest do.
+/// Returns the mean steps per second of a node, or the rounds per second of a
+/// federated run. If only some clients train at a time, assumes that the
+/// fastest do.
 double unhindered_rate(const run_plan& plan) {
   std::vector<double> rates;
   for (const auto& node : plan.nodes)
@@ -141,6 +149,7 @@ bool has_simulated_peers(const run_plan& plan) {
          && plan.scenario.clock == "virtual";
 }
 
+/// A link's backlog up to this size gets no warning.
 constexpr double harmless_queue_bytes = 100e6;
 
 /// Estimates the bytes that wait at the fullest link when the run ends, if each
@@ -168,6 +177,8 @@ double predicted_link_queue(const run_plan& plan) {
                 * model_bytes * training.protocol->memory(setting).compression;
     for (auto to : peer.out_neighbors) {
       auto bytes = sent / static_cast<double>(peer.out_neighbors.size());
+      // A [link] serves this edge alone, so its backlog is known at once. The
+      // links of [network] are shared, so their loads are summed first.
       if (auto own = peer.links.find(to);
           own != peer.links.end() && own->second.bandwidth > 0)
         result = std::max(result, bytes - own->second.bandwidth * seconds);
@@ -254,10 +265,12 @@ std::optional<std::string> measured_link_backlog(const run_plan& plan,
                                                  double seconds) {
   constexpr double in_flight_max = 10; // messages per edge that are no backlog
   const auto& network = *plan.training.network;
-  double longest = 0;
+  double largest_queue = 0;
   // A sender transfers the same payload only once to each host.
-  std::map<std::pair<node_id, size_t>, double> to_hosts;
+  std::map<std::pair<node_id, size_t>, double> bytes_to_host;
   for (const auto& [ends, row] : edges) {
+    // The last few messages of an edge may be in flight normally, so leave them
+    // out.
     auto messages = static_cast<double>(row.messages_sent);
     if (messages <= in_flight_max || std::min(row.from, row.to) < 0
         || std::max(row.from, row.to) >= plan.training.nodes)
@@ -268,29 +281,31 @@ std::optional<std::string> measured_link_backlog(const run_plan& plan,
     if (auto own = links.find(row.to); own != links.end()) {
       bytes *= 1 - own->second.drop;
       if (own->second.bandwidth > 0)
-        longest = std::max(longest, bytes - own->second.bandwidth * seconds);
+        largest_queue
+          = std::max(largest_queue, bytes - own->second.bandwidth * seconds);
     }
     if (!network.is_ideal()) {
-      auto& most = to_hosts[{row.from, network.host_of(row.to)}];
+      auto& most = bytes_to_host[{row.from, network.host_of(row.to)}];
       most = std::max(most, bytes);
     }
   }
   std::map<link_id, double> loads;
-  for (const auto& [ends, bytes] : to_hosts) {
+  for (const auto& [ends, bytes] : bytes_to_host) {
     auto route = network.route(network.host_of(ends.first), ends.second);
     for (auto id : route.links)
       loads[id] += bytes;
   }
   for (auto [id, bytes] : loads)
-    longest = std::max(longest, bytes - network.links()[id].capacity * seconds);
-  if (longest <= harmless_queue_bytes
+    largest_queue
+      = std::max(largest_queue, bytes - network.links()[id].capacity * seconds);
+  if (largest_queue <= harmless_queue_bytes
       || predicted_link_queue(plan) > harmless_queue_bytes)
     return std::nullopt;
   return fmt::format(
     "nodes sent more than a link carries, so about {:.1f} GB "
     "of ever older messages had not arrived when the run ended; raise the "
     "bandwidth, send less or let the senders wait",
-    longest / 1e9);
+    largest_queue / 1e9);
 }
 
 int64_t period_of(const run_plan& plan) {
@@ -307,6 +322,8 @@ double events_per_step(const run_plan& plan) {
   const auto& training = plan.training;
   auto nodes = plan.scenario.nodes;
   if (const auto& rounds = plan.facts.rounds) {
+    // Each client of a round takes its local steps, plus one message in each
+    // direction.
     auto pass = (batches_per_pass(plan, training.sampling, 0) - 1)
                   / training.accumulation_steps
                 + 1;

@@ -20,6 +20,7 @@ namespace caps {
 
 namespace {
 
+/// The tables whose keys a fork may change during a run.
 constexpr std::array<std::string_view, 11> changeable{
   "compute", "edge", "fault",     "host",     "link", "lr_schedule",
   "network", "node", "optimizer", "protocol", "site"};
@@ -87,7 +88,7 @@ changed_protocol(const scenario& original, const run_plan& plan,
     = [](const std::string& x) { return changes_table(x, "protocol"); };
   if (std::ranges::none_of(settings, is_protocol_key))
     return nullptr;
-  const auto& own = plan.training.protocol;
+  const auto& changed = plan.training.protocol;
   auto has_personal_models = [](const protocol_factory& factory) {
     auto rounds = factory.servers().rounds;
     return rounds && rounds->personal_models;
@@ -95,33 +96,34 @@ changed_protocol(const scenario& original, const run_plan& plan,
   if (plan.scenario.protocol.name() != original.protocol.name())
     throw input_error("protocol.name: cannot change during a run; only the "
                       "protocol's options can");
-  if (own->servers().servers != original.protocol.factory()->servers().servers)
+  if (changed->servers().servers
+      != original.protocol.factory()->servers().servers)
     throw input_error("protocol.servers: cannot change during a run");
   if (count_sites(plan.scenario) != count_sites(original))
     throw input_error("protocol.sites: cannot change during a run");
-  if (own->servers().shared_steps
+  if (changed->servers().shared_steps
       != original.protocol.factory()->servers().shared_steps)
     throw input_error("protocol.shared_steps: cannot change during a run");
-  if (has_personal_models(*own)
+  if (has_personal_models(*changed)
       != has_personal_models(*original.protocol.factory()))
     throw input_error("protocol: the new options add or remove personal "
                       "models; set them from the start of a run");
-  if (own->servers().servers > 1 && own->needs_whole_tensors()
+  if (changed->servers().servers > 1 && changed->needs_whole_tensors()
       && !original.protocol.factory()->needs_whole_tensors())
     throw input_error("protocol: the new compressor or outer optimizer needs "
                       "whole tensors, but the servers' slices may split them; "
                       "set it from the start of a run");
-  if (own->forms_ring() != original.protocol.factory()->forms_ring())
+  if (changed->forms_ring() != original.protocol.factory()->forms_ring())
     throw input_error("protocol.collective: cannot change during a run");
-  auto before = original.protocol.factory()->fixed_options();
-  for (const auto& [key, value] : own->fixed_options())
-    if (before[key] != value)
+  auto fixed_before = original.protocol.factory()->fixed_options();
+  for (const auto& [key, value] : changed->fixed_options())
+    if (fixed_before[key] != value)
       throw input_error(fmt::format("protocol.{}: cannot change during a run "
                                     "of {}, whose messages depend on it",
                                     key, original.protocol.name()));
   // Streaming DiLoCo has no known moment at which all nodes have merged the
   // same fragments, so a change would reach them at different merges.
-  if (before.contains("fragments"))
+  if (fixed_before.contains("fragments"))
     for (const auto& setting : settings)
       if (is_protocol_key(setting) && !setting.starts_with("protocol.mix")
           && !setting.starts_with("protocol.overlap"))
@@ -129,7 +131,7 @@ changed_protocol(const scenario& original, const run_plan& plan,
           "{}: cannot change during a run of {}, whose replicas would differ; "
           "only protocol.mix and protocol.overlap can",
           setting, original.protocol.name()));
-  return own;
+  return changed;
 }
 
 std::string device_of(const scenario& scenario, int64_t node) {
@@ -223,7 +225,8 @@ change_schedule::change_schedule(const std::string& scenario_text,
     settings.emplace_back("membership.elastic=true");
   std::shared_ptr<const membership_rules> rules;
   auto nodes = count_all_nodes(original.scenario);
-  // The first network that is not ideal fixes the placement.
+  // Nodes may move between hosts only while the network is ideal. The first
+  // network that is not ideal fixes their placement.
   auto used_network
     = plan_network(original.scenario.network, nodes, original.locations);
   for (const auto& change : changes) {
@@ -283,6 +286,7 @@ void change_schedule::up_to(int64_t sequence,
 
 const change_schedule::ready_change*
 change_schedule::applied_to(const node_environment& environment) const {
+  // Each change has its own list of nodes, so that pointer identifies it.
   for (const auto& [sequence, change] : changes_)
     if (change.nodes == environment.updated_config)
       return &change;
@@ -303,18 +307,18 @@ change_schedule::network_in(const node_environment& environment) const {
 
 void change_schedule::after(int64_t sequence,
                             node_environment& environment) const {
-  auto i = changes_.find(sequence);
-  if (i == changes_.end())
+  auto found = changes_.find(sequence);
+  if (found == changes_.end())
     return;
-  environment.optimizer = i->second.optimizer;
-  environment.rates = i->second.rates;
-  if (i->second.protocol) {
-    environment.protocol = i->second.protocol;
-    environment.projection = i->second.projection;
+  environment.optimizer = found->second.optimizer;
+  environment.rates = found->second.rates;
+  if (found->second.protocol) {
+    environment.protocol = found->second.protocol;
+    environment.projection = found->second.projection;
   }
-  environment.updated_config = i->second.nodes;
+  environment.updated_config = found->second.nodes;
   // A message that was lost before the change may still be awaited.
-  environment.communication.loses_messages |= i->second.loses_messages;
+  environment.communication.loses_messages |= found->second.loses_messages;
 }
 
 } // namespace caps

@@ -6,6 +6,8 @@
 
 #include <cmath>
 
+// Warns if delayed updates may keep a run from converging.
+//
 // The functions named `..._instability` return a cause and its remedy, or an
 // empty string.
 
@@ -76,6 +78,8 @@ std::string momentum_instability(const run_plan& plan, int64_t staleness) {
 
 /// For a server that takes an outer step with each pseudo-gradient.
 std::string outer_instability(const sgd_dynamics& outer, int64_t staleness) {
+  // The lag counts momentum updates, of which there is one per `delay` uploads.
+  // In the long run, momentum m multiplies each step by 1 / (1 - m).
   auto lag = static_cast<double>(staleness) / static_cast<double>(outer.delay);
   auto gain = outer.learning_rate * lag / (1 - outer.momentum);
   if (gain < (lag <= 1 ? stable_gain_at_short_lag : stable_gain))
@@ -95,6 +99,8 @@ std::string buffer_instability(const run_plan& plan, const sgd_dynamics& outer,
     return {};
   const auto& rounds = plan.facts.rounds.value();
   auto clients = plan.scenario.nodes;
+  // While a client trains, each other active client uploads about once, which
+  // takes this many rounds. The server discounts an upload by its staleness.
   auto lag = static_cast<double>(rounds.concurrency_of(clients) - 1)
              / static_cast<double>(rounds.uploads_of(clients));
   auto gain = outer.learning_rate * lag / std::pow(1 + lag, staleness_exponent)

@@ -48,6 +48,7 @@ gradient_tensors probe_tensors(const run_plan& plan) {
 
 double gradient_seconds(const run_plan& plan, gradient_tensors& tensors) {
   auto indices = first_samples(plan.node_shards, plan.scenario.batch_size);
+  // Private data is replaced by a stand-in, which may have fewer samples.
   auto probe = probe_data(plan.data);
   for (auto& i : indices)
     i %= probe->size();

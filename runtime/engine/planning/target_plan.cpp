@@ -24,6 +24,8 @@ namespace caps {
 
 namespace {
 
+/// Pairs each server's slice of the proxy model with the slice that it would
+/// hold of the target model.
 std::map<node_id, message_projection::part>
 pair_slices(const run_plan& plan, const target_model& target,
             bool whole_tensors) {
@@ -84,7 +86,9 @@ void warn_of_proxy_fragments(run_plan& plan) {
       "may keep the proxy's proportions; use a proxy with the target's layers");
 }
 
-/// The target stands for the proxy's shared parameters, and for nothing else.
+/// Warns of personal tensors. The projection scales the proxy's shared
+/// parameters up to the whole target, so it cannot leave a part of the target
+/// out.
 void warn_of_other_tensors(run_plan& plan) {
   if (plan.model->describe().personal)
     plan.warn_of_scenario(

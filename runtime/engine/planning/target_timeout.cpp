@@ -10,6 +10,9 @@
 #include <map>
 #include <vector>
 
+// Derives the default communication timeout of a run with a target model, whose
+// transfers can take far longer than those of the proxy model.
+//
 // A timeout that is too short makes nodes continue without their messages, or
 // give up their peers. One that is too long delays the recovery from a lost
 // message or a crash. The estimates use no data, because studies resolve their
@@ -19,8 +22,8 @@ namespace caps {
 
 namespace {
 
-/// Covers a request and its reply with two vectors each, or the state of a node
-/// with Adam.
+/// The model-sized transfers that one wait may span. Four cover a request and
+/// its reply with two vectors each, or the state of a node with Adam.
 constexpr double vectors_per_wait = 4;
 
 /// Returns the uncompressed size of the target, or of its largest slice.
@@ -48,6 +51,8 @@ double exchange_seconds(const network_topology& network, const graph& topology,
       messages[{network.host_of(from),
                 network.host_of(static_cast<node_id>(to))}] += participation;
   double result = 0;
+  // The exchange lasts as long as its worst bottleneck. That is either one pair
+  // of hosts, limited by TCP's throughput, or a link that several pairs share.
   std::vector<double> messages_of_link(network.links().size());
   std::vector<double> messages_of_host(network.description().hosts.size());
   for (auto [hosts, count] : messages) {
@@ -63,6 +68,7 @@ double exchange_seconds(const network_topology& network, const graph& topology,
   for (link_id link = 0; link < messages_of_link.size(); ++link)
     result = std::max(result, messages_of_link[link] * wire_bytes
                                 / network.links()[link].capacity);
+  // Add the host costs of the busiest sender.
   const auto& costs = network.description().costs;
   return result + to_seconds(costs.per_synchronization)
          + std::ranges::max(messages_of_host)
