@@ -83,7 +83,9 @@ resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
              plan.nodes.size());
   if (virtual_scheduler::of(system) != nullptr)
     unread_.emplace(std::move(run));
-  // Only the virtual clock saves and restores the pending tick.
+  // The membership actor requests no new tick while it believes that one is
+  // pending. Only the virtual clock saves and restores that tick, so in all
+  // other cases the actor must forget it.
   auto has_tick = std::ranges::count(due_, due_delivery::kind::membership_tick,
                                      &due_delivery::what)
                   > 0;
@@ -142,6 +144,7 @@ void resumed_run::restore_nodes(
     } catch (...) {
       failure = std::current_exception();
     }
+    // Buffer incoming messages until the run starts.
     restored.pause();
     outcome->add(failure);
   };
@@ -169,6 +172,7 @@ void resumed_run::continue_simulation(const actor_handles& actors,
   scheduler.run_ready();
   if (failure)
     std::rethrow_exception(failure);
+  // With the nodes' links in place, restore the time and the simulated network.
   scheduler.clock().now(virtual_clock::time_point{now_});
   visit_network(*unread_, actors);
   unread_->finish();

@@ -185,6 +185,8 @@ void run_actors::spawn_coordination(const actor_services& services,
     config.nodes.push_back({own.id, resolve_(no_node, own.id)});
   actors_.evaluation_queue = adopt(system_.spawn<evaluation_queue>(
     services.environment, &observer, actors_.evaluator, config.nodes));
+  // On the real clock, the evaluator can fall behind, so all reports pass
+  // through the queue that limits its backlog.
   if (virtual_scheduler::of(system_) == nullptr)
     actors_.evaluator = actors_.evaluation_queue;
   config.evaluator = actors_.evaluation_queue;

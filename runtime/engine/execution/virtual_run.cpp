@@ -31,11 +31,11 @@ std::string describe_deadlock(const actor_handles& actors,
                               std::chrono::nanoseconds now) {
   constexpr size_t shown_max = 16;
   std::vector<std::string> lines;
-  size_t all = 0;
+  size_t wait_count = 0;
   for (const auto& handle : actors.nodes) {
     const auto& waiting = actor_object<node>(handle);
     for (const auto& wait : waiting.waits()) {
-      if (++all <= shown_max)
+      if (++wait_count <= shown_max)
         lines.push_back(fmt::format(
           "node {} has waited {:.3f} s for {} from {}", waiting.id(),
           to_seconds(now - wait.since), wait.what,
@@ -43,8 +43,8 @@ std::string describe_deadlock(const actor_handles& actors,
                                : fmt::format("node {}", wait.from)));
     }
   }
-  if (all > shown_max)
-    lines.push_back(fmt::format("and {} more", all - shown_max));
+  if (wait_count > shown_max)
+    lines.push_back(fmt::format("and {} more", wait_count - shown_max));
   return lines.empty() ? "the run is deadlocked: no node reports a pending wait"
                        : "the run is deadlocked:\n  " + join(lines, "\n  ");
 }
@@ -75,12 +75,12 @@ std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
   if (auto network = changed_network(plan, environment))
     environment.network = std::move(network);
   for (auto& own : result.nodes) {
-    const auto& now
+    const auto& updated
       = environment.updated_config->at(static_cast<size_t>(own.id));
-    own.compute = now.compute;
-    own.links = now.links;
-    own.crash_at = now.crash_at;
-    own.attacks = now.attacks;
+    own.compute = updated.compute;
+    own.links = updated.links;
+    own.crash_at = updated.crash_at;
+    own.attacks = updated.attacks;
   }
   return result;
 }
@@ -106,7 +106,8 @@ bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
 /// and the detection of deadlocks need not know of them.
 class tick_source {
 public:
-  /// A resumed run repeats a tick of its first instant, which nodes ignore.
+  /// If a tick is due at the very time at which a run resumes, it is sent
+  /// again. Nodes ignore a repeated tick.
   tick_source(const time_plan& times, virtual_clock& clock)
     : times_(times), clock_(clock) {
     using namespace std::chrono_literals;

@@ -20,8 +20,9 @@ namespace caps {
 
 namespace {
 
-/// Whether the in-flight map holds the only reference: the link dropped the
-/// message, or its receiver has exited.
+/// Whether a tracked message can no longer arrive, because the link dropped it
+/// or its receiver has exited. Nothing reports that, but the in-flight map then
+/// holds the only reference to its content.
 bool is_lost(const in_flight& item) {
   return item.msg.content.empty() || item.msg.content.cvals()->unique();
 }
@@ -90,7 +91,8 @@ event_ticket distributed_snapshot::begin(const event_begin& event) {
     result = next_.begin(event);
     if (!enabled_)
       return result;
-    // The snapshot could wait forever for a node that has left.
+    // Give up the snapshot when membership changes, because it could wait
+    // forever for a node that has left.
     if (event_kind::is_membership_event(event.origin.kind))
       abandon_current();
     // Cut before this event if its sender has already taken a newer snapshot
@@ -100,6 +102,8 @@ event_ticket distributed_snapshot::begin(const event_begin& event) {
       open(event.origin.states, before);
     else if (!state_ && !submitting_ && next_.wants_run_snapshot())
       open(states_ + 1, before);
+    // From `states`, the node learns whether it must save its state before this
+    // event. The event's message is no longer in flight.
     position_ = result.sequence;
     time_ = result.time;
     result.states = states_;
@@ -149,6 +153,7 @@ void distributed_snapshot::abandon_current() {
 void distributed_snapshot::prune_dropped_messages() {
   std::erase_if(in_flight_,
                 [](const auto& entry) { return is_lost(entry.second); });
+  // Doubling the threshold keeps the cost of pruning constant per message.
   prune_threshold_ = std::max<size_t>(1024, 2 * in_flight_.size());
 }
 
@@ -160,7 +165,8 @@ bool distributed_snapshot::take(node_id to, const observed_message& message,
   if (!enabled_ || !is_local_node(to))
     return false;
   auto key = in_flight_key_of(to, message.origin);
-  // Events that started before the cut may still be sending.
+  // An event that started before the cut may still be running. Its effect is
+  // part of the sender's saved state, so its messages belong to the snapshot.
   if (state_ && message.origin.cause <= state_->position)
     state_->in_flight_messages[key] = {message, delay};
   in_flight_[key] = {message, delay};
@@ -204,6 +210,8 @@ bool distributed_snapshot::end_node(node_id node) {
                     [node](const edge& x) { return x.second == node; });
   }
   finish();
+  // Neighbors in other processes must be told, or they would wait for its
+  // edges.
   return enabled_ && local_node_count_ < plan_.nodes.size();
 }
 
@@ -287,8 +295,10 @@ void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
     auto observed = to_safetensors(log.contents());
     std::lock_guard lock{mutex_};
     auto number = actor_state.gate.number();
-    // A process without nodes first learns of a snapshot here. The evaluator
-    // may lag by several snapshots, so the coordinator skips those.
+    // A head without nodes sees no events, so it first learns of a snapshot
+    // here. The evaluator may lag by several snapshots. The coordinator
+    // therefore skips new ones while the current one still waits for the
+    // evaluator.
     constexpr auto is_evaluator = std::is_same_v<Head, evaluator_state>;
     if (local_node_count_ == 0 && number > states_
         && (is_evaluator || !state_ || state_->has_evaluator))
@@ -309,6 +319,8 @@ void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
 }
 
 bool distributed_snapshot::is_complete() const {
+  // The coordinator and the evaluator, and the membership actor if there is
+  // one. Only the head has them, and only it has a `coordinator_log_`.
   size_t head_actors = plan_.membership != nullptr ? 3 : 2;
   return state_ && state_->nodes_missing == 0 && state_->edges.empty()
          && state_->heads.size() == (coordinator_log_ ? head_actors : 0);
@@ -334,6 +346,8 @@ void distributed_snapshot::finish() {
   }
   // Serialize without the lock, which every event of a node needs.
   try {
+    // The head's share says which views it expects, and a node process's share
+    // which views its nodes saved. `snapshot_assembler` compares them.
     auto views = coordinator_log_ ? whole->expected_views : whole->views;
     auto result = translate_snapshot(std::move(*whole));
     result.observed = std::move(observed);
@@ -380,6 +394,8 @@ distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
                      due_delivery::kind::crash,
                      {},
                      *own.crash_at});
+  // Write the global state with the fields that `sim_snapshotter` uses, so that
+  // `resumed_run` can read both.
   state_writer run;
   visit_value(run, "now", now);
   visit_due(run, system_, due);

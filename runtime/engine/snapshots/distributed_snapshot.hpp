@@ -166,8 +166,9 @@ private:
   /// Sequence number and time of the latest started event.
   int64_t position_ = 0;
   int64_t time_ = 0;
-  /// Number of snapshots before the next event.
+  /// The number of the latest snapshot that has begun; 0 before the first.
   int64_t states_ = 0;
+  /// The snapshot in progress, if any.
   std::optional<partial_snapshot> state_;
   /// Whether a snapshot is being passed to the recorder.
   bool submitting_ = false;

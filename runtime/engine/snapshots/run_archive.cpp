@@ -32,6 +32,7 @@ void visit_pending_message(state_visitor& visitor, caf::actor_system& system,
   visit_value(visitor, "digest", origin.digest);
   visit_value(visitor, "cause", origin.cause);
   visit_value(visitor, "sent", origin.sent);
+  // The kind is not saved, because it follows from the sender and the content.
   origin.kind = origin.stamp.source == pending.to ? event_kind::timer
                                                   : message_kind(content);
 }

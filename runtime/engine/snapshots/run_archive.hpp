@@ -22,8 +22,8 @@ struct coordinator_state;
 struct evaluator_state;
 struct membership_record;
 
-// Serialization of run snapshots. Both clocks use the same format, with times
-// on the virtual clock's base, where a run starts at `virtual_start`.
+// Both clocks use the same format, with times on the virtual clock's base,
+// where a run starts at `virtual_start`.
 
 /// Converts a snapshot to the form in which it is sent to another process or
 /// stored as a file. Omits `observed`, which the recording holds. The tensors

@@ -158,6 +158,8 @@ std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
       return std::nullopt;
     result.push_back(std::move(*pending));
   }
+  // Messages that are still being transferred are not on the clock yet, because
+  // their arrival times depend on later traffic.
   for (const auto& [ticket, held] : network().held()) {
     if (!held.content.match_elements<observed_message>())
       return std::nullopt;

@@ -12,6 +12,7 @@ namespace caps {
 
 namespace {
 
+/// Negates the event numbers in a serialized state; see `share_to_resume`.
 std::string with_negated_causes(const std::string& bytes) {
   if (bytes == absent_node_state)
     return bytes;
@@ -65,6 +66,8 @@ void snapshot_assembler::add(size_t process, run_snapshot share) {
   auto number = share.number;
   auto is_head = process == nodes_by_process_.size();
   if (is_head) {
+    // Keep the head's results even if this snapshot never completes, because no
+    // later share repeats them.
     for (auto& bytes : std::exchange(share.observed, {}))
       observed_.emplace(number, std::move(bytes));
     // Only the head's last two snapshots may still complete.
@@ -82,7 +85,8 @@ void snapshot_assembler::add(size_t process, run_snapshot share) {
   if (is_complete(shares)) {
     completed_ = number;
     on_complete_(assemble(std::move(shares)));
-    // The head has skipped the snapshots that began in the meantime.
+    // Keep only the snapshot for which the head has sent its latest share. The
+    // head has skipped the others that began in the meantime.
     std::erase_if(pending_, [&](const auto& entry) {
       return entry.first == number || entry.first != head_number_;
     });
