@@ -34,9 +34,9 @@ struct option_text {
 /// Appends the allowed range to a type's name, as in "number in (0, 1]".
 template <class T>
 std::string with_range(std::string_view type, const interval<T>& range) {
-  auto low = range.min > std::numeric_limits<T>::lowest();
-  auto high = range.max < std::numeric_limits<T>::max();
-  if (!low && !high)
+  auto has_min = range.min > std::numeric_limits<T>::lowest();
+  auto has_max = range.max < std::numeric_limits<T>::max();
+  if (!has_min && !has_max)
     return std::string{type};
   auto number = [](T bound) {
     if constexpr (std::is_same_v<T, double>)
@@ -44,10 +44,10 @@ std::string with_range(std::string_view type, const interval<T>& range) {
     else
       return std::to_string(bound);
   };
-  if (!high)
+  if (!has_max)
     return fmt::format("{} {} {}", type,
                        range.min_open ? ">" : ">=", number(range.min));
-  if (!low)
+  if (!has_min)
     return fmt::format("{} {} {}", type,
                        range.max_open ? "<" : "<=", number(range.max));
   return fmt::format("{} in {}{}, {}{}", type, range.min_open ? "(" : "[",
@@ -177,7 +177,7 @@ public:
     // Arrays are empty by default, so add an entry whose keys can be listed.
     resize(1);
     section(fmt::format("[[{}]]", name), doc,
-            [&](option_visitor& v) { entry(0, v); });
+            [&](option_visitor& keys) { entry(0, keys); });
     resize(0);
   }
 
@@ -217,6 +217,7 @@ std::string objective_cells(const protocol_factory& method,
 } // namespace
 
 std::string document_objectives(const components& registry) {
+  // Protocols with the same cells share a row.
   std::map<std::string, std::vector<std::string>> rows;
   for (const auto& entry : registry.protocols->entries()) {
     auto method = entry.factory();
@@ -273,6 +274,8 @@ std::vector<net_cost> costs_of(const Entry&) {
 template <>
 std::vector<net_cost> costs_of(const registry<net_factory>::entry& entry) {
   std::vector<net_cost> result;
+  // The inputs of MNIST, CIFAR-10, a regression and a byte-level language
+  // model.
   for (const data_shape& data :
        {data_shape{{1, 28, 28}, 10}, data_shape{{3, 32, 32}, 10},
         data_shape{{16}, 0}, data_shape{.sample = {64}, .vocabulary = 256}}) {

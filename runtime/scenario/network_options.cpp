@@ -79,7 +79,9 @@ void network_options::visit(scenario_visitor& visitor) {
   visitor.tables(
     "host", "A simulated host; its bandwidths default to those of [network].",
     hosts.size(),
-    [this](size_t n) { hosts.assign(n, {{}, {}, {}, {uplink, downlink}}); },
+    [this](size_t entries) {
+      hosts.assign(entries, {{}, {}, {}, {uplink, downlink}});
+    },
     [this](size_t i, option_visitor& keys) {
       auto& host = hosts[i];
       keys.text("name", host.name,
@@ -95,7 +97,7 @@ void network_options::visit(scenario_visitor& visitor) {
     });
   visitor.tables(
     "site", "A group of hosts that share a wide-area link to all other hosts.",
-    sites.size(), [this](size_t n) { sites.assign(n, {}); },
+    sites.size(), [this](size_t entries) { sites.assign(entries, {}); },
     [this](size_t i, option_visitor& keys) {
       keys.text(
         "name", sites[i].name,

@@ -40,7 +40,9 @@ std::string setting_text(const toml::node& value, bool is_nested = false) {
                                    : toml_text(value);
 }
 
-/// Returns the defaults of the entries of the array of tables `name`.
+/// Returns the defaults of the entries of the array of tables `name`: [[node]],
+/// [[edge]], [[host]] or [[site]]. They repeat those that `scenario::visit`
+/// sets.
 toml::table entry_defaults(const toml::table& scenario, std::string_view name) {
   if (name == "node" || name == "edge")
     return *scenario[name == "node" ? "compute" : "link"].as_table();

@@ -36,6 +36,7 @@ std::map<std::string, std::string> parse_patterns(const std::string& table,
                                                   std::string_view key,
                                                   std::string_view kind,
                                                   std::string_view example) {
+  // An inline table is no TOML document, so give it a key.
   auto document = toml::parse("x = " + table);
   std::map<std::string, const toml::node*> values;
   add_patterns(document.at("x"), "", values);
@@ -68,6 +69,7 @@ with_parameter_roles(parameter_layout layout, const std::string& overrides) {
           fmt::format("{}: '{}' and '{}' give '{}' different roles; narrow one "
                       "of the patterns",
                       roles_key, first, pattern, parameter.name));
+      // The roles up to `convolution` denote matrices.
       if (role <= parameter_role::convolution && parameter.shape.size() < 2)
         throw input_error(fmt::format(
           "{}: '{}' has the shape {}, but a {} needs at least two dimensions; "

@@ -111,7 +111,8 @@ private:
   std::string origin_;
 };
 
-/// Merges `from` into `into` recursively; `from` takes precedence.
+/// Merges `from` into `into` recursively; `from` takes precedence. Values are
+/// moved, because a copy would lose their source locations.
 void merge(toml::table& into, toml::table&& from) {
   for (auto&& [key, value] : from) {
     auto old = into.get_as<toml::table>(key.str());
@@ -508,11 +509,15 @@ void default_to_time_schedule(loaded_scenario& loaded, std::string unit) {
       return loaded.scenario.lr_schedule.factory()->make();
     });
   };
+  // Build the schedule as the user wrote it, to learn its warm-up and whether
+  // it needs a length.
   auto written = make();
   int64_t warmup = 0;
   for (const auto& goal : written.goals())
     if (goal.option == "warmup")
       warmup = goal.position;
+  // Without a warm-up or an explicit length, no number could change its
+  // meaning.
   if (unit.empty()
       || (written.needs_length() && warmup == 0
           && !loaded.locations.is_set("lr_schedule.length")))
@@ -539,6 +544,8 @@ void read_parameter_groups(const toml::table& source,
     auto path = fmt::format("optimizer.groups[{}]", groups.size());
     auto place = location_of(table.source());
     source_map unused;
+    // Read [optimizer] into the group's factory first, and then the group's own
+    // keys over it. Only the second reader reports unknown keys.
     table_reader common{*source["optimizer"].as_table(), "optimizer", place,
                         unused, registry.policy};
     rule->describe(common);
@@ -618,7 +625,8 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
     default_to_time_schedule(result, written_unit);
   else if (result.scenario.steps > 0 && !keeps_epochs)
     set_schedule_default(result, "unit", std::string{"step"});
-  // Only the training batch of an unknown model is known to fit in memory.
+  // A task's model may be of any size. Only its training batches are known to
+  // fit in memory, so evaluations default to that batch size.
   if (auto& parsed = result.scenario;
       !parsed.task.python.empty() && parsed.batch_size > 0
       && !result.locations.is_set("evaluation.batch_size"))
@@ -628,14 +636,16 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
 
 } // namespace
 
-bool source_map::takes_precedence(const std::string& a,
-                                  const std::string& b) const {
+bool source_map::takes_precedence(const std::string& first,
+                                  const std::string& second) const {
+  // `files_` lists each file before those that it includes, so a lower rank
+  // wins.
   auto rank = [this](const std::string& source) {
     return source.starts_with("--set")
              ? -1
              : std::ranges::find(files_, source) - files_.begin();
   };
-  return rank(a) < rank(b);
+  return rank(first) < rank(second);
 }
 
 std::vector<std::string> source_map::changed_in(const std::string& key) const {

@@ -53,7 +53,8 @@ public:
   std::vector<std::string> changed_in(const std::string& key) const;
 
   /// Whether both keys are non-default and the source of `a` takes precedence
-  /// over that of `b`.
+  /// over that of `b`. For example, a protocol that `--set` selects overrides
+  /// the [topology] of the file, which is then no error even if it is unused.
   bool overrides_key(const std::string& a, const std::string& b) const;
 
   /// Records a warning about a key.
@@ -87,9 +88,10 @@ public:
   /// Number of files read.
   size_t files() const noexcept { return files_.size(); }
 
-  /// Whether source `a` overrides source `b`. The command line ("--set ...")
-  /// overrides files, and a file overrides those it includes.
-  bool takes_precedence(const std::string& a, const std::string& b) const;
+  /// Whether the source `first` overrides the source `second`. The command line
+  /// ("--set ...") overrides files, and a file overrides those it includes.
+  bool takes_precedence(const std::string& first,
+                        const std::string& second) const;
 
 private:
   struct change {

@@ -22,6 +22,8 @@ scenario::scenario(const components& registry)
     sources(source_files::being_parsed()) {}
 
 bool scenario::is_elastic() const {
+  // Fixed membership can handle only Byzantine nodes and single crashes at
+  // known times.
   return elastic || !availability.file.empty()
          || std::ranges::any_of(faults, [](const node_fault& injected) {
               return !injected.is_byzantine()
@@ -294,7 +296,9 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.tables(
     "node", "Per-node overrides of [compute] and model.device.",
     node_overrides.size(),
-    [this](size_t n) { node_overrides.assign(n, {0, {}, compute}); },
+    [this](size_t entries) {
+      node_overrides.assign(entries, {0, {}, compute});
+    },
     [this](size_t i, option_visitor& keys) {
       keys.integer("id", node_overrides[i].id, at_least(0), "node id");
       keys.text("device", node_overrides[i].device,
@@ -308,7 +312,9 @@ void scenario::visit(scenario_visitor& visitor) {
                 [this](option_visitor& keys) { link.describe(keys); });
   visitor.tables(
     "edge", "Per-edge overrides of [link].", link_overrides.size(),
-    [this](size_t n) { link_overrides.assign(n, {0, 0, true, -1, link}); },
+    [this](size_t entries) {
+      link_overrides.assign(entries, {0, 0, true, -1, link});
+    },
     [this](size_t i, option_visitor& keys) {
       auto& edge = link_overrides[i];
       keys.integer("from", edge.from, at_least(0), "the sending node");
@@ -323,7 +329,7 @@ void scenario::visit(scenario_visitor& visitor) {
     });
   visitor.tables(
     "fault", "A failure or attack to inject into the run.", faults.size(),
-    [this](size_t n) { faults.assign(n, {}); },
+    [this](size_t entries) { faults.assign(entries, {}); },
     [this](size_t i, option_visitor& keys) {
       auto& injected = faults[i];
       keys.integer("node", injected.node, at_least(0),

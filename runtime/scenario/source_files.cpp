@@ -31,7 +31,9 @@ constexpr uintmax_t source_bytes_max = 256 << 20;
 
 thread_local std::shared_ptr<source_files> sources_being_parsed;
 
-/// Whether a path fits on a line of the index, and is safe to print.
+/// Whether a path is absolute, fits on a line of the index, and is safe to
+/// print. It must have no control character, including those from U+0080 to
+/// U+009F (C1), which UTF-8 encodes as 0xc2 and a byte below 0xa0.
 bool is_source_path(std::string_view file) {
   unsigned char previous = 0;
   return file.starts_with('/')
@@ -41,6 +43,8 @@ bool is_source_path(std::string_view file) {
             });
 }
 
+/// Prefixes the file name with a part of its digest, because files from
+/// different directories can have the same name.
 std::string name_of_copy(const fs::path& file, std::string_view digest) {
   return fmt::format("{}-{}", digest.substr(0, 12), file.filename().string());
 }
@@ -73,6 +77,7 @@ source_files::contents read_kept_sources(const fs::path& folder,
   source_files::contents result;
   std::istringstream lines{*index};
   for (std::string line; std::getline(lines, line);) {
+    // A line is the hexadecimal digest, two spaces and the path.
     auto digest = line.substr(0, line.find_first_not_of("0123456789abcdef"));
     auto file = line.substr(std::min(line.size(), source_digest_length + 2));
     if (digest.size() != source_digest_length || !is_source_path(file))

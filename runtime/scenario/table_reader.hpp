@@ -102,6 +102,8 @@ public:
     auto given = find(name);
     if (given == nullptr)
       return;
+    // The option's current value tells whether it is a table or an array of
+    // tables.
     auto is_list = value.starts_with('[');
     const auto* items = given->as_array();
     if (is_list
@@ -129,7 +131,8 @@ public:
     if (std::find(choices.begin(), choices.end(), word) == choices.end()) {
       std::vector<std::string> valid_names{choices.begin(), choices.end()};
       auto close = nearest(word, valid_names);
-      // The replaced component may have had an option of the same name.
+      // The value may be meant for a replaced component that had an option of
+      // the same name. Unless it looks like a typo, ignore it with a warning.
       if (close.empty() && is_overruled(given->source())
           && std::ranges::find(selectors, name) == selectors.end())
         return locations_.warn(
@@ -213,7 +216,8 @@ public:
   /// are ignored instead: after `--set optimizer.name=adam`, the file's options
   /// for SGD are no error.
   void finish() const {
-    // With the wrong selector, all options of the component would be unknown.
+    // Report a confusion of `name` and `kind` first. It leaves the default
+    // component selected, so all options of the intended one would be unknown.
     for (auto [wrong, right] : {std::pair{"name", "kind"}, {"kind", "name"}})
       if (auto given = source_.get(wrong); given != nullptr && !path_.empty()
                                            && !known_keys_.contains(wrong)
@@ -297,7 +301,8 @@ private:
         {resource::kind::argument, key, text, location_of(given.source())});
   }
 
-  /// Whether a source that takes precedence over `origin` selects a component.
+  /// Whether a key at `origin` was written for a component that has since been
+  /// replaced: a source with higher precedence sets a selector of this table.
   bool is_overruled(const toml::source_region& origin) const {
     if (path_.empty() || origin.path == nullptr)
       return false;

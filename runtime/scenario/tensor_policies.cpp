@@ -46,6 +46,7 @@ struct policy_subject {
                                                    : std::optional{policy};
     if (policy == frozen || (policy == averaged && !is_averageable))
       return std::nullopt;
+    // For a buffer, "personal" means that it stays on its node.
     return policy == personal ? local : policy;
   }
 };

@@ -66,10 +66,10 @@ std::string found(const toml::node& value) {
   if (value.is_table() || value.is_array())
     return "a" + std::string{value.is_array() ? "n array" : " table"};
   std::ostringstream text;
-  if (auto s = value.as_string())
-    text << '"' << s->get() << '"';
+  if (auto string_value = value.as_string())
+    text << '"' << string_value->get() << '"';
   else
-    value.visit([&](const auto& v) { text << v; });
+    value.visit([&](const auto& scalar) { text << scalar; });
   return fmt::format("{} ({})", std::move(text).str(), kind_of(value));
 }
 

@@ -58,16 +58,18 @@ void check_elf_complete(const std::string& library) {
   std::memcpy(&header, library.data(), sizeof(header));
   if (header.e_type != ET_DYN || header.e_phentsize != sizeof(ElfW(Phdr)))
     throw input_error("is not a shared library for this architecture");
-  auto parts = header.e_phnum * sizeof(ElfW(Phdr));
+  // The table of program headers, and each segment that it lists, must lie
+  // within the file. The comparisons subtract, so that they cannot overflow.
+  auto table_bytes = header.e_phnum * sizeof(ElfW(Phdr));
   if (header.e_phoff > library.size()
-      || parts > library.size() - header.e_phoff)
+      || table_bytes > library.size() - header.e_phoff)
     throw cut_off();
   for (size_t i = 0; i < header.e_phnum; ++i) {
-    ElfW(Phdr) part{};
-    std::memcpy(&part, library.data() + header.e_phoff + i * sizeof(part),
-                sizeof(part));
-    if (part.p_offset > library.size()
-        || part.p_filesz > library.size() - part.p_offset)
+    ElfW(Phdr) segment{};
+    std::memcpy(&segment, library.data() + header.e_phoff + i * sizeof(segment),
+                sizeof(segment));
+    if (segment.p_offset > library.size()
+        || segment.p_filesz > library.size() - segment.p_offset)
       throw cut_off();
   }
 }

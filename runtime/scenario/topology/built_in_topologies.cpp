@@ -77,20 +77,23 @@ public:
                     nodes, rows));
     auto columns = nodes / rows;
     auto result = empty_graph(nodes);
-    auto join = [&](int64_t r, int64_t c, int64_t r2, int64_t c2) {
-      if (wraps_) {
-        r2 %= rows;
-        c2 %= columns;
-      }
-      auto a = r * columns + c;
-      auto b = r2 * columns + c2;
-      if (r2 < rows && c2 < columns && a != b)
-        add_edge(result, a, b);
-    };
-    for (int64_t r = 0; r < rows; ++r) {
-      for (int64_t c = 0; c < columns; ++c) {
-        join(r, c, r, c + 1);
-        join(r, c, r + 1, c);
+    // Connects a cell to the next one in its row or column. A grid has none
+    // beyond its border, and a torus of width 1 would get a self-loop.
+    auto join
+      = [&](int64_t row, int64_t column, int64_t to_row, int64_t to_column) {
+          if (wraps_) {
+            to_row %= rows;
+            to_column %= columns;
+          }
+          auto from = row * columns + column;
+          auto to = to_row * columns + to_column;
+          if (to_row < rows && to_column < columns && from != to)
+            add_edge(result, from, to);
+        };
+    for (int64_t row = 0; row < rows; ++row) {
+      for (int64_t column = 0; column < columns; ++column) {
+        join(row, column, row, column + 1);
+        join(row, column, row + 1, column);
       }
     }
     return result;
