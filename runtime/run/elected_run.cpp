@@ -118,7 +118,8 @@ private:
     }
   }
 
-  /// Detects a key that was deleted although the lease is valid.
+  /// Whether etcd no longer lists this candidate as the leader. That can happen
+  /// while the lease is still valid, if someone deletes the candidate's key.
   bool is_deposed() const {
     try {
       return election_.leader().value_or(elected_leader{}).term != term();
@@ -212,7 +213,8 @@ exit_code lead(const leadership& leader, int64_t previous_term,
                 ? run_scenario(own, registry)
                 : resume_term(term_directory(options.out, previous_term), own,
                               registry);
-  // Another candidate may get past any other failure.
+  // Commit only an outcome that resuming could not change. After any other
+  // failure, another candidate takes over and may succeed.
   if (is_final(code)) {
     committer->finish(code);
     link_final_term(options.out, leader.term());

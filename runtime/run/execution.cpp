@@ -93,6 +93,7 @@ execution::execution(const run_plan& plan, run_settings& settings,
     if (auto text = transfer_timeout_warning(plan))
       warnings_.push_back(std::move(*text));
   } else if (processes > 1) {
+    // Forking is safe only while this process has a single thread.
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
     // A private run must detect samples that two nodes have in common. A node

@@ -311,11 +311,13 @@ exit_code execute_fork(const fork_options& options,
   setup_phase setup{{settings.interrupted, !options.quiet}};
   settings.setup = &setup;
   recording_file file{options.recording};
-  auto differs = select_kernels_for(file);
+  auto kernel_warning = select_kernels_for(file);
   fork_builder builder{options, registry, file, setup};
-  if (differs)
-    builder.warn(*differs);
+  if (kernel_warning)
+    builder.warn(*kernel_warning);
   auto after = event_at_position(file, options.at);
+  // New settings at the start make a new run, in which nearly all keys may
+  // differ.
   return after == 0 && !options.settings.empty()
            ? builder.run_from_start(settings)
            : builder.run_after(after, settings);

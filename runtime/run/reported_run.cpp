@@ -171,8 +171,9 @@ std::vector<std::string> released_warnings(const run_plan& plan,
   return result;
 }
 
-/// Replaces the earlier results with the new ones once the run has started or,
-/// when resuming, has caught up with them.
+/// Decides when the backup of the directory's earlier results is deleted. A new
+/// run deletes it once the nodes have started. A resumed run waits until it has
+/// caught up with the earlier results, so that stopping it loses no progress.
 class output_committer final : public run_observer {
 public:
   output_committer(output_directory& folder, const report_options& options,
@@ -181,6 +182,8 @@ public:
       caught_up_(options.caught_up), on_training_(options.on_training) {
     if (!caught_up_)
       return;
+    // These files are written only at the end, so a resumed run keeps the
+    // earlier ones until then.
     retained_files_ = weight_file_names(nodes);
     retained_files_.emplace_back("summary.json");
   }
@@ -295,18 +298,18 @@ void watch_availability(const run_plan& plan, status_tracker& status) {
   if (plan.membership == nullptr)
     return;
   constexpr auto never = fault::duration::max();
-  auto first = never;
+  auto first_change = never;
   for (const auto& outage : plan.membership->faults)
     if (outage.kind == fault_kind::unavailable)
-      first
-        = std::min(first, outage.starts_offline() ? outage.lasts.value_or(never)
-                                                  : outage.at);
-  if (first != never)
+      first_change = std::min(first_change, outage.starts_offline()
+                                              ? outage.lasts.value_or(never)
+                                              : outage.at);
+  if (first_change != never)
     status.warn_unless_reached(
-      to_seconds(first),
+      to_seconds(first_change),
       fmt::format("training ended before the first change in availability.file "
                   "at {}; check availability.unit",
-                  to_text(first)));
+                  to_text(first_change)));
 }
 
 /// Warns of faults that are scheduled after the end of training.
@@ -399,6 +402,7 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
   if (auto warnings = released_warnings(plan, options); !warnings.empty())
     metadata.meta["warnings"] = nlohmann::json(warnings).dump(
       -1, ' ', false, nlohmann::json::error_handler_t::replace);
+  // "told" is the number of events whose order the parent's recording dictated.
   if (options.prefix_length > 0)
     metadata.meta["told"] = std::to_string(options.prefix_length);
   return &all.add<recorder>(std::move(recorder_settings), std::move(metadata));
@@ -436,12 +440,12 @@ std::shared_ptr<spdlog::logger> begin_run_log(const run_settings& settings,
 /// Adds the warnings from planning to the log and to the run's status.
 void log_plan_warnings(const run_plan& plan, const report_options& options,
                        spdlog::logger& log, status_tracker& status) {
-  auto warnings = released_warnings(plan, options);
+  auto released = released_warnings(plan, options);
   // No file contains a withheld warning, so even a quiet run prints it.
   for (const auto& text : all_warnings(plan, options))
-    if (options.quiet && std::ranges::count(warnings, text) == 0)
+    if (options.quiet && std::ranges::count(released, text) == 0)
       print_diagnostic("warning: {}\n", text);
-  for (const auto& text : warnings) {
+  for (const auto& text : released) {
     log.warn("{}", text);
     status.warn(text);
   }
@@ -463,7 +467,8 @@ void watch_run(const run_plan& plan, const report_options& options,
   watch_faults(plan, status);
   watch_stragglers(plan, status);
   watch_time_budget(plan, status);
-  // The backlog is computed from one capacity per link for the whole run.
+  // The check for a backlog assumes that each link has one capacity for the
+  // whole run, so skip it if a fork may change that.
   if (std::ranges::none_of(options.changes, may_change_capacity))
     status.watch_link_backlog(
       std::bind_front(measured_link_backlog, std::cref(plan)));
@@ -565,6 +570,7 @@ std::unique_ptr<recorder> make_part_recorder(const run_plan& plan,
   recorder_settings.nodes = spec.placement.nodes_of(spec.process);
   recorder_settings.resumes = spec.incarnation > 0;
   recorder_settings.start_time = spec.resume_time;
+  // The parts are merged into one recording, so they share its budget.
   recorder_settings.budget /= static_cast<int64_t>(processes);
   recorder_settings.on_failure
     = [process = spec.process](const std::string& reason) {

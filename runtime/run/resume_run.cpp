@@ -77,8 +77,9 @@ fs::path folder_to_resume(const fs::path& given) {
   return given.has_parent_path() ? given.parent_path() : fs::path{"."};
 }
 
-/// Checks that no program has the recording open, restores backed-up results
-/// and merges parts.
+/// Brings the directory of a killed run into a state that can be resumed.
+/// Checks that no program has the recording open, restores backed-up results,
+/// and merges the recording parts of a multi-process run.
 void recover_results(const fs::path& folder, bool quiet) {
   auto file = folder / recording_name;
   throw_if_in_use(file);
@@ -174,13 +175,13 @@ exit_code resume_run(const resume_options& options,
              : join_head(*scheduler_job, options);
   auto hosts = hosts_of(options, scheduler_job);
   auto early_listener = scheduler_job ? postpone_hosts(*hosts) : nullptr;
-  auto others = options.settings;
-  auto length = take_length_settings(others);
-  if (!others.empty())
+  auto other_settings = options.settings;
+  auto length_settings = take_length_settings(other_settings);
+  if (!other_settings.empty())
     throw input_error(
       fmt::format("--set {}: resume can change only training.steps, "
                   "training.rounds or training.duration; use 'fork' instead",
-                  others.front()));
+                  other_settings.front()));
   run_settings settings;
   settings.threads = options.thread_count();
   settings.interrupted = &watch_interrupts();
@@ -201,14 +202,14 @@ exit_code resume_run(const resume_options& options,
   auto intact = find_intact_prefix(file);
   // The run is complete only if its last output was written too.
   auto end = intact.ended ? read_run_end(file) : std::nullopt;
-  if (end && is_final(end->code) && length.empty()
+  if (end && is_final(end->code) && length_settings.empty()
       && fs::exists(reports.out / "summary.json")) {
     setup.end();
     return report_already_finished(file, *end, options.json);
   }
-  auto differs = select_kernels_for(file);
-  if (differs && !options.quiet)
-    print_diagnostic("warning: {}\n", *differs);
+  auto kernel_warning = select_kernels_for(file);
+  if (kernel_warning && !options.quiet)
+    print_diagnostic("warning: {}\n", *kernel_warning);
   if (!intact.corruption.empty() && !options.quiet)
     print_diagnostic(
       "warning: {}; treating the recording as truncated after event {}\n",
@@ -228,9 +229,9 @@ exit_code resume_run(const resume_options& options,
   auto last = has_failed ? last_before_failure(file, end->text)
                          : last_before_stop(file);
   auto on_real_clock = plan.scenario.clock == "real";
-  if (!length.empty()) {
+  if (!length_settings.empty()) {
     last = std::min(last, last_before_final_rounds(file, plan));
-    plan = extended_plan(file, plan, length, registry);
+    plan = extended_plan(file, plan, length_settings, registry);
   }
   if (hosts)
     plan = with_data_schema(std::move(plan));
@@ -238,8 +239,8 @@ exit_code resume_run(const resume_options& options,
   // Forked node processes inherit the plan, so it must be final by now.
   execution training{plan, settings, options.processes, std::move(hosts)};
   reports.warnings = training.warnings();
-  if (differs)
-    reports.warnings.insert(reports.warnings.begin(), *differs);
+  if (kernel_warning)
+    reports.warnings.insert(reports.warnings.begin(), *kernel_warning);
   settings.parts = plan_recording_parts(plan, settings.processes, reports.out);
 
   // Start from the latest run snapshot up to that event.
@@ -248,6 +249,8 @@ exit_code resume_run(const resume_options& options,
   auto repeats_last = !on_real_clock && end && is_final(end->code);
   if (!options.from_start)
     from = run_snapshot_before(file, repeats_last ? last : last + 1);
+  // Starting over would discard the model, but the ledger keeps its spent
+  // budget.
   if (on_real_clock && plan.scenario.privacy.budget() > 0 && !from
       && !options.from_start)
     throw input_error(fmt::format(
@@ -276,8 +279,9 @@ exit_code resume_run(const resume_options& options,
   reports.quiet = options.quiet;
   reports.json = options.json;
   reports.extra_observer = options.extra_observer;
-  // Without events to compare, only a finished run replaces the earlier
-  // results.
+  // The run has caught up once it has recorded the last kept event again. A
+  // recording without events offers no such test, so then only a finished run
+  // replaces the earlier results.
   auto has_events = file.meta("level") != "metrics";
   std::optional<resimulation> replay;
   reports.caught_up = [&](int64_t recorded) {

@@ -331,6 +331,7 @@ void print_shards(const run_plan& plan, const class_counts& classes) {
   }
 }
 
+/// Turns "layers.3.weight" into "layers.*.weight".
 std::string without_layer_indices(const std::string& name) {
   static const std::regex index{R"((^|\.)\d+(?=\.))"};
   return std::regex_replace(name, index, "$1*");
@@ -541,6 +542,7 @@ void validate_without_code(loaded_scenario loaded,
   auto& scenario = loaded.scenario;
   const auto& locations = loaded.locations;
   std::vector<std::string> skipped;
+  // Skipped code cannot be loaded, but a missing file can still be reported.
   for (const auto& named : code) {
     auto file = entry_point_file(named.name);
     std::error_code unknown;
@@ -555,6 +557,7 @@ void validate_without_code(loaded_scenario loaded,
   }
   for (const auto& table : locations.unread_tables())
     skipped.push_back(fmt::format("the keys of [{}]", table));
+  // Run each planning step whose tables could all be read.
   auto has_read = [&](std::initializer_list<std::string> tables) {
     return std::ranges::find_first_of(locations.unread_tables(), tables)
            == locations.unread_tables().end();
@@ -624,6 +627,8 @@ exit_code validate_scenario(const run_options& options,
     = estimate_resources(plan, options.thread_count(), options.processes);
   if (const auto& extrapolation = plan.facts.extrapolation) {
     const auto& lengths = extrapolation->lengths;
+    // The plan describes only the first short run, but all of them will
+    // execute.
     costs.wall_seconds *= std::reduce(lengths.begin(), lengths.end(), 0.0)
                           / static_cast<double>(lengths.front());
     plan.training.steps = extrapolation->full_length; // for the traffic

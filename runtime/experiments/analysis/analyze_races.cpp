@@ -72,12 +72,12 @@ std::string text_of(const analyzed_race& race) {
   if (!race.outcome)
     return {};
   const auto& [recorded, swapped] = *race.outcome;
-  auto both = std::min(recorded.size(), swapped.size());
-  if (both == 0)
+  auto compared = std::min(recorded.size(), swapped.size());
+  if (compared == 0)
     return "no gradient follows";
-  return fmt::format("{:9} {:9.6f} {:9.6f} {:9.6f} {:9.6f}", both,
-                     recorded[both - 1], swapped[both - 1],
-                     mean(recorded, both), mean(swapped, both));
+  return fmt::format("{:9} {:9.6f} {:9.6f} {:9.6f} {:9.6f}", compared,
+                     recorded[compared - 1], swapped[compared - 1],
+                     mean(recorded, compared), mean(swapped, compared));
 }
 
 void print_races(const race_window& window,
@@ -110,8 +110,8 @@ exit_code analyze_races(const race_options& options,
   ignore_sigpipe();
   setup_phase setup{{settings.interrupted, !options.json}};
   recording_file file{options.recording};
-  if (auto differs = select_kernels_for(file))
-    print_diagnostic("warning: {}\n", *differs);
+  if (auto kernel_warning = select_kernels_for(file))
+    print_diagnostic("warning: {}\n", *kernel_warning);
   auto plan = checked_plan_of(file, registry, setup);
   check_simulation_memory(plan);
   if (options.node >= static_cast<int64_t>(plan.nodes.size()))

@@ -268,7 +268,8 @@ std::string workload_of(const run_plan& plan) {
   return result.str();
 }
 
-/// Gives all rows that measure the same workload the same step time.
+/// Gives all rows with `compute.measure` and the same workload the same step
+/// time. Otherwise the noise of the measurements would distort the comparison.
 class shared_measurements {
 public:
   /// Returns the override that repeats the first measurement of its workload.

@@ -96,8 +96,7 @@ fs::path scenario_of(const fs::path& file, const evaluate_options& options) {
 
 /// Loads the data of `scenario` with the preprocessing saved in `weights`.
 /// @param is_first whether nothing has been printed yet, so that the program
-/// may
-///   re-execute itself to select CPU kernels
+///   may re-execute itself to select CPU kernels
 checkpoint_eval_context
 make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
                              const evaluate_options& options,
@@ -118,8 +117,11 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
                        "process uses {}; results may differ in the last bits\n",
                        scenario.string(), current_cpu_kernels().text());
   }
+  // A mismatch has only been warned of, so keep planning from refusing it.
   loaded.scenario.cpu_kernels = "native";
-  // A file without frozen tensors needs the scenario's own initial weights.
+  // Planning takes saved preprocessing from `model.init_from`, so point that
+  // key at the file. But if the file may omit the frozen tensors, the
+  // scenario's own initial weights must supply them.
   auto needs_own_start = !loaded.scenario.init_from.empty()
                          && loaded.scenario.checkpoint_tensors != "all";
   if (!needs_own_start && saved_preprocessing(weights.string()) != nullptr) {

@@ -182,9 +182,9 @@ exit_code diagnose_recording(const diagnose_options& options,
 }
 
 exit_code diff_recordings(const diff_options& options) {
-  recording_file a{options.recording};
-  recording_file b{options.other_recording};
-  auto result = diff(a, b);
+  recording_file first{options.recording};
+  recording_file second{options.other_recording};
+  auto result = diff(first, second);
   print("{}", options.json ? result.json() : result.text());
   flush_standard_output();
   return exit_code::success;

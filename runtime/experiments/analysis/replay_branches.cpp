@@ -88,9 +88,11 @@ table final_results_table(const run_summary& first, const run_summary& second) {
         entry = *value;
       return entry;
     };
-    auto a = first.number(key), b = second.number(key);
-    result.add({key, cell_of(a), cell_of(b),
-                a && b ? cell_of(*b - *a) : nlohmann::ordered_json(nullptr)});
+    auto first_value = first.number(key), second_value = second.number(key);
+    result.add({key, cell_of(first_value), cell_of(second_value),
+                first_value && second_value
+                  ? cell_of(*second_value - *first_value)
+                  : nlohmann::ordered_json(nullptr)});
   }
   return result;
 }
@@ -101,23 +103,24 @@ std::string status_of_branch(open_branch& branch) {
 }
 
 /// Returns the output of `caps_runtime diff`, and the final results.
-/// @param with_curves if false, the text has curves only for lack of results
+/// @param with_curves if false, the text shows the learning curves only if a
+///   branch has no final results
 answer compare_branches(open_branch& first, open_branch& second,
                         bool with_curves) {
   auto changes = diff(first.file, second.file);
-  auto a = first.results(), b = second.results();
+  auto first_results = first.results(), second_results = second.results();
   answer result;
   result.json["compared"]
     = nlohmann::ordered_json::array({first.id, second.id});
   result.json["diff"] = nlohmann::ordered_json::parse(changes.json());
-  if (a && b && !with_curves)
+  if (first_results && second_results && !with_curves)
     changes.metrics.clear();
   result.text = fmt::format("first: branch {} ({}), second: branch {} ({})\n{}",
                             first.id, status_of_branch(first), second.id,
                             status_of_branch(second), changes.text());
   result.json["results"] = nlohmann::ordered_json::array();
-  if (a && b) {
-    auto rows = final_results_table(*a, *b);
+  if (first_results && second_results) {
+    auto rows = final_results_table(*first_results, *second_results);
     result.text += "\n" + rows.text();
     result.json["results"] = rows.json();
   }
@@ -322,6 +325,8 @@ private:
         approved.insert(named.name);
       return is_allowed;
     };
+    // Parse the scenario and its changes only to make the policy see all their
+    // code.
     auto& file = current_->file;
     try {
       auto loaded
@@ -329,7 +334,8 @@ private:
       make_changes(file, changes_of(file),
                    with_sources_of(asking, loaded.scenario));
     } catch (const input_error& e) {
-      throw error(e.what(), e.code()); // not the fault of the command's words
+      // The debugger would add the command's usage to an `input_error`.
+      throw error(e.what(), e.code());
     }
     return approved;
   }

@@ -56,6 +56,7 @@ tensor_file state_dict_of(rerun_states& states, const run_plan& plan,
                           node_id id, int64_t position) {
   auto is_idle = false;
   preset_weights vectors;
+  // A client is idle if its snapshot would have no weights.
   if (plan.nodes.at(static_cast<size_t>(id)).duties.idles) {
     auto& training = states.node_at(id, position).training();
     is_idle = fields_of(training, {"weights"}).tensors.empty();

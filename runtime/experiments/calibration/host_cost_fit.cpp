@@ -50,6 +50,8 @@ std::string compression_key(const scenario& run) {
   return name.empty() ? name : "compression_rates." + name;
 }
 
+/// Lists the costs that the user has not given, each with its smallest scale
+/// over the rows.
 cost_list costs_to_fit(const std::vector<measured_round>& rows,
                        const std::vector<std::string>& known) {
   auto given = assigned_values(known);

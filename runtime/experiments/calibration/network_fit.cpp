@@ -156,7 +156,10 @@ private:
   }
 
   /// Returns the best point of a coarse grid over the latency and one common
-  /// value of the parameters `which`.
+  /// value of the parameters `which`, as a start for the local search. The
+  /// latency is a fraction of the shortest delay. The other value falls
+  /// geometrically from twice its observed scale, over three orders of
+  /// magnitude.
   candidate scan(const parameter_list& start, const indices& which) const {
     auto highest = start[which.front()].is_rate() ? 2 * seconds_per_byte_
                                                   : 2 * shortest_delay_;
@@ -183,6 +186,8 @@ private:
   /// @param is_symmetric whether the downlink follows the uplink
   candidate optimize(const parameter_list& start, const indices& fixed,
                      bool is_symmetric = false) const {
+    // Size the first simplex by each value, or by the recording's scale if the
+    // value is near 0.
     indices free;
     std::vector<double> position, steps;
     for (size_t i = 0; i < start.size(); ++i) {
@@ -346,6 +351,8 @@ private:
       if (simpler.fits_as_well_as(best))
         best = std::move(simpler);
     };
+    // Try without each capacity of a single host, and then without each host
+    // cost. Going backward keeps the remaining indices valid.
     for (auto i = std::ssize(best.parameters) - 1; i > std::ptrdiff_t{per_byte};
          --i) {
       auto all = best.parameters;
@@ -368,7 +375,9 @@ private:
     accept_unless_worse(evaluate(with(best.parameters, {latency}, 0)));
   }
 
-  /// Sets the status of `result[i]`, and lowers a capacity to its bound.
+  /// Sets the status of `result[i]`. If an unlimited link fits as well as the
+  /// fitted capacity, the recording gives only a lower bound, which is then
+  /// stored.
   void assess(const candidate& best, parameter_list& result, size_t i) const {
     const auto& parameter = best.parameters[i];
     if (parameter.is_rate() && parameter.value == 0)
@@ -397,7 +406,8 @@ private:
     return true;
   }
 
-  /// Bisects for the most seconds per byte that fit as well as `best`.
+  /// Returns the lowest capacity, as seconds per byte, that fits as well as
+  /// `best`. Bisects on a logarithmic scale, since the bounds may be far apart.
   double lowest_capacity(const candidate& best, size_t i) const {
     auto fits = best.parameters[i].value;
     auto too_slow = 8 * std::max(seconds_per_byte_, fits);

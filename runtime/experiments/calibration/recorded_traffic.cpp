@@ -46,6 +46,8 @@ public:
   std::optional<recorded_message> next() {
     while (rows_.next()) {
       auto to = node(1);
+      // Note when each node started. A message that was sent before then had to
+      // wait for its receiver, so its delay says nothing about the network.
       if (rows_.text(8) == "start") {
         starts_.try_emplace(to, time(4));
         continue;
@@ -55,6 +57,8 @@ public:
       auto cause = rows_.integer(5).value_or(0);
       auto digest = rows_.integer(6).value_or(0);
       auto number = rows_.integer(7).value_or(0);
+      // Skip messages within a host, and the copies that `link.duplicate`
+      // makes.
       if (network_.host_of(from) == host
           || !delivered_.emplace(cause, to, number).second)
         continue;
@@ -110,6 +114,7 @@ private:
   std::map<node_id, nanoseconds> starts_;
   /// Identifies the copies that `link.duplicate` makes.
   std::set<std::tuple<int64_t, node_id, int64_t>> delivered_;
+  /// The sending event, receiving host and digest of each content so far.
   std::set<std::tuple<int64_t, size_t, int64_t>> contents_;
 };
 

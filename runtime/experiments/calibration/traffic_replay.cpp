@@ -42,7 +42,9 @@ bool has_jitter(const recorded_traffic& traffic) {
   });
 }
 
-/// Returns the unbiased estimate of the continuous ranked probability score.
+/// Returns the unbiased estimate of the continuous ranked probability score,
+/// E|X - observed| - E|X - X'| / 2, where X and X' are independent predictions
+/// of a message's delay. For one sample, this is the absolute error.
 double score_of(const std::vector<std::vector<double>>& samples, size_t message,
                 double observed) {
   auto count = static_cast<double>(samples.size());

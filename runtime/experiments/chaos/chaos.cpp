@@ -110,11 +110,13 @@ public:
       original, original.protocol.factory()->uses(communication));
     auto baseline = plan_with({}, options.first_seed);
     check_simulation_memory(baseline);
+    // Faults hit only training nodes and the edges between them.
     targets_.nodes = original.nodes;
     for (size_t i = 0; i < baseline.topology.out.size(); ++i)
       for (auto j : baseline.topology.out[i])
         if (static_cast<int64_t>(i) < j && j < original.nodes)
           targets_.edges.emplace_back(static_cast<int64_t>(i), j);
+    // A scenario that fails without faults would fail with every seed.
     auto result = run_with_invariant_checks(baseline, 1, {});
     if (!result.violation.empty() || !result.aborted.empty())
       throw input_error(fmt::format(

@@ -42,10 +42,10 @@ private:
     auto kind = kinds[stream_.below(kinds.size())];
     auto at = time(max_start_fraction);
     if (kind == "link" && !targets_.edges.empty()) {
-      auto [a, b] = targets_.edges[stream_.below(targets_.edges.size())];
+      auto [from, to] = targets_.edges[stream_.below(targets_.edges.size())];
       return fmt::format(
-        R"({{kind="partition", link=[{}, {}], at="{}", duration="{}"}})", a, b,
-        at, time(max_duration_fraction));
+        R"({{kind="partition", link=[{}, {}], at="{}", duration="{}"}})", from,
+        to, at, time(max_duration_fraction));
     }
     if (kind == "partition")
       return fmt::format(

@@ -18,9 +18,10 @@ namespace caps {
 
 namespace {
 
-/// Rounds that nodes get to reconverge after the last view change, and the
-/// allowed growth of the consensus distance: a ring that became a line mixes
-/// four times as slowly.
+/// After the last view change, the nodes get `settling_rounds` to reconverge.
+/// Their consensus distance may stay `distance_growth_max` times as large as
+/// before, because the graph may have become worse: a ring that lost an edge
+/// mixes four times as slowly.
 constexpr size_t settling_rounds = 10;
 constexpr double distance_growth_max = 10;
 
@@ -48,6 +49,7 @@ public:
   }
 
   void end(const event_end& event) override {
+    // The digest lets `chaos` compare two runs event by event.
     const auto& origin = event.origin;
     mix(static_cast<uint64_t>(event.node));
     mix(static_cast<uint64_t>(origin.stamp.source));
@@ -132,17 +134,18 @@ private:
   }
 
   void check_step_counts() {
-    const auto& nodes = plan_.training;
+    const auto& training = plan_.training;
     // A server's step count depends on which workers were available.
-    if (!nodes.servers.empty() && plan_.membership != nullptr)
+    if (!training.servers.empty() && plan_.membership != nullptr)
       return;
     std::set<node_id> counted{live_nodes_.begin(), live_nodes_.end()};
     if (result_.views == 0)
       for (const auto& node : plan_.nodes)
-        if (nodes.servers.empty() || node.role == node_role::parameter_server)
+        if (training.servers.empty()
+            || node.role == node_role::parameter_server)
           counted.insert(node.id);
     for (auto id : counted) {
-      auto planned = nodes.steps_total()
+      auto planned = training.steps_total()
                      * plan_.nodes[static_cast<size_t>(id)].updates_per_step;
       auto completed = steps_[static_cast<size_t>(id)];
       if (!gone_.contains(id) && completed != planned)

@@ -47,7 +47,7 @@ constexpr double standard_seconds = 0.6;
 
 /// Exchange schedules and graphs to try, in order. Some protocols require
 /// several local steps between exchanges, a tree, or pairs.
-const std::vector<setting_list> rounds{
+const std::vector<setting_list> exchange_candidates{
   {},
   {"communication.kind=\"round\"", "communication.steps=2"},
   {"communication.kind=\"round\"", "communication.steps=8"},
@@ -150,7 +150,7 @@ private:
   void choose_round() {
     if (has_own_scenario())
       return;
-    for (const auto& round : rounds) {
+    for (const auto& round : exchange_candidates) {
       round_ = round;
       try {
         make_plan(scenario_with({}));
@@ -282,6 +282,8 @@ private:
           fmt::format("node={}, at={}, {}", node, scaled(105), fault));
       return result;
     };
+    // A crash is tested with fixed and with elastic membership. The pauses and
+    // partitions outlast the failure timeout, so the other nodes notice them.
     auto crashes = at_each_node("kind=\"crash\"");
     check_survives("crash of any one node", "crash", crashes, {});
     setting_list elastic{"membership.elastic=true",
@@ -383,15 +385,16 @@ private:
       return;
     auto plan = make_plan(scenario_with(longer));
     auto goal = minimizer(plan);
-    auto length = goal.norm().item<double>();
+    auto goal_norm = goal.norm().item<double>();
     auto models
       = read_final_models(plan, run_reader::without_recording(outcome.folder));
-    double disagreement = outcome.number("consensus_distance") / length;
+    double disagreement = outcome.number("consensus_distance") / goal_norm;
     double goal_distance = 0;
     for (const auto& model : models)
-      goal_distance = std::max(
-        goal_distance,
-        model.weights.to(at::kDouble).sub(goal).norm().item<double>() / length);
+      goal_distance
+        = std::max(goal_distance,
+                   model.weights.to(at::kDouble).sub(goal).norm().item<double>()
+                     / goal_norm);
     auto finding = fmt::format("consensus distance {:.2g}, distance to the "
                                "minimizer {:.2g} (relative to its norm)",
                                disagreement, goal_distance);
@@ -408,7 +411,7 @@ private:
   }
 
   /// Compares the measured traffic with the cost per round that the factory
-  /// declares.
+  /// declares. The model has 512 parameters, so that they outweigh the headers.
   void check_sizes() const {
     const std::string check = "message sizes";
     if (has_own_scenario())
@@ -447,7 +450,8 @@ private:
       "{:.0f} messages of {:.0f} bytes; declared cost: {:.0f} of {:.0f}", sent,
       sent > 0 ? bytes / sent : 0, messages,
       messages > 0 ? declared_bytes / messages : 0);
-    // Allow for one round more or less, and for message headers.
+    // Allow for one round more or less, and for message headers. Bytes have
+    // only an upper limit, because the declared cost ignores compression.
     constexpr double tolerance = 0.05, header_allowance = 512;
     auto allowed = std::max(tolerance * messages, round_messages);
     auto bytes_allowed

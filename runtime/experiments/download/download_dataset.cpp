@@ -123,7 +123,8 @@ void unpack_archive(const fs::path& archive) {
   auto staging = folder / "unpacking.tmp";
   fs::remove_all(staging);
   fs::create_directory(staging);
-  // Without the transformation, stripping turns "top//path" into "/path".
+  // `--transform` reduces each path to its top directory and file name. Without
+  // it, `--strip-components` would turn "top//path" into the absolute "/path".
   run_subprocess(
     {"tar", "--extract", "--gzip", "--no-same-owner", "--no-same-permissions",
      "--transform=s,/.*/,/,g", "--strip-components=1", "--file",

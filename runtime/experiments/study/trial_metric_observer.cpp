@@ -18,6 +18,8 @@ void trial_metric_observer::notify(const run_event& event) {
 }
 
 void trial_metric_observer::add_row(const metrics_row& row) {
+  // Ignore rows without scores, and late rows of a position that has been
+  // reported. The first server's id follows those of the training nodes.
   auto is_evaluated = !row.test.empty() || !row.validation.empty();
   auto is_over
     = row.position < position_ || (row.position == position_ && measured_ == 0);
