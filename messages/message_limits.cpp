@@ -20,6 +20,8 @@ namespace {
 
 constexpr size_t mebibyte = size_t{1} << 20;
 
+/// Returns the limit on the serialized attachments of a message, not counting
+/// their tensors.
 size_t attached_text_bytes_max(size_t vector_bytes) {
   return vector_bytes + mebibyte;
 }

@@ -23,11 +23,13 @@ constexpr size_t field_name_bytes_max = 256;
 /// A compressed field has three payloads.
 constexpr size_t message_payloads_max = 3 * message_fields_max;
 
-/// Returns a bound on the size of a model's flat parameters or buffers.
+/// Returns an upper bound on the bytes of a model's flat parameter or buffer
+/// vector, in any dtype. The other limits grow with this value.
 size_t vector_bytes_max(int64_t parameters, int64_t buffers);
 
 /// Returns the limit on all payloads of a message together.
-/// @param vector_bytes the `vector_bytes_max` of the run, as below
+/// @param vector_bytes the `vector_bytes_max` of the run, here and in the
+///   functions below
 size_t message_payload_bytes_max(size_t vector_bytes);
 
 /// Returns the limit on a serialized message without its payloads.

@@ -115,6 +115,7 @@ bool operator==(const tensor_payload& a, const tensor_payload& b) {
     return false;
   if (a.storage_ == b.storage_)
     return true;
+  // The storage may be on a device, so compare copies in host memory.
   host_storage bytes_a{a.size_bytes()};
   host_storage bytes_b{a.size_bytes()};
   a.storage_->copy_to(bytes_a.data());

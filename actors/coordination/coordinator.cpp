@@ -176,8 +176,9 @@ void coordinator_state::visit_state(state_visitor& visitor) {
 
 namespace {
 
-/// Snapshots the state and releases buffered reports once all markers have
-/// arrived.
+/// Once the snapshot markers of all nodes have arrived, saves the coordinator
+/// and then processes the reports that it has held back. In that order, the
+/// snapshot contains exactly the reports that were sent before the markers.
 void open_if_complete(coordinator_pointer self) {
   auto& state = self->state;
   if (!state.gate.is_complete())
@@ -191,9 +192,10 @@ void open_if_complete(coordinator_pointer self) {
   state.gate.open();
 }
 
-/// Asks inactive nodes to save themselves for run snapshot `number`. Other
-/// nodes learn of a snapshot from their neighbors' messages. But finished and
-/// offline nodes do not handle those, and an idle client receives none.
+/// Asks inactive nodes to save their state for run snapshot `number`. An active
+/// node learns of a snapshot from its neighbors' messages. But finished and
+/// offline nodes do not handle those messages, and an idle client receives
+/// none.
 void send_marker_to_inactive(coordinator_pointer self, int64_t number) {
   auto& state = self->state;
   if (number <= state.states)
@@ -244,6 +246,8 @@ void fail_if_server(coordinator_pointer self, const node_failed& crash) {
   stop(self);
 }
 
+/// Fails a run in which `views` membership changes have passed without a new
+/// step.
 void fail_in_livelock(coordinator_pointer self, int64_t views) {
   if (auto& end = self->state.end; end.code == exit_code::success)
     end = {exit_code::lost,
@@ -257,6 +261,8 @@ void fail_in_livelock(coordinator_pointer self, int64_t views) {
 /// Starts the nodes, or lets restored nodes continue.
 void start_nodes(coordinator_pointer self) {
   auto& state = self->state;
+  // Backdate the start of a resumed run, so that its time continues from the
+  // snapshot. `started` holds minus that time, or 0 in a new run.
   auto resumes = state.config.from != nullptr;
   auto elapsed = -state.started;
   state.started = self->clock().now().time_since_epoch() - elapsed;
@@ -280,9 +286,9 @@ void start_nodes(coordinator_pointer self) {
     flush(self);
 }
 
-/// Processes a node's report, or buffers it during barrier alignment. Reports
-/// from abandoned nodes are ignored because the results are already being
-/// written.
+/// Processes a node's report, or holds it back if it follows the node's marker
+/// of an incomplete run snapshot. Once no node counts as running, the results
+/// are being written, so late reports of unresponsive nodes are ignored.
 template <class T, class F>
 void receive_report(coordinator_pointer self, const T& report, F process) {
   if (self->state.running.empty())
@@ -323,7 +329,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         livelock->record_step(progress.stamp.source, progress.stamp.step);
       settings.observer->notify(
         step_progress{progress.stamp.source, progress.stamp.step});
-      // This is the only record of a worker's step count if it restarts.
+      // A worker that restarts has forgotten its step count. The membership
+      // actor keeps the count, and tells the new process.
       if (settings.membership && !settings.servers.empty())
         self->send(settings.membership, progress);
     },
@@ -368,6 +375,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       // Other nodes may be blocked on this one and never send their markers.
       self->state.gate.leave(failure.stamp.source);
       self->state.gate.open();
+      // A run with servers may survive a lost worker, so leave that decision to
+      // the servers.
       const auto& servers = self->state.config.servers;
       if (failure.code == static_cast<uint8_t>(error_code::node_lost)
           && !servers.empty() && failure.stamp.source != no_node
@@ -402,7 +411,9 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         schedule_idle_check(self);
         return;
       }
-      // The remaining nodes have not responded to the stop. End without them.
+      // The remaining nodes have not responded to the stop, so end without
+      // them. First process the reports that were held back, which may include
+      // their final messages.
       self->state.gate.open();
       if (!self->state.running.empty()) {
         self->state.running.clear();

@@ -27,9 +27,11 @@ struct coordinator_config {
   /// The parameter servers, which decide whether the run survives the loss of a
   /// worker. Without servers, losing a node ends the run.
   std::vector<node_id> servers;
-  /// Whether workers train until the server ends (`server_requirements`).
+  /// Whether the workers share one step budget, and so train until a server
+  /// tells them to stop. See `server_requirements`.
   bool shared_steps = false;
-  /// Whether the workers idle between requests, and so never time out.
+  /// Whether the workers idle until a server sends them a request, as federated
+  /// clients do. Such a worker never times out.
   bool has_idle_nodes = false;
   time_plan times;
   /// The membership actor; null if membership is fixed.
@@ -41,8 +43,9 @@ struct coordinator_config {
   std::chrono::nanoseconds stop_timeout = std::chrono::seconds{5};
   /// Saves the coordinator for a run snapshot, once all markers have arrived.
   std::function<void(coordinator_state&)> save_state{};
-  /// State to resume from on the real clock; null for a new run. Its `started`
-  /// is the elapsed time so far, negated.
+  /// State to resume from on the real clock; null for a new run. Clock times
+  /// differ between processes, so its `started` holds minus the time that the
+  /// run has already taken.
   std::shared_ptr<const coordinator_state> from{};
   /// Called when a restored run continues, to re-emit its earlier results.
   std::function<void()> on_resume{};
@@ -53,6 +56,7 @@ struct coordinator_state {
   static inline const char* name = "coordinator";
 
   coordinator_config config;
+  /// Holds back the nodes' reports while the markers of a run snapshot arrive.
   barrier_aligner gate;
   /// Nodes that have not finished yet.
   std::set<node_id> running;
@@ -64,9 +68,12 @@ struct coordinator_state {
   bool lost_server = false;
   /// Highest run snapshot number for which a marker has arrived.
   int64_t states = 0;
+  /// Whether the run has failed or was interrupted, and the nodes have been
+  /// told to stop.
   bool stopping = false;
   /// Timeout checks since the last message from a node, while stopping.
   int idle_checks = 0;
+  /// Whether `end` has been reported to the observer.
   bool ended = false;
   run_end end;
 

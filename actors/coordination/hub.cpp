@@ -45,6 +45,9 @@ std::vector<uint32_t> awaited(const hub_state& state, const Set& done) {
 
 /// Moves to the next phase of the start, if no process is still awaited.
 void advance(hub_state& state) {
+  // The start has two barriers. First all processes join, and are then told to
+  // give their nodes the addresses of their peers. Training starts only after
+  // all have done that, so that every node can reach its neighbors.
   if (!state.wiring && awaited(state, state.joined).empty()) {
     state.wiring = true;
     for (auto i : awaited(state, state.wired))
@@ -91,6 +94,8 @@ void admit_process(hub_pointer self, const process_joined& message) {
                      run_over{static_cast<int32_t>(exit_code::lost), text});
     return;
   }
+  // A restarted or late process waits for no other process. Its nodes get their
+  // state through a view change, and not from a snapshot.
   if (is_rejoining(state, message.process)) {
     caf::anon_send(processes[message.process].host, all_joined{});
     return;
@@ -104,6 +109,8 @@ void admit_process(hub_pointer self, const process_joined& message) {
 void receive_chunk(hub_state& state, const snapshot_chunk& chunk) {
   if (!state.config.on_snapshot)
     return;
+  // The chunks come from another process, so bound the memory that they can
+  // take.
   if (auto& bytes = state.snapshots[chunk.process];
       bytes.size() < state.config.snapshot_bytes_max)
     append_chunk(bytes, chunk);
@@ -133,6 +140,8 @@ void lose(hub_pointer self, const process_lost& loss) {
     return;
   auto text = fmt::format("{} {}", state.config.processes[loss.process].name,
                           loss.text);
+  // Before the start, a process that exits with an error of its own is
+  // misconfigured. That ends even an elastic run.
   if (!state.started && (!state.config.membership || loss.failed)) {
     fail(self, text);
     return;
@@ -199,6 +208,9 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
     [self](const drain_request& request) {
       const auto& state = self->state;
       const auto& process = state.config.processes.at(request.process);
+      // A process leaves in two steps. The membership actor first removes its
+      // nodes from the view. The request then comes back as `released`, and the
+      // process may exit.
       if (request.released)
         caf::anon_send(process.host, run_over{});
       else if (state.config.membership)

@@ -55,7 +55,8 @@ struct hub_state {
   hub_config config;
   /// PIDs of the joined processes, by process number.
   std::map<uint32_t, int64_t> joined;
-  /// Processes whose nodes have had their peer tables, in any incarnation.
+  /// The processes that have reported, in any incarnation, that their nodes
+  /// know how to reach their peers (`process_connected`).
   std::set<uint32_t> wired;
   /// Processes that were lost before the start. The run starts without them.
   std::set<uint32_t> late;

@@ -13,6 +13,7 @@ namespace caps {
 
 namespace {
 
+/// An undirected edge and its mixing weight.
 struct base_graph_edge {
   int64_t a, b;
   double share;
@@ -46,11 +47,13 @@ class base_graph_builder {
 public:
   explicit base_graph_builder(int64_t peers) : base_(peers + 1) {}
 
-  /// Returns the shorter of the direct and the factored construction.
+  /// Returns the steps that bring `nodes` to exact consensus. Tries two
+  /// constructions and returns the shorter: `uneven` on all nodes, and `uneven`
+  /// within groups of equal size followed by averaging across the groups.
   edge_steps all(const strided_nodes& nodes) {
     auto result = uneven(nodes);
-    // `even` is the product of the count's prime factors that are at most k +
-    // 1.
+    // The number of groups must fit a grid whose sides are at most k + 1. So
+    // `even` is the product of the node count's prime factors up to that size.
     int64_t even = 1;
     for (auto rest = nodes.count;;) {
       auto factor = smallest_factor(rest);
@@ -102,7 +105,10 @@ private:
     return factors_[n] = std::move(result);
   }
 
-  /// Arranges the nodes in a grid and averages along each axis in turn.
+  /// Arranges the nodes in a grid and averages along each axis in turn, which
+  /// gives every node the mean of all. A side has at most k + 1 nodes, so each
+  /// node has at most k neighbors in a step.
+  /// @pre `factors_of(nodes.count)` is set
   edge_steps grid_steps(const strided_nodes& nodes) {
     edge_steps result;
     int64_t step = 1;
@@ -117,11 +123,14 @@ private:
     return result;
   }
 
-  /// Handles node counts that fit no grid. The nodes are split into grids by
-  /// the base-(k+1) digits of their count, and each grid averages internally.
-  /// Each grid in turn then mixes with all later nodes, so that the mean of
-  /// each of its hypercubes is the global mean, and averages within the
-  /// hypercubes.
+  /// Returns steps that bring any number of nodes to exact consensus, even if
+  /// the number fits no grid.
+  ///
+  /// Each nonzero digit d of the count in base k + 1 stands for one grid of d
+  /// hypercubes, where a hypercube has a power of k + 1 nodes. Each grid first
+  /// averages internally. Then each grid in turn mixes with the nodes of all
+  /// later grids, so that the mean of each of its hypercubes is the global
+  /// mean, and averages within the hypercubes.
   edge_steps uneven(const strided_nodes& nodes) {
     if (factors_of(nodes.count))
       return grid_steps(nodes);

@@ -260,6 +260,7 @@ public:
             "one_peer_exponential needs the edge from {} to {}; use "
             "topology.kind = \"exponential\"",
             i, (i + hop) % nodes));
+    // A single node has no hops, and `due` would divide by zero.
     if (nodes < 2)
       return std::make_shared<every_step>();
     return std::make_shared<one_peer_exponential>(nodes);
@@ -290,8 +291,11 @@ private:
   matching partners(int64_t step) const {
     std::lock_guard lock{mutex_};
     auto& result = cache_[step];
+    // Every node asks about each of its edges, so draw a step's matching only
+    // once. A matching that was evicted can be drawn again from the seed.
     if (result == nullptr)
       result = draw(step);
+    // Evict the earliest step, unless that is the one just requested.
     auto copy = result;
     if (cache_.size() > max_cached_steps)
       cache_.erase(cache_.begin()->first == step ? std::prev(cache_.end())
@@ -335,7 +339,8 @@ public:
 
 // -- periodic exchanges -------------------------------------------------------
 
-/// Implements `with_local_steps`.
+/// Stretches another schedule, so that its step k takes place after (k + 1) *
+/// `steps` local steps. Implements `with_local_steps`.
 class periodic_schedule final : public exchange_schedule {
 public:
   periodic_schedule(schedule_ptr each, int64_t steps)
@@ -385,8 +390,10 @@ std::unique_ptr<exchange_schedule_factory> make() {
 
 bool exchange_schedule::initiates(int64_t step, node_id from, node_id to,
                                   node_id nodes) const {
-  // Orienting edges around the circle of node ids gives every node of a ring
-  // one request per round. Comparing ids would give node 0 two or none.
+  // Place the node ids on a circle. The initiator is the end from which the
+  // other lies a shorter way clockwise, and the ends swap roles in odd rounds.
+  // Every node of a ring then initiates one exchange per round. If the smaller
+  // id initiated instead, node 0 would get both of its edges or neither.
   auto distance = (to - from + nodes) % nodes;
   auto clockwise = 2 * distance == nodes ? from < to : 2 * distance < nodes;
   auto even_round = step / round() % 2 == 0;

@@ -99,6 +99,8 @@ void membership_state::arm() {
 }
 
 void membership_state::tick() {
+  // One tick can cover many timers and faults, and handling one can schedule
+  // another. At equal times, a timer goes before a fault.
   armed.reset();
   while (!stopped) {
     auto at = faults->next();
@@ -216,6 +218,7 @@ void membership_state::inject_fault(const fault& fault, node_id id) {
                 config.rules->deadline});
       return;
     case fault_kind::leave:
+      // The node keeps training until the next view takes effect.
       status = member_status::leaving;
       if (check_min_nodes())
         change(fmt::format("node {} leaves", id));
@@ -242,6 +245,8 @@ void membership_state::begin_absence(const fault& fault, node_id id) {
     return;
   }
   auto status = nodes[static_cast<size_t>(id)];
+  // An evicted node counts as offline, but may still be running. It too must
+  // crash, or it would keep its state.
   auto was_evicted = suspected.erase(id) > 0;
   if (was_evicted || status == member_status::member
       || status == member_status::joining || status == member_status::rejoining)
@@ -284,6 +289,7 @@ void membership_state::readmit(node_id id) {
   auto& status = nodes[static_cast<size_t>(id)];
   if (status != member_status::offline || is_unavailable(id))
     return;
+  // If the node's process is down, the node rejoins when that process does.
   if (auto i = unreachable.find(id); i != unreachable.end()) {
     i->second.returns = true;
     return;
@@ -466,13 +472,16 @@ void membership_state::release() {
     if (config.released)
       config.released(process);
   }
-  // Other nodes may not have entered the view that excludes them yet.
+  // The processes may now exit, although some nodes may still be in an earlier
+  // view that includes their nodes. A proposal with the current view's number
+  // changes no view, but tells those nodes to stop waiting for them.
   if (config.synchronous)
     send_proposals(number);
 }
 
-/// Allows one minute for a process to be launched, counted from the end of the
-/// last one-time fault in the scenario.
+/// Allows one minute for a process to be launched. The minute starts no earlier
+/// than the end of the scenario's last one-time fault, because until then a
+/// node may be absent on purpose.
 membership_state::duration membership_state::rejoin_timeout() const {
   auto last = now();
   for (const auto& entry : config.rules->faults)
@@ -502,7 +511,8 @@ void membership_state::stop() {
     declare_dead(id, entry.text);
 }
 
-/// An unresponsive node may resume later, unaware of its eviction.
+/// Removes a node that has been silent for too long. It may be alive and
+/// unaware of its eviction, so it stays `suspected` and is sent the next views.
 void membership_state::evict_unresponsive(node_id id, duration silent) {
   suspected.insert(id);
   lose(id, member_status::offline,
@@ -549,6 +559,8 @@ bool membership_state::any_offline() const {
 
 /// Returns whether enough nodes remain to continue; fails the run otherwise.
 bool membership_state::check_min_nodes() {
+  // No other node can take a server's place. Wait for a server that may return,
+  // and fail at once if it cannot.
   for (auto id : config.servers) {
     auto status = nodes[static_cast<size_t>(id)];
     if (status == member_status::offline)
@@ -559,7 +571,8 @@ bool membership_state::check_min_nodes() {
          fmt::format("parameter server {} is lost and has no replacement", id));
     return false;
   }
-  // Every node has already reported its own end.
+  // If all nodes are gone, each has reported its own end to the coordinator, so
+  // there is no failure left to report.
   if (std::ranges::count(nodes, member_status::gone) == std::ssize(nodes))
     return false;
   auto left = count_training_nodes();
@@ -731,19 +744,24 @@ void membership_state::propose() {
   for (size_t i = 0; i < nodes.size(); ++i)
     if (nodes[i] == member_status::member || nodes[i] == member_status::leaving)
       awaited.insert(static_cast<node_id>(i));
+  // Asynchronous nodes enter a view whenever it arrives, so they need not agree
+  // on a step.
   if (!config.synchronous || awaited.empty()) {
     commit();
     return;
   }
   send_proposals(number + 1);
+  // One silent node must not block the view change, so it is evicted after a
+  // timeout. The attempt number makes the timers of earlier proposals void.
   auto timeout = config.proposal_timeout.value_or(config.rules->deadline);
   schedule(
     {membership_timer::action::await_bounds, no_node, ++attempt, timeout});
 }
 
-/// Lists all lost nodes, since a node that lags a view behind may wait for a
-/// former neighbor. Joining and leaving nodes also wait for others, so they are
-/// notified too.
+/// The proposal lists all lost nodes and not only the recipient's neighbors,
+/// because a node that is still in an earlier view may wait for a former
+/// neighbor. Joining and leaving nodes also wait for others, so they get the
+/// proposal too.
 void membership_state::send_proposals(int64_t view) {
   auto recipients = ending;
   std::vector<node_id> missing;
@@ -761,6 +779,8 @@ void membership_state::send_proposals(int64_t view) {
     view_proposal proposal;
     proposal.number = view;
     proposal.gone = missing;
+    // A live sender behind a network partition is as good as lost to this node,
+    // and so is one whose messages a partition has dropped.
     for (auto peer : senders[static_cast<size_t>(id)])
       if (partitions.detected_between(id, peer)
           || partitions.dropped_messages(id, peer))
@@ -774,7 +794,8 @@ void membership_state::handle_bound(const view_bound& reply) {
     nodes[static_cast<size_t>(reply.stamp.source)] = member_status::finished;
   if (!proposing || reply.number != number + 1)
     return;
-  // A joining node is not awaited, but its bound counts if it has replied.
+  // The view must start after the last step that any node has reserved. A
+  // joining node is not awaited, but its bound counts if it has replied.
   auto begins_now
     = nodes[static_cast<size_t>(reply.stamp.source)] == member_status::joining;
   auto asked = awaited.erase(reply.stamp.source) != 0;
@@ -857,6 +878,8 @@ void membership_state::admit_joiners() {
   });
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto id = static_cast<node_id>(i);
+    // A join in progress continues while its donor is reachable. Otherwise the
+    // node starts over like any other rejoining node.
     if (nodes[i] == member_status::joining) {
       if (has_reachable_donor(id))
         continue;
@@ -865,6 +888,9 @@ void membership_state::admit_joiners() {
       continue;
     }
     nodes[i] = member_status::rejoining;
+    // A worker cannot get parameters from a finished server, so it is too late
+    // to join. A peer for which no donor is found remains `rejoining`, and is
+    // considered again for the next view.
     if (servers_have_finished() && !is_awaited_server(id)) {
       nodes[i] = member_status::gone;
       caf::anon_send(handle_of(id), abandon_training{});

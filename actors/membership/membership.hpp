@@ -31,8 +31,8 @@ struct membership_rules {
   /// Failure detection timeout: an unresponsive node is evicted after this
   /// time.
   std::chrono::nanoseconds deadline = std::chrono::seconds{1};
-  /// Whether `deadline` is only a default that an adaptive timeout may
-  /// override.
+  /// Whether node processes are declared lost by an adaptive heartbeat timeout
+  /// instead of `deadline`.
   bool adaptive = false;
   /// The run fails with fewer training nodes than this.
   int64_t min_nodes = 1;
@@ -60,7 +60,8 @@ struct membership_config {
   std::optional<std::chrono::nanoseconds> proposal_timeout{};
   /// Receives views, and `node_offline` on behalf of nodes that cannot send it.
   caf::actor evaluator{};
-  /// Called once the nodes of a draining process have left the view.
+  /// Called once the nodes of a draining process, one that has asked to leave
+  /// the run, have left the view. The process may then exit.
   std::function<void(uint32_t process)> released{};
   /// Whether a restarted process is alive and still loading, which extends the
   /// wait for a server or its workers. Null in a single process.
@@ -103,6 +104,8 @@ struct membership_state : membership_record {
 
   void inject_fault(const fault& fault);
   void inject_fault(const fault& fault, node_id node);
+  /// Crashes a node and removes it from the view.
+  /// @param returns whether the node may rejoin later
   void crash(node_id id, bool returns);
   /// Applies a `fault_kind::unavailable`.
   void begin_absence(const fault& fault, node_id id);
@@ -131,7 +134,9 @@ struct membership_state : membership_record {
   void handle_process_change(const process_change& event);
   /// Removes all nodes of a failed process; their state is lost.
   void lose(const nodes_lost& message);
+  /// Lets the nodes of a restarted process rejoin.
   void readmit(const process_rejoined& message);
+  /// Starts a view change without the nodes of a process that asks to leave.
   void drain(const drain_request& request);
   /// Marks the nodes of draining processes offline and releases the processes.
   void release();
@@ -142,8 +147,12 @@ struct membership_state : membership_record {
   void evict_unresponsive(node_id id, duration silent);
   /// Starts a view change that lets an offline node join, if it is reachable.
   void readmit(node_id id);
-  /// Handles a node's request to rejoin with a donor's state.
+  /// Handles the request of an evicted node, or of one that lacks saved state,
+  /// to rejoin. Its state then comes from a donor, a live node that sends its
+  /// own.
   void handle_rejoin_request(node_id id);
+  /// Removes a node that has computed a non-finite update. Unless the node has
+  /// given up, it rejoins with another node's state.
   void handle_rejected_update(const update_rejected& rejection);
   void handle_finish(const message_stamp& last);
   void abandon_offline_nodes();
@@ -193,7 +202,7 @@ struct membership_state : membership_record {
   /// parameters.
   bool servers_have_finished() const;
   bool is_awaited_server(node_id id) const;
-  /// Whether the node joins in the latest view.
+  /// Whether the node joins or rejoins in the latest view.
   bool begins(node_id id) const;
   /// Whether the node's process has asked to leave.
   bool is_draining(node_id id) const;
@@ -204,7 +213,8 @@ struct membership_state : membership_record {
 
   void schedule(const membership_timer& timer);
   void expire(const membership_timer& timer);
-  /// Requests a tick for the next timer or fault, unless one comes by then.
+  /// Makes sure that `tick` is called when the next timer or fault is due.
+  /// Sends no new tick message if a pending one arrives early enough.
   void arm();
   duration now() const;
   const caf::actor& handle_of(node_id id) const;
@@ -213,8 +223,8 @@ struct membership_state : membership_record {
   membership_config config;
   caf::actor coordinator;
   std::optional<fault_schedule> faults;
-  /// Nodes removed from the view that may still have steps to make before
-  /// leaving.
+  /// Leaving nodes that are not in the latest view, but may still be making
+  /// their steps before that view takes effect.
   std::set<node_id> ending;
   /// The state donor of each joining node; the node itself if it restores its
   /// own state.
@@ -231,8 +241,8 @@ struct membership_state : membership_record {
   /// What happened to processes before the run started, in order.
   std::vector<process_change> early_changes;
 
-  /// Changes since the latest view, and when the first was detected and
-  /// occurred.
+  /// The reasons for the next view, in words. The two times tell when the first
+  /// change was detected, and when the earliest one occurred.
   std::vector<std::string> causes;
   duration detected_at{0};
   duration happened{0};

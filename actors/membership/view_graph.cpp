@@ -42,8 +42,9 @@ std::vector<graph_component> strong_components(const adjacency& out,
   return result;
 }
 
-/// Returns the endpoints of a new edge between two components, if partitions
-/// allow one.
+/// Returns the endpoints of a new edge between two components: the pair of
+/// nodes with the fewest edges that no network partition separates. Unset if
+/// there is no such pair.
 std::optional<std::pair<node_id, node_id>>
 bridge_endpoints(const graph_component& a, const graph_component& b,
                  const adjacency& out, const partition_predicate& partitioned) {
@@ -118,7 +119,9 @@ std::vector<node_id> take_ring(std::vector<node_id>& left,
 
 using directed_edges = std::vector<std::pair<node_id, node_id>>;
 
-/// Returns the edges of a hierarchical all-reduce.
+/// Returns the edges of a hierarchical all-reduce: one ring within each site,
+/// and the rings across the sites. Returns none if there are no sites, or if a
+/// network partition has forced `ring` out of the layout's order.
 directed_edges site_edges(const ring_layout& layout,
                           const std::vector<node_id>& ring) {
   if (layout.sites.empty() || ring.empty() || ring != layout.sorted(ring))
@@ -171,6 +174,7 @@ std::vector<node_edges> ring_edges(const full_graph& all,
   while (left.size() > ring.size())
     if (auto next = take_ring(left, partitioned); next.size() > ring.size())
       ring = std::move(next);
+  // A self weight of 0 marks the nodes that are outside of the ring.
   std::vector<node_edges> result(all.out.size(),
                                  {.in = {}, .out = {}, .self_weight = 0});
   for (size_t i = 0; i < ring.size(); ++i) {
