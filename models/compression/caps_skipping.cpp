@@ -39,7 +39,8 @@ struct caps_options {
     return round_factor < 0 ? rounding_digits{} : round_factor;
   }
 
-  /// Single elements need neither a threshold nor a list of regions.
+  /// Whether whole layers or blocks, called regions, are skipped as a unit.
+  /// Otherwise each element is tested by itself, which needs no threshold.
   bool has_regions() const { return block != 1; }
 };
 
@@ -74,6 +75,7 @@ public:
                                     const at::Tensor& before,
                                     wire_precision precision) {
     auto digits = options_.digits();
+    // Charge simulated time for reading both vectors, or only their samples.
     count_passes(2 * (samples_.empty() ? 1 : options_.sample), now);
     if (!options_.has_regions())
       return changed_ranges(now, before, digits, precision);
@@ -215,8 +217,10 @@ private:
 
   bool feeds_back_errors() const override { return keeps_residual_; }
 
-  /// The rule of CaPS-Learn. It compares parameters after the backward pass, so
-  /// a decision applies to the next gradient.
+  /// Sends a gradient without the regions whose parameters have stopped
+  /// changing, as CaPS-Learn does. That program compares the parameters after
+  /// the backward pass, so its decision applies to the next gradient. `copy_`
+  /// and `previous_` therefore hold the weights of the two preceding calls.
   compressed_vector drop_frozen(const gradient_to_send& update) {
     auto active = previous_.defined()
                     ? selector_.select(copy_, previous_, wire_precision::exact)
@@ -329,6 +333,8 @@ public:
     visitor.boolean("error_feedback", settings.error_feedback,
                     "keep skipped values and send them later. If false, they "
                     "are dropped, as in the published CaPS-Learn");
+    // Mark the options that the chosen settings make ineffective, so that a
+    // user who sets one is told.
     if (!settings.has_regions()) {
       for (auto name : {"detection", "sample", "unchange_rate", "adjust_rate",
                         "lower_bound", "max_bound", "scheduling_freq",

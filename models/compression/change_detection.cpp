@@ -45,21 +45,22 @@ template <class F>
 auto with_equality(rounding_digits digits, wire_precision precision, F f) {
   auto compare = [&](auto arriving) {
     if (!digits)
-      return f([=](auto x, auto y) { return arriving(x) == y; });
-    return f([=, c = coefficient{rounding_scale(*digits)}](auto x, auto y) {
-      return nearbyint(c * arriving(x)) == nearbyint(c * y);
-    });
+      return f([=](auto now, auto before) { return arriving(now) == before; });
+    return f(
+      [=, c = coefficient{rounding_scale(*digits)}](auto now, auto before) {
+        return nearbyint(c * arriving(now)) == nearbyint(c * before);
+      });
   };
   return with_wire_rounding(precision, compare);
 }
 
 template <class T, class Equal>
-std::vector<element_range> unequal_ranges(const T* x, const T* y, int64_t numel,
-                                          Equal equal) {
+std::vector<element_range> unequal_ranges(const T* now, const T* before,
+                                          int64_t numel, Equal equal) {
   std::vector<element_range> result;
   for (int64_t i = 0; i < numel; ++i) {
     auto first = i;
-    while (i < numel && !equal(x[i], y[i]))
+    while (i < numel && !equal(now[i], before[i]))
       ++i;
     if (i > first)
       result.push_back({first, i - first});
@@ -87,26 +88,26 @@ std::vector<double> percents(std::span<const element_range> regions,
 }
 
 template <class T, class Equal>
-int64_t count_equal_at(const T* x, const T* y,
+int64_t count_equal_at(const T* now, const T* before,
                        const std::vector<int64_t>& indices, Equal equal) {
   return std::count_if(indices.begin(), indices.end(),
-                       [=](int64_t i) { return equal(x[i], y[i]); });
+                       [=](int64_t i) { return equal(now[i], before[i]); });
 }
 
 /// Counts the `indices` at which two vectors are equal, by a loop on the CPU
 /// and by tensor operations on other devices.
 template <class Equal>
-int64_t count_equal_at(const flat_view& x, const flat_view& y,
+int64_t count_equal_at(const flat_view& now, const flat_view& before,
                        const std::vector<int64_t>& indices, Equal equal) {
-  if (auto p = x.elements<float>())
-    return count_equal_at(p, y.elements<float>(), indices, equal);
-  if (auto p = x.elements<double>())
-    return count_equal_at(p, y.elements<double>(), indices, equal);
+  if (auto data = now.elements<float>())
+    return count_equal_at(data, before.elements<float>(), indices, equal);
+  if (auto data = now.elements<double>())
+    return count_equal_at(data, before.elements<double>(), indices, equal);
   auto chosen = at::from_blob(const_cast<int64_t*>(indices.data()),
                               {static_cast<int64_t>(indices.size())}, at::kLong)
-                  .to(x.tensor().device());
-  return equal(whole_tensor{x.tensor().index_select(0, chosen)},
-               whole_tensor{y.tensor().index_select(0, chosen)})
+                  .to(now.tensor().device());
+  return equal(whole_tensor{now.tensor().index_select(0, chosen)},
+               whole_tensor{before.tensor().index_select(0, chosen)})
     .value.sum()
     .template item<int64_t>();
 }
@@ -269,11 +270,12 @@ element_samples most_changed_samples(const at::Tensor& counts,
     auto size = sample_size(region, share);
     // Break ties by index, so that the sample does not depend on the
     // implementation of `nth_element`.
-    auto more = [=](int64_t i, int64_t j) {
+    auto changed_more_often = [=](int64_t i, int64_t j) {
       return count[i] != count[j] ? count[i] > count[j] : i < j;
     };
     auto middle = indices.begin() + static_cast<std::ptrdiff_t>(size);
-    std::nth_element(indices.begin(), middle, indices.end(), more);
+    std::nth_element(indices.begin(), middle, indices.end(),
+                     changed_more_often);
     indices.resize(size);
     std::sort(indices.begin(), indices.end());
     result.push_back(std::move(indices));

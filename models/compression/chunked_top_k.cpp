@@ -167,6 +167,9 @@ chunked_top_k::chunked_top_k(const parameter_layout& layout,
 
 at::Tensor chunked_top_k::to_chunks(const at::Tensor& vector,
                                     const grid& tensor) const {
+  // A matrix is stored row by row, so the rows of one chunk lie apart. Swapping
+  // the two middle axes gives [down, across, height, width], where the last two
+  // axes are one chunk.
   auto chunks
     = vector.narrow(0, tensor.offset, tensor.numel())
         .view({tensor.down, tensor.height, tensor.across, tensor.width})

@@ -325,7 +325,8 @@ void decode(const compressed_vector& compressed, bool add, double weight,
     return decode(compressed, add, static_cast<float>(weight), p);
   if (auto p = view.elements<double>())
     return decode(compressed, add, weight, p);
-  // Device memory is not directly addressable.
+  // The target is on a GPU, where the loops above cannot write. Decode in host
+  // memory and copy the result.
   auto on_host
     = at::empty({compressed.numel}, target.options().device(at::kCPU));
   decode(compressed, false, weight, on_host);
@@ -412,7 +413,8 @@ void place_decompressed(const compressed_vector& compressed,
     return place(p);
   if (auto p = view.elements<double>())
     return place(p);
-  // There may be millions of ranges, too many for a transfer each.
+  // The target is on a GPU. There may be millions of ranges, too many for one
+  // transfer each, so copy the whole vector to the host and back.
   auto on_host = target.cpu();
   place_decompressed(compressed, on_host);
   target.copy_(on_host);

@@ -51,9 +51,10 @@ struct rounding_rule {
   bool error_feedback = true;
 };
 
-/// Returns the parts of a compressor that only rounds each element, so that an
-/// all-reduce can apply it to chunks and their sums. Unset for other
-/// compressors and with EF21. The result refers to `factory`.
+/// Returns the quantizer and the error feedback setting of a compressor that
+/// only rounds each element. An all-reduce can apply such a quantizer to chunks
+/// and to their sums. The result is unset for other compressors and with EF21.
+/// It points into `factory`, which must outlive it.
 std::optional<rounding_rule>
 rounding_of(const stream_compressor_factory& factory);
 

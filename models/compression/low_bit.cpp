@@ -25,14 +25,14 @@ struct int4_levels {
   static constexpr double retained_fraction = 1;
 
   template <class T>
-  static T scale_of(const T* x, int64_t n) {
-    return largest_magnitude(x, n);
+  static T scale_of(const T* values, int64_t n) {
+    return largest_magnitude(values, n);
   }
 
   /// Rounds half up; truncation works because levels are positive.
   template <class T>
-  static int level(T x, T scale) {
-    return scale == 0 ? 8 : static_cast<int>(x / scale * T{7} + T{8.5});
+  static int level(T value, T scale) {
+    return scale == 0 ? 8 : static_cast<int>(value / scale * T{7} + T{8.5});
   }
 };
 
@@ -44,16 +44,16 @@ struct sign_levels {
   static constexpr double retained_fraction = 2 / std::numbers::pi;
 
   template <class T>
-  static T scale_of(const T* x, int64_t n) {
+  static T scale_of(const T* values, int64_t n) {
     double sum = 0;
     for (int64_t i = 0; i < n; ++i)
-      sum += std::abs(static_cast<double>(x[i]));
+      sum += std::abs(static_cast<double>(values[i]));
     return static_cast<T>(sum / static_cast<double>(n));
   }
 
   template <class T>
-  static int level(T x, T) {
-    return x < 0 ? 0 : 1;
+  static int level(T value, T) {
+    return value < 0 ? 0 : 1;
   }
 };
 

@@ -38,18 +38,18 @@ using magnitude_key_of = decltype(magnitude_key(T{}));
 
 /// Returns the largest key among `n` elements.
 template <class T>
-magnitude_key_of<T> largest_key(const T* x, int64_t n) {
+magnitude_key_of<T> largest_key(const T* values, int64_t n) {
   magnitude_key_of<T> result = 0;
   for (int64_t i = 0; i < n; ++i)
-    result = std::max(result, magnitude_key(x[i]));
+    result = std::max(result, magnitude_key(values[i]));
   return result;
 }
 
 /// Returns the largest magnitude among `n` elements; propagates NaN.
 template <class T>
-T largest_magnitude(const T* x, int64_t n) {
+T largest_magnitude(const T* values, int64_t n) {
   return magnitude_of(
-    fused::with_best_instructions([=] { return largest_key(x, n); }));
+    fused::with_best_instructions([=] { return largest_key(values, n); }));
 }
 
 } // namespace caps

@@ -21,7 +21,7 @@ namespace caps {
 
 namespace {
 
-/// Five groups hold 35 bits.
+/// The longest varint of an index: five groups of 7 bits cover 32 bits.
 constexpr int index_groups_max = 5;
 
 /// Indices encoded by the scalar loop before the SIMD loop is retried.
@@ -30,8 +30,10 @@ constexpr std::ptrdiff_t scalar_index_batch = 32;
 /// Maximum bytes that a SIMD store writes past the end.
 constexpr int64_t simd_overrun_bytes = 16;
 
-/// Upper bound on the encoded size of `count` indices below `numel`, which
-/// limits the number of long gaps.
+/// Returns an upper bound on the encoded size of `count` indices below `numel`.
+/// Each index takes one byte, and one more for each power of 128 that its gap
+/// reaches. The gaps sum to less than `numel`, so at most numel / 128^k of them
+/// reach the k-th power.
 int64_t packed_size_max(int64_t count, int64_t numel) {
   auto result = count;
   for (auto long_gaps = numel; long_gaps > 0;)
@@ -108,8 +110,8 @@ const Lanes* lanes_at(const void* first) {
 }
 
 /// Whether all lanes are below 2^bit.
-[[gnu::target("avx2")]] bool all_below(__m256i x, int bit) {
-  return _mm256_testz_si256(x, _mm256_set1_epi32(-1 << bit)) != 0;
+[[gnu::target("avx2")]] bool all_below(__m256i gaps, int bit) {
+  return _mm256_testz_si256(gaps, _mm256_set1_epi32(-1 << bit)) != 0;
 }
 
 /// Encodes gaps with AVX2 until a gap needs more than two bytes.

@@ -19,7 +19,8 @@ namespace caps {
 
 namespace {
 
-/// The matrices of a layout, with adjacent uncompressed segments merged.
+/// A parameter vector as a sequence of matrices. A rank of 0 stands for a range
+/// that is sent uncompressed; adjacent ranges of that kind are merged.
 struct powersgd_segments {
   std::vector<matrix_factors> matrices;
   /// The parameter in which each matrix starts, with its index in a stack.
@@ -49,7 +50,7 @@ powersgd_segments segments_of(const parameter_layout& layout, int64_t rank) {
 /// rows become zero.
 void orthonormalize(const at::Tensor& matrix) {
   auto length_of
-    = [](const at::Tensor& y) { return y.norm().item().toDouble(); };
+    = [](const at::Tensor& vector) { return vector.norm().item().toDouble(); };
   for (int64_t i = 0; i < matrix.size(0); ++i) {
     auto row = matrix.select(0, i);
     auto before = length_of(row);
@@ -100,8 +101,10 @@ public:
 
   const at::Tensor& copy() const override { return copy_; }
 
-  /// The lowest estimate among the matrices. The leading singular values hold
-  /// more than their share of the squared norm: about twice as much for noise.
+  /// Estimates the retained fraction for each matrix, and returns the lowest. A
+  /// rank that is the fraction s of the full rank retains more than s of the
+  /// squared norm, because the largest singular values are kept: about 2 s for
+  /// a matrix of noise.
   double retained_fraction() const override {
     double result = 1;
     for (const auto& matrix : matrices_)

@@ -32,23 +32,23 @@ struct nearest {
   void skip(int64_t) {}
 
   template <class T>
-  void operator()(const T* x, int64_t n, T steps, uint8_t* level) {
+  void operator()(const T* values, int64_t n, T steps, uint8_t* level) {
     CAPS_INDEPENDENT_ITERATIONS
     for (int64_t i = 0; i < n; ++i)
-      level[i] = level_of(x[i] * steps + T(128.5));
+      level[i] = level_of(values[i] * steps + T(128.5));
   }
 };
 
 /// Quantizes a block whose scale is so small that 127/scale can overflow.
 template <class T, class Rounding>
-void round_tiny(const T* x, int64_t n, T scale, Rounding& round,
+void round_tiny(const T* values, int64_t n, T scale, Rounding& round,
                 uint8_t* level) {
   // Multiplying by a power of two is exact, so the levels stay the same.
   constexpr auto lift = T(0x1p64);
   std::array<T, 64> lifted;
   for (int64_t first = 0; first < n; first += std::ssize(lifted)) {
     auto count = std::min<int64_t>(std::ssize(lifted), n - first);
-    std::transform(x + first, x + first + count, lifted.begin(),
+    std::transform(values + first, values + first + count, lifted.begin(),
                    [](T y) { return y * lift; });
     round(lifted.data(), count, top_level<T> / (scale * lift), level + first);
   }
@@ -57,7 +57,7 @@ void round_tiny(const T* x, int64_t n, T scale, Rounding& round,
 /// Quantizes all blocks of a vector.
 /// @param scale receives the largest magnitude of each block
 template <class T, class Rounding>
-void round_blocks(const T* x, int64_t n, int64_t block, Rounding round,
+void round_blocks(const T* values, int64_t n, int64_t block, Rounding round,
                   T* scale, uint8_t* level) {
   constexpr auto largest = std::numeric_limits<T>::max();
   // Do not test the quotient for overflow instead: GCC 14 concludes from an
@@ -66,17 +66,17 @@ void round_blocks(const T* x, int64_t n, int64_t block, Rounding round,
   fused::with_best_instructions([=]() mutable {
     for (int64_t first = 0; first < n; first += block, ++scale) {
       auto count = std::min(block, n - first);
-      read_ahead(x, first, first + count);
-      *scale = magnitude_of(largest_key(x + first, count));
+      read_ahead(values, first, first + count);
+      *scale = magnitude_of(largest_key(values + first, count));
       // A zero or non-finite block gets the level of zero. The caller reports
       // the latter.
       if (*scale == 0 || !(*scale <= largest)) {
         std::fill_n(level + first, count, uint8_t{128});
         round.skip(count);
       } else if (*scale >= tiny)
-        round(x + first, count, top_level<T> / *scale, level + first);
+        round(values + first, count, top_level<T> / *scale, level + first);
       else
-        round_tiny(x + first, count, *scale, round, level + first);
+        round_tiny(values + first, count, *scale, round, level + first);
     }
   });
 }

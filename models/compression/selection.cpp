@@ -158,8 +158,10 @@ struct candidates {
 template <class T>
 candidates<T> candidates_of(std::span<const T> input, size_t count);
 
-/// Returns the `count`-th largest key of `input`. Most larger keys are expected
-/// to be at least `ceiling`.
+/// Returns the `count`-th largest key of `input`. A key is an integer that
+/// sorts like the element's magnitude; see magnitude.hpp.
+/// @param ceiling a guess slightly above the result, which only saves time; 0
+///   for none
 template <class T>
 ranked_key<magnitude_key_of<T>>
 last_key(std::span<const T> input, magnitude_key_of<T> ceiling, size_t count) {

@@ -34,7 +34,7 @@ struct selection {
 /// first copied to the host.
 /// @param input 1-D float or double tensor of at most `selection_numel_max`
 ///   elements
-/// @throws error if `input` is invalid or `count` is outside [0, x.numel()]
+/// @throws error if `input` is invalid or `count` is outside [0, input.numel()]
 selection largest_elements(const at::Tensor& input, int64_t count);
 
 /// Samples `count` of `numel` indices uniformly without replacement, in

@@ -14,8 +14,9 @@ std::unique_ptr<compressor_factory> top_k();
 
 /// Random-k sparsification: sends a random subset of the elements, with a seed
 /// in place of the indices. The `unbiased` option scales values by numel/k.
-/// This suits averaging over many vectors, but amplifies errors when combined
-/// with error feedback or a public copy.
+/// That suits averaging over many vectors. But it amplifies errors when they
+/// are fed back, as with error feedback or with differences to a receiver's
+/// replica.
 std::unique_ptr<compressor_factory> random_k();
 
 } // namespace caps

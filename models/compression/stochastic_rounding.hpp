@@ -11,11 +11,11 @@
 
 namespace caps {
 
-/// Truncates `y` to an 8-bit quantization level: 1 to 255, where 128 represents
-/// zero.
+/// Truncates `scaled` to an 8-bit quantization level: 1 to 255, where 128
+/// represents zero.
 template <class T>
-uint8_t level_of(T y) {
-  return static_cast<uint8_t>(static_cast<int32_t>(y));
+uint8_t level_of(T scaled) {
+  return static_cast<uint8_t>(static_cast<int32_t>(scaled));
 }
 
 /// Vectorized stochastic rounding: rounds up with probability equal to the
@@ -35,18 +35,18 @@ public:
 
   explicit stochastic_rounding(const seeds& first) : numbers_(first) {}
 
-  /// Sets `level[i]` to x[i] * steps + 128, rounded.
+  /// Sets `level[i]` to values[i] * steps + 128, rounded.
   template <class T>
-  void operator()(const T* x, int64_t n, T steps, uint8_t* level) {
+  void operator()(const T* values, int64_t n, T steps, uint8_t* level) {
     for (; n >= batch_size;
-         n -= batch_size, x += batch_size, level += batch_size)
-      round_batch(x, steps, level);
+         n -= batch_size, values += batch_size, level += batch_size)
+      round_batch(values, steps, level);
     if (n == 0)
       return;
     // Pad the tail to a full batch.
     std::array<T, batch_size> rest{};
     std::array<uint8_t, batch_size> rounded;
-    std::copy_n(x, n, rest.begin());
+    std::copy_n(values, n, rest.begin());
     round_batch(rest.data(), steps, rounded.data());
     std::copy_n(rounded.begin(), n, level);
   }
@@ -63,30 +63,30 @@ private:
   /// Elements for which each generator draws once.
   static constexpr int64_t batch_size = 2 * generators;
 
-  static uint32_t next_of(uint32_t x) {
-    x ^= x << 13;
-    x ^= x >> 17;
-    x ^= x << 5;
-    return x;
+  static uint32_t next_of(uint32_t state) {
+    state ^= state << 13;
+    state ^= state >> 17;
+    state ^= state << 5;
+    return state;
   }
 
   template <class T>
-  void round_batch(const T* x, T steps, uint8_t* level) {
+  void round_batch(const T* values, T steps, uint8_t* level) {
     CAPS_INDEPENDENT_ITERATIONS
     for (int64_t i = 0; i < generators; ++i) {
       auto random = next_of(numbers_[static_cast<size_t>(i)]);
       numbers_[static_cast<size_t>(i)] = random;
-      level[i] = level_of(x[i] * steps + above_128<T>(random >> 16));
-      level[generators + i]
-        = level_of(x[generators + i] * steps + above_128<T>(random & 0xffff));
+      level[i] = level_of(values[i] * steps + above_128<T>(random >> 16));
+      level[generators + i] = level_of(values[generators + i] * steps
+                                       + above_128<T>(random & 0xffff));
     }
   }
 
-  /// Returns 128 + x / 65536 for x < 65536.
+  /// Returns 128 + fraction / 65536 for fraction < 65536.
   template <class T>
-  static T above_128(uint32_t x) {
+  static T above_128(uint32_t fraction) {
     // One ulp of a float in [128, 256) is 1/65536.
-    return std::bit_cast<float>(std::bit_cast<uint32_t>(128.F) | x);
+    return std::bit_cast<float>(std::bit_cast<uint32_t>(128.F) | fraction);
   }
 
   seeds numbers_;

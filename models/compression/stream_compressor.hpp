@@ -43,8 +43,8 @@ struct compression_stats {
 enum class update_effect : uint8_t {
   /// The weights will become w - learning_rate g.
   sgd_step,
-  /// The update is already applied, as a pseudo-gradient is: the weights were w
-  /// + learning_rate g before.
+  /// The update is already applied, as a pseudo-gradient is. Before it, the
+  /// weights were w + learning_rate g.
   applied,
   /// The effect is unknown, as for a gradient that goes into Adam.
   unknown,

@@ -55,6 +55,7 @@ byte_source::byte_source(std::string path)
       fmt::format("cannot open '{}': {}", path_,
                   failure ? failure.message() : std::strerror(errno)));
   refill();
+  // Every gzip stream starts with these two bytes (RFC 1952).
   if (input_.size() >= 2 && input_[0] == 0x1f && input_[1] == 0x8b)
     inflater_ = std::make_unique<inflater>();
 }

@@ -84,6 +84,8 @@ image_set load(const data_directory& folder, const cifar_layout& layout,
   for (const auto& name : files) {
     byte_source source{require_file(folder.path, {name})};
     auto count = count_records(source, layout);
+    // A file that the search has found must be the official one. A directory
+    // that the user has named may hold a subset.
     if (!folder.chosen && count != published_records)
       throw data_error(fmt::format(
         "'{}' has {} images, but the official {} file has {}; set data.path to "

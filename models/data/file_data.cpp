@@ -131,7 +131,8 @@ std::vector<std::string> feature_names(const preprocessing& transform) {
   return result;
 }
 
-/// Finite values can still overflow when a batch is converted to float32.
+/// Throws if a value would overflow float32 after standardization, which can
+/// happen even though all raw values are finite.
 void check_standardized_range(const std::vector<channel_summary>& split,
                               const preprocessing& transform,
                               const std::string& origin) {
@@ -205,8 +206,10 @@ void compare_distributions(raw_data& data, const preprocessing& transform,
     warn("the targets");
 }
 
-/// Detects features in another unit than the one that `transform` was fitted
-/// on. A small spread is not suspect, since non-IID data often has one.
+/// Warns of features that seem to be in another unit than the data on which
+/// `transform` was fitted: a mean more than 3 standard deviations away, or a
+/// standard deviation over 20 times as large. A smaller one is not suspect,
+/// because one node's non-IID data often varies little.
 void warn_of_other_scale(raw_data& data, const preprocessing& transform,
                          const std::vector<channel_summary>& split,
                          const std::string& origin) {
@@ -226,7 +229,7 @@ void warn_of_other_scale(raw_data& data, const preprocessing& transform,
                   origin, name_list(shifted)));
 }
 
-/// Fits everything but the class names.
+/// Returns the preprocessing of the inputs. The caller adds the class names.
 /// @param fitted the summary of the samples to take the statistics from
 std::shared_ptr<preprocessing>
 fit_features(raw_data& data, const std::vector<channel_summary>& fitted,
@@ -268,6 +271,7 @@ void file_data_options::describe(option_visitor& visitor) {
 }
 
 bool is_exact_integer(double value) {
+  // From 2^53 on, several integers round to the same double.
   return value == std::trunc(value) && std::abs(value) < 0x1p53;
 }
 

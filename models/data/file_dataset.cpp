@@ -84,15 +84,18 @@ std::vector<channel_summary> summarize_reals(size_t channel_count,
                                              const ForEach& for_each) {
   std::vector<channel_summary> result(channel_count);
   // The first pass finds the range, which sets the scale for the second pass.
-  for_each(
-    [&](size_t c, auto x) { extend_range(result[c], static_cast<double>(x)); });
+  for_each([&](size_t c, auto value) {
+    extend_range(result[c], static_cast<double>(value));
+  });
   std::vector<scaled_moments> moments(channel_count);
   for (size_t c = 0; c < channel_count; ++c)
     if (auto magnitude = max_magnitude(result[c]); magnitude > 0)
       moments[c].unit = std::ldexp(1.0, std::ilogb(magnitude));
-  for_each([&](size_t c, auto x) { moments[c].add(static_cast<double>(x)); });
+  for_each(
+    [&](size_t c, auto value) { moments[c].add(static_cast<double>(value)); });
   for (size_t c = 0; c < channel_count; ++c) {
     result[c].statistics = moments[c].result();
+    // Standardization divides by the deviation, so it must not be 0.
     if (result[c].is_constant())
       result[c].statistics.deviation = 1;
   }
@@ -151,7 +154,8 @@ std::vector<channel_summary> summarize_channels(const array_samples& source,
   // Bytes need only one pass: their histogram gives the range and the moments.
   if (source.numbers().type == at::kByte) {
     std::vector<std::array<int64_t, 256>> counts(channel_count);
-    for_each_number(uint8_t{}, [&](size_t c, uint8_t x) { ++counts[c][x]; });
+    for_each_number(uint8_t{},
+                    [&](size_t c, uint8_t byte) { ++counts[c][byte]; });
     std::vector<channel_summary> result;
     for (const auto& histogram : counts)
       result.push_back(summarize_bytes(histogram));

@@ -34,6 +34,8 @@ channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts) {
   auto mean = static_cast<double>(sum) / n;
   auto variance = static_cast<double>(squares) / n - mean * mean;
   result.mean = mean / 255;
+  // A constant channel keeps the default deviation of 1, because
+  // standardization divides by it.
   if (variance > 1e-9)
     result.deviation = std::sqrt(variance) / 255;
   return result;

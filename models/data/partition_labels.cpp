@@ -57,10 +57,11 @@ private:
   bool equal_sizes_;
 };
 
-/// The partition of the published peer-to-peer experiments. After shuffling the
-/// classes, node k gets `classes_per_node` of them starting at k * `shift`,
-/// with wraparound. A class in several windows is split with weights 1 - u *
-/// `lambda`, for uniform u. A class in no window is unused.
+/// Gives each node a window of consecutive classes, as the published
+/// peer-to-peer experiments do. After the classes are shuffled, node k gets
+/// `classes_per_node` of them starting at k * `shift`, with wraparound. A class
+/// in several windows is split among those nodes with weights 1 - u * `lambda`,
+/// for u uniform in [0, 1). A class in no window is unused.
 class class_windows_partition : public partition_factory {
 public:
   void describe(option_visitor& visitor) override {

@@ -170,7 +170,8 @@ public:
   std::string origin() const override { return pattern_; }
   bool is_private() const override { return true; }
 
-  /// Caching on a device would read the samples of all nodes.
+  /// Returns false to keep the dataset out of a GPU's cache, which would read
+  /// the samples of all nodes.
   bool is_decoded() const override { return false; }
 
   uint64_t digest() const override {
@@ -266,8 +267,8 @@ private:
   mutable std::vector<part> parts_;
 };
 
-/// Stands in for private data in `probe_data`: standard normal features or
-/// uniform token ids, with targets of 0.
+/// Random samples that replace private data in dry runs; see `probe_data`. They
+/// are standard normal features or uniform token ids, with targets of 0.
 class random_dataset final : public dataset {
 public:
   random_dataset(data_shape shape, int64_t size)

@@ -121,6 +121,8 @@ void sampler::visit_state(state_visitor& visitor) {
                   steps_, words.size()));
   std::transform(words.begin(), words.end(), restored.begin(),
                  [](int64_t word) { return static_cast<uint64_t>(word); });
+  // The generator state is unchanged when saving, and then `order_` is still
+  // valid. Otherwise repeat the shuffle of the restored epoch.
   if (restored == epoch_stream_)
     return;
   epoch_stream_ = restored;

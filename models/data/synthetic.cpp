@@ -93,6 +93,8 @@ private:
     std::vector<double> result;
     for (int64_t i = 0; i < classes_ * channels_; ++i)
       add_smooth_plane(result, height_, width_, stream);
+    // Center each pixel over the classes. A single class is left alone, because
+    // it would become zero and could not be scaled.
     auto n = static_cast<double>(classes_);
     if (classes_ > 1)
       for (size_t pixel = 0; pixel < pixels(); ++pixel) {

@@ -26,6 +26,8 @@ bool is_among(const std::vector<std::string>& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
 }
 
+/// Parses a whole field as a number. Unlike `std::from_chars`, accepts
+/// surrounding spaces and a leading plus sign.
 template <class T>
 std::optional<T> parse_field(std::string_view text) {
   while (text.starts_with(' '))
@@ -156,7 +158,8 @@ void table_split::match_columns(const table_split& train) {
   for (const auto& name : table_.columns())
     if (!is_among(expected, name))
       throw mismatch(name);
-  // Without a header, an absent column would shift the others.
+  // The test file may lack a dropped column or the client id, but only if it
+  // has a header. Without one, an absent column would shift the others.
   for (const auto& name : expected)
     if (!is_among(table_.columns(), name)
         && !(options_.header
@@ -247,10 +250,11 @@ void table_split::warn_of_identifiers() const {
   }
 }
 
-/// Two stray quotes in a column are valid CSV, but turn the rows between them
-/// into one field. Such a field has exactly one row's delimiters per newline.
-/// If any multiline field has another count, the file holds free text and gets
-/// no warning.
+/// Warns of rows that stray quotes have swallowed. Two stray quotes in a column
+/// are valid CSV, but turn the rows between them into one field. For each
+/// newline, such a field contains exactly the delimiters of one row. If any
+/// multiline field has another count, the file holds free text and gets no
+/// warning.
 void table_split::warn_of_stray_quotes() const {
   auto width = table_.columns().size();
   std::optional<size_t> first;

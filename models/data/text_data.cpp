@@ -80,7 +80,8 @@ void warn_of_unseen_tokens(const corpus& content,
   int64_t unseen = 0;
   for (int64_t i = 0, count = test.size(); i < count; ++i)
     unseen += !seen[static_cast<size_t>(test[i])];
-  // A small corpus lacks many of the rare tokens of a subword vocabulary.
+  // With token ids, tolerate a fifth of unseen test tokens, because a small
+  // corpus lacks many of the rare tokens of a subword vocabulary.
   auto tolerated = content.vocabulary.kind == "ids" ? test.size() / 5 : 0;
   if (unseen > tolerated)
     warnings.push_back(

@@ -52,7 +52,8 @@ void convert_npy(file_array& array) {
   array.owner = std::move(values);
 }
 
-/// Keeps uint64 values as int64 if they all fit.
+/// Handles uint64, which LibTorch lacks. If all values fit into int64, the
+/// bytes are used as they are. Otherwise the array is converted to double.
 void convert_uint64(file_array& array) {
   for (int64_t i = 0, count = array.numel(); i < count; ++i)
     if (element_at<int64_t>(array.bytes.data(), i) < 0)
@@ -88,8 +89,9 @@ void reorder_npy(file_array& array, size_t element_size, bool fortran_order,
                  bool big_endian) {
   auto bytes = std::make_shared<std::vector<std::byte>>(array.bytes.size());
   auto out = bytes->data();
-  // Fortran order has the same coordinates with the axes' significance
-  // reversed.
+  // In C order the last axis varies fastest, and in Fortran order the first. So
+  // take the coordinates from `c_index`, last axis first, and combine them with
+  // the last axis as the most significant.
   auto fortran_index = [&](size_t c_index) {
     size_t result = 0;
     for (auto axis = array.shape.rbegin(); axis != array.shape.rend(); ++axis) {
@@ -109,6 +111,8 @@ void reorder_npy(file_array& array, size_t element_size, bool fortran_order,
   array.owner = std::move(bytes);
 }
 
+/// Parses the header's "descr", such as '<f4': byte order, kind and size in
+/// bytes.
 npy_dtype dtype_from(std::string_view text, const std::string& origin) {
   auto end = text.empty() ? 0 : text.find('\'', 1);
   auto name = text.starts_with('\'') && end != std::string_view::npos
@@ -123,6 +127,7 @@ npy_dtype dtype_from(std::string_view text, const std::string& origin) {
                                name));
 }
 
+/// Parses the header's "shape", a Python tuple such as (60000, 28, 28).
 std::vector<int64_t> shape_from(std::string_view text,
                                 const std::string& origin) {
   std::vector<int64_t> result;
@@ -177,7 +182,8 @@ file_array parse_npy(std::span<const std::byte> content, std::string origin,
                         content.size()};
   if (!text.starts_with(npy_magic) || text.size() < 12)
     fail_npy(origin, "is not a NumPy array");
-  // Version 1 has two bytes for the length of the header, later ones four.
+  // Bytes 6 and 7 are the format version. The length of the header follows in
+  // little-endian order, with two bytes in version 1 and four in later ones.
   size_t width = text[6] == 1 ? 2 : 4;
   size_t length = 0;
   for (size_t i = 0; i < width; ++i)

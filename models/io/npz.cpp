@@ -56,6 +56,8 @@ public:
       std::string name = text.data();
       if (name.ends_with(npy_suffix))
         name.resize(name.size() - npy_suffix.size());
+      // Only note the member's position here, so that an array that is never
+      // used is never decompressed.
       auto load = [self = shared_from_this(), name, info,
                    offset = unzGetOffset64(archive_)] {
         return self->read_member(name, info, offset);

@@ -63,6 +63,8 @@ public:
 
 class file_source final : public safetensors_source {
 public:
+  /// Opens without blocking, so that a FIFO in place of the file is refused by
+  /// `read_size` instead of hanging the process.
   explicit file_source(const std::filesystem::path& path)
     : name_(path.string()),
       descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {
@@ -225,6 +227,8 @@ private:
     header_.metadata.erase(i);
   }
 
+  /// Compares the checksums of the blocks that were completed since the last
+  /// call.
   void check_blocks() {
     if (expected_.empty())
       return;
@@ -265,7 +269,8 @@ private:
   std::string expected_;
 };
 
-/// Returns contiguous host tensors, sorted by descending element size.
+/// Returns contiguous host tensors, sorted by descending element size. The
+/// format allows no padding between tensors, and this order keeps each aligned.
 std::vector<named_tensor>
 in_file_order(const std::vector<named_tensor>& tensors) {
   std::vector<named_tensor> result;

@@ -214,8 +214,10 @@ private:
       fmt::format("{}: byte {}: {}", file_, offset, description));
   }
 
+  /// Validates a tensor's entry at its closing brace.
   void finish_slot() {
     auto& [slot, offset] = slots_.back();
+    // `key` has refused unknown and duplicate keys, so counting them suffices.
     if (keys_.back().size() != 3)
       fail(offset, fmt::format("'{}' needs a dtype, a shape and data_offsets",
                                slot.name));
@@ -231,8 +233,9 @@ private:
   }
 
   void check_size(const tensor_slot& slot, size_t offset) const {
-    // Check before each multiplication to avoid overflow, even for empty
-    // tensors.
+    // A hostile shape could overflow, so check the limit before each
+    // multiplication. For an empty tensor, count zero extents as 1, so that the
+    // product of the others is checked too.
     auto size = slot.end - slot.begin;
     auto empty
       = std::find(slot.shape.begin(), slot.shape.end(), 0) != slot.shape.end();
@@ -315,6 +318,7 @@ std::string format_header(const safetensors_header& header) {
   if (text.back() == ',')
     text.pop_back();
   text += '}';
+  // Pad with spaces, so that the tensor data is aligned to eight bytes.
   text.append((8 - text.size() % 8) % 8, ' ');
   return text;
 }

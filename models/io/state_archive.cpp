@@ -194,6 +194,8 @@ at::Tensor state_reader::take(const std::string& name) {
 
 void visit_unless_zero(state_visitor& visitor, std::string_view name,
                        int64_t& value) {
+  // An archive without this field stands for 0, so reset the value before
+  // restoring.
   if (is_state_reader(visitor))
     value = 0;
   else if (value == 0)

@@ -40,23 +40,25 @@ public:
       mlp_out_(layout, name + ".mlp.c_proj", 4 * options.width, options.width,
                options.bias) {}
 
-  /// @param x shape [n, length, width], like the result
+  /// @param stream the residual stream, of shape [n, length, width] like the
+  ///   result
   /// @param mask shape [length, length], added to the attention logits
-  at::Tensor operator()(const forward_pass& pass, at::Tensor x,
+  at::Tensor operator()(const forward_pass& pass, at::Tensor stream,
                         const at::Tensor& mask) const {
-    x = x.add(dropout_(pass, attention(pass, attention_norm_(pass, x), mask)));
-    auto hidden = at::gelu(mlp_in_(pass, mlp_norm_(pass, x)));
-    return x.add(dropout_(pass, mlp_out_(pass, hidden)));
+    stream = stream.add(
+      dropout_(pass, attention(pass, attention_norm_(pass, stream), mask)));
+    auto hidden = at::gelu(mlp_in_(pass, mlp_norm_(pass, stream)));
+    return stream.add(dropout_(pass, mlp_out_(pass, hidden)));
   }
 
 private:
-  at::Tensor attention(const forward_pass& pass, const at::Tensor& x,
+  at::Tensor attention(const forward_pass& pass, const at::Tensor& input,
                        const at::Tensor& mask) const {
-    auto n = x.size(0);
-    auto length = x.size(1);
-    auto head_width = x.size(2) / heads_;
+    auto n = input.size(0);
+    auto length = input.size(1);
+    auto head_width = input.size(2) / heads_;
     // Queries, keys and values, each [n * heads, length, head_width].
-    auto qkv = attention_in_(pass, x)
+    auto qkv = attention_in_(pass, input)
                  .view({n, length, 3, heads_, head_width})
                  .permute({2, 0, 3, 1, 4})
                  .flatten(1, 2)
@@ -143,14 +145,14 @@ public:
     auto length = input.size(1);
     const auto& tokens = pass.parameters[tokens_];
     auto positions = pass.parameters[positions_].narrow(0, 0, length);
-    auto x = dropout_(pass, at::embedding(tokens, input).add(positions));
+    auto stream = dropout_(pass, at::embedding(tokens, input).add(positions));
     // Negative infinity above the diagonal hides later tokens from the softmax.
     auto causal_mask
-      = at::full({length, length}, -infinity, x.options()).triu(1);
+      = at::full({length, length}, -infinity, stream.options()).triu(1);
     for (const auto& block : blocks_)
-      x = block(pass, x, causal_mask);
+      stream = block(pass, stream, causal_mask);
     // The output layer shares its weight with the token embedding.
-    return at::linear(norm_(pass, x), tokens);
+    return at::linear(norm_(pass, stream), tokens);
   }
 
   int64_t multiply_adds() const override { return multiply_adds_; }

@@ -15,7 +15,9 @@ namespace caps {
 
 namespace {
 
-/// Above this parameter count, matrix kernels outweigh their dispatch overhead.
+/// The largest model that uses the closed-form gradient. Above this parameter
+/// count, LibTorch's matrix kernels gain more than their dispatch overhead
+/// costs.
 constexpr int64_t small_max = 1024;
 
 /// Accumulates the softmax cross-entropy gradient. The flat layout is the

@@ -90,6 +90,8 @@ void pool(const pool_2x2_sizes& sizes, const Real* in, Real* out,
     for_row(sizes.columns, [=](int64_t i) {
       auto best = upper[2 * i];
       place<Real> where = 0;
+      // `value != value` tests for NaN. The bitwise OR avoids the branch of
+      // `||`, so that the loop vectorizes.
       auto offer = [&](Real value, place<Real> here) {
         auto better = (value > best) | (value != value);
         best = better ? value : best;

@@ -201,8 +201,8 @@ std::shared_ptr<const net> net_builder::finish() {
 
 at::Tensor net_builder::apply(const layers& sequence, const forward_pass& pass,
                               at::Tensor activations) {
-  for (const auto& f : sequence)
-    activations = f(pass, activations);
+  for (const auto& next : sequence)
+    activations = next(pass, activations);
   return activations;
 }
 
