@@ -72,6 +72,8 @@ struct agent_state {
   begin_stop(const stop_request& request) {
     for (auto process : request.starting)
       launcher.kill(process);
+    // After a successful run, the grace period counts only idle time, so that a
+    // process that is slow to finish is not killed.
     auto is_finishing = [has_succeeded = request.outcome == 0] {
       return has_succeeded && is_any_process_busy(own_process_tree());
     };
@@ -108,9 +110,11 @@ struct agent_state {
   /// The time since the head's last request.
   caf::timespan silent{0};
   std::optional<pending_stop> stop;
-  /// The offered part.
+  /// The recording part that was offered to the head, which requests its
+  /// chunks.
   std::filesystem::path part_file;
-  /// Unset on the head's host, whose processes the head measures.
+  /// Measures the peak memory for the heartbeat replies. Unset on the head's
+  /// own host, where the head measures the processes itself.
   std::optional<memory_meter> memory;
 };
 

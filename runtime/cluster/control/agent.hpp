@@ -14,7 +14,8 @@ namespace caps {
 /// one host at the head's request. Its delegate supplies the behavior that
 /// differs between the head's own host and a joined host.
 ///
-/// Called on the agent's thread. The defaults suit the head's own host.
+/// The functions are called on the agent's thread. Their default
+/// implementations suit the head's own host.
 class agent_delegate {
 public:
   virtual ~agent_delegate() = default;
@@ -31,7 +32,8 @@ public:
   virtual void on_revocations(const std::string&) {}
   virtual void on_release(const release_request&) {}
 
-  /// Called if the agent exits for a reason such as "closed the connection".
+  /// Called if the agent exits because it has lost the head, with a reason such
+  /// as "closed the connection".
   virtual void on_head_lost(const std::string&) {}
 };
 

@@ -32,7 +32,9 @@ namespace fs = std::filesystem;
 
 // -- resolving ----------------------------------------------------------------
 
-/// Returns the scenario of the plan, with nothing left for the head to fill in.
+/// Resolves a scenario for a host with a privacy budget (`--max-epsilon`).
+/// Plans the run, so that the result has no key left for the head to fill in.
+/// @throws input_error if the host could not enforce the budget on the scenario
 scenario resolve_for_budget(loaded_scenario loaded) {
   auto require = [locations = loaded.locations](bool holds, const char* key,
                                                 const char* advice) {
@@ -51,7 +53,9 @@ scenario resolve_for_budget(loaded_scenario loaded) {
           "this key, or the test set in data.path; add the `schema` line that "
           "`check` prints on the head to [data]");
   omit_test_set(own);
-  // Only the node process selects its kernels.
+  // Planning checks that this process uses the scenario's CPU kernels, but only
+  // a node process selects them. So plan with the native kernels, and restore
+  // the key afterward.
   auto kernels = std::exchange(own.cpu_kernels, "native");
   auto result = with_data_schema(make_plan(std::move(loaded))).scenario;
   result.cpu_kernels = kernels;
@@ -170,7 +174,8 @@ void add_settings(const toml::node& value, const std::string& key,
     settings[key] = setting_text(value);
 }
 
-/// One side of the comparison.
+/// The settings of the host's or the head's scenario, split by whether a
+/// difference may be reported to the head.
 struct compared_settings {
   compared_settings(const toml::table& scenario,
                     const std::map<std::string, std::string>& file_digests,
@@ -235,7 +240,8 @@ void copy_setting(const std::string& key, const toml::table& from,
 void approve_scenario(host_policy& policy, const fs::path& file,
                       const access_policy& access) {
   auto registry = built_in_components();
-  // The file can name others that no run reads here, such as the test set.
+  // For now, check only the code that the scenario names. It can also name
+  // files that no run reads on this host, such as the head's test set.
   registry.policy = [&](const resource& named) {
     return named.type != resource::kind::code || access(named);
   };
@@ -254,7 +260,8 @@ void approve_scenario(host_policy& policy, const fs::path& file,
   omit_test_set(resolved);
   policy.scenario = to_toml(resolved);
   approval.derived_keys = derived_keys_of(policy.scenario, loaded.scenario);
-  // Reading the result as a node process does finds all of its resources.
+  // Parse the resolved scenario again, as a node process will. The parser
+  // reports every file that the run uses, so each can be checked and pinned.
   registry.policy = [&](const resource& named) {
     access(named);
     if (!is_dataset_key(named.key))

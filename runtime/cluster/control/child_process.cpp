@@ -76,6 +76,7 @@ child_process::child_process(const std::vector<std::string>& arguments,
                inherited, bound);
   if (pid_ < 0)
     fail_to_start();
+  // Close the child's end here, so that the socket closes when the child exits.
   there = {};
   pause_ = suspend_forwarder{pid_};
   heartbeat_ = std::make_unique<heartbeat>(

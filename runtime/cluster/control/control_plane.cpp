@@ -43,7 +43,8 @@ struct role_limits {
   uint32_t frame_bytes_max;
 };
 
-/// A launch request contains a scenario with all its edges.
+/// The head's frames may be large, because a launch request contains a scenario
+/// with all its edges.
 const role_limits head_limits{"head/", 64 << 20};
 const role_limits agent_limits{"agent/", 1 << 20};
 
@@ -60,7 +61,8 @@ caf::actor_system_config& configure_control(caf::actor_system_config& config,
   config.add_message_type<process_exited>(agent + "exited");
   config.add_message_type<part_offer>(agent + "offer");
   config.add_message_type<part_chunk>(agent + "chunk");
-  // The control actors block on processes and files, so they are detached.
+  // The control actors block on processes and files, so each has its own
+  // thread. One scheduler thread suffices for the rest.
   config.set("scheduler.max-threads", 1);
   config.set("scheduler.policy", caf::atom("sharing"));
   if (spans_hosts)
@@ -163,6 +165,9 @@ private:
     // The peer's middleman answers requests for an actor that has exited.
     if (types == "@<>+@error")
       throw error("closed the connection");
+    // CAF writes the types as "@<>" followed by "+name" for each element.
+    // Accept only one element, of a type of the peer's role. A forwarding stack
+    // could pass the reply on to another actor, so it must be empty.
     if (stages != 0 || !types.starts_with("@<>+" + limits_.type_prefix)
         || types.find('+') != types.rfind('+'))
       throw error("sent a control message that its role may not send");
@@ -188,6 +193,7 @@ caf::actor basp_broker_of(caf::actor_system& system) {
 control_plane::control_plane(bool spans_hosts)
   : system_(configure_control(config_, spans_hosts)),
     node_owners_(std::make_shared<node_owner_map>()) {
+  // Reserve this process's own node ID, so that no peer can claim it.
   node_owners_->emplace(system_.node(), "");
 }
 

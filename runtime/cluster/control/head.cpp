@@ -38,7 +38,8 @@ constexpr auto node_process_exit_grace = 5s;
 /// Interval between checks for the end of the run and for interrupts.
 constexpr auto process_poll_interval = 20ms;
 
-/// The hub may wait for the recorder, and must not block the other actors.
+/// Scheduler threads for the head's actors. There are two, because the hub may
+/// block on the recorder, and the other actors must keep running meanwhile.
 constexpr size_t head_actor_threads = 2;
 
 /// Forwards process failures and protocol violations to the hub, which is
@@ -140,6 +141,9 @@ remote_actors node_processes_of(const run_plan& plan,
     return plane.make_proxy(to_coordinator, to, placement.process_of(to));
   };
   result.transfer_allowance = transfer_allowance(plan);
+  // Here, heartbeats detect lost processes. The timeout of a view change is
+  // only a fallback, so it is at least as long as theirs, plus the time for a
+  // reply that is queued behind a model.
   if (plan.membership != nullptr)
     result.proposal_timeout
       = std::max<std::chrono::nanoseconds>(plan.membership->deadline,

@@ -22,8 +22,9 @@ namespace {
 
 constexpr std::chrono::milliseconds agent_heartbeat_interval{250};
 
-/// Only for an agent that is stuck but still answers heartbeats. The grace
-/// period of its processes, which grows with the model, is added.
+/// The timeout of a request. Heartbeats detect a lost host, so this only
+/// catches an agent that is stuck but still answers them. The grace period of
+/// its processes, which grows with the model, is added.
 constexpr std::chrono::minutes agent_request_timeout{5};
 
 /// Outstanding chunk requests; pipelining hides the round-trip time.
@@ -103,6 +104,8 @@ struct host_monitor_state {
     silent += agent_heartbeat_interval;
     self->delayed_send(self, agent_heartbeat_interval, caf::tick_atom::value);
     heartbeat_request request;
+    // Forward the revocation list only when it has changed. If it now revokes
+    // this host, `check` throws, which closes the session.
     if (auto text = session.revocations.text(); text != revocations_sent) {
       session.revocations.check(session.certificate.get());
       request.revocations = revocations_sent = std::move(text);
@@ -152,7 +155,8 @@ struct host_monitor_state {
   // -- end of the run ---------------------------------------------------------
 
   void stop(stop_request request) {
-    // The agent sends no heartbeats while it recovers a part.
+    // The agent cannot answer heartbeats while it repairs the recording part of
+    // a killed process, so switch to the longest timeout.
     detector = failure_detector{std::max<caf::timespan>(
       {heartbeat::limit, config.session.failure_timeout, request.grace})};
     stop_grace = request.grace;
@@ -198,28 +202,28 @@ struct host_monitor_state {
 host_monitor_actor::behavior_type
 host_monitor(host_monitor_actor::stateful_pointer<host_monitor_state> self,
              control_plane* plane, host_monitor_config config) {
-  auto& st = self->state;
+  auto& state = self->state;
   // The spawn arguments may outlive the state, and must not keep the session.
-  st.config = std::exchange(config, {});
+  state.config = std::exchange(config, {});
   self->set_down_handler(
-    [&st](const caf::down_msg&) { st.close("closed the connection"); });
+    [&state](const caf::down_msg&) { state.close("closed the connection"); });
   try {
-    if (!st.config.agent)
-      st.connect(*plane);
-    self->monitor(st.config.agent);
-    if (st.config.on_connected)
-      st.config.on_connected(self);
+    if (!state.config.agent)
+      state.connect(*plane);
+    self->monitor(state.config.agent);
+    if (state.config.on_connected)
+      state.config.on_connected(self);
   } catch (const error& e) {
-    st.close(e.what());
+    state.close(e.what());
   }
   return {
-    [&st](launch_request& request) { st.launch(std::move(request)); },
-    [&st](stop_request& request, release_request last) {
-      st.last_request = last;
-      st.stop(std::move(request));
+    [&state](launch_request& request) { state.launch(std::move(request)); },
+    [&state](stop_request& request, release_request last) {
+      state.last_request = last;
+      state.stop(std::move(request));
     },
-    [&st](const process_exited& exited) { st.report_exit(exited); },
-    [&st](caf::tick_atom) { st.tick(); },
+    [&state](const process_exited& exited) { state.report_exit(exited); },
+    [&state](caf::tick_atom) { state.tick(); },
   };
 }
 

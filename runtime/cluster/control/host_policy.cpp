@@ -34,7 +34,9 @@ constexpr auto node_path_key = "data.node_path";
 fs::path resolved_path(const fs::path& path) {
   std::error_code problem;
   auto result = fs::weakly_canonical(fs::absolute(path, problem), problem);
-  // A link that remains is dangling, or follows a missing directory and "..".
+  // Refuse a path that still contains a symbolic link, because its target is
+  // unknown. Such a link is dangling, or it follows a missing directory and
+  // "..", where `weakly_canonical` stops resolving.
   for (auto prefix = result; prefix.has_relative_path();
        prefix = prefix.parent_path())
     if (fs::is_symlink(prefix, problem))
@@ -50,8 +52,9 @@ std::optional<fs::path> path_below(const fs::path& root, const fs::path& path) {
   return rest;
 }
 
-/// A hidden entry, such as ".ssh" in a home directory, is readable only if the
-/// owner names it.
+/// Whether `path` is in the allowed directory `root`, with no hidden entry on
+/// the way. A hidden entry, such as ".ssh" in a home directory, is thus
+/// readable only if the owner names it.
 bool is_readable_below(const fs::path& root, const fs::path& path) {
   auto rest = path_below(root, path);
   return rest && std::ranges::none_of(*rest, [](const fs::path& part) {
@@ -107,7 +110,9 @@ private:
       fmt::format("{}: {} {}", named.key, named.name, reason));
   }
 
-  /// Treats a string as a path if it has a directory or names a file.
+  /// Checks a string that the scenario passes to user code, which might open
+  /// it. The string counts as a path if it starts with '~', contains '/' or
+  /// names an existing file.
   void check_argument(const resource& resource) const {
     std::error_code unknown;
     const auto* home = std::getenv("HOME");
@@ -120,6 +125,8 @@ private:
       check_path(resource, resource.name);
   }
 
+  /// Refuses code unless an `--allow-code` entry covers its module or file, and
+  /// also its symbol if the entry names one.
   void check_code(const resource& resource) const {
     // Only a Python module has no absolute path.
     auto is_module = !resource.name.starts_with('/');

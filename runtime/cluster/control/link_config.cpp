@@ -81,8 +81,10 @@ wire_limits limits_for(size_t vector_bytes, size_t edges,
   return result;
 }
 
-/// Covers every sample of both splits, and their preprocessing. Hosts with
-/// private data share only its sizes and preprocessing.
+/// Returns a digest by which the processes check that they have the same data.
+/// It covers every sample of both splits, and their preprocessing. Hosts with
+/// private data have only its sizes and preprocessing in common, so it then
+/// covers only those.
 uint64_t digest_of(const dataset_pair& data) {
   auto shares_test = data.test && !data.train->is_private();
   std::array splits{data.train->digest(),
@@ -103,6 +105,8 @@ std::string text_of_plugin(const std::filesystem::path& file) {
 std::vector<wire_limits> limits_of(const run_plan& plan,
                                    const placement& placement, size_t process) {
   const auto& training = plan.training;
+  // A full queue may drop old messages only if no node needs them: peers in
+  // overlap mode use each neighbor's latest message.
   auto drop_superseded
     = training.servers.empty()
       && training.communication.mode == communication_mode::overlap
@@ -133,6 +137,7 @@ std::chrono::milliseconds transfer_allowance(const run_plan& plan) {
 }
 
 std::optional<std::string> transfer_timeout_warning(const run_plan& plan) {
+  // The allowance assumes 100 Mbit/s, and this warning ten times that rate.
   auto needed = transfer_allowance(plan) / 10;
   auto timeout = plan.training.communication.timeout;
   if (needed <= timeout)
@@ -148,6 +153,7 @@ run_identity identity_of(const run_plan& plan) {
   result.version = fmt::format("{}, wire {}", version_text(), wire_version);
   result.pytorch = executor_pytorch_version();
   result.layout = plan.model->layout().digest();
+  // A digest of private data would let the head confirm a guess of that data.
   result.data = !plan.training.disclosures.allows(disclosure::data_digests)
                     && plan.data.train->is_private()
                   ? 0

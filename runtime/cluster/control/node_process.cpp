@@ -83,6 +83,8 @@ run_over report_links(run_outcome_latch& over, data_plane& plane,
   for (;;) {
     if (auto end = over.wait_for(delay))
       return *end;
+    // Traffic counters show in which rounds a client has trained, which the
+    // privacy settings may keep secret.
     if (!disclosures.allows(disclosure::participation))
       continue;
     auto all = plane.traffic();
@@ -254,8 +256,9 @@ private:
   std::optional<resumed_run> resumed_;
 };
 
-/// Withdraws the nodes of a process that is cut off from the head, and saves
-/// their `protocol::visit_retained_state`. Blocks for up to a second.
+/// Stops the nodes of a process that is cut off from the head, and saves the
+/// state that must survive its restart, such as push-sum's mass (see
+/// `protocol::visit_retained_state`). Blocks for up to a second.
 void withdraw_nodes(const std::vector<node_handle>& nodes,
                     file_state_store& store) {
   std::vector<std::future<std::string>> states;
@@ -315,6 +318,8 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
   auto head = spec.placement.processes();
   // Actors, network and clocks need threads in addition to the compute threads.
   ensure_threads(settings.threads, settings.threads + 4);
+  // The head renumbers the events when it merges the recording parts, so this
+  // process's own numbers would mislead in an error message.
   omit_event_numbers();
   shutdown_watchdog watchdog;
   plan.model->reserve(settings.threads);
@@ -341,11 +346,13 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
       system, node_data_plane_settings(plan, spec, peers, over));
     auto actors = here.spawn(peers_of(system, plan, spec, plane));
     const auto& nodes = actors.local_nodes();
-    // A restarted process continues from the state that its nodes retained. A
-    // first incarnation discards such files.
+    // A restarted process continues from the state that its nodes saved in
+    // `withdraw_nodes`. In a first incarnation, such files are left over from
+    // an earlier head, and any run snapshot supersedes them, so they are
+    // discarded.
     if (spec.incarnation > 0)
       inherit_states(nodes, states);
-    else // the run snapshot, if any, supersedes what an earlier term left
+    else
       for (const auto& local_node : nodes)
         states.take_over(local_node.id);
     std::map<node_id, caf::actor> receivers;

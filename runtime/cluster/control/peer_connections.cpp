@@ -23,7 +23,9 @@ using clock = std::chrono::steady_clock;
 
 constexpr auto head_connect_timeout = 60s;
 
-/// Every link accepts payloads of this size, without a pooled buffer.
+/// The size of the chunks in which a session's bytes are relayed through the
+/// head. Every link accepts payloads of this size, and receives them without a
+/// pooled buffer.
 constexpr size_t relayed_bytes_max = size_t{61} << 10;
 
 /// Names one incarnation's listener. The listening socket outlives it, so the
@@ -43,7 +45,8 @@ peer_connections::peer_connections(const launch_spec& spec,
                                    std::set<size_t> neighbors,
                                    std::chrono::nanoseconds failure_timeout)
   : spec_(spec), neighbors_(std::move(neighbors)),
-    // Detecting a stall and probing the relay take up to half as long again.
+    // A session must switch to the relay before the failure timeout. Detecting
+    // a stall and probing the relay take up to 1.5 times the stall timeout.
     stall_timeout_(std::min(default_stall_timeout, failure_timeout * 2 / 3)),
     tls_(std::make_shared<tls_context>(load_identity(spec.network->identity))),
     listener_({spec.network->listener, tls_,
@@ -64,7 +67,9 @@ std::unique_ptr<byte_stream> peer_connections::dial_head() {
 void peer_connections::start(data_plane& plane) {
   boost::asio::post(plane.executor(), [this, &plane] {
     plane_ = &plane;
-    // The head keeps this name only if the process runs on its own host.
+    // Announce this process under the head's host name. That is right on the
+    // head's own host. For any other host, the head replaces it with the name
+    // in that host's certificate.
     peer_started own{spec_.process, spec_.incarnation, spec_.network->head_name,
                      "", listener_.port()};
     plane.route_sender(spec_.placement.processes())(caf::make_message(own));
@@ -81,11 +86,15 @@ void peer_connections::handle(const caf::message& content) {
 }
 
 void peer_connections::add(peer_started peer) {
+  // The head sends a process its own announcement last, after those of all
+  // running peers.
   if (peer.process == spec_.process)
     announced_ = true;
   // A process that has a local socket to this one needs no session.
   if (peer.process == spec_.process || spec_.sockets.at(peer.process) >= 0)
     return;
+  // This incarnation replaces any earlier one. An empty address means that the
+  // peer runs on the head's host.
   forget(peer.process);
   if (peer.address.empty())
     peer.address = head_address_;
@@ -133,7 +142,8 @@ peer_connections::begin_session(const peer_started& peer) {
   };
   auto request = process_request(listener_id(spec_, peer.incarnation),
                                  spec_.process, spec_.incarnation);
-  // The peer dials as soon as it hears from the session; `admit` must know it.
+  // The peer dials as soon as it hears from the new session. Hold the lock
+  // until the session is registered, so that `admit` finds it.
   std::lock_guard lock{mutex_};
   auto stream = std::make_unique<session_stream>(session_settings{
     .peer = peer.host,
@@ -156,6 +166,8 @@ connection_decision
 peer_connections::admit(const connection_request& client) const {
   if (!client.subject)
     return refused("no client certificate presented");
+  // Accept a connection only for an existing session, between exactly these two
+  // incarnations, and only from the host on which the head says the peer runs.
   auto [peer, session] = session_with(client.request.value("process", 0U));
   auto expected = process_request(listener_id(spec_, spec_.incarnation),
                                   peer.process, peer.incarnation);

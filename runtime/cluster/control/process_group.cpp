@@ -29,7 +29,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Delay of the first note on a process that is still loading; then it doubles.
+/// How long a process may load before the user is told. The delay doubles after
+/// each note.
 constexpr auto first_loading_note = 30s;
 
 /// Time for the process of a leaving host to exit.
@@ -40,7 +41,9 @@ constexpr auto backoff_reset_uptime = 10s;
 constexpr std::chrono::steady_clock::duration restart_backoff_min = 100ms;
 constexpr std::chrono::steady_clock::duration restart_backoff_max = 10s;
 
-/// Returns `launch_request::failure_timeout`.
+/// Returns the heartbeat timeout of the node processes; zero for an adaptive
+/// one.
+/// @param rules null if membership is fixed
 caf::timespan failure_timeout_of(const membership_rules* rules) {
   // Heartbeats are sent every 100 ms, or every 250 ms between hosts.
   constexpr auto least = 500ms;
@@ -129,7 +132,8 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
 }
 
 process_group::~process_group() {
-  // Hosts that are still in their handshake appear in `members_` only later.
+  // Repeat until all actors have exited, because the monitor of a host that is
+  // still in its handshake appears in `members_` only later.
   do {
     for (const auto& entry : members_)
       if (entry.monitor)

@@ -64,13 +64,17 @@ void process_launcher::launch(launch_request request,
                               const std::filesystem::path& scenario_file) {
   auto& spec = request.spec;
   launched_.erase(spec.process);
+  // The process inherits one socket per process index, with the head's last.
+  // Only a run on one host has sockets between node processes. Across hosts,
+  // the processes dial each other.
   std::vector<unique_fd> sockets(spec.placement.processes());
   unix_socket_pair streams;
   if (!spec.network) {
     for (uint32_t peer = 0; peer < sockets.size(); ++peer)
       if (peer != spec.process)
         sockets[peer] = connect(spec, peer);
-    // Each passed descriptor is a separate message.
+    // Over this socket, the process later receives its connections to restarted
+    // peers. SOCK_SEQPACKET keeps each descriptor in a message of its own.
     streams = make_socket_pair(SOCK_SEQPACKET, socket_purpose);
   }
   auto head = settings_.attach ? make_socket_pair(SOCK_STREAM, socket_purpose)

@@ -38,7 +38,7 @@ struct network_client_state {
 
   void hold(transfer transfer) {
     transfer_ticket ticket{config.incarnation, next_ticket++};
-    // A lost message also occupies the network.
+    // Report even a message that will be lost, because it too uses bandwidth.
     caf::anon_send(config.server,
                    remote_transfer{ticket, transfer.request, transfer.outcome});
     if (transfer.outcome.copies > 0)

@@ -82,7 +82,9 @@ bool leader_election::campaign() {
   if (term_ == 0)
     term_ = enqueue();
   auto current = leader();
-  // An operator may have deleted the key.
+  // The leader has the oldest key. If there is none, or a newer one leads, this
+  // candidate's key is gone, perhaps deleted by an operator. Queue up again in
+  // the next call.
   if (!current || current->term > term_)
     term_ = 0;
   elected_ = current && current->term == term_;
@@ -124,6 +126,8 @@ std::string leader_election::own_key() const {
 }
 
 int64_t leader_election::enqueue() const {
+  // Create the key only if it is missing, and read it in either case. A request
+  // that is repeated after a timeout thus keeps the candidate's place.
   auto key = own_key();
   json create{
     {"request_put", {{"key", key}, {"lease", std::to_string(lease_->id())}}}};

@@ -45,6 +45,7 @@ std::set<node_id> servers_of(const run_plan& plan) {
   return result;
 }
 
+/// Returns the name of each process for messages.
 std::vector<std::string> process_names(const std::vector<host_entry>& all) {
   std::vector<std::string> result;
   for (const auto& entry : all)

@@ -60,7 +60,8 @@ const std::string& checked_run_id(const std::string& run) {
 /// What happened in one session with a head.
 struct session_outcome {
   bool had_run = false;
-  /// Whether the session ended during a run, which may be waiting.
+  /// Whether the session ended during a run, which may be waiting for this host
+  /// to return.
   bool lost_run = false;
   /// Whether this host has been released from an ongoing run.
   bool left = false;
@@ -185,7 +186,8 @@ private:
     return true;
   }
 
-  /// A refusal can withdraw the approval in its policy for later sessions.
+  /// Not const, because refusing a scenario can withdraw the policy's approval,
+  /// which must last for later sessions.
   host_service_settings& settings_;
   const identity& own_;
   int listener_;
@@ -216,6 +218,8 @@ public:
                      ? clock::time_point::max()
                      : clock::now() + connect_timeout;
     while (!interrupted(settings_) && find_head()) {
+      // `last_error` is the latest line of the log. The loop dials once per
+      // second, so a line is printed only if it differs.
       if (last_error.empty())
         print_diagnostic("{}\n", last_error = fmt::format(
                                    "host {}: waiting for a head at {}",
@@ -230,7 +234,8 @@ public:
         outcome = serve_session(head);
         if (outcome.left || (outcome.had_run && once))
           return outcome.code;
-        // The run that this service was started for is unlikely to start now.
+        // With `--once`, the head has ended a session without a run. That run
+        // is now unlikely to start, so do not wait for it forever.
         if (once)
           give_up = clock::now() + (connect_timeout = head_reconnect_timeout);
       } catch (const postponed_error& e) {
@@ -287,6 +292,7 @@ private:
                            {"threads", settings_.threads},
                            {"gpus", count_gpus()}};
     auto timeout = head_dial_timeout;
+    // The term lets a head refuse a host that expects another elected head.
     if (term_ != 0) {
       request["term"] = term_;
       if (term_ == joined_term_)

@@ -206,7 +206,9 @@ std::vector<node_id> host_capacities(const std::vector<host_entry>& hosts,
     throw input_error(
       fmt::format("the hosts file places {} nodes, but the scenario has {}",
                   nodes - rest, nodes));
-  // Hosts without a count share the rest, preferring hosts with GPUs.
+  // Hosts without a count share the rest evenly. If some of them have GPUs,
+  // only those share it. Each of the others gets one node, as long as one
+  // remains for every GPU host.
   auto with_gpu
     = std::ranges::count_if(open, [&](size_t i) { return has_gpu(hosts[i]); });
   if (with_gpu > 0)
@@ -235,8 +237,9 @@ std::optional<size_t> find_round_robin(size_t begin, size_t count,
   return std::nullopt;
 }
 
-/// Swaps each server on a late host with a training node on a connected one,
-/// unless either is assigned by ID.
+/// Moves parameter servers off the hosts that have not joined yet, because a
+/// run cannot start without its servers. Swaps each with a training node on a
+/// connected host, unless either host lists its nodes by ID.
 void move_servers_off_late_hosts(const std::vector<host_entry>& hosts,
                                  const std::set<node_id>& servers,
                                  std::vector<uint32_t>& host_of_node) {

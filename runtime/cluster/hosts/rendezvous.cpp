@@ -33,7 +33,8 @@ rendezvous::slot*
 rendezvous::slot_table::find_or_vacant(const std::string& host) {
   if (auto own = find(host))
     return own;
-  // A host that was lost keeps its slot for as long as an unused one exists.
+  // Prefer a slot that was never used to that of a lost host, so that the lost
+  // host can return to its own nodes.
   slot* result = nullptr;
   for (auto& entry : slots)
     if (entry.is_unlisted && !entry.is_connected
@@ -123,6 +124,8 @@ void rendezvous::connect_agent(const connection_request& request,
   const auto& name = request.subject->name;
   std::lock_guard lock{table_->mutex};
   auto place = table_->find_or_vacant(name);
+  // The slot may have been taken since `admit_agent`. Dropping the stream ends
+  // the session.
   if (place == nullptr || place->is_connected)
     return;
   auto process = static_cast<size_t>(place - table_->slots.data());
@@ -174,7 +177,8 @@ connection_decision rendezvous::report_status() const {
 
 connection_decision
 rendezvous::renew_host(const connection_request& request) const {
-  // A head cannot be revoked, so a stolen copy of its key must expire.
+  // A head's certificate cannot be revoked. If it could be renewed over the
+  // network, a stolen copy of its key would never expire.
   if (request.subject->role == cluster_role::head)
     return refused("on the head, run `cluster renew` without an address");
   try {

@@ -38,7 +38,7 @@ public:
                     const std::set<node_id>& servers);
 
 private:
-  /// The place of one process.
+  /// One process index of the run, and the host that occupies it.
   struct slot {
     /// Empty for the head's own process, and until an unlisted host joins.
     std::string host;

@@ -138,9 +138,9 @@ std::vector<mpi_host> read_hostfile(const std::filesystem::path& file) {
 }
 
 /// "n1.lab" and "n1" are the same host.
-bool same_host(std::string_view x, std::string_view y) {
-  return x == y || x.substr(0, x.find('.')) == y
-         || x == y.substr(0, y.find('.'));
+bool same_host(std::string_view first, std::string_view second) {
+  return first == second || first.substr(0, first.find('.')) == second
+         || first == second.substr(0, second.find('.'));
 }
 
 } // namespace
@@ -216,6 +216,8 @@ job mpi_job(const std::filesystem::path& hostfile,
                   *size, hostfile.string(), all.size()));
   auto own = std::ranges::find_if(
     all, [&](const mpi_host& x) { return same_host(x.name, own_name); });
+  // The hostfile may call this host by another name. With one process per host,
+  // the MPI rank is then its position in the file.
   if (own == all.end()) {
     auto rank = number_of(lookup, {"OMPI_COMM_WORLD_RANK", "PMIX_RANK",
                                    "PMI_RANK", "MV2_COMM_WORLD_RANK"});

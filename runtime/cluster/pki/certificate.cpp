@@ -31,8 +31,8 @@ constexpr auto clock_tolerance = std::chrono::minutes{5};
 
 std::string hexadecimal(std::span<const unsigned char> bytes) {
   std::string result;
-  for (auto x : bytes)
-    result += fmt::format("{:02x}", x);
+  for (auto byte : bytes)
+    result += fmt::format("{:02x}", byte);
   return result;
 }
 
@@ -141,6 +141,7 @@ openssl_ptr<X509> make_authority(EVP_PKEY* key) {
   add_name(name, "O", "CaPS");
   add_name(name, "CN", "authority " + random_secret(4));
   X509_set_issuer_name(result.get(), name);
+  // The CA signs only host certificates: pathlen:0 rules out intermediate CAs.
   add_extension(result.get(), result.get(), NID_basic_constraints,
                 "critical,CA:TRUE,pathlen:0");
   add_extension(result.get(), result.get(), NID_key_usage,
@@ -156,6 +157,7 @@ openssl_ptr<X509> issue_certificate(X509* authority, EVP_PKEY* authority_key,
   auto result = blank_certificate(key, lifetime);
   auto name = X509_get_subject_name(result.get());
   add_name(name, "O", "CaPS");
+  // `subject_of` reads the role and the host name back from these two fields.
   add_name(name, "OU", to_string(subject.role));
   add_name(name, "CN", subject.name);
   X509_set_issuer_name(result.get(), X509_get_subject_name(authority));

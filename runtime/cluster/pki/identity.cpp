@@ -243,6 +243,7 @@ void store_identity(const fs::path& folder, const std::string& authority_pem,
   auto authority = certificate_from(authority_pem, "the CA certificate");
   prepare_identity_folder(folder, fingerprint_of(authority.get()));
   write_file(folder / "authority.pem", authority_pem);
+  // `write_secret` only creates new files, so that it controls their mode.
   fs::remove(folder / "host.key");
   write_secret(folder / "host.key", to_pem(key));
   store_certificate(folder, certificate_pem);

@@ -25,8 +25,9 @@ namespace caps {
 
 namespace {
 
-/// Returns a pool that covers the slots of all links, if the address space of
-/// the receivers allows it.
+/// Returns the shape of the shared-memory pool from which all local links send.
+/// It has the sum of their slots, but no more than fit into 256 GiB, because
+/// each receiver maps the whole pool. It is never smaller than one link needs.
 slot_shape pool_shape(const std::vector<wire_limits>& links) {
   constexpr size_t mapped_bytes_max = size_t{256} << 30;
   slot_shape largest;
@@ -182,6 +183,8 @@ std::shared_ptr<slot_pool> data_plane::slots_for(const wire_limits& link) {
 }
 
 caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {
+  // Only a node process may block on a full queue. The head never does, which
+  // rules out a deadlock with the messages that it relays.
   auto send
     = [from, to, process, routes = routes_,
        may_block = settings_.head.has_value()](const caf::message& content) {
@@ -305,7 +308,8 @@ std::string data_plane::receive(size_t process, uint64_t generation,
 
 std::string data_plane::route_at_head(size_t process,
                                       const caf::message& content) {
-  auto is_peer = [&](size_t x) { return x < peers_.size() && x != process; };
+  auto is_peer
+    = [&](size_t other) { return other < peers_.size() && other != process; };
   if (content.match_elements<relayed_bytes>()
       && is_peer(content.get_as<relayed_bytes>(0).peer))
     forward(process, content.get_as<relayed_bytes>(0));
@@ -322,6 +326,8 @@ std::string data_plane::route_at_head(size_t process,
 }
 
 void data_plane::forward(size_t source, relayed_bytes message) {
+  // `peer` names the receiver on the way to the head, and the sender on the way
+  // from it. The head sets it, so a process cannot forge the sender.
   auto target = std::exchange(message.peer, static_cast<uint32_t>(source));
   if (peers_[source].started && peers_[target].started)
     routes_->get(source)->forward(routes_->get(target),

@@ -116,13 +116,15 @@ private:
 
   /// What the head's I/O thread knows about a process.
   struct peer_state {
-    /// Counts its links. A link can still deliver after it has been replaced.
+    /// The number of the current link to the process. A replaced link can still
+    /// deliver messages, and this number tells them apart.
     uint64_t generation = 0;
     /// The authenticated other end of the current link; empty if it is local.
     std::string host;
     std::string address;
     /// Set while the process is running and has routes.
     std::optional<peer_started> started;
+    /// Earlier incarnations have been declared lost, and get no routes.
     uint64_t incarnation_min = 0;
   };
 

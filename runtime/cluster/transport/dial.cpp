@@ -98,7 +98,8 @@ dialed_connection dial(const endpoint& address, const tls_context& tls,
                        const certificate_subject& expected,
                        nlohmann::json request, clock::time_point deadline,
                        session_expiry expiry) {
-  // The ID also lets the listener recognize a request that it has admitted.
+  // All attempts use the same session ID. If a reply was lost, the listener
+  // thus recognizes the repeated request as one that it has already admitted.
   request["session"] = random_secret(session_id_bytes);
   request["expires"] = expiry == session_expiry::timeout;
   for (int attempt = 1;; ++attempt) {
@@ -113,6 +114,9 @@ dialed_connection dial(const endpoint& address, const tls_context& tls,
 
 enrollment enroll(const endpoint& address, const host_token& token,
                   EVP_PKEY* key, clock::time_point deadline) {
+  // A new host has neither a certificate nor the CA's. It authenticates the
+  // head by the CA fingerprint in the token, before it sends the token's
+  // secret.
   enrollment result;
   auto authenticate = [&](SSL* ssl) {
     result.authority

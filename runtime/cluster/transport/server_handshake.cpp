@@ -68,6 +68,8 @@ void server_handshake::run(step next) {
 }
 
 void server_handshake::await_bytes(int bytes) {
+  // With a low watermark, the kernel buffers a partial record and reports the
+  // socket as readable only once that many bytes have arrived.
   low_watermark_ = bytes;
   socket_->set_option(tcp::socket::receive_low_watermark{bytes});
   socket_->async_wait(tcp::socket::wait_read,

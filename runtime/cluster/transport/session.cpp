@@ -122,7 +122,8 @@ public:
           .port_closed = [this] { suspect_peer_exit(); },
           .rejected =
             [this] {
-              // With a relay, the listener may belong to another incarnation.
+              // Without a relay, a rejection is final. With one, the listener
+              // may belong to another incarnation of the peer, so keep trying.
               if (!relay_)
                 end();
             }});
@@ -233,7 +234,10 @@ private:
     silent_ticks_ = std::min(silent_ticks_, ticks_per_stall) + 1;
     if (first_relayed_at_)
       choose_route();
-    // With a relay, the peer accepts connections once it has been heard.
+    // Dial if the connection is missing or has stalled. With a relay, wait
+    // until the peer has been heard there, because it refuses connections until
+    // its own end of the session exists. Without a relay, `lose_connection` has
+    // already started dialing for a lost connection.
     if (reconnector_ && (relay_ ? first_relayed_at_.has_value() : !!connection_)
         && (!connection_ || stalled()))
       reconnector_->start();
@@ -243,6 +247,8 @@ private:
     schedule_transfer();
   }
 
+  /// Whether the direct route has carried nothing for the stall timeout, or TCP
+  /// keeps backing off.
   bool stalled() const {
     if (!connection_)
       return clock::now() - lost_at_ > settings_.stall_timeout;
@@ -309,6 +315,9 @@ private:
 
   // -- choosing the route -----------------------------------------------------
 
+  /// Handles the arrival of relayed bytes. The first ones show that the peer's
+  /// end exists and can be dialed. Later ones may be the probes that this end
+  /// awaits before it moves to the relay.
   void hear_peer_on_relay() {
     last_relayed_at_ = clock::now();
     if (!first_relayed_at_) {
@@ -327,6 +336,8 @@ private:
     apply_route();
   }
 
+  /// Whether the direct route should count as failing; see `route_selector`.
+  /// @param peer_probes whether the peer was recently heard through the relay
   bool direct_route_fails(clock::time_point now, bool peer_probes) const {
     if (!connected_at_)
       return now - *first_relayed_at_ > first_connection_timeout;
@@ -335,6 +346,8 @@ private:
     auto is_silent = silent_ticks_ > ticks_per_stall;
     if (!connection_)
       return is_silent || routes_.probes();
+    // A new connection is too young to have stalled, but it proves nothing
+    // until a segment arrives on it.
     if (is_silent && now - *connected_at_ < settings_.stall_timeout)
       return true;
     // If only this end's packets are lost, the peer notices it first.
@@ -342,6 +355,9 @@ private:
            || (peer_probes && tcp_status_of(connection_->handle()).backoff > 0);
   }
 
+  /// Sends on the selected route, and reports when it is found to be cut or
+  /// works again. A session that has only just begun on the relay reports
+  /// nothing.
   void apply_route() {
     protocol_.select(routes_.uses_relay() ? session_route::relay
                                           : session_route::direct);
@@ -366,6 +382,9 @@ private:
       timer.after(delay, [this] { end(); });
   }
 
+  /// Ends the session after the application has closed its stream. The
+  /// remaining data gets a moment to reach the peer, unless the connection has
+  /// stalled.
   void linger() {
     linger_timer_.after(stalled() ? 0s : linger_timeout, [this] { end(); });
   }

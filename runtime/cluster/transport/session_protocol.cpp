@@ -90,6 +90,7 @@ bool session_protocol::transmit(byte_stream& connection, session_route route) {
   if (!output)
     output = next_segment(route);
   if (!output) {
+    // An empty write flushes what a TLS stream has buffered.
     if (connection.unsent())
       connection.write({});
     return false;

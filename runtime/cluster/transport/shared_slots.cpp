@@ -31,7 +31,9 @@ slot_references references_in(const mapped_memory& table, uint32_t slots) {
   return {reinterpret_cast<std::atomic<uint32_t>*>(table.data()), slots};
 }
 
-/// Returns the shape of the pool in `slot_writer::files`.
+/// Returns the shape of the pool in `slot_writer::files`. Another process has
+/// made the files, so check their sizes, and that they are sealed: access to a
+/// mapping of a file that has shrunk would crash this process.
 slot_shape checked_shape(std::span<const unique_fd> files,
                          const slot_shape& least) {
   if (files.size() == 2) {
@@ -109,8 +111,9 @@ void slot_pool::add_receiver(slot_references references) {
 
 void slot_pool::remove_receiver(slot_references references) {
   std::lock_guard lock{mutex_};
-  std::erase_if(receivers_,
-                [references](auto y) { return y.data() == references.data(); });
+  std::erase_if(receivers_, [references](auto other) {
+    return other.data() == references.data();
+  });
 }
 
 void slot_pool::close() {
@@ -156,8 +159,10 @@ slot_pool::find_filled(const payload_segment& segment) const {
   return std::nullopt;
 }
 
-/// Takes the slot whose resident size fits best. Otherwise small payloads would
-/// occupy the large slots, and all slots would grow large.
+/// Takes a free slot for a payload of `bytes`. The pages that a slot has used
+/// stay resident, so this prefers the slot whose resident size is closest.
+/// Otherwise small payloads would occupy the large slots, and all slots would
+/// grow large.
 std::optional<uint32_t> slot_pool::take_free(size_t bytes) {
   std::optional<uint32_t> best;
   auto misfit = SIZE_MAX;
@@ -168,6 +173,7 @@ std::optional<uint32_t> slot_pool::take_free(size_t bytes) {
       misfit = high - low;
     }
   }
+  // A slot that was never used has no resident pages, so its misfit is `bytes`.
   if (misfit > bytes && slots_.size() < shape_.count) {
     best = static_cast<uint32_t>(slots_.size());
     slots_.emplace_back();
@@ -179,7 +185,7 @@ std::optional<uint32_t> slot_pool::take_free(size_t bytes) {
 
 bool slot_pool::is_free(uint32_t slot) const {
   return std::ranges::all_of(receivers_,
-                             [slot](auto x) { return x[slot] == 0; });
+                             [slot](auto counts) { return counts[slot] == 0; });
 }
 
 // -- the two ends of a link ---------------------------------------------------

@@ -157,6 +157,8 @@ struct tls_stream::session {
     SSL_set_msg_callback_arg(ssl.native_handle(), this);
   }
 
+  /// OpenSSL's callback for each protocol message. Closes the connection if the
+  /// peer sends more key updates than it is allowed.
   static void limit_key_updates(int outgoing, int, int type,
                                 const void* message, size_t size, SSL*,
                                 void* argument) {

@@ -72,6 +72,8 @@ wire_frame::~wire_frame() {
 void wire_frame::add_entry(const payload_segment& segment) {
   wire_entry entry;
   entry.bytes = segment.bytes;
+  // A payload that gets no slot goes through the socket, so a sender never
+  // waits for shared memory.
   if (writer_ != nullptr && segment.bytes >= slot_payload_min)
     if (auto slot = writer_->write(segment)) {
       entry.slot = *slot;
@@ -100,6 +102,8 @@ void wire_frame::finish_header(size_t message_bytes, node_id from, node_id to) {
 }
 
 void wire_frame::deduplicate(dedup_cache& cache, node_id from) {
+  // The entries are already serialized at the end of `text_`, so patch them
+  // there too.
   auto table = text_.size() - entries_.size() * sizeof(wire_entry);
   for (const auto& payload : inline_payloads_) {
     auto& entry = entries_[payload.entry];

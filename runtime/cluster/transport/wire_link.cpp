@@ -122,6 +122,8 @@ void wire_link::stop() {
 }
 
 void wire_link::start() {
+  // Without shared memory there is no handshake. Another host has its own
+  // clock, whose offset is needed to measure the latency of messages.
   if (writer_ == nullptr) {
     asio::post(socket_->get_executor(), [self = shared_from_this()] {
       self->open();
@@ -360,6 +362,7 @@ void wire_link::read() {
         return;
       }
       bytes_read += *count;
+      // One read may fill several buffers, and end in the middle of one.
       for (auto rest = *count; rest > 0;) {
         auto& target = wanted_[next_buffer_];
         auto taken = std::min(rest, target.iov_len);
@@ -447,6 +450,8 @@ bool wire_link::on_body() {
 }
 
 bool wire_link::expect_inline_payload(const wire_entry& entry) {
+  // The sender tracks this end's cache (see `dedup_cache`). `kept` means that
+  // it has omitted the bytes, and `keep` that they follow and are to be cached.
   dedup_key place{head_.from, payloads_.size()};
   if (entry.reuse == payload_reuse::kept) {
     auto i = kept_.find(place);
@@ -455,6 +460,8 @@ bool wire_link::expect_inline_payload(const wire_entry& entry) {
     payloads_.push_back(i->second);
     return true;
   }
+  // The peer must not make the cache grow without bound, so check the node and
+  // the budget that a correct sender observes.
   auto keeps
     = entry.reuse == payload_reuse::keep && limits_.has_node(head_.from);
   if (!keeps && entry.reuse != payload_reuse::none)
@@ -500,6 +507,7 @@ std::optional<int64_t> wire_link::send_time() const {
 }
 
 bool wire_link::on_probe() {
+  // Answer a request. Use a reply only if it answers the latest request.
   if (probe_.asked_at == 0)
     send_probe({head_.sent_at}, wire_time());
   else if (probe_.asked_at == probe_sent_at_)

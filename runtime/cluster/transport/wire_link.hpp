@@ -41,7 +41,9 @@ struct wire_limits {
   /// Limit on all payloads of one message together.
   size_t message_bytes = message_payload_bytes_max(vector_bytes);
 
-  bool has_node(node_id x) const noexcept { return x > no_node && x < nodes; }
+  bool has_node(node_id id) const noexcept {
+    return id > no_node && id < nodes;
+  }
 };
 
 /// The callbacks of a link, invoked on its I/O thread unless noted.
@@ -125,6 +127,7 @@ private:
   void make_room(node_id from, node_id to, size_t bytes);
   /// Whether data is waiting for the stream to become writable.
   bool has_more() const;
+  /// Commits a frame to being sent, after which it cannot be dropped.
   void begin(queued_frame& frame);
   /// Writes as much as the stream accepts.
   void write();
@@ -192,6 +195,7 @@ private:
   step next_ = nullptr;
   wire_header head_;
   wire_probe probe_;
+  /// The offset of the peer's clock, for measuring the latency of messages.
   clock_offset_estimator clock_;
   int64_t probe_sent_at_ = 0;
   /// The current frame's serialized message, followed by its payload entries.
