@@ -247,10 +247,8 @@ void node::apply_config_change() {
   applied_config_ = parts_.environment->updated_config;
   auto& own = parts_.config;
   const auto& next = applied_config_->at(static_cast<size_t>(id()));
-  own.compute = next.compute;
-  own.links = next.links;
-  own.new_link = next.new_link;
-  own.attacks = next.attacks;
+  auto has_crash_moved = next.crash_at != own.crash_at;
+  own.copy_changeable_settings(next);
   parts_.messenger.links().change(own.links, own.new_link);
   parts_.training.change_optimizer();
   parts_.status.guarded([this] {
@@ -262,10 +260,8 @@ void node::apply_config_change() {
         fmt::format("node {} cannot change these protocol options mid-run: {}",
                     id(), problem));
   });
-  if (next.crash_at != own.crash_at) {
-    own.crash_at = next.crash_at;
+  if (has_crash_moved)
     schedule_crash();
-  }
 }
 
 bool node::is_config_current() const noexcept {

@@ -21,6 +21,14 @@ node_config::attack_at(std::chrono::nanoseconds time) const {
   return std::prev(next)->second;
 }
 
+void node_config::copy_changeable_settings(const node_config& from) {
+  compute = from.compute;
+  links = from.links;
+  new_link = from.new_link;
+  crash_at = from.crash_at;
+  attacks = from.attacks;
+}
+
 bool training_config::is_synchronous() const {
   if (!servers.empty())
     return !protocol->servers().update_per_gradient;

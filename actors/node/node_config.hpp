@@ -244,6 +244,10 @@ struct node_config {
   /// Returns the Byzantine fault in effect at `time`, if any.
   std::optional<byzantine_attack>
   attack_at(std::chrono::nanoseconds time) const;
+
+  /// Copies the settings that a fork may change during a run: the compute
+  /// model, the links and the faults.
+  void copy_changeable_settings(const node_config& from);
 };
 
 /// Defaults `part` to all parameters and `device` to that of the environment.

@@ -74,14 +74,9 @@ std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
     result.membership = std::move(rules);
   if (auto network = changed_network(plan, environment))
     environment.network = std::move(network);
-  for (auto& own : result.nodes) {
-    const auto& updated
-      = environment.updated_config->at(static_cast<size_t>(own.id));
-    own.compute = updated.compute;
-    own.links = updated.links;
-    own.crash_at = updated.crash_at;
-    own.attacks = updated.attacks;
-  }
+  for (auto& own : result.nodes)
+    own.copy_changeable_settings(
+      environment.updated_config->at(static_cast<size_t>(own.id)));
   return result;
 }
 

@@ -71,10 +71,7 @@ changed_nodes(const run_plan& plan) {
   for (const auto& planned : plan.nodes) {
     auto& own = result->emplace_back();
     own.id = planned.id;
-    own.compute = planned.compute;
-    own.links = planned.links;
-    own.crash_at = planned.crash_at;
-    own.attacks = planned.attacks;
+    own.copy_changeable_settings(planned);
   }
   return result;
 }
