@@ -5,6 +5,8 @@
 #include <array>
 #include <cstring>
 
+#include <algorithm>
+
 namespace caps {
 
 namespace {
@@ -36,6 +38,17 @@ metric_columns(const metrics_row& row) {
       result.emplace_back(prefix + name, value);
   result.insert(result.end(), row.privacy.begin(), row.privacy.end());
   return result;
+}
+
+bool is_histogram_bin(const metric_value& metric,
+                      std::span<const metric_value> report) {
+  // The histograms that a server keeps per worker may have only the bin 0.
+  if (!metric.subject.empty()
+      && (metric.name == "staleness" || metric.name == "steps_ahead"))
+    return true;
+  return std::ranges::any_of(report, [&](const metric_value& other) {
+    return other.name == metric.name && other.bin != 0;
+  });
 }
 
 } // namespace caps

@@ -3,6 +3,7 @@
 #include "actors/observation/run_event.hpp"
 
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,5 +39,10 @@ inline bool is_column_of_cut(const std::string& name) {
 /// Returns the column name and value of each metric in `row`.
 std::vector<std::pair<std::string, double>>
 metric_columns(const metrics_row& row);
+
+/// Whether a protocol's metric is one bin of a histogram, rather than a scalar.
+/// @param report all metrics that the node has reported together with it
+bool is_histogram_bin(const metric_value& metric,
+                      std::span<const metric_value> report);
 
 } // namespace caps

@@ -642,12 +642,7 @@ void recorder::record_metrics(const node_metrics& report) {
     auto name = metric.name;
     if (!metric.subject.empty())
       name += "." + metric.subject;
-    // Bin 0 gets a suffix only if the metric has other bins.
-    auto in_histogram
-      = std::ranges::any_of(report.values, [&](const metric_value& other) {
-          return other.name == metric.name && other.bin != 0;
-        });
-    if (in_histogram)
+    if (is_histogram_bin(metric, report.values))
       name += fmt::format(".{}", metric.bin);
     put_metric({0, report.time, report.stamp.source, report.position,
                 report.stamp.step, name, metric.value});

@@ -17,6 +17,7 @@
 #include <cmath>
 #include <fstream>
 
+#include "actors/observation/metric_columns.hpp"
 #include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
 
@@ -146,11 +147,7 @@ json_object to_json(const std::map<node_id, node_metrics>& metrics) {
   for (const auto& [node, latest] : metrics) {
     auto& own = result[std::to_string(node)];
     for (const auto& metric : latest.values) {
-      // A metric counts as a histogram if any of its values has a nonzero bin.
-      auto in_histogram
-        = std::ranges::any_of(latest.values, [&](const metric_value& other) {
-            return other.name == metric.name && other.bin != 0;
-          });
+      auto in_histogram = is_histogram_bin(metric, latest.values);
       auto& place = metric.subject.empty() ? own[metric.name]
                                            : own[metric.name][metric.subject];
       (in_histogram ? place[std::to_string(metric.bin)] : place) = metric.value;

@@ -2,6 +2,7 @@
 
 #include "runtime/reporting/tensorboard/tensorboard_session.hpp"
 
+#include "actors/observation/metric_columns.hpp"
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -111,14 +112,8 @@ void tensorboard_session::add(const protocol_metrics_row& row) {
     return;
   std::map<std::string, std::map<int64_t, double>> counts;
   std::vector<tagged_scalar> scalars;
-  auto is_histogram = [&](const metric_value& metric) {
-    return metric.name == "staleness" || metric.name == "steps_ahead"
-           || std::ranges::any_of(row.values, [&](const metric_value& other) {
-                return other.name == metric.name && other.bin != 0;
-              });
-  };
   for (const auto& metric : row.values)
-    if (is_histogram(metric))
+    if (is_histogram_bin(metric, row.values))
       counts[tag_of(metric)][metric.bin] += metric.value;
     else
       scalars.push_back({tag_of(metric), metric.value});
