@@ -37,8 +37,7 @@ final_metrics final_metrics_of(const finished_run& run) {
 std::map<node_id, metrics_row> last_rows(const finished_run& run) {
   std::map<node_id, metrics_row> last;
   for (const auto& row : run.rows)
-    last[row.node]
-      = run.has_model ? row : with_earlier_metrics(row, last[row.node]);
+    update_last_row(last[row.node], row, run.has_model);
   return last;
 }
 
