@@ -58,7 +58,7 @@ std::array<double, 2> parse_axis_range(const std::string& side,
   std::array<double, 2> result{};
   auto end = side.data() + side.size();
   auto first = std::from_chars(side.data(), end, result[0]);
-  if (first.ptr == end || *first.ptr != ':')
+  if (first.ec != std::errc{} || first.ptr == end || *first.ptr != ':')
     throw_invalid_range(text);
   auto second = std::from_chars(first.ptr + 1, end, result[1]);
   // The negated comparison also rejects NaN.
