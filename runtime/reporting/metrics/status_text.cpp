@@ -118,18 +118,23 @@ std::string status_text(const nlohmann::json& status) {
   metric_text_columns train{"train", {loss_metric}, 11}, test{"test", {}, 11};
   for (const auto& node : nodes)
     test.names.merge(parse_status_metrics(node).test.names());
-  result += fmt::format("{:>8}{:>10}{:>7}{}{}\n", "node", "step", "epoch",
+  // The third column counts in the unit of the run's evaluations.
+  std::string unit = "epoch";
+  for (auto other :
+       {progress_unit::step, progress_unit::round, progress_unit::interval})
+    if (!nodes.empty() && nodes.front().contains(position_key(other)))
+      unit = position_key(other);
+  auto width = unit.size() + 2;
+  result += fmt::format("{:>8}{:>10}{:>{}}{}{}\n", "node", "step", unit, width,
                         train.header(), test.header());
   for (const auto& node : nodes) {
     const auto& id = node.at("node");
     auto is_behind = std::find(behind.begin(), behind.end(), id) != behind.end()
                      && std::ssize(behind) < online;
     auto metrics = parse_status_metrics(node);
-    result += fmt::format("{:>8}{:>10}{:>7}{}{}  {}\n", id.get<int64_t>(),
+    result += fmt::format("{:>8}{:>10}{:>{}}{}{}  {}\n", id.get<int64_t>(),
                           node.at("step").get<int64_t>(),
-                          node.contains("epoch")
-                            ? std::to_string(node.at("epoch").get<int64_t>())
-                            : "-",
+                          node.value(unit, int64_t{0}), width,
                           train.row(metrics.train), test.row(metrics.test),
                           node.at("finished").get<bool>() ? "finished"
                           : node.value("offline", false)  ? "offline"
