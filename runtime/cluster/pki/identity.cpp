@@ -301,8 +301,11 @@ std::string redeem_host_token(const fs::path& folder, const std::string& secret,
   // Deleting the file uses the token up, even if a later check fails.
   if (std::error_code problem; !fs::remove(file, problem))
     throw input_error("unknown token; it may already have been used");
-  if (!content.is_object() || !content.contains("host")
-      || content.value("expires", int64_t{0}) < unix_time())
+  if (!content.is_object() || !content.contains("host"))
+    throw input_error(
+      "the head's record of this token is corrupt; create a new "
+      "token with `caps_runtime cluster add`");
+  if (content.value("expires", int64_t{0}) < unix_time())
     throw input_error("the token expired after 24 hours; create a new one "
                       "with `caps_runtime cluster add`");
   auto name = content["host"].get<std::string>();

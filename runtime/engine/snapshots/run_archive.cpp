@@ -174,9 +174,8 @@ void restore(node& restored, const run_snapshot& state) {
 
 void check_nodes(const run_snapshot& state, size_t nodes) {
   if (state.nodes.size() != nodes)
-    throw input_error(fmt::format("{} for {} nodes, expected {}",
-                                  name_of(state, "is"), state.nodes.size(),
-                                  nodes));
+    throw input_error(name_of(state, fmt::format("has {} nodes, expected {}",
+                                                 state.nodes.size(), nodes)));
 }
 
 } // namespace caps

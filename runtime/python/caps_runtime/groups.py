@@ -86,7 +86,9 @@ class Neighbors(_Collective):
         wait for this node.
         """
         if strangers := own.keys() - self._link.call(wire.OutNeighbors()).ids:
-            raise ProtocolError(f"exchange_each got values for {strangers}, which are no neighbors")
+            raise ProtocolError(
+                f"exchange_each got values for {strangers}, which are not neighbors"
+            )
         fields = {int(to): self._role.values(values) for to, values in own.items()}
         self._role.operate(wire.ExchangeEach(fields, self._role.then(then, kept)))
 

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from . import _program
+from ._errors import RunError
 
 
 class Viewer:
@@ -40,7 +41,7 @@ class Viewer:
             exit_code = self._process.wait()
             reader.join()
             log = b"".join(self._log).decode(errors="replace")
-            raise RuntimeError(_program.error_message(exit_code, log))
+            raise RunError(_program.error_message(exit_code, log), exit_code)
 
     def _read_log(self) -> None:
         assert self._process.stderr is not None

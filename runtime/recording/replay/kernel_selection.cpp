@@ -47,8 +47,8 @@ std::optional<std::string> select_kernels_for(recording_file& file) {
       file.path().string(), kernels.text(), current_cpu_kernels().text());
   if (file.meta("numerics") != numerics_revision)
     return fmt::format(
-      "{}: recorded by a program whose built-in models or update rules compute "
-      "other bits; if the replay diverges, use that program",
+      "{}: recorded by a program whose built-in models or update rules "
+      "give different results; if the replay diverges, use that program",
       file.path().string());
   if (auto version = file.meta("version"); version != version_text())
     return fmt::format(

@@ -156,8 +156,8 @@ exit_code serve_viewer(const viewer_options& options,
     check_plan(plan);
     if (plan.scenario.intra_op_threads != intra_op_threads())
       throw input_error(fmt::format(
-        "{}: has another intra_op_threads than the first run; to re-execute "
-        "it, view it alone",
+        "{}: its intra_op_threads differs from that of the first run; to "
+        "re-execute it, open it alone in the viewer",
         file.path().string()));
     return std::make_unique<states_on_demand>(file, std::move(plan),
                                               options.thread_count());

@@ -70,7 +70,7 @@ class FileUse:
             has_data = stat.S_ISREG(status.st_mode) or stat.S_ISFIFO(status.st_mode)
             is_new = status.st_ctime >= self._start_time
             if has_data and is_new and is_program_code(frame := caller(_FILE_PACKAGES)):
-                line = source_line(frame) if frame else "a task of an executor"
+                line = source_line(frame) if frame else "a job of a thread pool"
                 self._read.setdefault(_resolve(path), line)
 
     def note_rename(self, source: Any, destination: Any) -> None:

@@ -138,6 +138,7 @@ answer why_command(session& debugger, words& in) {
   // Follow the causes all the way back to count them, but keep only the latest.
   std::vector<event_row> chain;
   int64_t length = 0;
+  auto effect = sequence; // the last event that was found
   for (std::optional<int64_t> next = sequence; next; ++length) {
     debugger.file().guard().check();
     auto event = find_event(debugger.file(), *next);
@@ -145,11 +146,12 @@ answer why_command(session& debugger, words& in) {
       throw input_error(
         fmt::format("event {} does not exist: expected {} to {}", sequence,
                     debugger.file().first(), debugger.file().last()));
-    if (!event || (event->cause && *event->cause >= event->sequence))
+    if (event)
+      effect = event->sequence;
+    if (!event || (event->cause && *event->cause >= effect))
       throw data_error(fmt::format(
         "{}: corrupt: the cause of event {} is not an earlier event",
-        debugger.file().path().string(),
-        event ? event->sequence : chain.back().sequence));
+        debugger.file().path().string(), effect));
     next = event->cause;
     if (length < shown_max)
       chain.push_back(std::move(*event));
