@@ -86,7 +86,7 @@ def _report_exception(kind: type, error: BaseException, traceback: Any) -> None:
     sys.__excepthook__(kind, error, traceback)
     # Report only the user's scripts. Libraries probe the machine with commands that may fail.
     script = getattr(sys.modules["__main__"], "__file__", "")
-    if script and "/lib/python" not in script:
+    if script and "/lib/python" not in script and "/lib64/python" not in script:
         _report(f"the child process {script} raised {kind.__name__}: {error}")
 
 
