@@ -63,7 +63,8 @@ def unwrap_opacus(make_task: Callable[[], Task]) -> tuple[Task, dict[str, float]
     if len(optimizers) != 1 or type(only := optimizers.popitem()[1]) is not DPOptimizer:
         return task, None
     settings = {"noise_multiplier": only.noise_multiplier, "clip_norm": only.max_grad_norm}
-    is_valid = all(1e-30 <= value <= 1e6 for value in settings.values())
+    # These are the ranges of the keys in [privacy].
+    is_valid = 0 < only.noise_multiplier <= 1e6 and 1e-30 <= only.max_grad_norm <= 1e30
     return task, {name: float(value) for name, value in settings.items()} if is_valid else None
 
 
