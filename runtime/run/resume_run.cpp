@@ -273,7 +273,7 @@ exit_code resume_run(const resume_options& options,
   reports.changes = changes_of(file);
   reports.parent = file.meta("parent");
   reports.force = true;
-  reports.origin = fmt::format("resumed from the recording {}; {};",
+  reports.origin = fmt::format("from the recording {}; {};",
                                file.path().string(), resume_point);
   reports.log_level = options.log_level;
   reports.quiet = options.quiet;

@@ -160,7 +160,7 @@ def test_a_requeued_study_continues(local_tables, slurm):
     assert "3 at a time" in job_log(slurm)
     assert "terminated by a signal" not in job_log(slurm)
     assert read_summary(completed) == before  # including its wall time
-    assert "resumed from the recording" in (interrupted / "log.txt").read_text()
+    assert "scenario from the recording" in (interrupted / "log.txt").read_text()
     assert tables(slurm.directory / "runs/rates") == local_tables
 
 

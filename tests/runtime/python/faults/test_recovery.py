@@ -184,7 +184,7 @@ def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbo
         wait_for_snapshots(sandbox, run, 3)
     with running(sandbox, "resume", "out", "--processes=2") as run:
         # Until then, part-2.caps belongs to a node process of the killed run.
-        wait_for(lambda: "resumed from the recording" in log_of(sandbox), run)
+        wait_for(lambda: "scenario from the recording" in log_of(sandbox), run)
         wait_for_snapshots(sandbox, run, 2)
         # Without elastic membership, the loss of a process fails the run.
         os.kill(node_processes_of(run)[-1], signal.SIGKILL)

@@ -417,4 +417,4 @@ def test_an_interrupted_study_resumes_its_runs(empty):
     first = values()
     interrupt_after(caps.load(run).metrics["epoch"].max() + 2, signal.SIGTERM)
     assert values()[: len(first)] == first
-    assert "resumed from the recording" in (run / "log.txt").read_text()
+    assert "scenario from the recording" in (run / "log.txt").read_text()

@@ -210,7 +210,7 @@ TEST_CASE("a run snapshot from another configuration is rejected", "[fork]") {
              contains("run snapshot after event " + position
                       + ": node 0 is missing 'optimizer."));
   CHECK_THAT(refusal({"optimizer.name=adam", "nodes.count=4"}),
-             contains("for 3 nodes, expected 4"));
+             contains("has 3 nodes, expected 4"));
   CHECK_THAT(refusal({"optimizer.name=adam", "data.features=8"}),
              contains("node 0"));
   CHECK(refusal({"optimizer.name=adam"}) == "");
