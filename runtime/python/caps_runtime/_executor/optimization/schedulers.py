@@ -64,15 +64,17 @@ def overriding(
     before = {(index, key): groups[index].get(key) for index, key in changes}
     for (index, key), value in changes.items():
         groups[index][key] = _like(before[index, key], value)
-    yield
-    # Undo the overrides, so that they do not become part of the node's state. Values that the
-    # optimizer itself has changed are kept.
-    for (index, key), value in changes.items():
-        group = groups[index]
-        if plain_value(group[key]) == value:
-            group[key] = before[index, key]
-        elif key == "lr" and rate_factor != 0:  # the optimizer adapts its own rate
-            group[key] = group[key] / rate_factor
+    try:
+        yield
+    finally:  # a private client continues after a step that has raised
+        # Undo the overrides, so that they do not become part of the node's state. Values that the
+        # optimizer itself has changed are kept.
+        for (index, key), value in changes.items():
+            group = groups[index]
+            if plain_value(group[key]) == value:
+                group[key] = before[index, key]
+            elif key == "lr" and rate_factor != 0:  # the optimizer adapts its own rate
+                group[key] = group[key] / rate_factor
 
 
 def plain_value(value: Any) -> Any:

@@ -85,8 +85,15 @@ class Trainer:
         """
         batch, count = self.read(step.batches[0])
         old = {name: parameter.value.clone() for name, parameter in self.vectors.parameters.items()}
-        with optimizers() as optimizer_set:
-            scores = self.objective.step_scores(batch, optimizer_set.value, step.number)
+        try:
+            with optimizers() as optimizer_set:
+                scores = self.objective.step_scores(batch, optimizer_set.value, step.number)
+        except BaseException:
+            # A private client counts a failed step as zero, even if it has changed the weights.
+            self.vectors.absorb()
+            for name, parameter in self.vectors.parameters.items():
+                parameter.restore(old[name])
+            raise
         self.check()
         self.vectors.absorb()
         changes: Gradients = {}
