@@ -5,6 +5,7 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/errors.hpp"
+#include "messages/base/registry.hpp"
 #include "messages/payload_chunks.hpp"
 #include "models/compression/external_compressor.hpp"
 #include "models/compression/packed_ranges.hpp"
@@ -90,6 +91,38 @@ double checked_growth(const field_size& size, double growth) {
     "a function of the shapes (in C++, return field_size::fixed(\"{2}\") from "
     "field_sizes())",
     what, fmt::join(shape, ", "), key));
+}
+
+/// Refuses an entry of `sizes` that looks like a misspelling of `name`, a field
+/// of `message` that has no entry. The runtime could otherwise infer a growth
+/// for that field, and silently ignore the declared one.
+void refuse_misspelled_entry(std::span<const field_size> sizes,
+                             const protocol_message& message,
+                             const std::string& name) {
+  // Short names, such as "m" and "v", all resemble each other.
+  constexpr size_t length_min = 4;
+  if (name.size() < length_min)
+    return;
+  auto has_field = [](const auto& fields, const std::string& wanted) {
+    return std::ranges::any_of(
+      fields, [&](const auto& field) { return field.name == wanted; });
+  };
+  for (const auto& size : sizes) {
+    auto entry = size.name.starts_with(message.kind + '/')
+                   ? size.name.substr(message.kind.size() + 1)
+                   : size.name;
+    // Skip patterns, other kinds of messages, and the runtime's own fields.
+    if (entry.find_first_of("*?[/@") != std::string::npos
+        || has_field(message.body.tensors, entry)
+        || has_field(message.body.compressed, entry))
+      continue;
+    if (!nearest(name, {entry}).empty())
+      throw input_error(fmt::format(
+        "target: field_sizes has an entry '{0}', but none for the field '{1}' "
+        "of the protocol's message '{2}'; correct the spelling, or add an "
+        "entry for '{1}' too",
+        size.name, name, message.kind));
+  }
 }
 
 /// Removes the scalars with `growth_prefix`, and returns them by field.
@@ -330,8 +363,10 @@ message_projection::take_growths(protocol_message& message,
     if (numel == 0 || result.contains(name))
       return;
     auto growth = declared_growth(message.kind + '/' + name, name, model);
-    if (!growth)
+    if (!growth) {
+      refuse_misspelled_entry(sizes_, message, name);
       growth = evident_growth(name, shape, model, is_whole);
+    }
     if (!growth)
       refuse_unknown_size(
         fmt::format("the field '{}' of the protocol's message '{}'", name,
