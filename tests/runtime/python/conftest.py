@@ -1,4 +1,8 @@
-"""Runs the program named by CAPS_RUNTIME on the tasks in tasks/."""
+"""Fixtures and markers of the Python tests.
+
+Most tests use a `Sandbox`, which runs the program named by CAPS_RUNTIME in a copy of tasks/. A
+scenario name such as "tiny" or "ring" refers to a TOML file in that folder.
+"""
 
 import collections
 import contextlib
@@ -17,9 +21,11 @@ import pytest
 from caps_runtime import _fork_server
 
 LONG_TESTS = bool(os.environ.get("CAPS_LONG_TESTS"))
-#: Under ctest, CAPS_RUNTIME is a stand-in that forks a loaded program. This is the executable.
+#: Under ctest, CAPS_RUNTIME is a client of a fork server, which starts faster; see tests/README.md.
+#: This is the real executable.
 EXECUTABLE = os.environ.get("CAPS_TEST_EXECUTABLE") or os.environ.get("CAPS_RUNTIME")
-#: Set by pytest. Each new value would make the fork server import PyTorch again.
+#: pytest sets this variable anew for each test. The tests remove it, because each change of the
+#: environment would make the fork server import PyTorch again.
 TEST_VARIABLE = "PYTEST_CURRENT_TEST"
 
 
@@ -30,7 +36,7 @@ def matrix_cases(n, cases):
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_collection():
-    """Libraries live until the end, so searching them for garbage only takes time."""
+    """Saves the garbage collector the time to scan the libraries, which live until the end."""
     gc.disable()
     yield
     gc.freeze()
@@ -49,7 +55,7 @@ def pytest_collection_modifyitems(config, items):
     if not LONG_TESTS:
         deselected = list(filter(is_long, items))
         config.hook.pytest_deselected(items=deselected)
-        items[:] = [x for x in items if x not in deselected]
+        items[:] = [item for item in items if item not in deselected]
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -74,7 +80,11 @@ def needs_debian_package(name, is_installed):
 
 @contextlib.contextmanager
 def reserved_address():
-    """Yields a loopback address that a head can listen on, but that no bind to port 0 gets."""
+    """Yields a loopback address that a head can listen on.
+
+    The port stays bound, so the kernel does not give it to another socket that asks for a free
+    port. SO_REUSEADDR lets the head bind it nevertheless.
+    """
     with socket.socket() as holder:
         holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         holder.bind(("127.0.0.1", 0))
@@ -124,13 +134,18 @@ class Sandbox:
         return self.finish(self.start(*arguments, program=os.environ["CAPS_RUNTIME"]))
 
     def command(self, *arguments, code=0):
-        """Checks the exit code and returns the output."""
+        """Runs a command, asserts that it exits with `code`, and returns its output.
+
+        The codes are those of messages/base/errors.hpp: 1 for a failure, 2 for an invalid scenario
+        or command line, 3 for bad data, 4 for divergence, and 5 for a lost node or a timeout.
+        """
         found, output = self.execute(*arguments)
         assert found == code, output
         return output
 
     def train(self, scenario, *settings, out="out", threads=1, flags=(), code=0):
-        overrides = [f"--set={x}" for x in settings]
+        """Runs `scenario`.toml with a `--set` for each of `settings`, and returns the output."""
+        overrides = [f"--set={setting}" for setting in settings]
         return self.command(
             f"--scenario={scenario}.toml",
             f"--out={out}",

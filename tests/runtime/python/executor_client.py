@@ -18,7 +18,10 @@ def training_batch(samples, seed=0, node=-1, **fields):
 
 
 class ExecutorClient:
-    """Has one node's `weights`, `gradient` and `buffers`. All messages pass through the codec."""
+    """Calls an executor as the program does, with all messages passing through the codec.
+
+    It holds one node's vectors in shared memory: `weights`, `gradient` and `buffers`.
+    """
 
     def __init__(self, make_task, **settings):
         self.heap, self._end = Heap(os.memfd_create("test")), 0
@@ -27,10 +30,10 @@ class ExecutorClient:
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(executor, "load_task", lambda _: (make_task(), []))
             self.call(wire.Load(wire.Settings(init_from="", **SETTINGS | settings)))
-        own = self.description = self.call(wire.Describe())
+        description = self.description = self.call(wire.Describe())
         places = [
-            self.allocate(own.dtype, sum(math.prod(tensor.shape) for tensor in tensors))
-            for tensors in (own.parameters, own.buffers, own.parameters)
+            self.allocate(description.dtype, sum(math.prod(tensor.shape) for tensor in tensors))
+            for tensors in (description.parameters, description.buffers, description.parameters)
         ]
         self.weights, self.buffers, self.gradient = map(self.heap.at, places)
         self.model = wire.ModelVectors(places[0].offset, places[1].offset)
@@ -42,6 +45,7 @@ class ExecutorClient:
 
     def allocate(self, dtype, numel):
         result = wire.Place(dtype, numel, self._end)
+        # Leaves room for elements of 8 bytes, and keeps each offset a multiple of 64.
         self._end += 64 * (numel // 8 + 1)
         return result
 

@@ -12,7 +12,8 @@ PACKAGE = Path("/usr/share/datasets/fashion-mnist")
 def official_files():
     """Returns contents by name. Debian's copies differ only in the gzip header's name and time."""
     if not PACKAGE.exists():
-        return {x.name: x.read_bytes() for x in DOWNLOAD.iterdir() if x.suffix == ".gz"}
+        return {path.name: path.read_bytes() for path in DOWNLOAD.iterdir() if path.suffix == ".gz"}
+    # Restoring the official header, with its time stamp, gives the official checksums.
     result = {}
     for file in PACKAGE.glob("*.gz"):
         time = "dee9a759" if file.name.startswith("train") else "f3e9a759"

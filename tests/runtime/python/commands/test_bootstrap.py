@@ -16,6 +16,8 @@ from conftest import EXECUTABLE
 
 ROOT = Path(__file__).resolve().parents[4]
 
+#: Logs the packages of each installation, which start at argument 9; argument 5 is the prefix. A
+#: test makes the solver or the installation fail by setting SOLVE_STATUS or INSTALL_STATUS.
 MICROMAMBA = """#!/bin/bash
 [[ $1 == --version ]] && exec echo 2.9.0
 [[ $* == *--dry-run* ]] && exit ${SOLVE_STATUS:-0}
@@ -27,7 +29,11 @@ exit ${INSTALL_STATUS:-0}
 
 @pytest.fixture
 def shell(tmp_path):
-    """Runs commands with the functions of a copy of bootstrap."""
+    """Returns a function that runs shell commands after sourcing a copy of bootstrap.
+
+    The function checks the exit code. It returns the standard error if that code is not 0, and
+    otherwise the standard output.
+    """
     shutil.copytree(ROOT / "cmake", tmp_path / "cmake")
     for name in ("bootstrap", "environment.yml"):
         shutil.copy(ROOT / name, tmp_path)
@@ -75,12 +81,14 @@ def test_unknown_source_is_refused(shell):
     ("cores", "gigabytes", "jobs"), [(2, 24, 3), (128, 8, 4), (128, 512, 16), (4, 1, 1)]
 )
 def test_jobs_fit_the_machine(shell, cores, gigabytes, jobs):
+    """Jobs of 2 GB each are limited by the memory, by the cores plus one, and by 16."""
     machine = f"cores() {{ echo {cores}; }}; usable_memory() {{ echo {gigabytes << 30}; }}"
     assert shell(f"{machine}; job_count 2") == str(jobs)
 
 
 @pytest.mark.parametrize(("cores", "gigabytes", "minutes"), [(2, 24, 11), (2, 4, 22), (64, 512, 5)])
 def test_only_the_first_build_is_announced(shell, cores, gigabytes, minutes):
+    """The build takes 22 CPU minutes, which at most five cores can share."""
     machine = f"cores() {{ echo {cores}; }}; usable_memory() {{ echo {gigabytes << 30}; }}"
     announce = f"{machine}; announce_build program it 22 2>&1"
     assert f"about {minutes} minutes" in shell(announce)
@@ -95,6 +103,7 @@ def test_only_other_dependencies_reset_the_build(shell):
 
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="the environment is for x86-64")
 def test_environment_follows_its_file(shell):
+    """The conda environment is rebuilt only if environment.yml has changed and can be solved."""
     create = "setup_script conda_environment build/conda --only zlib zstd --add zstd=7"
     shell("sed -i 's/zlib=.*/zlib=1 # comment/' environment.yml")
     assert "cannot create" in shell(f"INSTALL_STATUS=1 {create}", code=1)
@@ -155,12 +164,16 @@ def test_archives_are_verified(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("name", ["conda_environment", "release_archives"])
 def test_scripts_have_the_syntax_of_python_3_6(name):
+    """These scripts run on the system's interpreter, before any dependency is installed."""
     ast.parse((ROOT / f"cmake/{name}.py").read_text(), feature_version=(3, 6))
 
 
 @pytest.fixture
 def run_tier(shell, tmp_path):
-    """Runs `./bootstrap test` on five entries. Returns those that ran, and the output."""
+    """Returns a function that runs `./bootstrap test` on five ctest entries.
+
+    The function returns the names of the entries that ran, and the output.
+    """
     for folder in ("build", "tests"):
         (tmp_path / folder).mkdir()
     (tmp_path / "tests/short_tier.txt").write_text("short.*  # a comment\n")

@@ -1,4 +1,4 @@
-"""`run`, `load` and `Run`."""
+"""The Python API that starts runs and opens their results: `run`, `load` and `Run`."""
 
 import functools
 import os
@@ -35,11 +35,14 @@ def in_empty_directory(tmp_path, monkeypatch):
 
 @pytest.fixture(scope="module")
 def finished(tmp_path_factory):
+    # The name has characters that must be escaped in a URL or in SQLite's URI of the recording.
     return caps.run(SCENARIO, out=tmp_path_factory.mktemp("runs") / "odd name?#%")
 
 
-def same_weights(a, b):
-    return a.keys() == b.keys() and all(torch.equal(a[name], b[name]) for name in a)
+def same_weights(first, second):
+    return first.keys() == second.keys() and all(
+        torch.equal(first[name], second[name]) for name in first
+    )
 
 
 def wait_until(condition):
@@ -84,7 +87,7 @@ def test_results(finished):
     assert list(last.test_loss) == [node["test_loss"] for node in run.summary["nodes"]]
     assert list(run.events.index) == list(range(1, run.summary["recording"]["events"] + 1))
     assert (run.events.kind == "gradient_ready").sum() == run.summary["steps"]
-    assert sum(x.numel() for x in run.state_dict(1).values()) == run.summary["parameters"]
+    assert sum(tensor.numel() for tensor in run.state_dict(1).values()) == run.summary["parameters"]
     with pytest.raises(FileNotFoundError, match="node 2 does not exist"):
         run.state_dict(2)
     with pytest.raises(FileNotFoundError, match="not a run directory"):

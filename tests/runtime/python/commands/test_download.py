@@ -57,7 +57,9 @@ def serve(files, tls=None):
 def user(sandbox):
     """A sandbox with an empty cache and no proxy."""
     unwanted = re.compile(r".*_proxy|CAPS_DATA_DIR|SSL_CERT_FILE", re.IGNORECASE)
-    kept = {k: v for k, v in sandbox.environment.items() if not unwanted.fullmatch(k)}
+    kept = {
+        name: value for name, value in sandbox.environment.items() if not unwanted.fullmatch(name)
+    }
     sandbox.environment = {**kept, "XDG_CACHE_HOME": str(sandbox.path / "cache")}
     sandbox.datasets = sandbox.path / "cache/caps/datasets"
     return sandbox
@@ -68,6 +70,7 @@ def contents(folder):
 
 
 def accept(content):
+    """Returns the option that makes `download` accept `content` in place of an official file."""
     return f"--sha256={hashlib.sha256(content).hexdigest()}"
 
 
@@ -90,7 +93,7 @@ def test_one_attempt_names_the_checksums_of_all_copied_files(user):
         (folder / name).write_text(name)
     download = "download", "fashion_mnist", "--mirror=."
     checksums = re.findall(r"--sha256 (\w+)", user.command(*download, code=3))
-    user.command(*download, *(f"--sha256={x}" for x in checksums))
+    user.command(*download, *(f"--sha256={checksum}" for checksum in checksums))
 
 
 def test_a_folder_can_be_the_mirror(user, tmp_path):
@@ -150,6 +153,7 @@ def test_following_the_offline_instructions_installs_an_archive(user):
     archive.parent.mkdir(parents=True)
     with tarfile.open(archive, "w:gz") as tar:
         member = tarfile.TarInfo("cifar-10-batches-bin/data_batch_1.bin")
+        # A record of CIFAR-10 is a label byte and 3 x 32 x 32 pixels.
         member.size = 2 * 3073
         tar.addfile(member, io.BytesIO(bytes(member.size)))
     user.command(*command.split(), accept(archive.read_bytes()), "--mirror=file:///nowhere")

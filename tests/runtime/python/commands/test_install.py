@@ -44,6 +44,7 @@ def test_importing_loads_no_large_library():
 
 
 def test_search_order_of_the_executable(tmp_path, capfd):
+    """Each executable that the test adds takes precedence over all earlier ones."""
     clone = tmp_path / "my clone"
     shutil.copytree(ROOT / "runtime/python", clone / "runtime/python")
     for name in ("CMakeLists.txt", "pyproject.toml"):

@@ -1,4 +1,7 @@
-"""The Python projects of `new protocol`; tests/plugins/out_of_tree.cmake builds those in C++."""
+"""The Python projects that `new protocol` creates.
+
+tests/plugins/out_of_tree.cmake tests the C++ projects.
+"""
 
 import pytest
 import torch
