@@ -34,6 +34,7 @@ def network(uplink, downlink, latency):
 
 
 def record(sandbox, *settings, **options):
+    """Runs the scenario whose known parameters `calibrate` is to recover."""
     (sandbox.path / "true.toml").write_text(SCENARIO)
     sandbox.train("true", *settings, **options)
 
@@ -162,7 +163,7 @@ def test_a_host_receives_a_payload_once(sandbox):
 def test_processes_become_hosts(sandbox):
     record(sandbox, "clock.kind=real", flags=["--processes=2"])
     _, fit = calibrate(sandbox)
-    assert [len(x["nodes"]) for x in fit["host"]] == [2, 2]
+    assert [len(host["nodes"]) for host in fit["host"]] == [2, 2]
     sandbox.train("fit", out="again")
     assert "host" not in calibrate(sandbox, "--pooled")[1]
 
@@ -184,6 +185,7 @@ def test_recovers_a_lossy_network(sandbox):
 
 @pytest.mark.long
 def test_uncertain_clocks_determine_only_the_round_trip(sandbox):
+    """The recording is edited so that the clock of the server, node 4, is 20 ms ahead."""
     record(sandbox, SYNC, network(10, 10, 5))
     with contextlib.closing(sqlite3.connect(sandbox.path / "out" / "run.caps")) as database:
         database.executescript("""
@@ -198,6 +200,7 @@ def test_uncertain_clocks_determine_only_the_round_trip(sandbox):
 
 
 def test_hosts_that_warm_up_are_not_taken_for_latency(sandbox):
+    """The recording is edited into a real run in which three workers' pulls arrive 50 ms late."""
     record(sandbox, SYNC, network(10, 10, 1), "network.queueing=fair")
     with contextlib.closing(sqlite3.connect(sandbox.path / "out" / "run.caps")) as database:
         database.executescript("""

@@ -19,6 +19,7 @@ training = {{steps = {STEPS}, batch_size = 4}}
 optimizer.lr = 0.001
 protocol.name = "allreduce_sgd"
 """
+# A step time that the scenario sets, instead of one from FLOPs or from a measurement.
 GIVEN = "compute.step_time=20ms"
 VECTOR_BYTES = 4 * (50 * 50 + 1) * 10
 # One pass over the parameters then takes 1 ms.
@@ -149,7 +150,10 @@ SERVER = "protocol.name=sync_sgd"
 )
 @pytest.mark.matrix(3)
 def test_memory_traffic_takes_time(box, settings, passes_before_sending, passes_after):
-    """The run ends when its last update begins."""
+    """The numbers of passes over the parameters are those of scenarios/cost_rules.md.
+
+    The last update is not charged, because the run ends when it begins.
+    """
     result = run(box, GIVEN, MEMORY, *settings)
     passes = STEPS * passes_before_sending + (STEPS - 1) * passes_after
     seconds = STEPS * STEP_TIME + passes * PASS_TIME
@@ -277,7 +281,9 @@ def test_compare_by_protocol_and_bandwidth(box):
     utilization = [row["compute_utilization"]["mean"] for row in rows]
     assert utilization[0] < utilization[1] < utilization[3] > utilization[2] > utilization[0]
     # All rows share one measurement.
-    compute = [x * row["virtual_seconds"]["mean"] for x, row in zip(utilization, rows)]
+    compute = [
+        fraction * row["virtual_seconds"]["mean"] for fraction, row in zip(utilization, rows)
+    ]
     assert compute == approx([compute[0]] * 4, rel=1e-9)
     figure = "".join(ElementTree.parse(box.path / "out/utilization.svg").getroot().itertext())
     assert "allreduce_sgd" in figure and "diloco" in figure

@@ -11,7 +11,8 @@ data = {name = "synthetic", train = 160, test = 20, height = 4, width = 4}
 model = {name = "mlp", hidden = [6]}
 training = {steps = 3, batch_size = 10}
 """
-#: 1,000 times the 172 parameters of the proxy, and 7 times its last tensor.
+#: The target has 1,000 times the 172 parameters of the proxy, and its last tensor is 7 times as
+#: large as the proxy's.
 TARGET = "target.shapes=['17193x10', '70']"
 #: Both nodes send ten floats in each step.
 PAYLOAD = 2 * 3 * 40
@@ -49,7 +50,8 @@ def size(value):
 
 def test_a_constant_shape_is_fixed(box):
     sent = traffic(box, "protocol.python='sized.py:Posts'", "target.parameters=1e9")
-    assert PAYLOAD < sent < PAYLOAD + 6 * 200  # the envelopes
+    # Each of the six messages has an envelope of less than 200 bytes.
+    assert PAYLOAD < sent < PAYLOAD + 6 * 200
 
 
 @pytest.mark.long
@@ -84,7 +86,7 @@ def test_invalid_declarations(box, declared, target, message):
 @pytest.mark.long
 def test_estimates(box):
     def check(sender):
-        settings = [f"--set={x}" for x in (*SENDERS[sender], TARGET)]
+        settings = [f"--set={setting}" for setting in (*SENDERS[sender], TARGET)]
         return box.command("check", "s.toml", "--trust", *settings)
 
     assert "2 messages and 560 B per round" in check("all-gather")

@@ -1,4 +1,7 @@
-"""The estimates of `check` against the operating system's accounting, and the refusal."""
+"""The memory and disk estimates of `check`, and the refusal of runs that cannot fit.
+
+The estimates are compared with the operating system's accounting of the same run.
+"""
 
 import json
 import os
@@ -71,7 +74,7 @@ def box(sandbox):
 
 def flags(name, *settings):
     settings = [f"protocol.name={name.split()[0]}", *settings]
-    return ["--threads=1", *(f"--set={x}" for x in settings)]
+    return ["--threads=1", *(f"--set={setting}" for setting in settings)]
 
 
 def peak_bytes(box, *arguments):
@@ -101,14 +104,16 @@ def test_estimates_are_close(box, name):
     arguments = flags(name, *CASES[name])
     estimate = json.loads(box.command("check", "s.toml", "--json", *arguments))["estimate"]
     assert 1 / 1.3 < estimate["memory_bytes"] / peak_bytes(box, *arguments) < 1.3
-    written = sum(x.stat().st_size for x in (box.path / "out").iterdir())
+    written = sum(file.stat().st_size for file in (box.path / "out").iterdir())
     # Snapshots of equal replicas compress better than the estimate assumes.
     assert 1 / 1.3 < estimate["disk_bytes"] / written < 1.5
 
 
 @pytest.mark.long
 def test_each_further_node_takes_few_copies_of_the_model(box):
-    few, many = (peak_bytes(box, *flags("dsgd", STEPS, f"nodes.count={x}")) for x in (6, 12))
+    few, many = (
+        peak_bytes(box, *flags("dsgd", STEPS, f"nodes.count={nodes}")) for nodes in (6, 12)
+    )
     # The parameters, the gradient, and the parameters that the neighbors last received.
     assert (many - few) / 6 / MODEL_BYTES < 4
 

@@ -36,7 +36,8 @@ def run(box, *settings):
 @pytest.mark.parametrize(
     "settings, seconds",
     [
-        # An all-reduce sends 6 GB per node.
+        # Four steps take 4 s. Each synchronization takes 10 s, plus 1 s per GB that a node sends: 6
+        # GB in an all-reduce, and 4 GB in each direction in FedAvg.
         ([DILOCO], 4 + 2 * (10 + 6)),
         ([], 4 + 4 * (10 + 6)),
         (["protocol.collective=butterfly"], 4 + 4 * (10 + 6)),
@@ -74,6 +75,7 @@ def test_each_fragment_is_a_synchronization(box):
 )
 @pytest.mark.matrix(5)
 def test_compression_takes_its_rate(box, name, protocol):
+    """Each of four steps computes for 1 s, and then compresses 4 GiB at 1 GB/s."""
     rates = f"network.compression_rates={{{name}='1GB/s', sign='1MB/s'}}"
     result = run(box, "target.shapes=['32768x32768']", protocol, rates)
     assert result["virtual_seconds"] == approx(4 * (1 + 4 * 2**30 / 1e9), rel=0.01)
@@ -82,7 +84,7 @@ def test_compression_takes_its_rate(box, name, protocol):
 def test_profile_is_named_and_replaces_recorded_costs(box):
     result = run(box, "network.host_profile=hivemind", "protocol.compressor=sign")
     assert "with hivemind host costs" in result["target"]["note"]
-    assert any("no time for compression by sign" in x for x in result["warnings"])
+    assert any("no time for compression by sign" in warning for warning in result["warnings"])
     output = box.train("out/scenario", "network.host_profile=ideal", out="ideal")
     assert "time to train 4.0 s" in output
 
@@ -136,6 +138,7 @@ def test_calibrate_refuses_a_table(box, table, error):
 )
 @pytest.mark.matrix(4)
 def test_connection_rate_limits_each_stream(box, settings, gigabytes_per_second):
+    """In each of four steps, a node sends 400 GB. TCP's overhead leaves 100 of 107 MB/s."""
     (box.path / "m.csv").write_text("from,to,rtt,connection_rate\n0,1,1ms,80Mbit/s\n")
     result = run(box, "nodes.count=2", "target.parameters=1e11", *settings)
     assert result["virtual_seconds"] == approx(4 * 400 / gigabytes_per_second, rel=0.01)
@@ -198,7 +201,7 @@ def test_extrapolation_matches_the_full_run(box, settings):
         "tokens_per_second",
     ):
         assert result[key] == approx(full[key], rel=0.02), key
-    low, high = (result[f"extrapolated_seconds_{x}"] for x in ("min", "max"))
+    low, high = (result[f"extrapolated_seconds_{bound}"] for bound in ("min", "max"))
     assert 0.99 * low <= full["virtual_seconds"] <= 1.01 * high
 
 

@@ -1,4 +1,4 @@
-"""The report's table of changes: applying a row to the user's scenario saves what it says."""
+"""The report's table of speedups: the settings of a row save the time that the row predicts."""
 
 import json
 

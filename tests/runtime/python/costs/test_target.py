@@ -1,4 +1,7 @@
-"""Runs that are charged for a target model, against really trained models and closed forms."""
+"""Runs that train a small proxy model, but simulate the time and traffic of a [target].
+
+They are compared with runs that really train the target, and with closed forms.
+"""
 
 import json
 import re
@@ -27,8 +30,9 @@ LARGE = "model.hidden=[960, 960]"
 TARGET = "target.shapes=['960x64', '960', '960x960', '960', '10x960', '10']"
 STEPS = "training.steps=12"
 COMPRESSORS = "top_k", "random_k", "half", "quantize8", "quantize4", "sign", "powersgd", "caps"
-#: How much `caps` skips depends on the model, so make it independent. Without weight decay, a ring
-#: would still omit the zeros of inactive ReLUs.
+#: How much `caps` skips depends on the values of the model, so the proxy could not predict it.
+#: These settings make it skip nothing. Without weight decay, a ring would still omit the zero
+#: gradients of inactive ReLUs.
 SKIPS_NOTHING = ["protocol.block=0", "protocol.precision=full", "optimizer.weight_decay=0.1"]
 OWN_SETTINGS = {
     **SETTINGS,
@@ -82,12 +86,14 @@ def settings_of(protocol):
 def all_pairs():
     """Lists each protocol alone and with each compressor that it accepts."""
     listed = json.loads(program("list", "protocols", "--json"))["components"]
-    options = {x["name"]: {option["key"]: option for option in x["options"]} for x in listed}
+    options = {
+        entry["name"]: {option["key"]: option for option in entry["options"]} for entry in listed
+    }
     for protocol in sorted({*protocols(), *OWN_SETTINGS}):
         yield protocol, "none"
         compressor = options[protocol.partition(",")[0]].get("compressor")
         if compressor and not protocol.startswith("allreduce_sgd,"):
-            yield from ((protocol, x) for x in COMPRESSORS if x in compressor["type"])
+            yield from ((protocol, name) for name in COMPRESSORS if name in compressor["type"])
 
 
 PAIRS = list(all_pairs())
@@ -101,7 +107,7 @@ QUICK_PAIRS = {
 
 @pytest.mark.parametrize(
     "protocol, compressor",
-    [pytest.param(*x, marks=() if x in QUICK_PAIRS else pytest.mark.long) for x in PAIRS],
+    [pytest.param(*pair, marks=() if pair in QUICK_PAIRS else pytest.mark.long) for pair in PAIRS],
 )
 def test_prediction(box, protocol, compressor):
     settings = settings_of(protocol)
@@ -115,9 +121,14 @@ def test_prediction(box, protocol, compressor):
 @pytest.mark.matrix(30)
 @pytest.mark.parametrize(
     "protocol, compressor",
-    [x for x in PAIRS if x[1] == "none" or x[0] in ("dsgd", "allreduce_sgd", "sync_sgd, split")],
+    [
+        pair
+        for pair in PAIRS
+        if pair[1] == "none" or pair[0] in ("dsgd", "allreduce_sgd", "sync_sgd, split")
+    ],
 )
 def test_own_shapes_change_nothing(box, protocol, compressor):
+    """A target with the proxy's own shapes gives the events of a run without a target."""
     settings = [*settings_of(protocol), "host=[{nodes=[0, 1]}]", "training.accumulation_steps=3"]
     if compressor != "none":
         settings.append(f"protocol.compressor='{compressor}'")
@@ -158,7 +169,7 @@ def test_own_shapes_change_no_copied_state(box, protocol):
 
 
 def test_uneven_slices(box):
-    """Whole tensors give a server 93 % of the target, but only 46 % of the proxy."""
+    """Slices of whole tensors give one server 93 % of the target, but only 46 % of the proxy."""
     settings = *settings_of("sync_sgd, split"), "protocol.compressor='powersgd'"
     assert_predicts(box, *settings, "training.steps=3", "compute.memory_bandwidth='100MB/s'")
 
@@ -166,7 +177,7 @@ def test_uneven_slices(box):
 def test_a_single_range_keeps_its_header(box):
     """A bias of the proxy is the fragment that stands for the target's largest matrix."""
     settings = STEPS, "protocol={name='streaming_diloco', compressor='caps'}", *SKIPS_NOTHING
-    trained, predicted = (run(box, *settings, x)["bytes_sent"] for x in (LARGE, TARGET))
+    trained, predicted = (run(box, *settings, model)["bytes_sent"] for model in (LARGE, TARGET))
     assert predicted == approx(trained, rel=1e-3)
 
 
@@ -233,7 +244,7 @@ def test_diloco_10b(box):
 @pytest.mark.matrix(3)
 @pytest.mark.parametrize("protocol", ["streaming_diloco", "fedavg", "allreduce_sgd, int8"])
 def test_timing_only(box, protocol):
-    """It has the events of the trained proxy, but claims no results of training."""
+    """A timing-only run has the events of a run that trains, but reports no results of training."""
     run(box, TARGET, *settings_of(protocol), out="trained")
     result = run(box, TARGET, *settings_of(protocol), "target.timing_only=true")
     columns = "time, kind, source, destination, bytes"
@@ -261,7 +272,10 @@ def build():
 
 
 def test_module_is_resolved_once(box):
-    """The module takes 40 GB unless it is on the meta device. Later commands do without it."""
+    """The module takes 40 GB unless it is built on the meta device.
+
+    The run saves its shapes, so later commands work after the module's file has been deleted.
+    """
     file = box.path / "large.py"
     file.write_text(MODULE)
     settings = "target.python='large.py:build'", STEPS, "recording.snapshot_every_steps=4"
@@ -308,14 +322,14 @@ def test_module_is_resolved_once(box):
     ],
 )
 def test_refusal(box, arguments, message):
-    flags = [x for x in arguments if x.startswith("--")]
-    settings = [x for x in arguments if x not in flags]
+    flags = [argument for argument in arguments if argument.startswith("--")]
+    settings = [argument for argument in arguments if argument not in flags]
     output = box.train("s", "target.parameters=1e9", *settings, flags=flags, code=2)
     assert re.search(f"^error: .*target.*{re.escape(message)}", output, re.MULTILINE), output
 
 
 def test_coarse_proxy(box):
-    """1 % of a slice of 140 parameters is rounded to 1 element."""
+    """1 % of a slice of 140 parameters is rounded from 1.4 elements to 1, which is 29 % less."""
     protocol = "protocol={name='sync_sgd', servers=64, compressor='top_k'}"
     output = box.command("check", "s.toml", "--set=target.parameters=1e9", f"--set={protocol}")
     assert "projected traffic is off by 29 %" in output

@@ -31,7 +31,7 @@ def run(box, *settings):
 
 
 def check(box, *settings, file="s.toml"):
-    return box.command("check", file, *(f"--set={x}" for x in settings))
+    return box.command("check", file, *(f"--set={setting}" for setting in settings))
 
 
 # -- the default timeout --------------------------------------------------------------------------
@@ -78,7 +78,10 @@ def test_default_timeout_is_short_on_fast_links(box):
     "settings, key", [([], "timeout"), (["communication.timeout=adaptive"], "timeout_max")]
 )
 def test_default_timeout_is_recorded(box, settings, key):
-    """Two messages of 4 GB take 6.7 s; the timeout is 10 s more than four times that."""
+    """Two messages of 4 GB take 6.7 s; the timeout is 10 s more than four times that.
+
+    The saved scenario keeps this value, even if the network is then made slower.
+    """
     run(box, *settings)
     assert f'\n{key} = "37s"' in check(box, SLOW, file="out/scenario.toml")
 

@@ -51,12 +51,12 @@ def query(sandbox, sql):
 
 def assert_time(node, rel=1e-6, **expected):
     """Parts that are not given must be zero."""
-    actual = {x: node[x] for x in PARTS}
-    assert actual == approx({x: expected.get(x, 0) for x in PARTS}, rel=rel, abs=1e-9)
+    actual = {part: node[part] for part in PARTS}
+    assert actual == approx({part: expected.get(part, 0) for part in PARTS}, rel=rel, abs=1e-9)
 
 
 def links_of(result):
-    return {x["name"]: x for x in result["links"]}
+    return {link["name"]: link for link in result["links"]}
 
 
 @pytest.mark.parametrize("table", ["link", "network"])
@@ -74,7 +74,7 @@ def test_ring_with_latency_only(sandbox, table):
 
 def test_jitter_is_latency(sandbox):
     result = breakdown(sandbox, "link.latency=30ms", "link.jitter=10ms")
-    assert all(x["transfer"] == 0 and x["latency"] > 0.1 for x in result["nodes"])
+    assert all(node["transfer"] == 0 and node["latency"] > 0.1 for node in result["nodes"])
 
 
 def test_one_straggler(sandbox):
@@ -117,7 +117,9 @@ def test_server_behind_a_slow_uplink(sandbox):
     )
     with open(sandbox.path / "tables" / "time.csv") as file:
         rows = list(csv.DictReader(file))
-    assert [float(x["transfer"]) for x in rows] == [x["transfer"] for x in result["nodes"]]
+    assert [float(row["transfer"]) for row in rows] == [
+        node["transfer"] for node in result["nodes"]
+    ]
     assert "worker 0, transfer: " in (sandbox.path / "charts" / "time.svg").read_text()
     page = (sandbox.path / "out" / "report.html").read_text()
     assert result["findings"][0] in page
@@ -125,7 +127,7 @@ def test_server_behind_a_slow_uplink(sandbox):
 
 
 def test_shared_site_link(sandbox):
-    hosts = ", ".join(f"{{nodes=[{i}], site='lab'}}" for i in range(2))
+    hosts = ", ".join(f"{{nodes=[{node}], site='lab'}}" for node in range(2))
     result = breakdown(
         sandbox,
         "topology.kind=full",
@@ -169,9 +171,9 @@ def test_offline_time(sandbox):
     ]
     result = breakdown(sandbox, "training.steps=60", f"fault=[{', '.join(faults)}]")
     [(end,)] = query(sandbox, "SELECT max(time) / 1e9 FROM event")
-    offline = [x["offline"] for x in result["nodes"]]
+    offline = [node["offline"] for node in result["nodes"]]
     assert offline == approx([0, 0.2, 0.15, end - 0.5], abs=STEP_TIME)
-    assert [x["total"] for x in result["nodes"]] == approx([end] * 4)
+    assert [node["total"] for node in result["nodes"]] == approx([end] * 4)
 
 
 def test_unsampled_clients_do_not_wait(sandbox):
@@ -194,8 +196,8 @@ def test_parts_sum_to_the_time_of_each_node(sandbox, protocol):
     network = ["network.uplink=50Mbit/s", "network.latency=2ms", "compute.step_time_std=3ms"]
     result = breakdown(sandbox, f"protocol.name={protocol}", *network)
     spans = query(sandbox, "SELECT (max(time) - min(time)) / 1e9 FROM event GROUP BY destination")
-    assert [sum(x[part] for part in PARTS) for x in result["nodes"]] == approx(
-        [x for (x,) in spans]
+    assert [sum(node[part] for part in PARTS) for node in result["nodes"]] == approx(
+        [span for (span,) in spans]
     )
     assert result["overview"][0]["transfer"] > 0
 
@@ -207,7 +209,7 @@ def test_real_clock(sandbox, flags):
     assert "On the real clock" in result["notes"][0]
     # Every step waits for messages, which a node's own delay can hide in part.
     assert 0 < result["overview"][0]["latency"] <= result["overview"][0]["total"]
-    assert all(x["compute"] > 0 for x in result["nodes"])
+    assert all(node["compute"] > 0 for node in result["nodes"])
 
 
 def test_fork_that_changes_the_network(sandbox):
@@ -253,7 +255,7 @@ def test_overview_of_a_large_run_shows_the_straggler(sandbox):
     small = ["data.height=2", "data.width=2", "data.train=400", "training.steps=3"]
     result = breakdown(sandbox, "nodes.count=100", *small, "node=[{id=57, slowdown=4}]")
     assert len(result["nodes"]) == 100
-    names = [x["name"] for x in result["overview"]]
+    names = [row["name"] for row in result["overview"]]
     assert len(names) == 17
     assert names[0] == "mean of nodes"
     assert {"node 56", "node 57", "node 58"} <= set(names)

@@ -1,4 +1,7 @@
-"""Outputs and warnings of runs that end, or are evaluated, at a time."""
+"""Outputs and warnings of runs that count time instead of steps.
+
+Such a run sets training.duration or evaluation.interval.
+"""
 
 import json
 
@@ -63,7 +66,9 @@ def test_a_duration_in_which_no_message_arrives(sandbox):
 def test_outputs_count_intervals(sandbox):
     train(sandbox, DURATION, "evaluation.interval=100ms", "checkpoint.every=2")
     assert {row["interval"] for row in sandbox.metrics()} == {"1", "2", "3", "4"}
-    folders = {x.name for x in (sandbox.path / "out/checkpoints").iterdir() if x.is_dir()}
+    folders = {
+        entry.name for entry in (sandbox.path / "out/checkpoints").iterdir() if entry.is_dir()
+    }
     assert folders == {"interval-000002", "interval-000004"}
     for source in "out", "out/run.caps":
         output = sandbox.command("report-data", source, "--quiet", "--classify=none")

@@ -9,6 +9,8 @@ from pytest import approx
 from methods.test_feature_table import FEDERATED, PROGRAMS, program
 
 GUIDE = Path(__file__).parents[4] / "actors/protocols/traffic.md"
+# The symbols of traffic.md: N nodes with K neighbors each, and a model of D parameters in M bytes.
+# A round has H local steps.
 N, K, H = 6, 2, 2
 ROWS, COLUMNS = 256, 1024
 D = ROWS * COLUMNS + ROWS
@@ -58,7 +60,8 @@ REQUIRED = {
     "noloco": ["topology.kind=full", "communication.kind=random_matching"],
 }
 
-#: The compressor, its options, the bytes of a message, and their number in a collective.
+#: The compressor, its options, the bytes of a message, and the number of such messages that a node
+#: sends in a collective.
 COMPRESSORS = [
     ("none", "", M, ALLREDUCE),
     ("half", "", 2 * D, ALLREDUCE),
@@ -78,24 +81,30 @@ def sandbox(shared_sandbox):
 
 
 def bytes_per_step(sandbox, name, options):
-    """The difference between two runs leaves out their first and last messages."""
+    """Returns the bytes per node and step, or per client and round.
+
+    It subtracts a short run from a longer one, which leaves out the first and last messages.
+    """
     (sandbox.path / "s.toml").write_text(SCENARIO)
-    settings = [f"protocol.{x}" for x in f"name={name} {options}".split()] + REQUIRED.get(name, [])
+    settings = [f"protocol.{pair}" for pair in f"name={name} {options}".split()] + REQUIRED.get(
+        name, []
+    )
     unit = "rounds" if name in FEDERATED else "steps"
     totals = []
     for length in 2, 6:
         sandbox.train("s", *settings, f"training.{unit}={length}", flags=["--force"])
         totals.append(json.loads((sandbox.path / "out/summary.json").read_text())["bytes_sent"])
-    replies = M if name == "sync_sgd" else 0  # they would hide an error in a compressor's bytes
+    # The server's uncompressed replies would hide an error in a compressor's bytes.
+    replies = M if name == "sync_sgd" else 0
     return (totals[1] - totals[0]) / 4 / N - replies
 
 
 @pytest.mark.parametrize(("kind", "rows"), [("protocols", PROTOCOLS), ("compressors", COMPRESSORS)])
 def test_every_built_in_has_a_formula(kind, rows):
-    names = {x["name"] for x in json.loads(program("list", kind, "--json"))["components"]}
+    names = {entry["name"] for entry in json.loads(program("list", kind, "--json"))["components"]}
     names -= {*PROGRAMS, "python"}
     assert names == {name for name, *_ in rows}
-    assert not [x for x in names - {"none"} if f"`{x}`" not in GUIDE.read_text()]
+    assert not [name for name in names - {"none"} if f"`{name}`" not in GUIDE.read_text()]
 
 
 def cases():

@@ -49,7 +49,10 @@ class Client(ExecutorClient):
 
 
 class Numbers(IterableDataset):
-    """Shuffles in place with a generator that continues, and remembers its epoch."""
+    """A stream whose order depends on its history: each pass reshuffles the previous order.
+
+    The hundreds of a sample show the epoch that `set_epoch` has set.
+    """
 
     def __init__(self, size=10):
         self.items, self.generator, self.epoch = list(range(size)), random.Random(3), 0
@@ -59,7 +62,7 @@ class Numbers(IterableDataset):
 
     def __iter__(self):
         self.generator.shuffle(self.items)
-        return (100 * self.epoch + x for x in self.items)
+        return (100 * self.epoch + item for item in self.items)
 
 
 class SizedNumbers(Numbers):
@@ -83,7 +86,7 @@ def loader_epochs(loader, owner, count):
     for epoch in range(count):
         if hasattr(owner, "set_epoch"):
             owner.set_epoch(epoch)
-        yield [x.tolist() for x in loader]
+        yield [batch.tolist() for batch in loader]
 
 
 @pytest.fixture(autouse=True)
@@ -103,9 +106,11 @@ def seeded():
 @pytest.mark.parametrize(
     "make",
     [
-        lambda x: data.WeightedRandomSampler([1 + i for i in x.indices], 13, generator=seeded()),
-        lambda x: data.DistributedSampler(x, num_replicas=1, rank=0),
-        lambda x: data.SubsetRandomSampler(range(5), generator=SHARED_GENERATOR),
+        lambda dataset: data.WeightedRandomSampler(
+            [1 + index for index in dataset.indices], 13, generator=seeded()
+        ),
+        lambda dataset: data.DistributedSampler(dataset, num_replicas=1, rank=0),
+        lambda dataset: data.SubsetRandomSampler(range(5), generator=SHARED_GENERATOR),
     ],
 )
 def test_a_sampler_gives_the_epochs_of_a_data_loader_in_any_order(make, drop_last):
@@ -118,6 +123,7 @@ def test_a_sampler_gives_the_epochs_of_a_data_loader_in_any_order(make, drop_las
     SHARED_GENERATOR.manual_seed(1)
     client = Client(range(20), 2, {"drop_last": drop_last}, sampler=make)
     for number in (2, 3, 0, 0, 1, 3):
+        # Requests for another node come in between, and must not affect the order of node 0.
         client.epoch(number, [0, 1, 2, 5, 6], node=1)
         client.read([0])
         assert client.epoch(number, shard[::-1]) == expected[number]
@@ -126,7 +132,7 @@ def test_a_sampler_gives_the_epochs_of_a_data_loader_in_any_order(make, drop_las
 def test_global_generators_differ_by_node_and_epoch():
     client = Client(lambda _: range(50), 2, sampler=data.RandomSampler)
     first = client.epoch(0, range(50))
-    other = [[x - 50 for x in batch] for batch in client.epoch(0, range(50, 100), node=1)]
+    other = [[index - 50 for index in batch] for batch in client.epoch(0, range(50, 100), node=1)]
     assert sorted(np.concatenate(other)) == list(range(50))
     assert other != first != client.epoch(1, range(50))
     assert client.epoch(0, range(50)) == first
@@ -134,7 +140,10 @@ def test_global_generators_differ_by_node_and_epoch():
 
 def test_dry_run_steps_use_the_batch_sampler():
     def equal_lengths(dataset):
-        return [[i for i, x in enumerate(dataset) if len(x) == n] for n in (1, 2)]
+        return [
+            [index for index, sample in enumerate(dataset) if len(sample) == length]
+            for length in (1, 2)
+        ]
 
     client = Client([torch.ones(1 + i % 2) for i in range(5)], batch_sampler=equal_lengths)
     assert client.epoch(1, range(5)) == [[0, 2, 4], [1, 3]]
@@ -160,7 +169,9 @@ def test_nodes_divide_a_stream_that_shuffles_with_global_generators():
             yield items.pop(np.random.randint(len(items)))
 
     client = Client(Generated(shuffled), 3)
-    reads = [client.read([i], node, seed=3 * i + node) for i in range(4) for node in range(3)]
+    reads = [
+        client.read([step], node, seed=3 * step + node) for step in range(4) for node in range(3)
+    ]
     first, second = joined(reads[:6]), joined(reads[6:])
     assert sorted(first) == sorted(second) == list(range(23))
     assert first != second
@@ -172,6 +183,7 @@ def test_epochs_of_streams():
     assert sized.epoch(1, [0]) == [[3], [4], [5]]
     assert sized.epoch(1, [1], node=1) == [[2], [3]]
     endless = Client(Generated(itertools.count), 2, {"accumulation_steps": 3})
+    # A stream without a length gets the positions of 1,000 steps at a time.
     assert len(endless.epoch(0, [0])) == 3000
     assert endless.read([100], node=1) == [801, 803, 805, 807]
 
@@ -182,18 +194,18 @@ def test_a_private_stream_is_built_only_for_its_node():
     client = Client(train, 2, {"node_sizes": [10, 10]}, test=Numbers())
     assert client.call(wire.LoadNode(1)).is_stream
     assert client.epoch(1, range(10, 20), node=1) == [[3], [4], [5]]
-    assert sorted(joined(client.read([i], node=1) for i in range(3))) == list(range(10))
+    assert sorted(joined(client.read([step], node=1) for step in range(3))) == list(range(10))
     assert built == {1}
     assert client.description.test.size == 10
 
 
 def test_the_digest_covers_a_stream():
-    digests = [Client(Numbers(x)).description.train.digest for x in (10, 10, 11)]
+    digests = [Client(Numbers(size)).description.train.digest for size in (10, 10, 11)]
     assert digests[0] == digests[1] != digests[2]
 
 
 def test_the_digest_covers_a_short_stream_in_full():
-    first, second = (Client(Generated([*range(99), x].copy)).description for x in (0, 1))
+    first, second = (Client(Generated([*range(99), last].copy)).description for last in (0, 1))
     assert first.train.digest != second.train.digest
     assert not first.warnings
     assert "only 2048 of its" in Client(Generated(itertools.count)).description.warnings[0]
@@ -203,16 +215,23 @@ def shuffled_part(size, node, generator):
     return torch.randperm(size, generator=generator)[node::4]
 
 
-#: Ways to give a node its quarter of a dataset. `g()` returns a generator, or None.
+#: Ways to give a node its quarter of a dataset. `rng()` returns a generator, or None for the global
+#: one.
 DIVISIONS = {
-    "subset": lambda i, g: data.Subset(range(400), shuffled_part(400, i, g()).tolist()),
-    "large subset": lambda i, g: data.Subset(range(10**5), shuffled_part(10**5, i, g()).tolist()),
-    "rows": lambda i, g: data.TensorDataset(shuffled_part(10**5, i, g()).double()),
-    "list": lambda i, g: shuffled_part(400, i, g()).tolist(),
-    "stream": lambda i, g: Generated(lambda: shuffled_part(400, i, g()).tolist()),
-    "shuffled once": lambda i, g: Generated(shuffled_part(400, i, g()).tolist),
-    "files": lambda i, g: Generated(
-        lambda: (3000 * x + j for x in shuffled_part(40, i, g()).tolist() for j in range(3000))
+    "subset": lambda node, rng: data.Subset(range(400), shuffled_part(400, node, rng()).tolist()),
+    "large subset": lambda node, rng: data.Subset(
+        range(10**5), shuffled_part(10**5, node, rng()).tolist()
+    ),
+    "rows": lambda node, rng: data.TensorDataset(shuffled_part(10**5, node, rng()).double()),
+    "list": lambda node, rng: shuffled_part(400, node, rng()).tolist(),
+    "stream": lambda node, rng: Generated(lambda: shuffled_part(400, node, rng()).tolist()),
+    "shuffled once": lambda node, rng: Generated(shuffled_part(400, node, rng()).tolist),
+    "files": lambda node, rng: Generated(
+        lambda: (
+            3000 * file + row
+            for file in shuffled_part(40, node, rng()).tolist()
+            for row in range(3000)
+        )
     ),
 }
 
@@ -221,23 +240,26 @@ def warns_of_overlap(train, is_private=False, test=(0,)):
     sizes = [sum(1 for _ in train(0))] * 4 if is_private else []
     client = Client(train, 4, {"node_sizes": sizes}, test=test)
     reply = client.call(wire.LoadNode(2)) if is_private else client.description
-    return any("overlap" in x for x in reply.warnings)
+    return any("overlap" in warning for warning in reply.warnings)
 
 
 @pytest.mark.parametrize("is_private", [False, True])
 @pytest.mark.parametrize("kind", DIVISIONS)
 def test_parts_of_different_shuffles_get_a_warning(kind, is_private):
+    """Quarters of shuffles overlap, unless all nodes shuffle with the same seed."""
     divide = DIVISIONS[kind]
-    assert warns_of_overlap(lambda i: divide(i, lambda: None), is_private)
-    assert not warns_of_overlap(lambda i: divide(i, seeded), is_private)
+    assert warns_of_overlap(lambda node: divide(node, lambda: None), is_private)
+    assert not warns_of_overlap(lambda node: divide(node, seeded), is_private)
 
 
 def test_other_overlaps_get_a_warning():
     shared = seeded()
-    assert warns_of_overlap(lambda i: shuffled_part(400, i, shared).tolist(), is_private=True)
-    assert warns_of_overlap(lambda i: random.Random(i).sample(range(400), 100))
+    assert warns_of_overlap(lambda node: shuffled_part(400, node, shared).tolist(), is_private=True)
+    assert warns_of_overlap(lambda node: random.Random(node).sample(range(400), 100))
     assert warns_of_overlap(lambda _: Generated(itertools.count))
-    assert warns_of_overlap(range(8), test=lambda i: data.random_split(range(40), [10] * 4)[i])
+    assert warns_of_overlap(
+        range(8), test=lambda node: data.random_split(range(40), [10] * 4)[node]
+    )
 
 
 @pytest.mark.parametrize(
@@ -245,12 +267,12 @@ def test_other_overlaps_get_a_warning():
     [
         lambda _: data.TensorDataset(torch.randn(50, 2)),
         lambda _: torch.randint(20, [50]).tolist(),
-        lambda i: (torch.randperm(50) + 50 * i).tolist(),
-        lambda i: (torch.randperm(5000) + 5000 * i).tolist(),
-        lambda i: data.random_split(range(100 * i, 100 * i + 100), [80, 20])[0],
-        lambda i: Generated(lambda: (torch.randperm(5000) + 5000 * i).tolist()),
-        lambda i: Generated(lambda: (torch.randperm(50) + 50 * i).tolist()),
-        lambda i: Generated(lambda: (random.random() + i for _ in itertools.count())),
+        lambda node: (torch.randperm(50) + 50 * node).tolist(),
+        lambda node: (torch.randperm(5000) + 5000 * node).tolist(),
+        lambda node: data.random_split(range(100 * node, 100 * node + 100), [80, 20])[0],
+        lambda node: Generated(lambda: (torch.randperm(5000) + 5000 * node).tolist()),
+        lambda node: Generated(lambda: (torch.randperm(50) + 50 * node).tolist()),
+        lambda node: Generated(lambda: (random.random() + node for _ in itertools.count())),
     ],
 )
 def test_random_data_of_each_node_gets_no_warning(train):
@@ -262,16 +284,16 @@ def own_split(node, part):
 
 
 def test_a_node_may_select_from_its_own_data():
-    assert not warns_of_overlap(lambda i: own_split(i, 0), is_private=True)
-    assert not warns_of_overlap(range(-8, 0), test=lambda i: own_split(i, 1))
+    assert not warns_of_overlap(lambda node: own_split(node, 0), is_private=True)
+    assert not warns_of_overlap(range(-8, 0), test=lambda node: own_split(node, 1))
 
 
 @pytest.mark.parametrize("is_private", [False, True])
 def test_training_and_test_parts_of_different_shuffles_get_a_warning(is_private):
     settings = {"node_sizes": [90] * 4 if is_private else []}
-    for train in lambda i: own_split(i, 0), lambda i: range(100 * i, 100 * i + 90):
-        client = Client(train, 4, settings, test=lambda i: own_split(i, 1))
-        assert any("Task.test(node)" in x for x in client.description.warnings)
+    for train in lambda node: own_split(node, 0), lambda node: range(100 * node, 100 * node + 90):
+        client = Client(train, 4, settings, test=lambda node: own_split(node, 1))
+        assert any("Task.test(node)" in warning for warning in client.description.warnings)
 
 
 class Drawn:
@@ -288,14 +310,16 @@ class Drawn:
 @pytest.mark.parametrize(
     "train",
     [
-        lambda g: Generated(lambda: g(0).random(5000).tolist()),
-        lambda g: Drawn(lambda index: g(index).random()),
+        lambda rng: Generated(lambda: rng(0).random(5000).tolist()),
+        lambda rng: Drawn(lambda index: rng(index).random()),
     ],
 )
 def test_the_advice_for_synthetic_samples_ends_the_warning(train):
     warnings = Client(lambda _: train(lambda _: np.random), 4).description.warnings
-    assert any("seed depends on the node" in x for x in warnings)
-    assert not warns_of_overlap(lambda i: train(lambda index: np.random.default_rng([i, index])))
+    assert any("seed depends on the node" in warning for warning in warnings)
+    assert not warns_of_overlap(
+        lambda node: train(lambda index: np.random.default_rng([node, index]))
+    )
 
 
 def test_executors_must_build_the_same_private_dataset():
@@ -328,6 +352,8 @@ def test_copies_of_a_stream_share_its_memory_map(tmp_path):
 
 
 class Augmented:
+    """A dataset whose samples draw from three generators, or, with `path`, are bytes of a file."""
+
     def __init__(self, path=None):
         self.generator, self.path, self.file = np.random.default_rng(), path, None
 
@@ -344,12 +370,12 @@ class Augmented:
 
 def test_prefetching_changes_neither_batches_nor_later_random_numbers():
     Batch = collections.namedtuple("Batch", "values")  # cannot be imported
-    fields = {"collate": lambda x: Batch(torch.stack(x).tolist())}
+    fields = {"collate": lambda items: Batch(torch.stack(items).tolist())}
     plain, ahead = Client(Augmented(), **fields), Client(Augmented(), prefetch=2, **fields)
-    requests = [([i, 7 - i], i) for i in range(8)]
-    for i in (0, 1, 2, 6, 7, 3):
-        samples, seed = requests[i]
-        found = ahead.read(samples, seed=seed, upcoming=requests[i + 1 : i + 5])
+    requests = [([step, 7 - step], step) for step in range(8)]
+    for step in (0, 1, 2, 6, 7, 3):
+        samples, seed = requests[step]
+        found = ahead.read(samples, seed=seed, upcoming=requests[step + 1 : step + 5])
         assert (found, ahead.seen.noise) == (plain.read(samples, seed=seed), plain.seen.noise)
 
 
@@ -364,11 +390,14 @@ def test_prefetching_processes_do_not_share_file_offsets(tmp_path):
 
 
 def test_prefetching_reads_ahead_once_within_a_bound():
+    """The value of a request is its position among all reads, so it shows when it was read."""
     reads = itertools.count(1)
     prefetcher = prefetch.Prefetcher(lambda _: next(reads), 1)
 
     def read(node, position, ahead):
-        first, *later = (prefetch.Request(node, (position + i,), 0) for i in range(ahead + 1))
+        first, *later = (
+            prefetch.Request(node, (position + offset,), 0) for offset in range(ahead + 1)
+        )
         return prefetcher.read(first, later, is_stream=False)
 
     assert [read(0, 0, 2), read(1, 0, 0), read(0, 1, 0)] == [1, 4, 2]
@@ -384,7 +413,7 @@ def test_errors_of_prefetching_processes():
         return 1 / request.seed if request.seed < 3 else lambda: None
 
     prefetcher = prefetch.Prefetcher(read, 1)
-    failing, working, fatal, unpicklable = (prefetch.Request(0, (), x) for x in range(4))
+    failing, working, fatal, unpicklable = (prefetch.Request(0, (), seed) for seed in range(4))
     assert prefetcher.read(working, [failing], False) == 1
     with pytest.raises(TaskError, match="ZeroDivisionError"):
         prefetcher.read(failing, [], False)
@@ -406,7 +435,7 @@ def unseeded(_=None):
         ({"train": iter(range(4))}, "read only once"),
         ({"train": Generated(list)}, "no samples in pass 1"),
         ({"train": Generated(unseeded)}, "other samples each time"),
-        ({"train": lambda i: Numbers() if i else [1], "nodes": 2}, "one kind of dataset"),
+        ({"train": lambda node: Numbers() if node else [1], "nodes": 2}, "one kind of dataset"),
         ({"train": Numbers(), "settings": {"batch_size": 0}}, "without __len__"),
         ({"train": Numbers(), "sampler": data.RandomSampler}, "cannot have a sampler"),
         ({"train": Numbers(), "labels": [0]}, "Task.labels is not used"),
@@ -420,7 +449,7 @@ def unseeded(_=None):
         ({"batch_sampler": lambda _: [1]}, "non-empty lists"),
         ({"sampler": itertools.cycle}, "does not end"),
         ({"sampler": unseeded}, "another order each time"),
-        ({"sampler": lambda x: data.DistributedSampler(x, 2, 0)}, "shard again"),
+        ({"sampler": lambda dataset: data.DistributedSampler(dataset, 2, 0)}, "shard again"),
         ({"prefetch": True}, "number of processes"),
     ],
 )

@@ -29,6 +29,8 @@ GLOBAL_GENERATOR = np.random.default_rng()
 
 
 class Client(ExecutorClient):
+    """Runs the steps of `task` in an executor, and returns their gradients."""
+
     def __init__(self, task):
         super().__init__(lambda: task)
         self.warnings = " ".join(self.description.warnings)
@@ -39,13 +41,13 @@ class Client(ExecutorClient):
         return self.gradient.clone()
 
     def first_step(self, samples=range(4), seed=0):
-        """Serves a node that has not trained yet."""
+        """Takes a step from the initial weights and buffers, like a node that is new."""
         self.weights[:], self.buffers[:] = self._initial
         return self.step(samples, seed)
 
 
 class Rows:
-    def __init__(self, transform=lambda x: x, size=8):
+    def __init__(self, transform=lambda row: row, size=8):
         self.x, self.transform = torch.randn(size, 3), transform
 
     def __len__(self):
@@ -56,6 +58,8 @@ class Rows:
 
 
 class Stateful(nn.Linear):
+    """A linear layer whose input first passes through `function`, which may change attributes."""
+
     def __init__(self, function, **attributes):
         super().__init__(3, 3)
         self.function, self.dropout = function, nn.Dropout(0.0)
@@ -77,23 +81,23 @@ def _seed():
 @pytest.mark.parametrize(
     ("generator", "draw"),
     [
-        (random.Random(), lambda g: g.random()),
-        (np.random.RandomState(), lambda g: g.rand()),
-        (torch.Generator(), lambda g: torch.rand(1, generator=g)),
+        (random.Random(), lambda rng: rng.random()),
+        (np.random.RandomState(), lambda rng: rng.rand()),
+        (torch.Generator(), lambda rng: torch.rand(1, generator=rng)),
         (None, lambda _: GLOBAL_GENERATOR.random()),
     ],
 )
 def test_own_generators_are_seeded_for_each_batch(generator, draw):
-    client = Client(Task(nn.Linear(3, 1), Rows(lambda x: x + draw(generator)), loss=loss))
-    first, other, again = (client.first_step(seed=x) for x in (1, 2, 1))
+    client = Client(Task(nn.Linear(3, 1), Rows(lambda row: row + draw(generator)), loss=loss))
+    first, other, again = (client.first_step(seed=seed) for seed in (1, 2, 1))
     assert torch.equal(first, again)
     assert not torch.equal(first, other)
     assert not client.warnings
 
 
 def test_gradients_that_share_memory_accumulate_separately():
-    def summed(model, x):
-        return ((model[0].view(1, 3) + model[1].view(1, 3)) * x).sum()
+    def summed(model, batch):
+        return ((model[0].view(1, 3) + model[1].view(1, 3)) * batch).sum()
 
     rows = Rows()
     client = Client(Task(nn.ParameterList([torch.zeros(3), torch.ones(3)]), rows, loss=summed))
@@ -103,28 +107,31 @@ def test_gradients_that_share_memory_accumulate_separately():
 
 def test_collate_may_modify_its_samples():
     def collate(samples):
-        return torch.stack([x.pop("x").mul_(2) for x in samples])
+        return torch.stack([sample.pop("x").mul_(2) for sample in samples])
 
-    data = [{"x": x} for x in torch.randn(8, 3)]
+    data = [{"x": row} for row in torch.randn(8, 3)]
     client = Client(Task(nn.Linear(3, 1), data, loss=loss, collate=collate))
     assert torch.equal(client.first_step(), client.first_step())
 
 
 def test_a_transform_that_modifies_stored_samples_is_reported():
-    data = Rows(lambda x: x.index_fill_(0, torch.randint(3, (1,)), 0))
+    data = Rows(lambda row: row.index_fill_(0, torch.randint(3, (1,)), 0))
     assert "clone a stored sample" in Client(Task(nn.Linear(3, 1), data, loss=loss)).warnings
 
 
 def test_parameters_outside_the_model_are_reported():
     head = nn.Linear(1, 1)
-    task = Task(nn.Linear(3, 1), Rows(), loss=lambda model, x: loss(head, model(x)))
+    task = Task(nn.Linear(3, 1), Rows(), loss=lambda model, batch: loss(head, model(batch)))
     assert "outside Task.model" in Client(task).warnings
-    task.loss = lambda model, x: loss(model, x) * nn.Parameter(torch.ones(()))
+    task.loss = lambda model, batch: loss(model, batch) * nn.Parameter(torch.ones(()))
     assert not Client(task).warnings
 
 
 @pytest.mark.parametrize("size", [100, 3000])
-@pytest.mark.parametrize("wrap", [list, lambda x: x, lambda x: Subset(x, range(len(x) - 1))])
+@pytest.mark.parametrize(
+    "wrap",
+    [list, lambda dataset: dataset, lambda dataset: Subset(dataset, range(len(dataset) - 1))],
+)
 def test_the_digest_covers_every_sample(size, wrap):
     data = Rows(size=size)
     task = Task(nn.Linear(3, 1), wrap(data), loss=loss)
@@ -189,6 +196,7 @@ def test_a_scheduled_setting_of_a_submodule_does_not_leak():
             self.dropout.p = 0.5
         return self.dropout(x)
 
+    # The counter starts at -3, so the fifth step is the first that changes the dropout rate.
     client = Client(Task(Stateful(late_dropout, calls=-3), Rows(), loss=loss))
     for _ in range(4):
         client.step()
@@ -266,8 +274,8 @@ def test_constant_buffers_keep_their_value(value, copied):
 def test_a_running_minimum_that_starts_at_infinity_is_not_averaged():
     model = nn.Sequential(nn.Linear(3, 1), torch.ao.quantization.MinMaxObserver())
     description = Client(Task(model, Rows(), loss=loss)).description
-    local = [x for x in description.buffers if x.is_local]
-    assert [x.name for x in local] == ["1.min_val", "1.max_val", "1.training"]
+    local = [buffer for buffer in description.buffers if buffer.is_local]
+    assert [buffer.name for buffer in local] == ["1.min_val", "1.max_val", "1.training"]
 
 
 def test_a_batch_may_depend_on_the_weights():
@@ -276,7 +284,7 @@ def test_a_batch_may_depend_on_the_weights():
     def collate(samples):
         return model[0](torch.tensor(samples))
 
-    task = Task(model, range(8), loss=lambda model, x: loss(model[1], x), collate=collate)
+    task = Task(model, range(8), loss=lambda model, batch: loss(model[1], batch), collate=collate)
     expected = torch.autograd.grad(loss(model, torch.arange(4)), list(model.parameters()))
     assert_close(Client(task).step(), nn.utils.parameters_to_vector(expected))
 
@@ -341,7 +349,7 @@ class Peft(nn.Sequential):
 def test_eval_mode_is_kept_unless_it_comes_from_loading(wrapper, base, is_training, warns):
     client = Client(Task(wrapper(base, nn.Linear(3, 1)), Rows(), loss=loss))
     client.call(wire.Evaluate(client.model, "train", [0, 1, 2, 3]))
-    assert {x.training for x in base.modules()} == {is_training}
+    assert {module.training for module in base.modules()} == {is_training}
     assert ("'0' is in eval mode" in client.warnings) == warns
 
 
@@ -422,26 +430,30 @@ class Roles(nn.Module):
         x = nn.functional.conv1d(x, self.convolution_kernel)
         x = torch.einsum("bei,eio->beo", [x, self.matrix_stack]) + self.bias_stack
         x = x @ self.matrix_free.t()
-        a, b = self.output_first(x), self.output_second(x.transpose(1, 2))
-        return (a @ b).sum() + self.frozen(self.matrix_adapter(x))
+        first, second = self.output_first(x), self.output_second(x.transpose(1, 2))
+        return (first @ second).sum() + self.frozen(self.matrix_adapter(x))
 
 
 def roles_of(model):
     parameters = Client(Task(model, Rows(), loss=loss)).description.parameters
-    return {x.name: x.role for x in parameters}
+    return {parameter.name: parameter.role for parameter in parameters}
 
 
 @pytest.mark.parametrize(
     "convert",
-    [lambda x: x, torch.jit.script, lambda x: torch.jit.trace(x, torch.randn(4, 3))],
+    [
+        lambda model: model,
+        torch.jit.script,
+        lambda model: torch.jit.trace(model, torch.randn(4, 3)),
+    ],
     ids=["eager", "script", "trace"],
 )
 def test_roles_follow_from_modules_and_their_use(convert):
     pattern = "matrix_stack|norm_weight|[a-z]+"
     expected = {
         name: re.match(pattern, name)[0]
-        for name, x in Roles().named_parameters()
-        if x.requires_grad
+        for name, parameter in Roles().named_parameters()
+        if parameter.requires_grad
     }
     assert roles_of(convert(Roles())) == expected
 
@@ -517,7 +529,9 @@ def test_only_task_functions_are_called(tmp_path, monkeypatch):
         monkeypatch.setattr(sys, name, list(getattr(sys, name)))
     file = tmp_path / "entry_points.py"
     file.write_text(ENTRY_POINTS)
-    assert [load(f"{file}:{x}").model.in_features for x in ("decorated", "partial")] == [1, 2]
+    assert [
+        load(f"{file}:{function}").model.in_features for function in ("decorated", "partial")
+    ] == [1, 2]
     for name in (
         "os:system",
         "torch:load",
@@ -584,4 +598,4 @@ def test_private_training_needs_disjoint_samples(parts, error):
 )
 def test_private_training_warns_of_unprotected_values(train, warning):
     found = overlap.OverlapCheck(True, torch.manual_seed, [TABLE]).add({0: train})
-    assert [warning in x for x in found] == ([True] if warning else [])
+    assert [warning in message for message in found] == ([True] if warning else [])

@@ -89,6 +89,8 @@ def other_limits():
 
 
 def all_end(processes):
+    """Waits until all `processes` have ended."""
+
     def has_ended(process):
         with contextlib.suppress(psutil.NoSuchProcess):
             return process.status() == psutil.STATUS_ZOMBIE
@@ -131,7 +133,9 @@ def test_a_changed_library_or_a_lost_server_repeats_the_import(probe):
     os.utime(probe.startup_file, (1, 1))
     probe.run()
     assert probe.starts() == 2
-    servers = [x for x in psutil.Process().children() if "fork_server" in " ".join(x.cmdline())]
+    servers = [
+        child for child in psutil.Process().children() if "fork_server" in " ".join(child.cmdline())
+    ]
     for server in servers:
         server.kill()
     all_end(servers)
@@ -165,7 +169,7 @@ caps.run("ring.toml", None, {"training.epochs": 100000}, out="out", threads=1)
     with subprocess.Popen([sys.executable, "-c", script], cwd=sandbox.path, **streams) as caller:
         assert any(line.startswith("epoch") for line in caller.stdout)
         processes = psutil.Process(caller.pid).children(recursive=True)
-        processes = [x for x in processes if script not in x.cmdline()]
+        processes = [process for process in processes if script not in process.cmdline()]
         assert len(processes) == 4  # the program, the server, a supervisor and its executor
         caller.kill()
         all_end(processes)
@@ -175,6 +179,7 @@ caps.run("ring.toml", None, {"training.epochs": 100000}, out="out", threads=1)
 
 def test_a_killed_program_takes_its_own_server_with_it(sandbox):
     command = [os.environ["CAPS_RUNTIME"], "--scenario=ring.toml", "--set=training.epochs=100000"]
+    # This names an inherited server that does not exist, so the program must start its own.
     stale = {"CAPS_FORK_SERVER": f"1,12345,{os.getpid()}"}
     options = {"cwd": sandbox.path, "env": sandbox.environment | stale, "stdout": subprocess.PIPE}
     with subprocess.Popen([*command, "--threads=2"], **options) as program:

@@ -1,4 +1,4 @@
-"""Several threads for each tensor operation."""
+"""Runs with `intra_op_threads` above 1, which use several threads for each tensor operation."""
 
 import contextlib
 import json

@@ -1,4 +1,8 @@
-"""Local steps that stay in an executor have the bits of steps that go back to their node."""
+"""Local steps give bit-identical results, wherever the model stays between them.
+
+An executor normally keeps a node's model for several local steps. These tests compare that with
+steps after each of which the model returns to its node. The task is tasks/stages.py.
+"""
 
 import collections
 import json
@@ -29,13 +33,18 @@ FEDERATED = ["fedavg", "fedprox", "scaffold", "fedbuff", "hierarchical_fedavg"]
 
 
 def results(sandbox, out, *ignored):
-    weights = {x.name: x.stem for x in (sandbox.path / out).glob("*.safetensors")}
-    values = {k: [x.tolist() for x in sandbox.weights(out, n).values()] for k, n in weights.items()}
+    """Returns the weights by file, and the metrics without wall times and the `ignored` columns."""
+    nodes = {file.name: file.stem for file in (sandbox.path / out).glob("*.safetensors")}
+    values = {
+        name: [tensor.tolist() for tensor in sandbox.weights(out, node).values()]
+        for name, node in nodes.items()
+    }
     assert values
     return values, [row | dict.fromkeys(["wall_time", *ignored]) for row in sandbox.metrics(out)]
 
 
 def requests(sandbox, *settings, out="out", **options):
+    """Trains, and returns how often the executors have received each kind of request."""
     log = sandbox.path / f"{out}.log"
     sandbox.train("stages", *settings, f"task.options.log={log}", out=out, **options)
     # After the weights are saved, a diagnosis may replay the run.
@@ -53,6 +62,7 @@ def two_rounds(name, steps):
 @pytest.mark.parametrize("recipe", RECIPES)
 @pytest.mark.matrix(4)
 def test_bits_do_not_depend_on_requests(sandbox, recipe):
+    """The executor runs whole rounds, single steps, or rounds that a message interrupts."""
     common = [EXTRAS, *ROUNDS, *RECIPES[recipe], "link.latency=25ms"]
     common.append("compute.memory_bandwidth=1MB/s")
     whole, single, disturbed = (
@@ -64,16 +74,21 @@ def test_bits_do_not_depend_on_requests(sandbox, recipe):
     assert disturbed["gradient"] > whole["gradient"]
     assert results(sandbox, "train") == results(sandbox, "update")
     assert results(sandbox, "train")[0] == results(sandbox, "disturbed")[0]
-    logged = [(sandbox.path / x / "protocol.csv").read_text() for x in ("train", "update")]
+    logged = [(sandbox.path / way / "protocol.csv").read_text() for way in ("train", "update")]
     assert logged[0] == logged[1]
 
 
 @pytest.mark.parametrize("name", [*PEERS, *FEDERATED, "streaming_diloco"])
 @pytest.mark.matrix(7)
 def test_transfers_of_the_model_do_not_grow_with_the_round(sandbox, name):
-    """Only the steps within a session move no model. tests/device counts the bytes."""
+    """Longer rounds add only local steps inside the executor, which transfer no model.
+
+    This test counts requests; tests/device counts the bytes.
+    """
     common = [EXTRAS, "link.latency=1ms", "node=[{id=1, slowdown=1.2}]"]
-    short, long = (requests(sandbox, *common, *two_rounds(name, k), out=str(k)) for k in (12, 36))
+    short, long = (
+        requests(sandbox, *common, *two_rounds(name, steps), out=str(steps)) for steps in (12, 36)
+    )
     assert long.pop("train_step") > 2 * short.pop("train_step")
     assert long == short
 
@@ -95,7 +110,7 @@ def test_a_restart_inside_a_round_matches_single_steps(sandbox):
     fault = "fault=[{kind='restart', node=1, at='35ms', duration='45ms'}]"
     for way in "train", "update":
         sandbox.train("stages", EXTRAS, *ROUNDS, POLICIES, fault, f"protocol.way={way}", out=way)
-    # The state transfer has the name of the handler.
+    # The bytes differ, because a state transfer contains the name of the pending handler.
     assert results(sandbox, "train", "bytes_sent") == results(sandbox, "update", "bytes_sent")
 
 

@@ -35,14 +35,19 @@ training = { steps = 2, batch_size = 2 }
 
 
 def hide_calls_after(last):
-    """Affects the calling thread and the processes that it starts."""
+    """Makes system calls with numbers above `last` fail with ENOSYS.
+
+    The filter affects the calling thread and the processes that it starts.
+    """
     instructions = [
         (0x20, 0, 0, 0),  # load the number of the call
         (0x25, 0, 1, last),  # if it is greater,
         (0x06, 0, 0, 0x0005_0000 | errno.ENOSYS),  # fail,
         (0x06, 0, 0, 0x7FFF_0000),  # else allow it
     ]
-    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *x) for x in instructions))
+    code = ctypes.create_string_buffer(
+        b"".join(struct.pack("HBBI", *instruction) for instruction in instructions)
+    )
     program = struct.pack("HP", len(instructions), ctypes.addressof(code))
     libc = ctypes.CDLL(None, use_errno=True)
     libc.prctl(PR_SET_NO_NEW_PRIVS, *map(ctypes.c_ulong, (1, 0, 0, 0)))
@@ -64,6 +69,7 @@ def start(sandbox, last_call, *arguments, pass_fds=()):
             text=True,
         )
 
+    # A seccomp filter cannot be removed, so it goes on a thread that ends after the start.
     with ThreadPoolExecutor(1) as pool:
         return pool.submit(in_thread).result()
 
@@ -79,8 +85,16 @@ def test_processes_train_and_new_programs_inherit_no_descriptor(sandbox):
             # The head and both other processes have an executor.
             wait_for(lambda: len(list(sandbox.path.glob("*.started"))) >= 3, run)
             head = psutil.Process(run.pid)
-            programs = [x for x in head.children(recursive=True) if x.cmdline() != head.cmdline()]
-            holders = [x for x in [head, *programs] if file.name in [y[0] for y in x.open_files()]]
+            programs = [
+                child
+                for child in head.children(recursive=True)
+                if child.cmdline() != head.cmdline()
+            ]
+            holders = [
+                process
+                for process in [head, *programs]
+                if file.name in [opened[0] for opened in process.open_files()]
+            ]
             assert programs and holders == [head]
             (sandbox.path / "go").touch()
             output = run.communicate(timeout=300)[0]

@@ -1,4 +1,8 @@
-"""A task's optimizers without the program: two executors take turns, against a plain loop."""
+"""The state of a task's optimizers, tested without the program.
+
+Two executors take a node's steps in turn, so any state that stays behind in an executor makes the
+weights differ from those of a plain PyTorch loop.
+"""
 
 import collections
 import copy
@@ -49,30 +53,42 @@ class Node:
 
     def train(self, rate_factor=1.0):
         for step in range(STEPS):
-            own = self.executors[step % 2]
-            own.weights[:] = self.weights
-            missing = own.compute_gradient(training_batch([step % 4])).missing
-            self._step(own, wire.StepRates(step, rate_factor, 0, self.rows[step]), missing)
+            executor = self.executors[step % 2]
+            executor.weights[:] = self.weights
+            missing = executor.compute_gradient(training_batch([step % 4])).missing
+            self._step(executor, wire.StepRates(step, rate_factor, 0, self.rows[step]), missing)
         return self.weights
 
-    def _step(self, own, rates, missing):
-        places = {kind: own.allocate(x.dtype, len(x)) for kind, x in self.vectors.items()}
+    def _step(self, executor, rates, missing):
+        places = {
+            kind: executor.allocate(vector.dtype, len(vector))
+            for kind, vector in self.vectors.items()
+        }
         for kind, place in places.items():
-            own.heap.at(place).copy_(self.vectors[kind])
+            executor.heap.at(place).copy_(self.vectors[kind])
         optimizer_state = wire.OptimizerInput("optimizer", None, self.steps, self.structure, places)
-        gradient = own.gradient.clone()
-        returned = own.call(
+        gradient = executor.gradient.clone()
+        returned = executor.call(
             wire.OptimizerStep(
-                own.model.weights, own.gradient_place.offset, optimizer_state, rates, missing
+                executor.model.weights,
+                executor.gradient_place.offset,
+                optimizer_state,
+                rates,
+                missing,
             )
         )
-        assert torch.equal(own.gradient, gradient)
+        assert torch.equal(executor.gradient, gradient)
+        # If the state does not fit the vectors that the request has offered, the executor asks for
+        # others.
         if (needed := returned.needed_vectors) is not None:
-            places = {kind: own.allocate(x.dtype, x.numel) for kind, x in needed.items()}
-            own.call(wire.StoreOptimizerState(places))
-        self.weights = own.weights.clone()
+            places = {
+                kind: executor.allocate(vector.dtype, vector.numel)
+                for kind, vector in needed.items()
+            }
+            executor.call(wire.StoreOptimizerState(places))
+        self.weights = executor.weights.clone()
         self.steps, self.structure = returned.steps, returned.structure or self.structure
-        self.vectors = {kind: own.heap.at(place).clone() for kind, place in places.items()}
+        self.vectors = {kind: executor.heap.at(place).clone() for kind, place in places.items()}
 
 
 class Experts(nn.Module):
@@ -132,7 +148,7 @@ def adamw(model):
 def test_each_optimizer_of_torch(kind):
     accepted = inspect.signature(kind).parameters
     options = {"momentum": 0.9, "weight_decay": 0.1, "amsgrad": True, "centered": True}
-    options = {key: x for key, x in options.items() if key in accepted}
+    options = {key: value for key, value in options.items() if key in accepted}
     assert_matches_plain_loop(lambda model: kind(groups(model), lr=0.02, **options))
 
 
@@ -166,12 +182,21 @@ def test_float16_parameters_step_in_float32():
 
 
 SCHEDULERS = {
-    "one_cycle": lambda x, steps: lr_scheduler.OneCycleLR(x, [0.01, 0.1], total_steps=steps),
-    "lambdas": lambda x, steps: lr_scheduler.LambdaLR(x, [lambda t: t / steps, lambda t: t % 2]),
-    "sequential": lambda x, steps: lr_scheduler.SequentialLR(
-        x, [lr_scheduler.LinearLR(x, 0.1, 1, 3), lr_scheduler.CosineAnnealingLR(x, steps - 3)], [3]
+    "one_cycle": lambda optimizer, steps: lr_scheduler.OneCycleLR(
+        optimizer, [0.01, 0.1], total_steps=steps
     ),
-    "restarts": lambda x, _: lr_scheduler.CosineAnnealingWarmRestarts(x, 3),
+    "lambdas": lambda optimizer, steps: lr_scheduler.LambdaLR(
+        optimizer, [lambda t: t / steps, lambda t: t % 2]
+    ),
+    "sequential": lambda optimizer, steps: lr_scheduler.SequentialLR(
+        optimizer,
+        [
+            lr_scheduler.LinearLR(optimizer, 0.1, 1, 3),
+            lr_scheduler.CosineAnnealingLR(optimizer, steps - 3),
+        ],
+        [3],
+    ),
+    "restarts": lambda optimizer, _: lr_scheduler.CosineAnnealingWarmRestarts(optimizer, 3),
 }
 
 
@@ -199,7 +224,10 @@ class Quirky(optim.Optimizer):
         super().__init__(parameters, {"lr": 0.05, "shape": torch.tanh})
         self.inner = optim.Adam(self.param_groups[0]["params"], 0.01)
         self.generator = torch.Generator().manual_seed(3)
-        self.anchors = {id(x): x.detach().clone() for x in self.param_groups[0]["params"]}
+        self.anchors = {
+            id(parameter): parameter.detach().clone()
+            for parameter in self.param_groups[0]["params"]
+        }
 
     @torch.no_grad()
     def step(self, closure=None):
@@ -207,7 +235,7 @@ class Quirky(optim.Optimizer):
         self.count = getattr(self, "count", np.float64(0)) + 1
         (group,) = self.param_groups
         group["lr"] *= 0.9
-        for parameter in (x for x in group["params"] if x.grad is not None):
+        for parameter in (weight for weight in group["params"] if weight.grad is not None):
             state = self.state[parameter]
             state["before"], state["last"] = state.get("last", parameter.grad), parameter.grad
             window = state.setdefault("average", Average()).window
@@ -224,8 +252,8 @@ def test_state_outside_of_state():
 
 class Noisy(optim.SGD):
     def step(self):
-        for x in self.param_groups[0]["params"]:
-            x.data += torch.randn_like(x)
+        for parameter in self.param_groups[0]["params"]:
+            parameter.data += torch.randn_like(parameter)
 
 
 def test_global_random_numbers_are_reproducible_and_differ_between_steps():
@@ -233,6 +261,7 @@ def test_global_random_numbers_are_reproducible_and_differ_between_steps():
     start = first.weights
     second.executors.reverse()
     assert torch.equal(first.train(), second.train())
+    # Independent noise adds up to a deviation of sqrt(STEPS), and repeated noise to STEPS.
     assert (first.weights - start).std() < 0.6 * STEPS
 
 
@@ -308,17 +337,29 @@ def cached(model):
 @pytest.mark.parametrize(
     ("optimizer", "scheduler", "message"),
     [
-        (lambda x: optim.LBFGS(x.parameters()), None, "LBFGS.step needs the argument 'closure'"),
-        (adamw, lambda x, _: lr_scheduler.ReduceLROnPlateau(x), "needs the argument 'metrics'"),
-        (lambda x: Secretive(x.parameters()), None, "state that cannot be kept per node"),
-        (lambda x: ScheduleFree(x.parameters(), 1), None, "changes the weights for evaluation"),
-        (lambda x: adamw(copy.deepcopy(x)), None, "a parameter outside Task.model"),
+        (
+            lambda model: optim.LBFGS(model.parameters()),
+            None,
+            "LBFGS.step needs the argument 'closure'",
+        ),
+        (
+            adamw,
+            lambda optimizer, _: lr_scheduler.ReduceLROnPlateau(optimizer),
+            "needs the argument 'metrics'",
+        ),
+        (lambda model: Secretive(model.parameters()), None, "state that cannot be kept per node"),
+        (
+            lambda model: ScheduleFree(model.parameters(), 1),
+            None,
+            "changes the weights for evaluation",
+        ),
+        (lambda model: adamw(copy.deepcopy(model)), None, "a parameter outside Task.model"),
         (cached, None, "must create a new optimizer"),
         (lambda _: None, None, "returned NoneType, expected a torch.optim.Optimizer"),
         (optim.Adam, None, "is the class Adam, expected a function"),
         (adamw(Experts()), None, "is AdamW, expected a function"),
         (None, SCHEDULERS["restarts"], "Task.scheduler needs Task.optimizer"),
-        (adamw, lambda x, _: x, "expected a learning rate scheduler"),
+        (adamw, lambda optimizer, _: optimizer, "expected a learning rate scheduler"),
         (adamw, lambda *_: lr_scheduler.StepLR(adamw(Experts()), 1), "the optimizer that it gets"),
     ],
 )
@@ -328,11 +369,11 @@ def test_refusals(optimizer, scheduler, message):
 
 
 def test_restored_state_creates_no_objects_of_other_classes():
-    own = node(lambda model: Quirky(model.parameters()))
-    own.train()
-    own.structure = own.structure.replace(b'"Average"', b'"subprocess.Popen"')
+    trained = node(lambda model: Quirky(model.parameters()))
+    trained.train()
+    trained.structure = trained.structure.replace(b'"Average"', b'"subprocess.Popen"')
     with pytest.raises(TaskError, match=r"contains a subprocess\.Popen"):
-        own.train()
+        trained.train()
 
 
 @pytest.mark.parametrize("kind", [optim.SGD, optim.Adam])
@@ -353,8 +394,8 @@ def test_accumulation_in_a_custom_step_is_found(kind, clears_first, period, phas
         # Nothing clears the gradients of the first layer, but nothing uses them either.
         model = nn.Sequential(nn.Embedding(6, 4), nn.Linear(4, 2))
         return Task(
-            model, TOKENS, step=custom_step, optimizer=lambda x: kind(x[1].parameters(), 0.1)
+            model, TOKENS, step=custom_step, optimizer=lambda net: kind(net[1].parameters(), 0.1)
         )
 
     warnings = Node(make_task).description.warnings
-    assert any("accumulates gradients" in x for x in warnings) == (period > 1)
+    assert any("accumulates gradients" in warning for warning in warnings) == (period > 1)

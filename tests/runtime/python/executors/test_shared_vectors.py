@@ -1,4 +1,8 @@
-"""Requests name a node's vectors: what a step then costs, and that the vectors stay intact."""
+"""A request to an executor refers to a node's vectors in shared memory.
+
+These tests check how many requests and copies a step takes, and that neither the task's code nor a
+lost executor can corrupt the vectors.
+"""
 
 import json
 import tempfile
@@ -17,7 +21,8 @@ from tasks import metered
 ROUNDS = "protocol.local_steps=5"
 #: The settings, and the requests and copied vectors from one gradient or round to the next.
 COSTS = {
-    # The gradient leaves autograd; the weights and the momentum are kept against a lost executor.
+    # The gradient is copied out of autograd. The weights and the momentum are copied so that the
+    # step can be repeated if the executor is lost.
     "dsgd": (["training.steps=10"], 2, 3),
     "async_sgd": (["training.steps=10"], 2, 3),
     "local_sgd": ([ROUNDS, "training.steps=50"], 1, 3),
@@ -36,6 +41,7 @@ def train(sandbox, protocol, *settings, out="out"):
 
 @pytest.mark.parametrize("protocol", COSTS)
 def test_requests_and_copied_bytes_per_step(sandbox, protocol):
+    # If the kernel cannot report writes to copy-on-write pages, the executor must copy its inputs.
     with tempfile.TemporaryFile(buffering=0) as file:
         file.write(b"0")
         copied_inputs = 0 if linux.reports_copied_pages(file.fileno()) else 2
@@ -68,8 +74,12 @@ def test_an_executor_that_dies_after_its_writes_changes_no_bit(sandbox, protocol
 @pytest.mark.parametrize("width", [3, 300])
 @pytest.mark.parametrize("has_page_map", [True, False])
 def test_a_rare_write_of_the_model_is_found_and_confined(monkeypatch, width, has_page_map):
+    """A width of 3 gives a vector that is copied, and 300 one that is mapped copy-on-write."""
+
     def loss(model, batch):
-        if batch.tolist() == [7]:  # in no dry run, and without advancing the tensor's version
+        # No dry run reads this sample, and a write through NumPy does not advance the tensor's
+        # version.
+        if batch.tolist() == [7]:
             model.bias.data.numpy()[-1] = 5
         return model.bias.square().sum()
 
@@ -151,6 +161,7 @@ def values_in_a_kept_view(kind, is_late):
 @pytest.mark.filterwarnings("error:the task keeps")
 @pytest.mark.parametrize(
     ("kind", "is_late"),
+    # The last case, a late NumPy view, only gets a warning; see the next test.
     [(kind, is_late) for kind in VIEWS for is_late in (False, True)][:-1],
 )
 def test_a_kept_view_shows_the_weights_of_each_node(kind, is_late):

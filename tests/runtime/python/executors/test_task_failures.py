@@ -22,7 +22,7 @@ def test_a_failed_step_is_located_and_keeps_the_results(sandbox, how, code, mess
     for message in ["node 0 at step 5", *messages]:
         assert message in output
     assert "one sample" not in output
-    assert {"1", "2"} <= {x["epoch"] for x in sandbox.metrics()}
+    assert {"1", "2"} <= {row["epoch"] for row in sandbox.metrics()}
     assert sandbox.weights()["1.num_batches_tracked"] == 4
 
 

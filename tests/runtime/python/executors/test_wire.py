@@ -49,6 +49,7 @@ def python_records(stem):
 
 def python_type(cpp_type, records):
     text = re.sub(r"\w+::", "", cpp_type).replace("vector<named_tensor>", "Tensors")
+    # The C++ type becomes a Python expression: vector<int64_t> evaluates to list[int].
     return eval(text.replace("<", "[").replace(">", "]"), {**records, **PYTHON_TYPES})
 
 
