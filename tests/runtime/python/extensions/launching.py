@@ -31,17 +31,18 @@ needs_current = pytest.mark.skipif(torch.__version__ < "2.6", reason="needs a cu
 
 def launch(sandbox, command, *settings, out="out", code=0):
     (sandbox.path / "s.toml").write_text(SCENARIO)
-    options = [f"--out={out}", "--force", *(f"--set={x}" for x in settings)]
+    options = [f"--out={out}", "--force", *(f"--set={setting}" for setting in settings)]
     return sandbox.command("launch", "--scenario=s.toml", *options, *command.split(), code=code)
 
 
 def launch_code(sandbox, source, *settings, prolog=PROLOG, flags="", **options):
-    """The source starts in line 3."""
+    """Launches `source` as script.py. It starts in line 3, after the two lines of `prolog`."""
     (sandbox.path / "script.py").write_text(prolog + textwrap.dedent(source).lstrip("\n"))
     return launch(sandbox, f"{flags} script.py", *settings, **options)
 
 
 def run_on_gloo(sandbox, command, ranks):
+    """Runs a script on real Gloo processes, without the runtime."""
     with reserved_address() as address:
         variables = dict(zip(("MASTER_ADDR", "MASTER_PORT"), address.split(":")))
         variables |= {"WORLD_SIZE": str(ranks), "OMP_NUM_THREADS": "1", "GLOO_SOCKET_IFNAME": "lo"}
@@ -54,7 +55,7 @@ def run_on_gloo(sandbox, command, ranks):
             for rank in range(ranks)
         ]
         try:
-            assert [x.wait(timeout=300) for x in processes] == [0] * ranks
+            assert [child.wait(timeout=300) for child in processes] == [0] * ranks
         finally:
             for process in processes:
                 process.kill()
@@ -70,7 +71,7 @@ def summary(sandbox, out="out"):
 
 def printed(output):
     """Returns the numbers of the lines that start with "=", in ascending order."""
-    return sorted(float(x) for x in re.findall(r"^= (\S+)$", output, re.MULTILINE))
+    return sorted(float(number) for number in re.findall(r"^= (\S+)$", output, re.MULTILINE))
 
 
 def warnings(sandbox):

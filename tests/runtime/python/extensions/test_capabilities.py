@@ -36,7 +36,7 @@ def warnings(sandbox, *settings, flags=()):
         ({"modes": ("async",)}, "def answer_neighbor"),
         ({"client_privacy": "yes"}, "must be a bool"),
         ({"sites": -1}, "from 0 to 10000"),
-        ({x: {"a": caps.Optimizer()} for x in ("state", "site_state")}, "rename one"),
+        ({name: {"a": caps.Optimizer()} for name in ("state", "site_state")}, "rename one"),
         ({"state": dict.fromkeys("ab", caps.Optimizer()), "a_lr": caps.option(1)}, "named 'a_lr'"),
     ],
 )
@@ -96,7 +96,7 @@ def test_each_optimizer_has_its_keys_and_state(sandbox):
 
 def test_sites_have_an_optimizer_and_call_an_idle_server(sandbox):
     sandbox.train("protocols", capable("ActiveSites"), "protocol.site_lr=0.5", "training.rounds=6")
-    assert all((x == 6 * 2 * 0.5).all() for x in sandbox.weights(node=4).values())
+    assert all((tensor == 6 * 2 * 0.5).all() for tensor in sandbox.weights(node=4).values())
 
 
 # -- client-level privacy ----------------------------------------------------------------------

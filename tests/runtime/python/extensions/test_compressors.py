@@ -48,7 +48,7 @@ def test_error_feedback_follows_a_plain_loop(sandbox):
 def test_only_the_parts_are_sent(sandbox):
     model = "model={hidden=[600], dtype='float64'}"
     sandbox.train("protocols", "protocol.name=allreduce_sgd", model, *compressor("Sign"))
-    parameters = sum(x.numel() for x in sandbox.weights().values())
+    parameters = sum(tensor.numel() for tensor in sandbox.weights().values())
     hops = 12 * 4 * 3  # steps, nodes and receivers
     assert parameters < summary(sandbox)["bytes_sent"] / hops < parameters + 400
 

@@ -24,8 +24,10 @@ def test_results_match_plain_ddp_under_launch(sandbox):
 
 def test_sockets_carry_fewer_bytes(sandbox, capfd):
     run_on_gloo(sandbox, f"{ROOT}/tests/bench/ddp_hook.py --steps 4 embedding dense", 2)
-    rows = [json.loads(x) for x in capfd.readouterr().out.splitlines() if x.startswith("{")]
-    sent = {x["case"]: x["bytes_per_step"] for x in rows}
+    rows = [
+        json.loads(line) for line in capfd.readouterr().out.splitlines() if line.startswith("{")
+    ]
+    sent = {row["case"]: row["bytes_per_step"] for row in rows}
     assert sent["dense adam plain"] == approx(2 * 4 * 257 * 256, rel=0.02)
     assert sent["dense adam lossless"] == approx(sent["dense adam plain"], rel=0.02)
     assert sent["dense adam caps"] == approx(sent["dense adam fp16"], rel=0.02)

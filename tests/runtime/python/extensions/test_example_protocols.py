@@ -136,14 +136,16 @@ def train(sandbox, *settings, **options):
 
 
 def train_without_topology(sandbox, *settings):
-    lines = [x for x in SCENARIO.splitlines() if not x.startswith("topology")]
+    lines = [line for line in SCENARIO.splitlines() if not line.startswith("topology")]
     (sandbox.path / "quadratic.py").write_text(TASK)
     (sandbox.path / "quadratic.toml").write_text("\n".join(lines))
     sandbox.train("quadratic", *settings)
 
 
 def train_clients(sandbox, protocol, *settings):
-    lines = [x for x in SCENARIO.splitlines() if not x.startswith(("topology", "training"))]
+    lines = [
+        line for line in SCENARIO.splitlines() if not line.startswith(("topology", "training"))
+    ]
     (sandbox.path / "quadratic.py").write_text(TASK)
     (sandbox.path / "clients.toml").write_text("\n".join(lines))
     common = f"training.rounds={len(RATES)}", f"protocol.local_steps={LOCAL_STEPS}"
@@ -208,7 +210,7 @@ def test_power_of_choice_follows_the_paper(sandbox):
     settings = "protocol.candidates=4", "protocol.clients_per_round=2"
     train_clients(sandbox, "power_of_choice.py:PowerOfChoice", *settings)
     candidates = receivers_by_round(sandbox, "measure", 4)
-    assert {len(set(x)) for x in candidates} == {4}
+    assert {len(set(drawn)) for drawn in candidates} == {4}
     assert set(candidates.flat) == set(range(NODES))
     expected = power_of_choice(candidates, chosen=2)
     assert_allclose(sandbox.weights(node=NODES)["x"], expected, rtol=0, atol=1e-12)
@@ -228,7 +230,7 @@ def test_rennala_follows_the_paper(sandbox):
     train_without_topology(sandbox, protocol, "protocol.batch=5", "lr_schedule.gamma=1", *speeds)
     with closing(sqlite3.connect(sandbox.path / "out/run.caps")) as recording:
         query = "SELECT source FROM event WHERE kind = 'gradient' AND destination = ?"
-        senders = [x for (x,) in recording.execute(f"{query} ORDER BY sequence", [NODES])]
+        senders = [source for (source,) in recording.execute(f"{query} ORDER BY sequence", [NODES])]
     assert len(senders) == NODES * len(RATES)
     expected = rennala(senders, batch=5, rate=RATES[0])
     assert_allclose(sandbox.weights(node=NODES)["x"], expected, rtol=0, atol=1e-12)

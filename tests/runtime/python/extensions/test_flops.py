@@ -48,12 +48,13 @@ def test_a_product_costs_its_multiplications(name, shapes, options, is_frozen):
     forward, backward = count(lambda: getattr(torch, name)(*inputs, **options))
     assert forward == 2 * getattr(torch, name)(*inputs, **options).sum()
     if len(shapes[-1]) > 1:  # with a vector, a gradient is an elementwise product, which is free
-        assert backward == 2 * sum(x.grad.sum() for x in inputs if x.requires_grad)
+        assert backward == 2 * sum(tensor.grad.sum() for tensor in inputs if tensor.requires_grad)
 
 
 @needs_current
 @pytest.mark.parametrize("key_heads", [4, 2])
 def test_fused_attention_costs_its_products_and_the_scores_again(key_heads):
+    """The forward pass has two products. The backward pass has four, and recomputes the scores."""
     inputs = ones((3, 4, 5, 8), *[(3, key_heads, 7, 8)] * 2)
     scores = 2 * (3 * 4 * 5 * 7) * 8
     counted = count(lambda: functional.scaled_dot_product_attention(*inputs, enable_gqa=True))

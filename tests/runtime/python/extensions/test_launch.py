@@ -58,7 +58,7 @@ def test_weights_agree_with_gloo(sandbox, command, ranks, tolerance):
     run_on_gloo(sandbox, f"scripts/{command} --out real", ranks)
     launch(sandbox, f"scripts/{command} --out simulated", f"nodes.count={ranks}", SLOW)
     for rank in range(ranks):
-        weights = [saved(sandbox, x, rank)["weights"] for x in ("simulated", "real")]
+        weights = [saved(sandbox, folder, rank)["weights"] for folder in ("simulated", "real")]
         torch.testing.assert_close(*weights, rtol=0, atol=tolerance)
 
 
@@ -67,7 +67,9 @@ def test_the_seed_determines_a_script_that_sets_none(sandbox):
         import random, numpy
         print("=", torch.rand(()).item() + random.random() + numpy.random.rand())
     """
-    first, again, other = (printed(launch_code(sandbox, source, f"seed={x}")) for x in (1, 1, 2))
+    first, again, other = (
+        printed(launch_code(sandbox, source, f"seed={seed}")) for seed in (1, 1, 2)
+    )
     assert first == again != other
     assert len(set(first)) == 3
 
@@ -110,6 +112,7 @@ def test_clocks_follow_steps_stragglers_and_sleep(sandbox):
         print("=", time.time() - start)
     """
     times = printed(launch_code(sandbox, source, "node=[{id=1, slowdown=3}]"))
+    # Ten steps take 30 ms each, and the forward pass a third of that. Node 1 is three times slower.
     assert times == approx([3600.31, 3600.31, 3600.93], abs=1e-5)
     assert summary(sandbox)["virtual_seconds"] == approx(3600.93)
     assert [row["step"] for row in sandbox.metrics()] == ["10"] * 3
@@ -125,7 +128,7 @@ def test_asynchronous_work_overlaps_with_computation(sandbox, op):
         print("=", time.monotonic())
     """
     # A ring of three sends 4/3 of 3 MB; headers and acknowledgments add to that.
-    assert all(4 < x < 4.4 for x in printed(launch_code(sandbox, source, SLOW)))
+    assert all(4 < seconds < 4.4 for seconds in printed(launch_code(sandbox, source, SLOW)))
 
 
 def test_buckets_overlap_with_the_backward_pass(sandbox):
@@ -137,8 +140,10 @@ def test_buckets_overlap_with_the_backward_pass(sandbox):
             SLOW,
             "compute.step_time=600ms",
         )
+        # The script does not time the first of its three steps.
         seconds[method] = saved(sandbox, method)["seconds"] / 2
     transfer = seconds["ddp"] - 0.6
+    # A ring of three sends 4/3 of the model's 51,841 floats, at 1 MB/s.
     assert transfer == approx(4 / 3 * 4 * 51_841 / 1e6, rel=0.1)
     # Only the last of the three large layers and the input layer are exposed.
     assert seconds["buckets"] == approx(0.6 + transfer / 3, abs=0.02)
@@ -170,7 +175,7 @@ def test_logged_metrics_become_columns(sandbox):
     launch_code(sandbox, source, "evaluation.every_steps=3")
     columns = "step", "virtual_time", "train_loss", "val_f1", "test_acc"
     rows = [
-        [row[x] and float(row[x]) for x in columns]
+        [row[column] and float(row[column]) for column in columns]
         for row in sandbox.metrics()
         if row["node"] == "0"
     ]
@@ -339,8 +344,8 @@ def test_no_process_outlives_a_failed_run(sandbox):
     """
     ids = printed(launch_code(sandbox, source, "nodes.count=2", code=1))
     assert len(ids) == 4
-    alive = [x for x in psutil.process_iter() if x.pid in ids]
-    assert all(x.status() == "zombie" for x in psutil.wait_procs(alive, timeout=10)[1])
+    alive = [process for process in psutil.process_iter() if process.pid in ids]
+    assert all(process.status() == "zombie" for process in psutil.wait_procs(alive, timeout=10)[1])
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""The ways in which real scripts use GPUs, processes, threads and clocks."""
+"""`launch` on the idioms of real scripts: their use of GPUs, processes, threads and clocks."""
 
 import re
 import subprocess
@@ -506,9 +506,11 @@ def test_peak_rate_charges_flops(sandbox):
             show(torch.nn.LSTM(3, 5), 7, 1, 3)
     """
     one_flop_per_second = "compute={peak_tflops=4e-12, mfu=0.5, slowdown=2}"
+    # The multiply-adds of each layer, in the ascending order of `printed`: linear, LSTM,
+    # convolution and depthwise convolution. A backward pass triples them.
     products = [3 * 2 * 3 * 5, 7 * 4 * 5 * (3 + 5), 3 * 25 * 4 * 2 * 9, 3 * 25 * 16 * 9]
     output = launch_code(sandbox, source, ALONE, one_flop_per_second)
-    assert printed(output) == approx([2 * x for x in products])
+    assert printed(output) == approx([2 * count for count in products])
 
 
 @needs_current
@@ -519,6 +521,7 @@ def test_fused_attention_costs_its_products(sandbox):
         print("=", time.monotonic())
     """
     output = launch_code(sandbox, source, ALONE, "compute={peak_tflops=1e-12, mfu=1}")
+    # Attention has two products in the forward pass and five in the backward pass.
     assert printed(output) == approx([7 * 2 * (2 * 16 * 16 * 8)])
 
 

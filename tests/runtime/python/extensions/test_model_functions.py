@@ -15,6 +15,7 @@ from executors.test_local_steps import BUILT_IN, EXTRAS, POLICIES, ROUNDS, resul
 from tasks.stages import BATCH, Stages, adamw, data, loss
 
 EXAMPLES = Path(__file__).parents[4] / "scenarios/examples/protocols"
+# COUNT is the number of rounds, each of STEPS local steps.
 NODES, STEPS, COUNT = range(2), 3, 2
 CLIENTS = [f"training.rounds={COUNT}", f"protocol.local_steps={STEPS}"]
 PERIODS = ["protocol.steps_per_round=2", "protocol.first_period=2", "protocol.second_period=3"]
@@ -38,7 +39,11 @@ def run(sandbox, method, *settings, **options):
 
 
 def check_costs(sandbox, payload, gradients, busy):
-    """Checks the bytes, and the times of the run and of each node's work, in gradients."""
+    """Checks the traffic and the times of the run.
+
+    `payload` is the bytes without message headers. `gradients` is the length of the run and `busy`
+    the mean compute time of a node, both in units of the time of one gradient.
+    """
     summary = json.loads((sandbox.path / "out/summary.json").read_text())
     assert payload < summary["bytes_sent"] < payload + 200 * summary["messages_sent"]
     assert summary["virtual_seconds"] == approx(gradients * STEP_SECONDS)
@@ -50,7 +55,7 @@ def check_weights(sandbox, node, model):
 
 
 def loaders():
-    return [itertools.cycle(torch.utils.data.DataLoader(data(i), BATCH)) for i in NODES]
+    return [itertools.cycle(torch.utils.data.DataLoader(data(node), BATCH)) for node in NODES]
 
 
 def descend(value, *optimizers):
@@ -72,18 +77,21 @@ def test_fedsam(sandbox, recipe):
     run(sandbox, "fedsam.py:FedSAM", *recipe)
     models, batches = [Stages() for _ in NODES], loaders()
     for _ in range(COUNT):
-        for model, own in zip(models, batches):
+        for model, loader in zip(models, batches):
             optimizer = adamw(model)
-            for batch in itertools.islice(own, STEPS):
+            for batch in itertools.islice(loader, STEPS):
                 ascent = torch.autograd.grad(loss(model, batch), model.parameters())
-                norm, moved = torch.cat([x.flatten() for x in ascent]).norm(), copy.deepcopy(model)
+                norm, moved = (
+                    torch.cat([part.flatten() for part in ascent]).norm(),
+                    copy.deepcopy(model),
+                )
                 for parameter, direction in zip(moved.parameters(), ascent):
                     parameter.data += 0.05 * direction / norm
                 descent = torch.autograd.grad(loss(moved, batch), moved.parameters())
                 for parameter, gradient in zip(model.parameters(), descent):
                     parameter.grad = gradient
                 optimizer.step()
-        average(x.parameters() for x in models)
+        average(client.parameters() for client in models)
     check_weights(sandbox, 2, models[0])
     check_costs(sandbox, COUNT * 4 * 4 * MODEL, 2 * STEPS * COUNT, 2 * STEPS * COUNT)
 
@@ -94,14 +102,17 @@ def test_desloc(sandbox, recipe):
     models, batches = [Stages() for _ in NODES], loaders()
     optimizers = list(map(adamw, models))
     for step in range(1, 15):
-        for i in NODES:
-            descend(loss(models[i], next(batches[i])), optimizers[i])
+        for node in NODES:
+            descend(loss(models[node], next(batches[node])), optimizers[node])
         if step % 2 == 0:
-            average(x.parameters() for x in models)
+            average(model.parameters() for model in models)
         for name, period in ("exp_avg", 4), ("exp_avg_sq", 6):
             if step % period == 0:
-                average([x[name] for x in own.state.values()] for own in optimizers)
+                average(
+                    [state[name] for state in optimizer.state.values()] for optimizer in optimizers
+                )
     check_weights(sandbox, 0, models[0])
+    # In 14 steps, the parameters are averaged seven times, and the moments three and two times.
     check_costs(sandbox, (7 + 3 + 2) * 2 * 4 * MODEL, 14, 14)
 
 
@@ -110,15 +121,17 @@ def test_fedmd(sandbox, recipe):
     run(sandbox, "fedmd.py:FedMD", *recipe)
     models, batches, consensus = [Stages() for _ in NODES], loaders(), None
     for _ in range(COUNT):
-        for model, own in zip(models, batches):
+        for model, loader in zip(models, batches):
             optimizer = adamw(model)
             for _ in range(0 if consensus is None else 2):
                 descend(l1_loss(model(model.public), consensus), optimizer)
-            for batch in itertools.islice(own, STEPS):
+            for batch in itertools.islice(loader, STEPS):
                 descend(loss(model, batch), optimizer)
-        consensus = torch.stack([x(x.public) for x in models]).mean(0).detach()
-    for i in NODES:
-        check_weights(sandbox, i, models[i])
+        consensus = torch.stack([client(client.public) for client in models]).mean(0).detach()
+    for node in NODES:
+        check_weights(sandbox, node, models[node])
+    # Each round ends with a forward pass, a third of a gradient. The second round adds two steps
+    # toward the consensus.
     work = COUNT * (STEPS + 1 / 3) + 2
     check_costs(sandbox, 2 * (2 * COUNT - 1) * 4 * consensus.numel(), work, work)
 
@@ -130,13 +143,16 @@ def test_split_model(sandbox, recipe):
     models[1].back = models[0].back
     of_server = adamw(models[0].back)
     for _ in range(COUNT):
-        optimizers = [adamw(x.front) for x in models]
-        for _, i in itertools.product(range(STEPS), NODES):
-            descend(loss(models[i], next(batches[i])), optimizers[i], of_server)
-        average(x.front.parameters() for x in models)
+        optimizers = [adamw(model.front) for model in models]
+        for _, node in itertools.product(range(STEPS), NODES):
+            descend(loss(models[node], next(batches[node])), optimizers[node], of_server)
+        average(model.front.parameters() for model in models)
     check_weights(sandbox, 2, models[0])
+    # A front travels down and up. So do the 7 activations of each sample and their gradients, and a
+    # label of 8 bytes goes up.
     payload = 2 * COUNT * (2 * 4 * FRONT + STEPS * BATCH * (2 * 4 * 7 + 8))
-    # The second client waits once for the server.
+    # A step takes 1/6 + 1/2 of a gradient at the client, and 1/2 at the server. In each round, the
+    # second client waits once for the server.
     check_costs(sandbox, payload, COUNT * (STEPS * 7 / 6 + 0.5), COUNT * STEPS * 2 / 3)
     sandbox.command("replay", "out", "--verify", "--trust", "--resume-at=9")
 
@@ -144,7 +160,7 @@ def test_split_model(sandbox, recipe):
 @pytest.mark.long
 @pytest.mark.parametrize("method", METHODS)
 def test_the_examples_conform(shared_sandbox, method):
-    settings = [f"--set={x}" for x in METHODS[method]]
+    settings = [f"--set={setting}" for setting in METHODS[method]]
     flags = "--scenario=stages.toml", "--force", "--timeout=300"
     shared_sandbox.command("test-protocol", str(EXAMPLES / method), *flags, *settings)
 
@@ -155,7 +171,8 @@ def test_a_function_can_take_the_usual_step(sandbox, recipe):
     common = [EXTRAS, POLICIES, *ROUNDS, *recipe, "training.max_grad_norm=0.5"]
     for way in "train", "compute":
         sandbox.train("stages", *common, f"protocol.way={way}", out=way)
-    # Only after a gradient does an average list the unused tensors.
+    # The bytes differ, because an average lists the unused tensors only after a gradient, and not
+    # after `compute`.
     assert results(sandbox, "compute", "bytes_sent") == results(sandbox, "train", "bytes_sent")
 
 

@@ -49,8 +49,14 @@ def test_diloco_equals_the_built_in(sandbox, faults):
     ],
 )
 def test_a_group_gives_the_weights_of_the_built_in(sandbox, python, built_in, common, node):
-    common = ["model.dtype=float64", "model.batch_norm=true", *(f"protocol.{x}" for x in common)]
-    sandbox.train("protocols", *(f"protocol.{x}" for x in built_in), *common, out="built_in")
+    common = [
+        "model.dtype=float64",
+        "model.batch_norm=true",
+        *(f"protocol.{option}" for option in common),
+    ]
+    sandbox.train(
+        "protocols", *(f"protocol.{option}" for option in built_in), *common, out="built_in"
+    )
     sandbox.train("protocols", role(python), *common)
     assert_same_weights(sandbox, "out", "built_in", tolerance=1e-12, nodes=[node])
 
@@ -70,7 +76,7 @@ def test_a_node_returns_to_a_ring_in_phase(sandbox, kind, overlaps, at):
         f"fault=[{{kind='{kind}', node=1, at='{at}ms', duration='150ms'}}]",
     )
     assert len(summary(sandbox)["views"]) >= 2
-    assert {x["step"] for x in summary(sandbox)["nodes"]} == {24}
+    assert {node["step"] for node in summary(sandbox)["nodes"]} == {24}
 
 
 @pytest.mark.long
@@ -107,6 +113,7 @@ def test_a_compressor_keeps_quantities_apart(sandbox, ef21):
 
 
 def test_each_average_has_its_own_clipping_center(sandbox):
+    """The handlers of the protocol in tasks/roles.py hold the assertions."""
     sandbox.train("protocols", role("SeveralQuantities"), "protocol.aggregation=centered_clipping")
 
 
@@ -146,11 +153,11 @@ def everything(shared_sandbox):
 
 def test_the_debugger_shows_declared_state(everything):
     commands = "exact on", "goto end", "show 0 state answers", "show 0 state"
-    flags = [f"--command={x}" for x in commands]
+    flags = [f"--command={command}" for command in commands]
     output = everything.command("replay", "out/run.caps", "--trust", "--json", *flags)
     *_, answers, table = map(json.loads, output.splitlines())
     assert answers["values"] == [0, 1, 0, 0, 0, 2, 0, 0]
-    layers = {x["name"]: x for x in table["layers"]}
+    layers = {layer["name"]: layer for layer in table["layers"]}
     assert layers["losses"]["shape"] == "[12]"
     assert layers["heard[3]"]["max"] == 12
     assert summary(everything)["protocol_metrics"]["0"]["losses"] == 12
@@ -262,7 +269,9 @@ def test_idle_nodes_finish_with_their_neighbors(sandbox):
 )
 @pytest.mark.matrix(2)
 def test_a_run_that_would_not_end_fails(sandbox, settings, text):
-    code, output = sandbox.execute("--scenario=protocols.toml", *(f"--set={x}" for x in settings))
+    code, output = sandbox.execute(
+        "--scenario=protocols.toml", *(f"--set={setting}" for setting in settings)
+    )
     assert text in output
     assert code > 0
 
@@ -311,6 +320,6 @@ def test_an_invalid_class_is_refused(sandbox, name, text):
 @pytest.mark.parametrize("name", ["Protocol", "PeerProtocol", "FederatedProtocol", "Compressor"])
 def test_help_explains_every_attribute(name):
     base = getattr(caps, name)
-    assert {x for x in base.__annotations__ if f" {x}: " not in base.__doc__} <= {
+    assert {key for key in base.__annotations__ if f" {key}: " not in base.__doc__} <= {
         "protocol_version"
     }

@@ -18,9 +18,11 @@ FAULTY = "protocol.python=peers.py:Faulty"
 RESTART = 'fault=[{node=1, at="35ms", kind="restart", duration="30ms"}]'
 
 
-def assert_same_weights(sandbox, a, b, tolerance=0, nodes=(0, 1, 2)):
+def assert_same_weights(sandbox, out, other_out, tolerance=0, nodes=(0, 1, 2)):
     for node in nodes:
-        assert_close(sandbox.weights(a, node), sandbox.weights(b, node), atol=tolerance, rtol=0)
+        assert_close(
+            sandbox.weights(out, node), sandbox.weights(other_out, node), atol=tolerance, rtol=0
+        )
 
 
 @pytest.mark.parametrize(
@@ -121,7 +123,8 @@ def noisy(shared_sandbox):
 
 
 def test_views_by_layer_and_shared_seeds(noisy):
-    biases = {x for node in range(4) for x in noisy.weights(node=node)["fc2.bias"].tolist()}
+    """Noisy fills a bias, through `unflatten`, with a number from 1 to 7 that all nodes share."""
+    biases = {bias for node in range(4) for bias in noisy.weights(node=node)["fc2.bias"].tolist()}
     assert len(biases) == 1
     assert biases < set(range(1, 8))
 
@@ -163,14 +166,17 @@ def test_changed_code_is_refused_without_a_copy(sandbox):
 
 
 def code(statement):
+    """Returns the settings that make the protocol Faulty execute `statement` in its `update`."""
     return [FAULTY, f"protocol.code={json.dumps(statement)}"]
 
 
 def sending(expression):
+    """Returns the settings that make the protocol Faulty send the value of `expression`."""
     return [FAULTY, f"protocol.sending={json.dumps(expression)}"]
 
 
 def test_values_that_a_method_always_reads_need_no_request(sandbox):
+    """The protocol in tasks/peers.py counts its requests, and holds the assertion."""
     sandbox.train("protocols", "protocol.python=peers.py:CountingRequests")
 
 
@@ -247,7 +253,7 @@ def test_an_invalid_scenario_is_refused(sandbox, settings, text):
     assert text in sandbox.train("protocols", *settings, code=2)
 
 
-@pytest.mark.parametrize("scenario", sorted(x.name for x in EXAMPLES.glob("*.toml")))
+@pytest.mark.parametrize("scenario", sorted(file.name for file in EXAMPLES.glob("*.toml")))
 @pytest.mark.matrix(5)
 def test_the_examples_are_valid(sandbox, scenario):
     assert "warning" not in sandbox.command("check", "--trust", str(EXAMPLES / scenario))

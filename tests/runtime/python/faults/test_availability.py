@@ -8,6 +8,7 @@ import pandas as pd
 import pytest
 
 TRACE = "availability.file=trace.csv", "availability.unit=1ms"
+# A trace that names node ids, and the live nodes after each of its rows.
 IDS = "time,event,node\n105,remove,1\n205,add,3\n305,add,1\n405,remove,1\n505,remove,0\n605,add,1\n"
 IDS_LIVE = ["0 2", "0 2 3", "0 1 2 3", "0 2 3", "2 3", "1 2 3"]
 
@@ -174,7 +175,7 @@ def test_warnings(sandbox, trace, message):
         ("1,remove,0 2,remove,0", "2: line 1 already removes '0'"),
         ("1,remove,4", "1: there is no training node 4"),
         (
-            " ".join(f"0,add,{x}" for x in "abcdef"),
+            " ".join(f"0,add,{name}" for name in "abcdef"),
             "5: no node is free for 'e'; raise nodes.count to 6",
         ),
         ("0,add,a 0,remove,a", "2: no node is available"),

@@ -25,8 +25,10 @@ def node_process_pids(run):
     while True:
         assert run.poll() is None, run.stdout.read()
         with contextlib.suppress(OSError):
-            pids = [int(x) for x in children.read_text().split()]
-            pids = [x for x in pids if Path(f"/proc/{x}/comm").read_text() == "caps_runtime\n"]
+            pids = [int(pid) for pid in children.read_text().split()]
+            pids = [
+                pid for pid in pids if Path(f"/proc/{pid}/comm").read_text() == "caps_runtime\n"
+            ]
             if len(pids) == 3:
                 return pids
 
@@ -38,12 +40,13 @@ def kill_before_training(sandbox, arguments, processes):
     shutil.copytree(out, backup)
 
     def starts():
-        return sum(x.read_text().count("all nodes start") for x in out.glob("log.txt"))
+        return sum(log.read_text().count("all nodes start") for log in out.glob("log.txt"))
 
     before = starts()
     for _ in range(10):
         with running(sandbox, *arguments) as run:
             pids = node_process_pids(run)
+            # While the head is stopped, it cannot start training between the check and the kill.
             run.send_signal(signal.SIGSTOP)
             if starts() <= before:
                 for process in processes:

@@ -58,7 +58,10 @@ SLOW = ["training.epochs=30", "compute.delay=10ms"]
 
 @pytest.fixture(scope="module")
 def killed(shared_sandbox):
-    """The parts of a killed run in out/, and the results of an undisturbed one."""
+    """Returns a sandbox with the recording parts of a killed run in out/.
+
+    The results of an undisturbed run are in reference/.
+    """
     shared_sandbox.train("tiny", *SLOW, out="reference")
     with running(shared_sandbox, *in_processes(SLOW)) as run:
         wait_for_snapshots(shared_sandbox, run, 3)
@@ -128,11 +131,14 @@ def assert_final_means(sandbox, output, excluded):
         "mean_train_loss": (last.train_loss * last.train_samples).sum() / last.train_samples.sum(),
     }
     assert summary(sandbox)["excluded_nodes"] == excluded
-    reports = [sandbox.command("report-data", x, "--metrics-only") for x in ["out", "out/run.caps"]]
-    reports = [json.loads(x)["final"] for x in reports]
+    reports = [
+        sandbox.command("report-data", source, "--metrics-only")
+        for source in ["out", "out/run.caps"]
+    ]
+    reports = [json.loads(report)["final"] for report in reports]
     for figures in summary(sandbox), *reports:
         assert {key: figures[key] for key in expected} == pytest.approx(expected)
-    (line,) = [x for x in output.splitlines() if x.startswith("final mean")]
+    (line,) = [text for text in output.splitlines() if text.startswith("final mean")]
     assert f"test accuracy {100 * expected['mean_test_acc']:.2f} %" in line
 
 

@@ -78,7 +78,9 @@ def log_of(sandbox):
 
 def results(sandbox, out):
     """Returns the weight files, and the metrics without wall times."""
-    weights = {x.name: x.read_bytes() for x in (sandbox.path / out).glob("[0-9]*.safetensors")}
+    weights = {
+        file.name: file.read_bytes() for file in (sandbox.path / out).glob("[0-9]*.safetensors")
+    }
     assert weights
     return weights, [{**row, "wall_time": None} for row in sandbox.metrics(out)]
 
@@ -107,7 +109,10 @@ def wait_for_snapshots(sandbox, run, processes, count=2):
 
 
 def wait_for_events(sandbox, run, process=0):
-    """Waits for two transactions with events, which a process commits at its own pace."""
+    """Waits until a process has committed two transactions with events to its recording part.
+
+    Each process commits at its own pace, so the head's snapshots do not imply this.
+    """
     part = sandbox.path / "out" / f"part-{process}.caps"
 
     def has_events():
@@ -120,13 +125,17 @@ def wait_for_events(sandbox, run, process=0):
 def node_processes_of(run):
     """Returns the PIDs in the order of their creation, even if they have wrapped around."""
     processes = psutil.process_iter(["ppid", "name"])
-    found = [x.pid for x in processes if x.info == {"ppid": run.pid, "name": "caps_runtime"}]
+    found = [
+        process.pid
+        for process in processes
+        if process.info == {"ppid": run.pid, "name": "caps_runtime"}
+    ]
     pid_max = int(Path("/proc/sys/kernel/pid_max").read_text())
-    return sorted(found, key=lambda x: (x - run.pid) % pid_max)
+    return sorted(found, key=lambda pid: (pid - run.pid) % pid_max)
 
 
 def has_exited(pid):
-    """The files of a zombie stay open until its other threads have ended."""
+    """A zombie counts only after its other threads have ended, because they keep its files open."""
     with contextlib.suppress(psutil.NoSuchProcess):
         process = psutil.Process(pid)
         return process.status() == psutil.STATUS_ZOMBIE and process.num_threads() <= 1
@@ -149,7 +158,13 @@ def running(sandbox, *arguments):
 
 
 def in_processes(settings):
-    return ["--scenario=tiny.toml", "--out=out", "--processes=3", *(f"--set={x}" for x in settings)]
+    """Returns the arguments that run tiny.toml on three node processes."""
+    return [
+        "--scenario=tiny.toml",
+        "--out=out",
+        "--processes=3",
+        *(f"--set={setting}" for setting in settings),
+    ]
 
 
 @pytest.mark.parametrize("name", PROTOCOLS)
@@ -192,7 +207,7 @@ def test_killed_run_resumes_on_any_number_of_processes_with_the_same_bits(sandbo
     assert "from the run snapshot" in sandbox.command("resume", "out", "--processes=4")
     assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
     losses = [
-        sorted((x["node"], x["step"], x["test_loss"]) for x in sandbox.metrics(out))
+        sorted((row["node"], row["step"], row["test_loss"]) for row in sandbox.metrics(out))
         for out in ["out", "reference"]
     ]
     assert losses[0] == losses[1]
@@ -212,7 +227,7 @@ def test_elastic_run_resumes_from_a_snapshot_after_view_changes(sandbox, name, p
     assert "from the run snapshot" in sandbox.command("resume", "out", f"--processes={processes}")
     assert summary(sandbox)["status"] == "degraded"
     assert "killed by signal 9" in summary(sandbox)["views"][0]["cause"]
-    rows = [(x["node"], x["step"]) for x in sandbox.metrics()]
+    rows = [(row["node"], row["step"]) for row in sandbox.metrics()]
     assert len(rows) == len(set(rows))
     # A worker may repeat a few steps, which count toward its server's total.
     assert {node for node, step in rows if int(step) >= 380} >= set("01234")
@@ -225,7 +240,9 @@ def assert_verifies(sandbox, out):
 
 def fork(sandbox, at, *settings, source="out", out="fork", code=0):
     arguments = f"{source}/run.caps", f"--at={at}", f"--out={out}", "--force"
-    return sandbox.command("fork", *arguments, *(f"--set={x}" for x in settings), code=code)
+    return sandbox.command(
+        "fork", *arguments, *(f"--set={setting}" for setting in settings), code=code
+    )
 
 
 def equal_events(sandbox, one, other):
@@ -250,9 +267,10 @@ def test_killed_process_rejoins_by_default_and_the_run_can_be_forked(sandbox, na
     recording = sandbox.path / "out" / "run.caps"
     changes = query(recording, "SELECT sequence FROM event WHERE kind IN ('proposal', 'view')")
     snapshots = query(recording, "SELECT sequence FROM snapshot WHERE kind = 'run'")
+    # A fork just before a change of membership moves to an earlier event "instead".
     assert "instead" in fork(sandbox, changes[0])
     assert summary(sandbox, "fork")["status"] == "ok"
-    at = min(x for x in snapshots if x > changes[-1]) + 5
+    at = min(snapshot for snapshot in snapshots if snapshot > changes[-1]) + 5
     assert "instead" not in fork(sandbox, at, 'fault=[{node=2, at="0s"}]')
     assert equal_events(sandbox, "out", "fork") >= at
     assert summary(sandbox, "fork")["views"][:-1] == views
@@ -265,6 +283,7 @@ def test_killed_process_rejoins_by_default_and_the_run_can_be_forked(sandbox, na
 @pytest.mark.long
 def test_fork_readmits_the_nodes_of_a_process_that_was_down(sandbox):
     settings = ["training.epochs=80", "compute.delay=20ms", "recording.snapshot_every_steps=3"]
+    # A node that is absent from a snapshot has the 10 bytes of `absent_node_state`.
     absent = "SELECT sequence FROM snapshot WHERE kind = 'node' AND length(bytes) = 10"
     with running(sandbox, *in_processes(settings)) as run:
         wait_for_snapshots(sandbox, run, 3, count=1)
@@ -281,7 +300,7 @@ def test_fork_readmits_the_nodes_of_a_process_that_was_down(sandbox):
     sandbox.command("merge", *sorted(sandbox.path.glob("out/part-*.caps")), "--out=out/run.caps")
     fork(sandbox, query(sandbox.path / "out" / "run.caps", absent)[0] + 1)
     assert summary(sandbox, "fork")["views"][-1]["cause"] == "node 2 rejoining"
-    assert {x["step"] for x in summary(sandbox, "fork")["nodes"]} == {400}
+    assert {node["step"] for node in summary(sandbox, "fork")["nodes"]} == {400}
     assert_verifies(sandbox, "fork")
 
 
@@ -292,7 +311,7 @@ def test_fork_of_an_elastic_run_injects_the_remaining_faults(sandbox):
     (snapshot,) = query(sandbox.path / "out" / "run.caps", FIRST_SNAPSHOT)
     for at in [20, snapshot + 5]:
         fork(sandbox, at)
-        assert [x["cause"] for x in summary(sandbox, "fork")["views"]] == ["node 3 leaves"]
+        assert [view["cause"] for view in summary(sandbox, "fork")["views"]] == ["node 3 leaves"]
         assert_verifies(sandbox, "fork")
 
 
@@ -340,7 +359,7 @@ def test_membership_across_processes_is_resolved(sandbox, setting, elastic, time
     plan = json.loads(output)
     membership = plan["scenario"]["membership"]
     assert (membership["elastic"], membership["failure_timeout"]) == (elastic, timeout)
-    assert [warning in x for x in plan["warnings"]] == ([True] if warning else [])
+    assert [warning in message for message in plan["warnings"]] == ([True] if warning else [])
 
 
 @pytest.mark.long
@@ -386,7 +405,7 @@ def test_run_beyond_its_budget_resumes_from_the_latest_snapshot(sandbox, clock, 
     settings += ["recording.budget=400000"]
     sandbox.train("tiny", *settings, out="reference")
     recording = sandbox.path / "out" / "run.caps"
-    arguments = ["--scenario=tiny.toml", "--out=out", *(f"--set={x}" for x in settings)]
+    arguments = ["--scenario=tiny.toml", "--out=out", *(f"--set={setting}" for setting in settings)]
 
     with running(sandbox, *arguments, f"--clock={clock}") as run:
         wait_for((sandbox.path / "out" / "run.caps-snapshot").exists, run)
@@ -394,9 +413,10 @@ def test_run_beyond_its_budget_resumes_from_the_latest_snapshot(sandbox, clock, 
         assert run.wait(60) != 0
     beyond = query(recording, "SELECT sequence FROM snapshot WHERE kind = 'reference'")
     output = sandbox.command("resume", "out")
-    # A killed process may not have replaced the file after its last references.
+    # Beyond the budget, each snapshot replaces the file run.caps-snapshot, and the recording gets
+    # only a reference. A killed process may not have written the file of its last references.
     latest = beyond if ending == signal.SIGKILL else beyond[-1:]
-    assert any(f"from the run snapshot after event {x} " in output for x in latest)
+    assert any(f"from the run snapshot after event {event} " in output for event in latest)
     assert results(sandbox, "out")[0] == results(sandbox, "reference")[0]
     assert len(sandbox.metrics()) == len(sandbox.metrics("reference"))
     assert_verifies(sandbox, "out")
@@ -468,7 +488,7 @@ def test_node_that_keeps_computing_nan_is_evicted(sandbox, name):
     assert summary(sandbox)["status"] == "degraded"
     assert "node 1 is evicted after 4 non-finite updates" in summary(sandbox)["warnings"]
     weights = sandbox.weights(node=0 if name == "dsgd" else 3)
-    assert all(x.isfinite().all() for x in weights.values())
+    assert all(tensor.isfinite().all() for tensor in weights.values())
     sandbox.command("replay", "out/run.caps", "--verify", "--trust")
 
 
@@ -476,7 +496,7 @@ def test_node_with_a_non_finite_gradient_is_restored_from_a_peer(sandbox):
     train_poisoned(sandbox, "nodes=[1], samples=1, gradient_only=true", "training.epochs=2")
     assert summary(sandbox)["status"] == "degraded"
     assert "with the state of node" in log_of(sandbox)
-    assert all(x.isfinite().all() for x in sandbox.weights().values())
+    assert all(tensor.isfinite().all() for tensor in sandbox.weights().values())
 
 
 @pytest.mark.long

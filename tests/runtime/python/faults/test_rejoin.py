@@ -6,7 +6,8 @@ from safetensors.numpy import load_file
 
 from faults.test_recovery import ROUNDS, summary
 
-# A directed ring mixes slowly, so the faults precede consensus.
+# With a learning rate of 0, the nodes only average their initial weights. A directed ring mixes
+# slowly, so the faults happen before the nodes agree.
 AVERAGING = [
     "protocol.name=push_sum",
     "topology={kind='edges', directed=true, edges=[0, 1, 1, 2, 2, 3, 3, 4, 4, 0]}",
@@ -23,7 +24,9 @@ AVERAGING = [
 def parameters(sandbox, out):
     """Returns the final parameters, of shape [nodes, P]."""
     files = [load_file(sandbox.path / out / f"{node}.safetensors") for node in range(5)]
-    return np.array([np.concatenate([x[key].ravel() for key in sorted(x)]) for x in files])
+    return np.array(
+        [np.concatenate([tensors[key].ravel() for key in sorted(tensors)]) for tensors in files]
+    )
 
 
 def distance_from_initial_mean(sandbox):
@@ -87,7 +90,7 @@ def test_returning_worker_ends_with_the_others(sandbox, fault, name, servers):
     settings += ["compute.step_time=10ms", "membership.failure_timeout=30ms"]
     settings += [] if name == "async_sgd" else ROUNDS
     sandbox.train("tiny", *settings)
-    last = {x["node"]: x for x in sandbox.metrics()}
+    last = {row["node"]: row for row in sandbox.metrics()}
     # The worker was away for 30 steps of 10 ms.
     assert float(last["1"]["virtual_time"]) - float(last["0"]["virtual_time"]) < 0.07
     assert last["1"]["step"] == last["0"]["step"] == "60"

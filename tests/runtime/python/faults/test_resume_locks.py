@@ -26,7 +26,7 @@ def reading(part, mode):
 
 def has_open(process, file):
     with contextlib.suppress(psutil.NoSuchProcess):
-        return any(x.path == str(file) for x in psutil.Process(process.pid).open_files())
+        return any(opened.path == str(file) for opened in psutil.Process(process.pid).open_files())
     return False
 
 
