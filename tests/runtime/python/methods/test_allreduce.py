@@ -48,11 +48,12 @@ def query(sandbox, sql, out="out"):
 
 
 def copies(sandbox):
+    """Returns how often a node has received a copy of its predecessor's training state."""
     return query(sandbox, "SELECT count(*) FROM event WHERE kind = 'ring_replica'")[0][0]
 
 
 def assert_identical(sandbox, nodes, out="out"):
-    first, *others = (sandbox.weights(out, x) for x in nodes)
+    first, *others = (sandbox.weights(out, node) for node in nodes)
     for other in others:
         assert_close(other, first, atol=0, rtol=0)
 
@@ -79,7 +80,7 @@ def ddp(shared_sandbox):
     environment = {**os.environ, "GLOO_SOCKET_IFNAME": "lo"}
     command = [sys.executable, folder / "replicas.py", folder, "3"]
     subprocess.run(command, env=environment, check=True, timeout=200)
-    return lambda case: [load_file(folder / f"{case}-{i}.safetensors") for i in range(3)]
+    return lambda case: [load_file(folder / f"{case}-{rank}.safetensors") for rank in range(3)]
 
 
 @pytest.mark.long
@@ -95,7 +96,9 @@ def test_node_0_with_local_buffers_is_rank_0_of_ddp(sandbox, ddp):
 def test_averaged_buffers_are_the_mean_over_the_ranks_of_ddp(sandbox, ddp, variant):
     train_replicas(sandbox, "adamw", 3, *variant)
     ranks = ddp("adamw")
-    expected = {key: (sum(x[key] for x in ranks) / 3).to(ranks[0][key].dtype) for key in ranks[0]}
+    expected = {
+        key: (sum(rank[key] for rank in ranks) / 3).to(ranks[0][key].dtype) for key in ranks[0]
+    }
     assert_close(sandbox.weights(), expected, atol=1e-12, rtol=0)
     assert_identical(sandbox, range(3))
 
@@ -112,7 +115,7 @@ def test_a_crash_neither_loses_nor_repeats_an_update(sandbox, at, steps_of_all):
     for step in range(replicas.STEPS):
         nodes = 3 if step < steps_of_all else 2
         optimizer.zero_grad()
-        (sum(replicas.loss(model, x, dtype) for x in range(nodes)) / nodes).backward()
+        (sum(replicas.loss(model, node, dtype) for node in range(nodes)) / nodes).backward()
         optimizer.step()
     for key, expected in model.named_parameters():
         assert_close(sandbox.weights()[key], expected.detach(), atol=1e-12, rtol=0)
@@ -137,7 +140,7 @@ def test_any_ring_size_equals_a_server_and_sends_the_minimum(sandbox, nodes):
         "tiny", ALLREDUCE, common[0], "model.hidden=[2000]", "training.epochs=1", out="big"
     )
     result = summary(sandbox, "big")
-    model_bytes = sum(4 * x.numel() for x in sandbox.weights("big").values())
+    model_bytes = sum(4 * tensor.numel() for tensor in sandbox.weights("big").values())
     for node in result["nodes"]:
         expected = 2 * (nodes - 1) / nodes * model_bytes * node["step"]
         assert node["bytes_sent"] == pytest.approx(expected, rel=0.01)
@@ -163,10 +166,14 @@ def test_caps_equals_caps_with_a_server_and_sends_less(sandbox, rule):
     sandbox.train("tiny", "protocol.name=sync_sgd", *common, *CAPS, *rule, out="server")
     assert_close(sandbox.weights(), sandbox.weights("server", 5), atol=1e-12, rtol=0)
     assert_identical(sandbox, range(5))
-    dense, sparse = (summary(sandbox, x)["bytes_sent"] for x in ["dense", "out"])
+    dense, sparse = (summary(sandbox, out)["bytes_sent"] for out in ["dense", "out"])
     assert sparse < dense / 2
     with open(sandbox.path / "out" / "protocol.csv") as file:
-        saved = {x["node"]: x["value"] for x in csv.DictReader(file) if x["name"] == "bytes_saved"}
+        saved = {
+            row["node"]: row["value"]
+            for row in csv.DictReader(file)
+            if row["name"] == "bytes_saved"
+        }
     assert sum(map(float, saved.values())) == pytest.approx(dense - sparse, rel=0.02)
 
 
@@ -212,7 +219,7 @@ def test_lost_messages_do_not_change_the_weights(sandbox, name, timeout):
     sandbox.train("tiny", *settings, out="lossless")
     settings += ["link={latency='1ms', message_loss=0.2, duplicate=0.1}"]
     output = sandbox.train("tiny", *settings, f"communication.timeout={timeout}")
-    assert all("may lose accuracy" in x for x in output.splitlines() if "warning" in x)
+    assert all("may lose accuracy" in line for line in output.splitlines() if "warning" in line)
     assert query(sandbox, "SELECT count(*) FROM event WHERE kind = 'probe'")[0][0] > 0
     for node in range(5):
         assert_close(sandbox.weights(node=node), sandbox.weights("lossless", node), atol=0, rtol=0)
@@ -260,7 +267,7 @@ def test_all_nodes_end_identical_after_a_fault(sandbox, name, fault):
     timeout = "membership.failure_timeout=30ms"
     sandbox.train("tiny", *PROTOCOLS[name], *STATEFUL, links, timeout, *FAULTS[fault])
     assert summary(sandbox)["views"]
-    assert {x["step"] for x in summary(sandbox)["nodes"]} == {60}
+    assert {node["step"] for node in summary(sandbox)["nodes"]} == {60}
     assert_identical(sandbox, range(5))
     assert "all as recorded" in sandbox.command("replay", "out/run.caps", "--verify")
 
@@ -273,7 +280,7 @@ def test_an_isolated_node_does_not_affect_the_ring(sandbox, duration):
     sandbox.train("tiny", *settings, f"fault=[{{kind='partition', node=0, at='95ms'{duration}}}]")
     sql = "SELECT count(*) FROM event WHERE kind = 'gradient_ready' AND destination = 1"
     assert query(sandbox, sql) == [(60,)]
-    assert {x["step"] for x in summary(sandbox)["nodes"]} == {60}
+    assert {node["step"] for node in summary(sandbox)["nodes"]} == {60}
     assert_identical(sandbox, range(0 if duration else 1, 5))
 
 

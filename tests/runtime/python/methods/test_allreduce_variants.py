@@ -41,8 +41,12 @@ DILOCO = ["protocol={name='diloco', collective='ring', local_steps=3}"]
 
 def sites(*members, link=""):
     """Settings that put each node on its own host, and these lists of nodes in sites."""
-    hosts = (f"{{nodes=[{x}], site='s{i}'}}" for i, nodes in enumerate(members) for x in nodes)
-    tables = (f"{{name='s{i}'{link}}}" for i in range(len(members)))
+    hosts = (
+        f"{{nodes=[{node}], site='s{site}'}}"
+        for site, nodes in enumerate(members)
+        for node in nodes
+    )
+    tables = (f"{{name='s{site}'{link}}}" for site in range(len(members)))
     return [f"host=[{', '.join(hosts)}]", f"site=[{', '.join(tables)}]"]
 
 
@@ -56,7 +60,7 @@ def step_seconds(sandbox, *settings):
 
 
 def flat(weights):
-    return torch.cat([x.flatten() for x in weights.values()])
+    return torch.cat([tensor.flatten() for tensor in weights.values()])
 
 
 # -- overlap --------------------------------------------------------------------------------------
@@ -68,7 +72,11 @@ def flat(weights):
 )
 @pytest.mark.matrix(2)
 def test_buckets_leave_during_the_last_backward_pass(sandbox, buckets, transfer, accumulation):
-    """Either the last bucket is exposed, or the link is busy from the first one on."""
+    """The all-reduce overlaps with the backward pass of the last mini-batch.
+
+    Either only the last bucket's transfer follows that pass, or the link is the bottleneck, and is
+    busy from the first bucket on.
+    """
     nodes, forward, backward = 4, 0.3, 0.6
     rate = 2 * (nodes - 1) / nodes * WIDE_BYTES * FRAMING / transfer
     seconds = step_seconds(
@@ -79,7 +87,7 @@ def test_buckets_leave_during_the_last_backward_pass(sandbox, buckets, transfer,
         "compute.step_time=900ms",
         f"network={{uplink='{rate:.0f}B/s', queueing='fair'}}",
     )
-    # Acknowledgments share the uplink.
+    # Acknowledgments share the uplink. They add 66 bytes per two frames, or 2.2 %.
     transfer *= 1.022
     last = max(backward + transfer / buckets, backward / buckets + transfer)
     assert seconds == approx((accumulation - 1) * 0.9 + forward + last, rel=0.01)
@@ -120,7 +128,7 @@ def test_rounded_sums_are_small_and_close(sandbox, dtype, size, epsilon):
     sandbox.train("tiny", *common, "optimizer.lr=0", out="start")
     sandbox.train("tiny", *common, "optimizer.lr=1", out="full")
     sandbox.train("tiny", *common, "optimizer.lr=1", f"protocol.allreduce_dtype={dtype}")
-    start, full, rounded = (flat(sandbox.weights(x)) for x in ["start", "full", "out"])
+    start, full, rounded = (flat(sandbox.weights(out)) for out in ["start", "full", "out"])
     assert epsilon / 10 < (rounded - full).norm() / (full - start).norm() < 2 * epsilon
     assert_identical(sandbox, range(nodes))
     expected = 2 * (nodes - 1) * WIDE_BYTES * size / 4
@@ -143,7 +151,7 @@ def test_diloco_rounds_its_updates_but_not_the_weights_or_buffers(sandbox):
 @pytest.mark.matrix(3)
 def test_the_latency_order_is_the_shortest_tour_of_points_on_a_circle(sandbox, protocol):
     angles = random.Random(1).sample(range(7), 7)
-    points = [(math.cos(0.8 * x), math.sin(0.8 * x)) for x in angles]
+    points = [(math.cos(0.8 * angle), math.sin(0.8 * angle)) for angle in angles]
     rows = [
         f"{i},{j},{math.dist(points[i], points[j]):.3f}ms\n"
         for i, j in itertools.combinations(range(7), 2)
@@ -153,9 +161,10 @@ def test_the_latency_order_is_the_shortest_tour_of_points_on_a_circle(sandbox, p
     settings += ["training.epochs=3", "fault=[{node=3, at='35ms'}]", "membership.elastic=true"]
     sandbox.train("tiny", *protocol, *settings)
     sql = "SELECT DISTINCT source, destination FROM event WHERE kind = 'ring_member'"
-    edges = {frozenset(angles[x] for x in edge) for edge in query(sandbox, sql)}
+    edges = {frozenset(angles[node] for node in edge) for edge in query(sandbox, sql)}
+    # After node 3 has crashed, its two neighbors on the circle connect to each other.
     shortcut = frozenset({(angles[3] - 1) % 7, (angles[3] + 1) % 7})
-    assert edges == {frozenset({x, (x + 1) % 7}) for x in range(7)} | {shortcut}
+    assert edges == {frozenset({angle, (angle + 1) % 7}) for angle in range(7)} | {shortcut}
     assert_identical(sandbox, [0, 1, 2, 4, 5, 6])
 
 
@@ -172,6 +181,7 @@ def test_the_traffic_on_the_uplink_of_a_site(sandbox, setting, vectors):
     network = sites([0, 2, 4, 6], [1, 3, 5, 7], link=", uplink='1MB/s'")
     common = ["nodes.count=8", "compute.step_time=1us", "network.queueing=fair"]
     seconds = step_seconds(sandbox, *network, *common, setting)
+    # The factor 1.022 is for the acknowledgments, which share the uplink.
     assert seconds == approx(vectors * WIDE_BYTES * FRAMING * 1.022 / 1e6, rel=0.02)
 
 
@@ -212,7 +222,7 @@ def test_all_nodes_end_identical_after_a_fault(sandbox, protocol, fault):
     settings = [*protocol, *UNEVEN_SITES, *STATEFUL, links, "membership.failure_timeout=30ms"]
     sandbox.train("tiny", *settings, *ALL_FAULTS[fault])
     assert summary(sandbox)["views"]
-    assert {x["step"] for x in summary(sandbox)["nodes"]} == {60}
+    assert {node["step"] for node in summary(sandbox)["nodes"]} == {60}
     assert_identical(sandbox, range(5))
     assert "all as recorded" in sandbox.command("replay", "out/run.caps", "--verify")
 
@@ -253,7 +263,10 @@ def test_streams_multiply_the_rate_under_packet_loss(sandbox):
     """One stream follows the formula of Mathis et al. (1997)."""
     rtt, loss = 0.1, 0.02
     settings = ["nodes.count=2", f"network={{latency='50ms', packet_loss={loss}}}"]
-    one, four = (step_seconds(sandbox, *settings, f"network.connections={x}") for x in (1, 4))
+    one, four = (
+        step_seconds(sandbox, *settings, f"network.connections={connections}")
+        for connections in (1, 4)
+    )
     assert WIDE_BYTES / one == approx(1448 / rtt * math.sqrt(1.5 / loss), rel=0.3)
     # A message waits for its slowest stream.
     assert 2.5 < one / four < 4.2

@@ -18,7 +18,7 @@ def test_caps_skips_the_unused_rows_of_an_embedding(tmp_path):
     command = [sys.executable, STUDY, text, "--program", os.environ["CAPS_RUNTIME"]]
     command += ["--out", tmp_path, "--only", "word2vec", "--methods", "bfloat16"]
     settings = ["training.steps=8", "training.batch_size=16", "evaluation.every_steps=4"]
-    subprocess.run([*command, *(f"--set={x}" for x in settings)], check=True)
+    subprocess.run([*command, *(f"--set={setting}" for setting in settings)], check=True)
 
     results = pd.read_csv(tmp_path / "results.csv", index_col="method")
     dense, traffic = results.loc["float32"], results.mb_per_step

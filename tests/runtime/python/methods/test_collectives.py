@@ -46,7 +46,9 @@ def train_task(sandbox, steps, *settings, out="out"):
         "ring", *task, training, f"optimizer={{lr={RATE}, momentum=0}}", *settings, out=out
     )
     assert_identical(sandbox, range(NODES), out)
-    return [sandbox.weights(out)[x] for x, _ in replicas.make_model("float64").named_parameters()]
+    return [
+        sandbox.weights(out)[name] for name, _ in replicas.make_model("float64").named_parameters()
+    ]
 
 
 def gradients(model, node):
@@ -81,15 +83,19 @@ def test_a_butterfly_gives_the_weights_of_the_ring(sandbox, protocol):
 
 
 def test_powersgd_follows_a_plain_loop(sandbox):
-    """The loop keeps its errors as PyTorch's hook does. The first update reveals the random P."""
+    """The loop keeps its errors as PyTorch's PowerSGD hook does.
+
+    The runtime starts from random factors, which the loop cannot draw. It recovers the first P from
+    the update of a one-step run instead.
+    """
     rank, steps = 2, 8
     first = train_task(sandbox, 1, ALLREDUCE, POWERSGD, out="first")
     model = replicas.make_model("float64")
     errors, q = {}, {}
     for _ in range(steps):
         by_node = [gradients(model, node) for node in range(NODES)]
-        for i, weight in enumerate(x.data for x in model.parameters()):
-            m = torch.stack([x[i] for x in by_node]) + errors.get(i, 0)
+        for i, weight in enumerate(parameter.data for parameter in model.parameters()):
+            m = torch.stack([of_node[i] for of_node in by_node]) + errors.get(i, 0)
             update = m.mean(0)
             if weight.dim() == 2:
                 if i in q:
@@ -101,7 +107,7 @@ def test_powersgd_follows_a_plain_loop(sandbox):
                 errors[i] = m - update
             weight -= RATE * update
     found = train_task(sandbox, steps, ALLREDUCE, POWERSGD)
-    assert_close(found, [x.data for x in model.parameters()], atol=1e-10, rtol=0)
+    assert_close(found, [parameter.data for parameter in model.parameters()], atol=1e-10, rtol=0)
 
 
 def test_streaming_diloco_follows_a_plain_loop(sandbox):
@@ -116,7 +122,9 @@ def test_streaming_diloco_follows_a_plain_loop(sandbox):
     for step in range(1, steps + 1):
         for node, weights in enumerate(local):
             vector_to_parameters(weights.clone(), model.parameters())
-            weights -= RATE * parameters_to_vector(x.contiguous() for x in gradients(model, node))
+            weights -= RATE * parameters_to_vector(
+                gradient.contiguous() for gradient in gradients(model, node)
+            )
         outer.zero_grad(set_to_none=True)
         for fragment, part, offset in zip(fragments, parts, offsets):
             if step == steps or ((step - offset) % period == 0 and step + period <= steps):
@@ -132,13 +140,16 @@ def test_streaming_diloco_follows_a_plain_loop(sandbox):
 @pytest.mark.parametrize("route", [[RING], [BUTTERFLY], [HIERARCHICAL, *UNEVEN_SITES]])
 @pytest.mark.matrix(3)
 def test_error_feedback_covers_every_rounding_of_an_allreduce(sandbox, route):
-    """With nearly constant gradients, only the error of the last of 50 steps remains."""
+    """With nearly constant gradients, error feedback leaves only the rounding error of one step.
+
+    Without it, the errors of all 50 steps add up.
+    """
     common = [ALLREDUCE, *route, "model.dtype=float64", "optimizer.lr=1e-6"]
     common += ["training={steps=50, batch_size=100}"]
     sandbox.train("tiny", *common, out="exact")
     sandbox.train("tiny", *common, FOUR_BITS, "protocol.error_feedback=false", out="dropped")
     sandbox.train("tiny", *common, FOUR_BITS)
-    exact, dropped, kept = (flat(sandbox.weights(x)) for x in ("exact", "dropped", "out"))
+    exact, dropped, kept = (flat(sandbox.weights(out)) for out in ("exact", "dropped", "out"))
     assert (dropped - exact).norm() / (kept - exact).norm() == approx(50, rel=0.3)
     assert_identical(sandbox, range(5))
 
@@ -163,7 +174,10 @@ def simulate(sandbox, steps, *settings):
 
 
 def allreduce_seconds(size):
-    """Acknowledgments share the uplink."""
+    """Returns the time of an all-reduce of `size` bytes among the 8 nodes of TINY_PROXY.
+
+    The factor 1.022 is for the acknowledgments, which share the uplink.
+    """
     return 2 * 7 / 8 * size * FRAMING * 1.022 / 10e6
 
 
@@ -241,7 +255,7 @@ def test_all_nodes_end_identical_after_a_fault(sandbox, name, fault):
     if fault == "cut link":
         assert ("use a ring" in output) == (RING not in settings)
     assert summary(sandbox)["views"]
-    assert {x["step"] for x in summary(sandbox)["nodes"]} == {60}
+    assert {node["step"] for node in summary(sandbox)["nodes"]} == {60}
     assert_identical(sandbox, range(5))
     assert "all as recorded" in sandbox.command("replay", "out/run.caps", "--verify")
 

@@ -1,8 +1,8 @@
 """Trains with each registered compressor at its defaults, in each protocol that offers it.
 
-A run ends near the uncompressed accuracy, or it warns before training and names a setting that
-does. A protocol that warns of instability runs with the setting that it names.
-The data are 10,000 images of Fashion-MNIST at half the resolution.
+A run must end near the uncompressed accuracy. Otherwise, it must warn before training, and name a
+setting with which it does. If a protocol warns of instability, the test applies the setting that
+the warning names. The data are 10,000 images of Fashion-MNIST at half the resolution.
 """
 
 import functools
@@ -38,7 +38,8 @@ OPTIMIZERS = {
     "momentum": "optimizer={name='sgd', lr=0.02, momentum=0.9}",
     "adam": "optimizer={name='adam', lr=0.003}",
 }
-#: Other groups and directions, for each protocol that has these keys.
+#: Variants that compress on a ring, toward a server, or also from the server. Each has the keys
+#: that a protocol needs for it, and its setting.
 VARIANTS = {
     "ring": ({"collective", "consensus_step_size"}, "protocol.collective=ring"),
     "servers": ({"servers", "consensus_step_size"}, "protocol.servers=1"),
@@ -51,14 +52,16 @@ CAPS = "protocol.compressor=caps"
 
 def registered_cases():
     for entry in json.loads(program("list", "protocols", "--json"))["components"]:
-        name, types = entry["name"], {x["key"]: x["type"] for x in entry["options"]}
+        name, types = entry["name"], {option["key"]: option["type"] for option in entry["options"]}
         if "compressor" not in types or footnote(name, compression):
             continue
-        variants = [f"{name},{x}" for x, (keys, _) in VARIANTS.items() if keys <= types.keys()]
+        variants = [
+            f"{name},{variant}" for variant, (keys, _) in VARIANTS.items() if keys <= types.keys()
+        ]
         for protocol in name, *variants:
             for compressor in types["compressor"].removeprefix("one of ").split(", "):
                 if compressor not in ("none", "python"):  # the latter has no default class
-                    yield from ((protocol, x, compressor) for x in OPTIMIZERS)
+                    yield from ((protocol, optimizer, compressor) for optimizer in OPTIMIZERS)
 
 
 CASES = list(registered_cases())
@@ -87,24 +90,29 @@ def box(shared_sandbox):
         content = gzip.decompress(files[f"t10k-{name}-ubyte.gz"])
         return np.frombuffer(content, np.uint8, offset=header)
 
-    x = read("images-idx3", 16).reshape(-1, 1, 14, 2, 14, 2).mean((3, 5)).astype(np.uint8)
-    y = read("labels-idx1", 8).astype(np.int64)
-    arrays = {"x_train": x[:8000], "y_train": y[:8000], "x_test": x[8000:], "y_test": y[8000:]}
+    images = read("images-idx3", 16).reshape(-1, 1, 14, 2, 14, 2).mean((3, 5)).astype(np.uint8)
+    labels = read("labels-idx1", 8).astype(np.int64)
+    arrays = {
+        "x_train": images[:8000],
+        "y_train": labels[:8000],
+        "x_test": images[8000:],
+        "y_test": labels[8000:],
+    }
     np.savez(shared_sandbox.path / "fashion.npz", **arrays)
     (shared_sandbox.path / "s.toml").write_text(SCENARIO)
     return shared_sandbox
 
 
 def plan(box, *settings):
-    return box.command("check", "s.toml", *(f"--set={x}" for x in settings))
+    return box.command("check", "s.toml", *(f"--set={setting}" for setting in settings))
 
 
 @functools.cache
 def stabilizing(box, *settings):
     """Returns the settings that the plan's warnings of instability name."""
     return [
-        "=".join(x)
-        for x in re.findall(r"may be unstable.*; set (\S+) = (.*)", plan(box, *settings))
+        "=".join(advice)
+        for advice in re.findall(r"may be unstable.*; set (\S+) = (.*)", plan(box, *settings))
     ]
 
 
@@ -144,7 +152,9 @@ def test_the_default_works_or_names_a_setting_that_does(box, protocol, optimizer
 
 
 @pytest.mark.matrix(71)
-@pytest.mark.parametrize("protocol, optimizer, compressor", [x for x in CASES if x[2] in LIMITS])
+@pytest.mark.parametrize(
+    "protocol, optimizer, compressor", [case for case in CASES if case[2] in LIMITS]
+)
 def test_a_sparsifier_works_at_its_limit_or_warns(box, protocol, optimizer, compressor):
     settings = f"protocol.compressor={compressor}", LIMITS[compressor]
     if not remedy(box, protocol, optimizer, *settings):

@@ -46,8 +46,8 @@ def train(sandbox):
 
     def run(*settings):
         sandbox.train("quadratic", f"training.steps={STEPS}", f"optimizer.lr={LR}", *settings)
-        files = (sandbox.path / "out" / f"{i}.safetensors" for i in range(NODES))
-        return np.stack([load_file(x)["fc.weight"][0] for x in files])
+        files = (sandbox.path / "out" / f"{node}.safetensors" for node in range(NODES))
+        return np.stack([load_file(file)["fc.weight"][0] for file in files])
 
     return run
 
@@ -146,4 +146,4 @@ protocol = { name = "dsgd", mix = "last" }
     sandbox.command(
         "fork", "out/run.caps", "--at=500", "--set=protocol.mix=before_step", "--out=fork"
     )
-    assert all(x.isfinite().all() for x in sandbox.weights("fork").values())
+    assert all(tensor.isfinite().all() for tensor in sandbox.weights("fork").values())

@@ -74,7 +74,9 @@ class Experiment:
 
     def weights(self, out):
         files = sorted((self.sandbox.path / out).glob("*.safetensors"))
-        result = {(file.name, k): v for file in files for k, v in load_file(file).items()}
+        result = {
+            (file.name, key): tensor for file in files for key, tensor in load_file(file).items()
+        }
         assert all(np.isfinite(tensor).all() for tensor in result.values())
         return result
 
@@ -83,8 +85,12 @@ class Experiment:
         return sum(last.values())
 
 
-def are_equal(a, b):
-    return bool(a) and a.keys() == b.keys() and all(np.array_equal(a[key], b[key]) for key in a)
+def are_equal(first, second):
+    return (
+        bool(first)
+        and first.keys() == second.keys()
+        and all(np.array_equal(first[key], second[key]) for key in first)
+    )
 
 
 def compression(experiment, **options):
@@ -144,6 +150,8 @@ def processes(experiment):
     experiment.sandbox.command("replay", "out/run.caps", "--verify")
 
 
+# Each function trains with one feature, and checks its effect. If a protocol refuses the feature,
+# `test_pair` passes `code=2`; the run then has no weights, and the check is skipped.
 FEATURES = [
     compression,
     robust_aggregation,
@@ -182,7 +190,11 @@ def options_of(protocol):
     if protocol == "diloco, servers":
         return {"min_workers"}
     listed = json.loads(program("list", "protocols", "--json"))["components"]
-    keys = [{x["key"] for x in entry["options"]} for entry in listed if entry["name"] == protocol]
+    keys = [
+        {option["key"] for option in entry["options"]}
+        for entry in listed
+        if entry["name"] == protocol
+    ]
     return keys[0] if keys and "collective" not in keys[0] else set()
 
 

@@ -18,9 +18,12 @@ from faults.test_recovery import query, results, running, summary, wait_for_snap
 
 # Written by tests/peer/flower_rounds.py, whose FedAdam lacks Flower's learning rate factor.
 FLOWER = json.loads((Path(__file__).parents[3] / "peer" / "flower_rounds.json").read_text())
-START = {name: torch.tensor(x, dtype=torch.float64) for name, x in FLOWER["start"].items()}
+START = {
+    name: torch.tensor(values, dtype=torch.float64) for name, values in FLOWER["start"].items()
+}
 SHARDS = [
-    (torch.tensor(x["x"], dtype=torch.float64), torch.tensor(x["y"])) for x in FLOWER["shards"]
+    (torch.tensor(shard["x"], dtype=torch.float64), torch.tensor(shard["y"]))
+    for shard in FLOWER["shards"]
 ]
 PROTOCOLS = ["fedavg", "fedprox", "scaffold", "fedbuff", "hierarchical_fedavg"]
 
@@ -61,8 +64,11 @@ def tiny(sandbox):
 
 
 def write_problem(sandbox, shards):
-    def write(name, x, y):
-        rows = [",".join(map(repr, [*a, b])) for a, b in zip(x.tolist(), y.tolist())]
+    def write(name, features, labels):
+        rows = [
+            ",".join(map(repr, [*row, label]))
+            for row, label in zip(features.tolist(), labels.tolist())
+        ]
         (sandbox.path / name).write_text("\n".join(["a,b,c,y", *rows, ""]))
 
     for node, shard in enumerate(shards):
@@ -73,10 +79,13 @@ def write_problem(sandbox, shards):
 
 
 def flat(state):
-    return torch.cat([torch.as_tensor(state[x], dtype=torch.float64).flatten() for x in START])
+    return torch.cat(
+        [torch.as_tensor(state[name], dtype=torch.float64).flatten() for name in START]
+    )
 
 
 def assert_close(sandbox, server, expected):
+    """Checks the weights of node `server`, and that training has moved them enough to tell."""
     assert (expected - flat(START)).norm() > 0.05
     torch.testing.assert_close(flat(sandbox.weights(node=server)), expected, rtol=0, atol=1e-12)
 
@@ -153,10 +162,10 @@ def test_fedadam_differs_from_flower_by_the_documented_factor(sandbox):
         return sandbox.weights(node=2)["weight"].item()
 
     ours, flower = [0, *map(weight, [1, 2, 3])], [0, *FLOWER_FEDADAM]
-    for t in [1, 2, 3]:
-        factor = (1 - 0.99 ** (t + 1)) ** 0.5 / (1 - 0.9 ** (t + 1))
-        step = ours[t] - ours[t - 1]
-        assert factor * step == pytest.approx(flower[t] - flower[t - 1], abs=1e-12)
+    for number in [1, 2, 3]:
+        factor = (1 - 0.99 ** (number + 1)) ** 0.5 / (1 - 0.9 ** (number + 1))
+        step = ours[number] - ours[number - 1]
+        assert factor * step == pytest.approx(flower[number] - flower[number - 1], abs=1e-12)
     assert ours[3] == pytest.approx(-0.3891, abs=5e-5)
     assert weight(3, "protocol.outer_bias_correction=true") == pytest.approx(-0.2997, abs=5e-5)
 
@@ -188,8 +197,8 @@ def local_sgd(weights, shard, steps, lr, correction=0):
 
 def repeated_samples(sizes):
     """Shards of one repeated sample, whose mini-batches do not depend on the shuffle."""
-    x, y = SHARDS[0]
-    return [(x[[i] * size], y[[i] * size]) for i, size in enumerate(sizes)]
+    features, labels = SHARDS[0]
+    return [(features[[i] * size], labels[[i] * size]) for i, size in enumerate(sizes)]
 
 
 def scaffold_of_the_paper(shards, steps, clients_of_round, lr_of_round):
@@ -222,9 +231,9 @@ def test_scaffold_with_sampling_unequal_steps_and_a_schedule(sandbox):
     sampling = ["protocol.clients_per_round=2", "protocol.local_epochs=2"]
     sandbox.train("s", *SCAFFOLD, *sampling, "lr_schedule={kind='step', step_size=3, gamma=0.5}")
     sampled = clients_by_round(sandbox, 4)
-    assert [len(set(sampled[x])) for x in range(1, 9)] == [2] * 8
+    assert [len(set(sampled[number])) for number in range(1, 9)] == [2] * 8
     expected = scaffold_of_the_paper(
-        shards, [2, 4, 6, 8], sampled, lambda x: 0.1 / 2 ** ((x - 1) // 3)
+        shards, [2, 4, 6, 8], sampled, lambda number: 0.1 / 2 ** ((number - 1) // 3)
     )
     assert_close(sandbox, 4, expected)
 
@@ -238,7 +247,7 @@ def test_a_late_client_rolls_back_its_state(sandbox):
     # The delay of the first upload is over when round 2 begins.
     sandbox.train("s", *SCAFFOLD, "protocol.deadline=210ms", slow)
     assert server_metric(sandbox, "late_clients") == 1
-    sampled = {x: [0, 1] if x == 1 else [0, 1, 2] for x in range(1, 9)}
+    sampled = {number: [0, 1] if number == 1 else [0, 1, 2] for number in range(1, 9)}
     assert_close(sandbox, 3, scaffold_of_the_paper(shards, [1, 1, 2], sampled, lambda _: 0.1))
 
 
@@ -246,7 +255,9 @@ def test_fedbuff_follows_its_paper(sandbox):
     """Nguyen et al. 2022, algorithm 1, with clients whose uploads never coincide."""
     write_problem(sandbox, SHARDS)
     times = [11, 17, 47]
-    speeds = ", ".join(f"{{id={i}, step_time='{x}ms'}}" for i, x in enumerate(times))
+    speeds = ", ".join(
+        f"{{id={client}, step_time='{time}ms'}}" for client, time in enumerate(times)
+    )
     sandbox.train(
         "s",
         "protocol={name='fedbuff', buffer_size=2, local_steps=3, outer_lr=0.8}",
@@ -254,16 +265,18 @@ def test_fedbuff_follows_its_paper(sandbox):
         "training.rounds=7",
         f"node=[{speeds}]",
     )
-    arrivals = sorted((k * x, i) for i, x in enumerate(times) for k in range(1, 15))[:14]
+    arrivals = sorted(
+        (upload * time, client) for client, time in enumerate(times) for upload in range(1, 15)
+    )[:14]
     versions, based_on, buffer = [flat(START)], [0, 0, 0], []
-    for _, i in arrivals:
-        x = versions[based_on[i]]
-        staleness = len(versions) - 1 - based_on[i]
-        buffer.append((x - local_sgd(x, SHARDS[i], 3, 0.1)) / (1 + staleness) ** 0.5)
+    for _, client in arrivals:
+        start = versions[based_on[client]]
+        staleness = len(versions) - 1 - based_on[client]
+        buffer.append((start - local_sgd(start, SHARDS[client], 3, 0.1)) / (1 + staleness) ** 0.5)
         if len(buffer) == 2:
             versions.append(versions[-1] - 0.8 * sum(buffer) / 2)
             buffer = []
-        based_on[i] = len(versions) - 1
+        based_on[client] = len(versions) - 1
     assert_close(sandbox, 3, versions[-1])
     assert server_metric(sandbox, "mean_staleness") > 0.5
 
@@ -277,20 +290,20 @@ def test_batch_norm_statistics_are_averaged(sandbox):
     model.load_state_dict(START, strict=False)
     save_file(model.state_dict(), sandbox.path / "start.safetensors")
     sandbox.train("s", "protocol={name='fedavg', local_epochs=2}", "model.batch_norm=true")
-    names = [x for x in model.state_dict() if "num_batches" not in x]
+    names = [name for name in model.state_dict() if "num_batches" not in name]
     for _ in range(3):
         mean = dict.fromkeys(names, 0)
-        for x, y in SHARDS:
+        for features, labels in SHARDS:
             own = copy.deepcopy(model)
             optimizer = torch.optim.SGD(own.parameters(), 0.1, momentum=0.9, weight_decay=0.01)
             for _ in range(2):
                 optimizer.zero_grad()
-                nn.functional.cross_entropy(own(x), y).backward()
+                nn.functional.cross_entropy(own(features), labels).backward()
                 optimizer.step()
-            mean = {name: mean[name] + own.state_dict()[name] * len(y) / 15 for name in names}
+            mean = {name: mean[name] + own.state_dict()[name] * len(labels) / 15 for name in names}
         model.load_state_dict(mean, strict=False)
     got = sandbox.weights(node=3)
-    torch.testing.assert_close({x: got[x] for x in names}, mean, rtol=0, atol=1e-10)
+    torch.testing.assert_close({name: got[name] for name in names}, mean, rtol=0, atol=1e-10)
 
 
 # -- sites -------------------------------------------------------------------------------------
@@ -309,15 +322,15 @@ def test_hierarchical_fedavg_follows_its_paper(sandbox, flags):
     )
 
     def mean(models, clients):
-        sizes = [len(shards[i][1]) for i in clients]
-        return sum(models[i] * size for i, size in zip(clients, sizes)) / sum(sizes)
+        sizes = [len(shards[client][1]) for client in clients]
+        return sum(models[client] * size for client, size in zip(clients, sizes)) / sum(sizes)
 
     models = [flat(START)] * 5
-    for k in range(1, 3 * 2 * 3 + 1):
-        models = [local_sgd(w, shard, 1, 0.1) for w, shard in zip(models, shards)]
-        if k % 2 == 0:
+    for step in range(1, 3 * 2 * 3 + 1):
+        models = [local_sgd(model, shard, 1, 0.1) for model, shard in zip(models, shards)]
+        if step % 2 == 0:
             models = [mean(models, [0, 1, 2])] * 3 + [mean(models, [3, 4])] * 2
-        if k % 6 == 0:
+        if step % 6 == 0:
             models = [mean(models, range(5))] * 5
     assert_close(sandbox, 5, models[0])
 
@@ -328,7 +341,7 @@ def test_one_site_round_is_fedavg(tiny):
     tiny.train("s", *settings, SITES, "protocol={sites=4, site_rounds=1}")
     torch.testing.assert_close(tiny.weights(node=6), tiny.weights("flat", 6), rtol=0, atol=1e-12)
     losses = [
-        [float(x["train_loss"]) for x in tiny.metrics(out) if x["node"] == "6"]
+        [float(row["train_loss"]) for row in tiny.metrics(out) if row["node"] == "6"]
         for out in ["out", "flat"]
     ]
     assert losses[0] == pytest.approx(losses[1])
@@ -336,7 +349,7 @@ def test_one_site_round_is_fedavg(tiny):
 
 @pytest.mark.parametrize("crashed", [[7], [0, 1, 2]], ids=["site", "its clients"])
 def test_training_continues_without_a_site(tiny, crashed):
-    faults = ", ".join(f"{{node={x}, at='25ms'}}" for x in crashed)
+    faults = ", ".join(f"{{node={node}, at='25ms'}}" for node in crashed)
     output = tiny.train("s", SITES, f"fault=[{faults}]", "communication.timeout=50ms")
     assert "round 12/12" in output
     assert "server 6 continues without site 7" in (tiny.path / "out/log.txt").read_text()
@@ -351,10 +364,10 @@ def test_outputs_count_rounds(tiny):
     assert "6 clients, 1 server" in output
     assert "round 12/12" in output
     rows = tiny.metrics()
-    assert [int(x["round"]) for x in rows if x["test_loss"]] == [5, 6, 10, 12]
-    assert {x: len(y) for x, y in clients_by_round(tiny, 6).items()} == dict.fromkeys(
-        range(1, 13), 2
-    )
+    assert [int(row["round"]) for row in rows if row["test_loss"]] == [5, 6, 10, 12]
+    assert {
+        number: len(clients) for number, clients in clients_by_round(tiny, 6).items()
+    } == dict.fromkeys(range(1, 13), 2)
     assert (tiny.path / "out/checkpoints/round-000006/6.safetensors").exists()
     assert summary(tiny)["messages_sent"] == 12 * 2 * 2
 
@@ -363,7 +376,9 @@ def test_outputs_count_rounds(tiny):
 def test_check_predicts_steps_and_traffic(tiny, name):
     settings = [f"protocol={{name='{name}', local_epochs=2}}", "model.batch_norm=false"]
     tiny.train("s", *settings)
-    plan = json.loads(tiny.command("check", "s.toml", "--json", *(f"--set={x}" for x in settings)))
+    plan = json.loads(
+        tiny.command("check", "s.toml", "--json", *(f"--set={setting}" for setting in settings))
+    )
     assert plan["rounds"] == 12
     assert plan["steps"] * 6 == pytest.approx(summary(tiny)["steps"])
     assert plan["messages_a_round"] * 12 == pytest.approx(summary(tiny)["messages_sent"])
@@ -376,9 +391,9 @@ def test_epochs_determine_the_rounds(tiny):
 def test_sampling_is_uniform(tiny):
     settings = ["protocol={clients_per_round=2, local_steps=1}", "evaluation.every=600"]
     tiny.train("s", "training.rounds=600", *settings, "recording.level=off")
-    counts = [x["step"] for x in summary(tiny)["nodes"][:6]]
+    counts = [node["step"] for node in summary(tiny)["nodes"][:6]]
     assert sum(counts) == 1200
-    assert all(abs(x - 200) < 50 for x in counts)  # 4.3 standard deviations
+    assert all(abs(count - 200) < 50 for count in counts)  # 4.3 standard deviations
 
 
 def test_compression_reduces_only_the_uploads(tiny):
@@ -491,17 +506,21 @@ def test_roles_select_clients_and_report_personal_models(sandbox):
 
     weights, personal, history = flat(START), {}, []
     for _ in range(6):
-        worst = max(range(3), key=lambda i: loss(weights, SHARDS[i]))
+        worst = max(range(3), key=lambda node: loss(weights, SHARDS[node]))
         weights = personal[worst] = local_sgd(weights, SHARDS[worst], 2, 0.1)
         history.append((worst, weights))
     assert len(personal) > 1
     assert_close(sandbox, 3, weights)
-    rows = {(int(x["node"]), int(x["round"])): x for x in sandbox.metrics() if x["step"] != "0"}
+    rows = {
+        (int(row["node"]), int(row["round"])): row
+        for row in sandbox.metrics()
+        if row["step"] != "0"
+    }
     for client, own in personal.items():
         assert_close(sandbox, client, own)
         assert float(rows[client, 6]["test_loss"]) == pytest.approx(loss(own, SHARDS[0]))
     for number, (client, own) in enumerate(history[:-1], 1):
-        assert [x for x in range(3) if (x, number) in rows] == [client]
+        assert [node for node in range(3) if (node, number) in rows] == [client]
         assert float(rows[client, number]["test_loss"]) == pytest.approx(loss(own, SHARDS[0]))
     client, own = history[3]
     torch.testing.assert_close(flat(sandbox.weights("out/checkpoints/round-000004", client)), own)
@@ -518,7 +537,7 @@ def test_personal_models_keep_their_buffers_in_snapshots(tiny):
     train_worst_client(tiny, "recording.snapshot_steps=3")
     weights, _ = results(tiny, "out")
     assert len(weights) > 2
-    assert all(tiny.weights(node=Path(x).stem)["bn1.running_mean"].any() for x in weights)
+    assert all(tiny.weights(node=Path(file).stem)["bn1.running_mean"].any() for file in weights)
     sql = "SELECT max(sequence) FROM snapshot WHERE kind = 'run'"
     (position,) = query(tiny.path / "out/run.caps", sql)
     plugin = f"--plugin={os.environ['CAPS_TEST_FEDERATED']}"
@@ -577,7 +596,8 @@ def test_scaffold_reaches_the_minimizer_after_a_client_lost_its_state(sandbox):
 
     def error(out):
         return sum(
-            (x - sandbox.weights("exact", 4)[k]).norm() for k, x in sandbox.weights(out, 4).items()
+            (tensor - sandbox.weights("exact", 4)[name]).norm()
+            for name, tensor in sandbox.weights(out, 4).items()
         )
 
     assert error("drifted") > 1e-2
@@ -632,7 +652,7 @@ def test_real_clock_snapshots_include_idle_clients(tiny):
 @pytest.mark.long
 def test_a_killed_run_resumes_in_processes(tiny):
     tiny.train("s", *SPARSE, out="simulated")
-    settings = [f"--set={x}" for x in [*SPARSE, "compute.delay=150ms"]]
+    settings = [f"--set={setting}" for setting in [*SPARSE, "compute.delay=150ms"]]
     with running(tiny, "--scenario=s.toml", "--out=out", "--processes=3", *settings) as run:
         wait_for_snapshots(tiny, run, 3, count=1)
     tiny.command("resume", "out", "--processes=2")

@@ -15,19 +15,26 @@ NOLOCO = ["protocol={name='noloco', local_steps=3, gamma=0.9}", "topology.kind=f
 NOLOCO += ["communication.kind=random_matching"]
 # From chunks.toml.
 LR, WEIGHT_DECAY, STEPS = 0.05, 0.5, 10
+# The steps of each round: the last of the ten steps is a round of its own.
 ROUNDS = [3, 3, 3, 1]
 # An upper bound on the envelope and the field names of a message, in bytes.
 HEADER = 300
 
 
 class Node:
+    """The state of one node in the reference loops.
+
+    `anchor` holds the weights at the start of the round. `memory` is DeMo's momentum, SparseLoCo's
+    error feedback or NoLoCo's outer momentum.
+    """
+
     def __init__(self, index):
         self.model = chunks.make_model()
         self.batch = chunks.batch(index)
-        self.weights = [x.data for x in self.model.parameters()]
-        self.statistics = [x for x in self.model.buffers() if x.is_floating_point()]
-        self.anchor = [x.clone() for x in self.weights]
-        self.memory = [torch.zeros_like(x) for x in self.weights]
+        self.weights = [parameter.data for parameter in self.model.parameters()]
+        self.statistics = [buffer for buffer in self.model.buffers() if buffer.is_floating_point()]
+        self.anchor = [weight.clone() for weight in self.weights]
+        self.memory = [torch.zeros_like(weight) for weight in self.weights]
 
     def gradients(self):
         loss = torch.nn.functional.cross_entropy(self.model(self.batch[0]), self.batch[1])
@@ -56,7 +63,9 @@ def average_statistics(nodes, groups):
 def chunks_of(tensor):
     """Returns views of the chunks of a parameter, with sides of at most 4."""
     matrix = torch.atleast_2d(tensor).flatten(1)
-    height, width = (max(d for d in range(1, 5) if n % d == 0) for n in matrix.shape)
+    height, width = (
+        max(side for side in range(1, 5) if length % side == 0) for length in matrix.shape
+    )
     return [chunk for rows in matrix.split(height) for chunk in rows.split(width, 1)]
 
 
@@ -168,7 +177,7 @@ def run_noloco(nodes, rounds):
 
 
 def recorded_groups(sandbox, count):
-    """Returns each node with those whose message it received, by round."""
+    """Returns the group of each node in each round: itself and the senders of its messages."""
     rounds = [[{node} for node in range(count)] for _ in ROUNDS]
     sql = "SELECT step, source, destination FROM event WHERE kind = 'parameters'"
     for step, source, destination in query(sandbox, sql):
@@ -177,15 +186,17 @@ def recorded_groups(sandbox, count):
 
 
 def assert_matches(sandbox, nodes, indices):
-    for i in indices:
-        assert_close(sandbox.weights(node=i), nodes[i].model.state_dict(), atol=1e-11, rtol=0)
+    for index in indices:
+        assert_close(
+            sandbox.weights(node=index), nodes[index].model.state_dict(), atol=1e-11, rtol=0
+        )
 
 
 @pytest.mark.parametrize("loss", [0, 0.2])
 @pytest.mark.matrix(2)
 def test_demo(sandbox, loss):
     sandbox.train("chunks", *DEMO, f"link.message_loss={loss}")
-    nodes = [Node(i) for i in range(3)]
+    nodes = [Node(index) for index in range(3)]
     run_demo(nodes, STEPS)
     assert_matches(sandbox, nodes, range(3))
     assert_identical(sandbox, range(3))
@@ -193,7 +204,7 @@ def test_demo(sandbox, loss):
 
 def test_sparseloco(sandbox):
     sandbox.train("chunks", *SPARSELOCO, "link.message_loss=0.2")
-    nodes = [Node(i) for i in range(3)]
+    nodes = [Node(index) for index in range(3)]
     run_sparseloco(nodes)
     assert_matches(sandbox, nodes, range(3))
     assert_identical(sandbox, range(3))
@@ -201,7 +212,7 @@ def test_sparseloco(sandbox):
 
 def test_a_robust_rule_counts_missing_values_as_zeros(sandbox):
     sandbox.train("chunks", *SPARSELOCO, "protocol.aggregation=median")
-    nodes = [Node(i) for i in range(3)]
+    nodes = [Node(index) for index in range(3)]
     run_sparseloco(nodes, median_with_zeros)
     for key, expected in nodes[0].model.named_parameters():
         assert_close(sandbox.weights()[key], expected.detach(), atol=1e-11, rtol=0)
@@ -217,7 +228,7 @@ def test_noloco_with_an_odd_node_out_and_lost_messages(sandbox):
         assert all(groups[j] == group for group in groups for j in group)
     assert rounds[1:] != rounds[:-1]
     sandbox.train("chunks", *NOLOCO, "nodes.count=5", "link.message_loss=0.2", flags=["--force"])
-    nodes = [Node(i) for i in range(5)]
+    nodes = [Node(index) for index in range(5)]
     run_noloco(nodes, rounds)
     assert_matches(sandbox, nodes, range(5))
 
@@ -228,8 +239,8 @@ def test_noloco_steps_alone_when_its_partner_has_crashed(sandbox, elastic):
     crash = ["fault=[{node=3, at='45ms'}]", f"membership.elastic={elastic}"]
     sandbox.train("chunks", *NOLOCO, "nodes.count=4", *crash)
     rounds = recorded_groups(sandbox, 4)
-    assert [sum(len(x) for x in groups[:3]) for groups in rounds] == [6, 5, 5, 5]
-    nodes = [Node(i) for i in range(4)]
+    assert [sum(len(group) for group in groups[:3]) for groups in rounds] == [6, 5, 5, 5]
+    nodes = [Node(index) for index in range(4)]
     run_noloco(nodes, rounds)
     assert_matches(sandbox, nodes, range(3))
 
@@ -250,7 +261,9 @@ def test_replicas_stay_identical_under_faults(sandbox, protocol):
 def chunk_bits(weights, count, value_bits):
     """Returns the bits of all indices and values of one message."""
     pieces = [chunk for tensor in weights for chunk in chunks_of(tensor)]
-    return sum(count(x) * (math.ceil(math.log2(x.numel())) + value_bits) for x in pieces)
+    return sum(
+        count(piece) * (math.ceil(math.log2(piece.numel())) + value_bits) for piece in pieces
+    )
 
 
 @pytest.mark.parametrize("name", ["demo", "sparseloco", "noloco"])
@@ -262,7 +275,7 @@ def test_bytes(sandbox, name):
     messages, size = {
         "demo": (3 * 6, chunk_bits(weights, demo_count, 32) / 8),
         "sparseloco": (3 * 2, chunk_bits(weights, sparseloco_count, 2) / 8 + 16 * len(weights)),
-        "noloco": (2, 2 * sum(4 * x.numel() for x in weights)),
+        "noloco": (2, 2 * sum(4 * tensor.numel() for tensor in weights)),
     }[name]
     for node in summary(sandbox)["nodes"]:
         assert messages * size < node["bytes_sent"] < messages * (size + HEADER)

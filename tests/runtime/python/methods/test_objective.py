@@ -22,7 +22,8 @@ RULES = Path(__file__).parents[4] / "actors/protocols/rules.md"
 WARNING = "biased objective"
 SHARDS = np.array([4, 12, 8, 4, 16])
 NODES = len(SHARDS)
-#: Of a node's weight, which is 0.2 on average. The two objectives differ by 0.16.
+#: The permitted error in a node's weight, which is 0.2 on average. Uniform weights and weights by
+#: samples differ by up to 0.16.
 TOLERANCE = 0.02
 
 SCENARIO = f"""
@@ -60,7 +61,9 @@ def program(*arguments):
 
 def registry(kind):
     listed = json.loads(program("list", kind, "--json"))["components"]
-    return {entry["name"]: {x["key"]: x for x in entry["options"]} for entry in listed}
+    return {
+        entry["name"]: {option["key"]: option for option in entry["options"]} for entry in listed
+    }
 
 
 #: Those with the key `script` run a user's program.
@@ -80,9 +83,12 @@ def random_graph(seed, directed=False):
     stream = random.Random(seed)
     hub, *others = order = stream.sample(range(NODES), NODES)
     if directed:
-        edges = [*zip(order, [*others, hub]), *((hub, x) for x in stream.sample(others[1:], 2))]
+        edges = [
+            *zip(order, [*others, hub]),
+            *((hub, node) for node in stream.sample(others[1:], 2)),
+        ]
     else:
-        edges = [*((hub, x) for x in others[:-1]), (stream.choice(order[:-1]), others[-1])]
+        edges = [*((hub, node) for node in others[:-1]), (stream.choice(order[:-1]), others[-1])]
         edges += [others[:2]] * stream.randrange(2)
     ends = [node for edge in edges for node in edge]
     return {"topology.kind": "edges", "topology.edges": ends, "topology.directed": directed}
@@ -132,7 +138,10 @@ def conditions(protocol):
 
 
 def cases():
-    """Options that peers do not share with other families are tried under all conditions."""
+    """Yields each protocol with each of its conditions and option values.
+
+    An option that is specific to a peer protocol is also combined with every condition.
+    """
     shared = {f"protocol.{key}" for name in ("diloco", "choco_sgd") for key in PROTOCOLS[name]}
     for protocol, (nodes, _) in DECLARED.items():
         found = list(conditions(protocol))
@@ -142,7 +151,8 @@ def cases():
                 found += [option | condition for condition in conditions(protocol)]
         if nodes == "peers" and "servers" in PROTOCOLS[protocol]:
             found += [
-                {"protocol.servers": 1, "protocol.weighting": x} for x in ("samples", "uniform")
+                {"protocol.servers": 1, "protocol.weighting": weighting}
+                for weighting in ("samples", "uniform")
             ]
         yield from ((protocol, case) for case in found)
 
@@ -213,7 +223,9 @@ class Experiment:
         for split in "train", "test":
             (sandbox.path / f"units/{split}.csv").write_text("\n".join(rows))
         (sandbox.path / "units.toml").write_text(SCENARIO)
-        settings = [f"--set={key}={to_toml(x)}" for key, x in complete(protocol, case).items()]
+        settings = [
+            f"--set={key}={to_toml(value)}" for key, value in complete(protocol, case).items()
+        ]
         code, self.output = sandbox.execute(
             "--scenario=units.toml", "--out=out", "--threads=1", *settings
         )
@@ -226,6 +238,8 @@ class Experiment:
         assert code == 0, self.output
         models = [load_file(file) for file in sandbox.path.glob("out/[0-9]*.safetensors")]
         mean = {key: np.mean([model[key] for model in models], axis=0) for key in models[0]}
+        # The running mean is that of the frozen first layer's output. Inverting the layer gives the
+        # mean of the features, which is the weight of each node.
         features = np.linalg.pinv(mean["fc1.weight"]) @ (
             mean["bn1.running_mean"] - mean["fc1.bias"]
         )
@@ -236,6 +250,7 @@ class Experiment:
 
 
 def check(sandbox, protocol, case):
+    """Checks the objective. The defaults must not be refused, and a warning needs a real bias."""
     experiment = Experiment(sandbox, protocol, case)
     if experiment.is_refused:
         assert case, experiment.output

@@ -27,7 +27,9 @@ def box(sandbox):
 
 
 def check(box, *settings, flags=(), code=0):
-    return box.command("check", "mlp.toml", *flags, *(f"--set={x}" for x in settings), code=code)
+    return box.command(
+        "check", "mlp.toml", *flags, *(f"--set={setting}" for setting in settings), code=code
+    )
 
 
 @pytest.mark.parametrize(
@@ -43,9 +45,9 @@ def check(box, *settings, flags=(), code=0):
 )
 @pytest.mark.matrix(3)
 def test_three_servers_compute_what_one_does(box, protocol, optimizer):
-    for n in 1, 3:
-        settings = f"protocol={{{protocol}, servers={n}}}", f"optimizer.name={optimizer}"
-        box.train("mlp", *settings, out=str(n))
+    for servers in 1, 3:
+        settings = f"protocol={{{protocol}, servers={servers}}}", f"optimizer.name={optimizer}"
+        box.train("mlp", *settings, out=str(servers))
     assert_close(box.weights("3", node=2), box.weights("1", node=2), atol=1e-12, rtol=0)
 
 
@@ -53,7 +55,7 @@ def test_powersgd_sends_factors_to_several_servers(box):
     protocol = "protocol={name='sync_sgd', servers=2, compressor='powersgd', rank=2}"
     box.train("mlp", protocol, "model={name='logistic'}", "data={height=28, width=28}")
     factors = 8 * 8 * (2 * (10 + 784) + 10)  # steps, bytes and elements
-    sent = max(int(x["bytes_sent"]) for x in box.metrics() if x["node"] == "0")
+    sent = max(int(row["bytes_sent"]) for row in box.metrics() if row["node"] == "0")
     assert factors < sent < 1.05 * factors
 
 
@@ -136,7 +138,14 @@ def test_check_prints_the_roles(box):
     roles = "model.parameter_roles.fc2.weight=output"
     assert "output       fc2.weight [12, 24], instead of matrix" in check(box, roles)
     printed = json.loads(check(box, flags=["--json"]))["parameter_roles"]
-    assert [x["role"] for x in printed] == ["matrix", "bias", "matrix", "bias", "output", "bias"]
+    assert [entry["role"] for entry in printed] == [
+        "matrix",
+        "bias",
+        "matrix",
+        "bias",
+        "output",
+        "bias",
+    ]
 
 
 @pytest.mark.parametrize(

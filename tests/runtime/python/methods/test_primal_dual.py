@@ -7,7 +7,11 @@ from tasks import pdmm_ring, replicas
 
 def test_pdmm_isvr_follows_adamw_with_a_proximal_step(sandbox):
     nodes, steps = pdmm_ring.NODES, 40
-    positions = [x for i in range(nodes) for x in (i, (i + 1) % nodes, pdmm_ring.exchange_step(i))]
+    positions = [
+        value
+        for node in range(nodes)
+        for value in (node, (node + 1) % nodes, pdmm_ring.exchange_step(node))
+    ]
     sandbox.train(
         "ring",
         f"nodes.count={nodes}",

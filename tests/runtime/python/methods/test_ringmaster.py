@@ -43,8 +43,8 @@ def ringmaster(shards, threshold):
     while version < WORKERS * STEPS:
         now, worker, point, pulled = heapq.heappop(arrivals)
         if version - pulled < threshold:
-            a, b = shards[worker]
-            x, version = x - LEARNING_RATE * a.T @ (a @ point - b), version + 1
+            features, targets = shards[worker]
+            x, version = x - LEARNING_RATE * features.T @ (features @ point - targets), version + 1
         else:
             discarded[str(worker)] += 1
         heapq.heappush(arrivals, (now + STEP_MICROSECONDS[worker], worker, x, version))
@@ -54,14 +54,22 @@ def ringmaster(shards, threshold):
 @pytest.mark.parametrize(("threshold", "discards"), [(1, True), (5, True), (100, False)])
 def test_matches_an_independent_event_loop(sandbox, threshold, discards):
     random = np.random.default_rng(0)
-    a = random.normal(size=(6 * WORKERS, 3)).astype("float32")
-    b = random.normal(size=6 * WORKERS).astype("float32")
-    np.savez(sandbox.path / "data.npz", x_train=a, y_train=b, x_test=a, y_test=b)
+    features = random.normal(size=(6 * WORKERS, 3)).astype("float32")
+    targets = random.normal(size=6 * WORKERS).astype("float32")
+    np.savez(
+        sandbox.path / "data.npz",
+        x_train=features,
+        y_train=targets,
+        x_test=features,
+        y_test=targets,
+    )
     save_file({"fc.weight": np.zeros((1, 3))}, sandbox.path / "start.safetensors")
     (sandbox.path / "ringmaster.toml").write_text(SCENARIO)
     sandbox.train("ringmaster", f"protocol.delay_threshold={threshold}")
 
-    shards = list(zip(np.split(a.astype(float), WORKERS), np.split(b.astype(float), WORKERS)))
+    shards = list(
+        zip(np.split(features.astype(float), WORKERS), np.split(targets.astype(float), WORKERS))
+    )
     expected, discarded = ringmaster(shards, threshold)
     assert bool(discarded) == discards
     weights = load_file(sandbox.path / "out" / f"{WORKERS}.safetensors")["fc.weight"]

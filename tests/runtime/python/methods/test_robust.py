@@ -32,7 +32,7 @@ def summary(sandbox, out="out"):
 
 def weights(sandbox, node, out="out"):
     tensors = load_file(sandbox.path / out / f"{node}.safetensors")
-    return np.concatenate([x.ravel() for _, x in sorted(tensors.items())])
+    return np.concatenate([tensor.ravel() for _, tensor in sorted(tensors.items())])
 
 
 @pytest.fixture(scope="module")
@@ -42,22 +42,22 @@ def blobs(shared_sandbox):
     centers = random.normal(size=(28, 16)) * 1.25
 
     def draw(size):
-        y = np.resize(np.arange(28), size)
-        return (centers[y] + random.normal(size=(size, 16))).astype("float32"), y
+        labels = np.resize(np.arange(28), size)
+        return (centers[labels] + random.normal(size=(size, 16))).astype("float32"), labels
 
-    x, y = draw(1400)
-    np.savez(path / "test.npz", x_test=x, y_test=y)
+    features, labels = draw(1400)
+    np.savez(path / "test.npz", x_test=features, y_test=labels)
     for node in range(7):
-        x, y = draw(560)
+        features, labels = draw(560)
         for name, unit in [("clean", 1), ("corrupt", 1000 if node == 3 else 1)]:
             (path / name).mkdir(exist_ok=True)
-            np.savez(path / name / f"{node}.npz", x_train=x * unit, y_train=y)
+            np.savez(path / name / f"{node}.npz", x_train=features * unit, y_train=labels)
     (path / "blobs.toml").write_text(BLOBS)
     return shared_sandbox
 
 
 def train(sandbox, *settings, out="out", flags=(), **options):
-    """A quiet run takes no time to diagnose the attack."""
+    """Returns the summary. --quiet saves the time in which the run would diagnose the attack."""
     sandbox.train("blobs", *settings, out=out, flags=["--force", "--quiet", *flags], **options)
     return summary(sandbox, out)
 
@@ -110,11 +110,11 @@ def test_rules_leave_out_non_finite_values(sandbox, rule):
         training.steps = 1
     """)
     sandbox.train("fixed")
-    columns = [np.sort(x[np.isfinite(x)]) for x in gradients.T]
+    columns = [np.sort(column[np.isfinite(column)]) for column in gradients.T]
     finite = gradients[2:]
     expected = {
-        "median": [np.median(x) for x in columns],
-        "trimmed_mean": [x[1:-1].mean() for x in columns],
+        "median": [np.median(column) for column in columns],
+        "trimmed_mean": [column[1:-1].mean() for column in columns],
         "centered_clipping": (finite / np.linalg.norm(finite, axis=1)[:, None]).sum(0) / 21,
     }
     assert -weights(sandbox, 21) == pytest.approx(expected[rule], abs=1e-6)
@@ -142,11 +142,11 @@ def test_a_host_with_corrupted_data_costs_under_two_points(blobs, settings, batc
 
     def accuracy(*more):
         result = train(blobs, *settings, *more)
-        return next(x["test_acc"] for x in result["nodes"] if x["test_acc"] is not None)
+        return next(node["test_acc"] for node in result["nodes"] if node["test_acc"] is not None)
 
     corrupt = "data.node_path=corrupt/{node}.npz"
     clean = accuracy()
-    robust = [accuracy(corrupt, f"protocol.aggregation={x}") for x in RULES]
+    robust = [accuracy(corrupt, f"protocol.aggregation={rule}") for rule in RULES]
     assert clean > 0.9
     assert min(robust) > clean - 0.02
     assert accuracy(corrupt) < clean - 0.2
@@ -200,10 +200,10 @@ def test_an_attack_changes_the_gradient_from_its_start_time(sandbox, attack, fac
     fault = f'fault=[{{kind="byzantine", node=1, attack="{attack}", scale=3, at="15ms"}}]'
     settings = "protocol.name=sync_sgd", "compute.step_time=10ms", "training.steps=4"
     sandbox.train("quadratic", fault, *settings, "optimizer.lr=0.1")
-    w = np.zeros(2)
+    expected = np.zeros(2)
     for scale in [1, 1, factor, factor]:
-        w = w - 0.1 * ((w - centers[0]) + scale * (w - centers[1])) / 2
-    assert weights(sandbox, 2) == pytest.approx(w)
+        expected = expected - 0.1 * ((expected - centers[0]) + scale * (expected - centers[1])) / 2
+    assert weights(sandbox, 2) == pytest.approx(expected)
 
 
 def test_noise_is_normal_and_independent_between_steps_and_nodes(sandbox):
@@ -211,9 +211,9 @@ def test_noise_is_normal_and_independent_between_steps_and_nodes(sandbox):
     fault = 'fault=[{kind="byzantine", nodes=[0, 1], attack="noise", scale=3e6}]'
     settings = "protocol.name=sync_sgd", "training.steps=8", "optimizer.lr=1e-6"
     sandbox.train("quadratic", fault, *settings)
-    w = weights(sandbox, 2)
-    assert w.std() == pytest.approx(3 * np.sqrt(8 / 2), rel=0.1)
-    assert abs(w.mean()) < 0.8
+    found = weights(sandbox, 2)
+    assert found.std() == pytest.approx(3 * np.sqrt(8 / 2), rel=0.1)
+    assert abs(found.mean()) < 0.8
 
 
 @pytest.mark.parametrize(
@@ -231,7 +231,7 @@ def test_noise_is_normal_and_independent_between_steps_and_nodes(sandbox):
 @pytest.mark.matrix(7)
 def test_an_attacker_affects_neither_the_status_nor_the_metrics(blobs, settings, rule):
     if rule == "centered_clipping":  # needs the norm of a whole update
-        settings = [x.replace("servers=2", "servers=1") for x in settings]
+        settings = [setting.replace("servers=2", "servers=1") for setting in settings]
     result = train(
         blobs, *settings, f"protocol.aggregation={rule}", ATTACKER, "model.batch_norm=true"
     )
@@ -240,10 +240,10 @@ def test_an_attacker_affects_neither_the_status_nor_the_metrics(blobs, settings,
     assert result["mean_model_test_acc"] > 0.85
     assert result["consensus_distance"] < 1
     assert result["nodes"][2]["train_loss"] is result["nodes"][2]["test_acc"] is None
-    assert max(x["train_loss"] or 0 for x in result["nodes"]) < 0.5
+    assert max(node["train_loss"] or 0 for node in result["nodes"]) < 0.5
     if "evaluation.rounds=1" in settings:
         with open(blobs.path / "out/rounds.csv") as file:
-            distances = [float(x["consensus_distance"]) for x in csv.DictReader(file)]
+            distances = [float(row["consensus_distance"]) for row in csv.DictReader(file)]
         assert len(distances) == 40
         assert max(distances) < 2
 
@@ -323,7 +323,7 @@ def test_an_invalid_fault_is_refused(blobs, protocol, fault, message):
 def test_a_fast_attacker_cannot_take_over_a_round(blobs, protocol, more):
     attack = ['fault=[{kind="byzantine", node=2, scale=1000}]', "node=[{id=2, slowdown=0.1}]"]
     train(blobs, f"protocol={{{protocol}, local_steps=5}}", *ROUNDS, *attack, *more)
-    rows = [x for x in blobs.metrics() if x["node"] == "7"]
+    rows = [row for row in blobs.metrics() if row["node"] == "7"]
     assert float(rows[-1]["test_acc"]) > 0.8
 
 
