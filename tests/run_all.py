@@ -71,7 +71,9 @@ def stop_tests(ctest):
     # While it is stopped, ctest starts nothing, but the tests can still write to its pipes.
     ctest.send_signal(signal.SIGSTOP)
     for number in (signal.SIGINT, signal.SIGKILL):
-        processes = {x for x in processes | marked_processes() if x.pid != ctest.pid}
+        processes = {
+            process for process in processes | marked_processes() if process.pid != ctest.pid
+        }
         for process in processes:
             with contextlib.suppress(psutil.Error):
                 process.send_signal(number)
@@ -125,7 +127,7 @@ class Session:
                 if not (block := os.read(pipe.fileno(), 1 << 16)):
                     return
                 *lines, rest = (rest + block).split(b"\n")
-                yield from (x.decode(errors="replace") for x in lines)
+                yield from (line.decode(errors="replace") for line in lines)
 
     def run(self, names, jobs):
         pattern = f"^({'|'.join(map(re.escape, names))})$"
@@ -201,7 +203,7 @@ def selected_entries(options):
     # ctest prints its complaints about a pattern before the listing.
     if not listing.startswith("{") or not (tests := json.loads(listing)["tests"]):
         sys.exit(f"error: no entry matches; `ctest --test-dir {options.build} -N` lists them")
-    return sorted(x["name"] for x in tests)
+    return sorted(test["name"] for test in tests)
 
 
 def lock_results(build):
@@ -224,13 +226,13 @@ def main():
     signal.signal(signal.SIGTERM, session.interrupt)
     if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as under nohup
         signal.signal(signal.SIGHUP, session.interrupt)
-    queue = sorted((session.priority(x), x) for x in names)
-    for _, batch in itertools.groupby(queue, key=lambda x: x[0]):
+    queue = sorted((session.priority(name), name) for name in names)
+    for _, batch in itertools.groupby(queue, key=lambda entry: entry[0]):
         missing = [name for _, name in batch if session.current_result(name) != "passed"]
         if missing and session.has_time():
             session.run(missing, options.parallel)
     session.report(names)
-    return 0 if all(session.current_result(x) in RESULTS.values() for x in names) else 1
+    return 0 if all(session.current_result(name) in RESULTS.values() for name in names) else 1
 
 
 if __name__ == "__main__":

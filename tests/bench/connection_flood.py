@@ -26,9 +26,9 @@ SILENT, SLOW, GARBAGE = 900, 100, 10
 
 
 def free_port():
-    with socket.socket() as x:
-        x.bind(("127.0.0.1", 0))
-        return x.getsockname()[1]
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
 
 
 class ConnectionFlood:
@@ -41,13 +41,13 @@ class ConnectionFlood:
         self.thread.start()
 
     def connect(self):
-        x = socket.socket()
-        x.settimeout(0.2)
+        connection = socket.socket()
+        connection.settimeout(0.2)
         try:
-            x.connect(("127.0.0.1", self.port))
-            return x
+            connection.connect(("127.0.0.1", self.port))
+            return connection
         except OSError:
-            x.close()
+            connection.close()
             return None
 
     def flood(self):
@@ -55,15 +55,16 @@ class ConnectionFlood:
         while not self.over.is_set():
             began = time.time()
             # Replace the connections that the head has closed.
-            here = [x for i, x in enumerate(here) if self.keep_alive(x, i < SLOW)]
-            here += [x for _ in range(min(100, SILENT + SLOW - len(here)))
-                     if (x := self.connect())]
-            if random.random() < GARBAGE / 10 and (x := self.connect()):
-                x.sendall(os.urandom(1000))
-                x.close()
+            here = [connection for index, connection in enumerate(here)
+                    if self.keep_alive(connection, index < SLOW)]
+            here += [connection for _ in range(min(100, SILENT + SLOW - len(here)))
+                     if (connection := self.connect())]
+            if random.random() < GARBAGE / 10 and (connection := self.connect()):
+                connection.sendall(os.urandom(1000))
+                connection.close()
             self.over.wait(max(0.0, 0.1 - (time.time() - began)))
-        for x in here:
-            x.close()
+        for connection in here:
+            connection.close()
 
     @staticmethod
     def keep_alive(connection, speaks):
@@ -118,10 +119,10 @@ def main():
         token = folder / "token"
         token.write_text(output)
         enroll(program, folder, port, token)
-        for i in range(pairs):
+        for pair in range(pairs):
             rates = {}
             where = [("head", port), ("aside", aside.getsockname()[1])]
-            for what, at in where if i % 2 else reversed(where):
+            for what, at in where if pair % 2 else reversed(where):
                 rates[what] = steps_per_second(program, folder, port, at)
             ratios.append(rates["head"] / rates["aside"])
             print(f"{rates['head']:.1f} steps/s with the flood, {rates['aside']:.1f} "

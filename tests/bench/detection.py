@@ -45,7 +45,7 @@ def wait_for(log, text, after=0.0):
 def children(pid):
     output = subprocess.run(["pgrep", "-P", str(pid), "caps_runtime"], stdout=subprocess.PIPE,
                           text=True, check=False).stdout
-    return [int(x) for x in output.split()]
+    return [int(child) for child in output.split()]
 
 
 def report(what, seconds):

@@ -36,7 +36,7 @@ def steps_per_second(program, scenario, processes, settings):
     with tempfile.TemporaryDirectory() as out:
         command = [program, "--scenario", SCENARIOS / scenario, "--out", out,
                    "--clock", "real", "--record", "off"]
-        command += [f"--set={x}" for x in settings]
+        command += [f"--set={setting}" for setting in settings]
         command += ["--processes", str(processes)] if processes > 1 else []
         run = subprocess.run(command, capture_output=True, text=True, timeout=600)
         if run.returncode != 0:
@@ -53,7 +53,7 @@ def measure(program, pairs, name):
         for rates, count in sides:
             rates.append(steps_per_second(program, scenario, count, settings))
         sides.reverse()  # alternate the order to cancel drift
-    ratios = [y / x for x, y in zip(one, several)]
+    ratios = [split / alone for alone, split in zip(one, several)]
     print(f"{name:7} one process {statistics.median(one):6.1f} steps/s, "
           f"{processes} processes {statistics.median(several):6.1f}: "
           f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})",

@@ -113,7 +113,7 @@ def test_changed_sources_are_tested_again_after_what_never_ran(toy):
 def test_an_interruption_keeps_results_and_leaves_nothing_running(toy):
     (toy.build / "hang").write_text(HANG)
     with toy.start("-R", "good|slow") as process:
-        next(x for x in process.stdout if x.endswith(": slow\n"))
+        next(line for line in process.stdout if line.endswith(": slow\n"))
         while not (toy.build / "daemon").exists():
             assert process.poll() is None
             time.sleep(0.05)

@@ -63,7 +63,7 @@ class RunStatus(FolderTest):
             "training.epochs=3",
             "node=[{id=2, slowdown=15}]",
         )
-        self.assertEqual([x for x in got["warnings"].splitlines() if "idled" not in x], [])
+        self.assertEqual([line for line in got["warnings"].splitlines() if "idled" not in line], [])
 
     def test_latency_above_the_timeout(self):
         for mode, warns in ("sync", False), ("async", True), ("overlap", False):

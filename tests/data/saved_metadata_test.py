@@ -46,19 +46,20 @@ class SavedMetadata(FolderTest):
             data = file.read()
         saved = json.loads(header.pop("__metadata__")["preprocessing"])
         return saved, {
-            key: np.frombuffer(data[slice(*x["data_offsets"])], "<f4").reshape(x["shape"])
-            for key, x in header.items()}
+            key: np.frombuffer(data[slice(*entry["data_offsets"])], "<f4").reshape(entry["shape"])
+            for key, entry in header.items()}
 
     def test_weights_suffice_to_predict(self):
         self.caps("--scenario s.toml --out out")
-        x = pd.get_dummies(self.frame[["mass", "color"]]).to_numpy(float)
+        features = pd.get_dummies(self.frame[["mass", "color"]]).to_numpy(float)
         for name in "out/0.safetensors", "out/checkpoints/epoch-00001/1.safetensors":
             saved, weights = self.read_weights(name)
-            assert_allclose([saved["mean"], saved["std"]], [x.mean(axis=0), x.std(axis=0)])
+            assert_allclose([saved["mean"], saved["std"]],
+                            [features.mean(axis=0), features.std(axis=0)])
             self.assertEqual(saved["columns"][1]["categories"], ["green", "red"])
-            inputs = (x / saved["divisor"] - saved["mean"]) / saved["std"]
+            inputs = (features / saved["divisor"] - saved["mean"]) / saved["std"]
             logits = inputs @ weights["fc.weight"].T + weights["fc.bias"]
-            self.assertEqual([saved["class_names"][i] for i in logits.argmax(axis=1)],
+            self.assertEqual([saved["class_names"][label] for label in logits.argmax(axis=1)],
                              list(self.frame.fruit))
 
     def test_validation_samples_are_not_fitted(self):

@@ -14,8 +14,8 @@ import numpy as np
 RAW = {"mean": [0.0], "std": [1.0]}
 
 
-def standardize(x, train):
-    return (x - train.mean(axis=0)) / train.std(axis=0)
+def standardize(values, train):
+    return (values - train.mean(axis=0)) / train.std(axis=0)
 
 
 class FolderTest(unittest.TestCase):
@@ -48,7 +48,7 @@ class ReaderTest(FolderTest):
         request = {"name": self.dataset, "path": str(path), "options": options}
         print(json.dumps(request), file=self.reader.stdin, flush=True)
         return json.loads(self.reader.stdout.readline(),
-                          object_hook=lambda x: SimpleNamespace(**x))
+                          object_hook=lambda fields: SimpleNamespace(**fields))
 
     def load(self, path, **options):
         data = self.request(path, options)

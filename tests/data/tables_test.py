@@ -88,8 +88,8 @@ class Tables(ReaderTest):
             fill = train.age.median() if policy == "median" else train.age.mean()
             cities = pd.CategoricalDtype(sorted(set(train.city)))
             train, test = (
-                np.column_stack([x.age.fillna(fill), pd.get_dummies(x.city.astype(cities))])
-                for x in [train, test])
+                np.column_stack([frame.age.fillna(fill), pd.get_dummies(frame.city.astype(cities))])
+                for frame in [train, test])
             data = self.load(folder, delimiter="\t", label="y", missing=policy,
                              drop_columns=["Unnamed: 0"], categorical=["city"])
             assert_allclose(data.train.x, standardize(train, train), atol=1e-12)
@@ -98,7 +98,7 @@ class Tables(ReaderTest):
                 self.assertIn(message, data.warnings)
 
     def test_held_out_rows_do_not_leak(self):
-        path = self.write("t.csv", "a,y\n" + "".join(f"{2**i},{i % 2}\n" for i in range(20)))
+        path = self.write("t.csv", "a,y\n" + "".join(f"{2**row},{row % 2}\n" for row in range(20)))
         data = self.load(path, **RAW)
         assert_allclose(data.columns[0].fill, data.train.x.mean())
         assert_allclose(self.load(path).std, data.train.x.std())
@@ -108,9 +108,10 @@ class Tables(ReaderTest):
                 ("1.5,2.5,0\n3,4,1\n5,6,0\n", "data.header = false"),
                 ("0,1\n1,0\n2,1\n", "data.header = false"),
                 ('a,y\n1,"no\n2,yes\n3,no"\n4,yes\n', "on line 2 seems to enclose"),
-                ("id,a,y\n" + "".join(f"{i},1,{i // 6}\n" for i in range(12)), "row index"),
-                ("id,a,y\n" + "".join(f"{-i}.0,1,{i // 6}\n" for i in range(12)), "row index"),
-                ("a,y\n" + "".join(f"1,{i + 5}\n" for i in range(30)), "data.regression"),
+                ("id,a,y\n" + "".join(f"{row},1,{row // 6}\n" for row in range(12)), "row index"),
+                ("id,a,y\n" + "".join(f"{-row}.0,1,{row // 6}\n" for row in range(12)),
+                 "row index"),
+                ("a,y\n" + "".join(f"1,{row + 5}\n" for row in range(30)), "data.regression"),
                 ("a,y\n1,0\n2,1\n3,-\n", "mix numbers and text")]:
             self.assertIn(message, self.load(self.splits(text)).warnings)
         train = "a,y\n1,no\n2,yes\n"

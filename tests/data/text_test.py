@@ -25,7 +25,7 @@ class Text(ReaderTest):
 
     def test_characters(self):
         characters = sorted(set(TEXT))
-        ids = [characters.index(x) for x in TEXT]
+        ids = [characters.index(character) for character in TEXT]
         self.assertEqual(self.assert_tokens(self.write("a", TEXT), ids).characters, characters)
 
     def test_bytes(self):
@@ -64,10 +64,10 @@ class Text(ReaderTest):
         self.assertIn("2 of 4 tokens do not occur", warnings)
 
     def test_digest_covers_each_split(self):
-        a, b = (self.load(self.write("a", text), context_length=1, test_fraction=0.5)
+        original, changed = (self.load(self.write("a", text), context_length=1, test_fraction=0.5)
                 for text in ("abababab", "abababaa"))
-        self.assertEqual(a.train.digest, b.train.digest)
-        self.assertNotEqual(a.test.digest, b.test.digest)
+        self.assertEqual(original.train.digest, changed.train.digest)
+        self.assertNotEqual(original.test.digest, changed.test.digest)
 
     def test_ids_out_of_range(self):
         path = self.folder / "a.npy"

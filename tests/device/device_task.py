@@ -113,7 +113,7 @@ def task(device, recipe="own", dtype="float32", dropout=0.0, prefetch=0, log="")
         predict=lambda model, batch: (model(batch.inputs), list(batch.labels)),
         metrics={
             "share": LogitShares(),
-            "first": lambda y, logits: abs(logits[0, y[0].numpy()]) + 1,
+            "first": lambda labels, logits: abs(logits[0, labels[0].numpy()]) + 1,
         },
         device=device,
         prefetch=prefetch,

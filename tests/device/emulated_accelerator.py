@@ -78,10 +78,14 @@ def _device_index(operator, arguments, keywords):
     if (device := keywords.get("device")) is not None:
         return _backend.current_device() if device.index is None else device.index
     if operator._schema.name in _TAKE_CPU_INDICES:
-        indices = [x for x in arguments[1] if x is not None and not x.is_cpu]
+        indices = [index for index in arguments[1] if index is not None and not index.is_cpu]
         arguments = arguments[0], indices, arguments[2:]
     tensors = filter(torch.is_tensor, tree_leaves((arguments, keywords)))
-    devices = {x.device for x in tensors if x.dim() or not x.is_cpu or x is keywords.get("out")}
+    devices = {
+        tensor.device
+        for tensor in tensors
+        if tensor.dim() or not tensor.is_cpu or tensor is keywords.get("out")
+    }
     if len(devices) != 1:
         raise RuntimeError(f"{operator}: expected all tensors on the same device, found {devices}")
     return devices.pop().index

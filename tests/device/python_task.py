@@ -30,8 +30,8 @@ def make_task(device):
     import caps_runtime as caps
 
     def points(count):
-        x = torch.randn(count, 2)
-        return torch.utils.data.TensorDataset(x, (x[:, 0] > 0).long())
+        inputs = torch.randn(count, 2)
+        return torch.utils.data.TensorDataset(inputs, (inputs[:, 0] > 0).long())
 
     def loss(model, batch):
         assert batch[0].device.type == torch.device(device).type
@@ -53,7 +53,9 @@ def main(folder, device, *program):
         command = [*program, f"--scenario={folder}/task.toml", f"--out={out}"]
         subprocess.run([*command, *settings, *flags], env=environment, check=True)
         with open(out / "metrics.csv") as file:
-            losses = {(x["epoch"], x["node"]): float(x["test_loss"]) for x in csv.DictReader(file)}
+            losses = {
+                (row["epoch"], row["node"]): float(row["test_loss"]) for row in csv.DictReader(file)
+            }
         return losses, (out / "2.safetensors").read_bytes()
 
     model_device = device if on_gpu else "cpu"

@@ -103,20 +103,30 @@ class Run:
     def __init__(self, name, *settings, device=DEVICE, executors=1):
         log = Path(f"{name}.log").resolve()
         settings = [*settings, f"task.options.device={device}", f"task.options.log={log}"]
-        flags = [f"--out={name}", f"--threads={executors}", *(f"--set={x}" for x in settings)]
+        flags = [
+            f"--out={name}",
+            f"--threads={executors}",
+            *(f"--set={setting}" for setting in settings),
+        ]
         command("--scenario=task.toml", *flags)
-        self.requests = [json.loads(x) for x in log.read_text().splitlines()]
-        self.weights = {x.stem: load_file(x) for x in Path(name).glob("*.safetensors")}
+        self.requests = [json.loads(line) for line in log.read_text().splitlines()]
+        self.weights = {file.stem: load_file(file) for file in Path(name).glob("*.safetensors")}
         with open(f"{name}/metrics.csv") as file:
             self.metrics = [
-                {k: float(x) for k, x in row.items() if x and k.startswith(("train_", "test_"))}
+                {
+                    column: float(value)
+                    for column, value in row.items()
+                    if value and column.startswith(("train_", "test_"))
+                }
                 for row in csv.DictReader(file)
             ]
         assert self.weights
         assert any({"test_share_0", "test_first"} <= set(row) for row in self.metrics)
 
     def copied(self, direction):
-        return sum(x[direction] for x in self.requests if x["method"] != "describe")
+        return sum(
+            request[direction] for request in self.requests if request["method"] != "describe"
+        )
 
     def assert_close(self, other, tolerance=0.0):
         assert_close(self.weights, other.weights, rtol=tolerance, atol=tolerance)
@@ -135,7 +145,9 @@ def test_executors_and_replay_change_no_bit(case):
     settings = [*CASES[case], "task.options.dropout=0.3"]
     one, two = Run("one", *settings), Run("two", *settings, "task.options.prefetch=1", executors=2)
     two.assert_close(one)
-    used = {x["device"] for x in two.requests if x["method"] in ("gradient", "train")}
+    used = {
+        request["device"] for request in two.requests if request["method"] in ("gradient", "train")
+    }
     assert used == set(range(min(2, getattr(torch, DEVICE).device_count())))
     command("replay", "two", "--verify", "--trust")
 
@@ -145,7 +157,7 @@ def test_a_checkpoint_starts_a_run_on_a_named_device():
     settings = [*ALL_REDUCE, "model.init_from=first/0.safetensors"]
     second = Run("second", *settings, device=f"{DEVICE}:0", executors=2)
     second.assert_close(Run("cpu", *settings, device="cpu"), 0 if IS_EMULATED else 2e-3)
-    assert {x["device"] for x in second.requests} == {0}
+    assert {request["device"] for request in second.requests} == {0}
 
 
 @counts_bytes
@@ -154,7 +166,7 @@ def test_a_local_step_copies_only_its_batch_and_scalars(name):
     totals = []
     for local_steps in 4, 16:
         run = Run(str(local_steps), *rounds(name, local_steps))
-        count = sum(x["steps"] for x in run.requests)
+        count = sum(request["steps"] for request in run.requests)
         up, down = run.copied("up"), run.copied("down")
         totals.append((up - count * BATCH_BYTES, down - count * NORM_BYTES))
         print(f"bytes: {name}, k={local_steps}: {up} up, {down} down; model only: {totals[-1]}")
@@ -170,12 +182,14 @@ def test_a_node_with_its_own_executor_uploads_one_vector_per_step(name, recipe):
     run = Run(
         "out", f"protocol.name={name}", f"task.options.recipe={recipe}", *steps(12), executors=2
     )
-    vector = sum(x.nbytes for x in device_task.Net(0).parameters() if x.requires_grad)
+    vector = sum(
+        parameter.nbytes for parameter in device_task.Net(0).parameters() if parameter.requires_grad
+    )
     for device in range(NODES):
-        own = [x for x in run.requests if x["device"] == device]
-        starts = [i for i, x in enumerate(own) if x["method"] == "gradient"]
+        own = [request for request in run.requests if request["device"] == device]
+        starts = [index for index, request in enumerate(own) if request["method"] == "gradient"]
         five_steps = own[starts[-7] : starts[-2]]
-        up, down = (sum(x[key] for x in five_steps) / 5 for key in ("up", "down"))
+        up, down = (sum(request[key] for request in five_steps) / 5 for key in ("up", "down"))
         print(f"bytes: {name}, {recipe}: {up} up, {down} down per step; a vector has {vector}")
         assert up <= vector + BATCH_BYTES + BUFFER_BYTES
 
@@ -212,7 +226,10 @@ def test_optimizer_state_moves_between_hosts_with_and_without_a_device():
         model.weight.grad = torch.ones_like(model.weight)
         own.step()
         data, tensors = own.state.save(["weight"])
-        saved = json.loads(json.dumps(data)), {k: x.cpu().flatten() for k, (x,) in tensors.items()}
+        saved = (
+            json.loads(json.dumps(data)),
+            {key: tensor.cpu().flatten() for key, (tensor,) in tensors.items()},
+        )
         assert own.value.state[model.weight]["step"].is_cpu
     assert_close(own.value.state[model.weight]["exp_avg"], torch.full((2, 2), 1 - 0.9**3))
 

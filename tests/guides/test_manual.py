@@ -47,7 +47,9 @@ class ManualTest(unittest.TestCase):
             ("actors/protocols/plugin_api.html", "ring_group"),
             ("runtime/cli/index.html", "--token-file"),
         ]:
-            text = " ".join(x["title"] + x["text"] for x in entries if page in x["location"])
+            text = " ".join(
+                entry["title"] + entry["text"] for entry in entries if page in entry["location"]
+            )
             self.assertTrue(word in " ".join(text.split()), f"{page} lacks {word}")
 
     def test_faults_fail_the_build(self):

@@ -20,8 +20,8 @@ def load(split):
         with gzip.open(f"/usr/share/datasets/fashion-mnist/{split}-{name}-ubyte.gz") as file:
             return np.frombuffer(file.read(), np.uint8, offset=offset)
 
-    x = (read("images-idx3", 16).reshape(-1, 784).astype("f4") / 255 - 0.286) / 0.353
-    return np.pad(x, [(0, 0), (0, 1)], constant_values=1), read("labels-idx1", 8)
+    pixels = (read("images-idx3", 16).reshape(-1, 784).astype("f4") / 255 - 0.286) / 0.353
+    return np.pad(pixels, [(0, 0), (0, 1)], constant_values=1), read("labels-idx1", 8)
 
 
 def gradient(w, x, y):

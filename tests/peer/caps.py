@@ -17,10 +17,10 @@ EPOCHS = 3
 BATCH = 4 * 32  # Four synchronous workers.
 
 
-def unchanged_percent(a, b, digits):
+def unchanged_percent(current, previous, digits):
     if digits is not None:
-        a, b = a.round(decimals=digits), b.round(decimals=digits)
-    return 100 * (a == b).sum().item() / a.numel()
+        current, previous = current.round(decimals=digits), previous.round(decimals=digits)
+    return 100 * (current == previous).sum().item() / current.numel()
 
 
 def train(model, optimizer, images, labels, threshold, digits):
@@ -36,11 +36,11 @@ def train(model, optimizer, images, labels, threshold, digits):
             # The optimizer still steps frozen tensors, with a zero gradient.
             for parameter in frozen:
                 parameter.grad.zero_()
-            skipped += sum(x.numel() for x in frozen)
-            total += sum(x.numel() for x in model.parameters())
-            frozen = {x for x, before in previous.items()
-                      if unchanged_percent(x, before, digits) >= threshold}
-            previous = {x: x.detach().clone() for x in model.parameters()}
+            skipped += sum(parameter.numel() for parameter in frozen)
+            total += sum(parameter.numel() for parameter in model.parameters())
+            frozen = {parameter for parameter, before in previous.items()
+                      if unchanged_percent(parameter, before, digits) >= threshold}
+            previous = {parameter: parameter.detach().clone() for parameter in model.parameters()}
             optimizer.step()
     return skipped / total
 

@@ -30,7 +30,7 @@ def load(folder):
 
     train, test = read("data_batch_*.bin"), read("test_batch.bin")
     std, mean = torch.std_mean(train[0], (0, 2, 3), keepdim=True)
-    return [(x.sub_(mean).div_(std), y) for x, y in (train, test)]
+    return [(images.sub_(mean).div_(std), labels) for images, labels in (train, test)]
 
 
 def batches(shard):
@@ -63,7 +63,7 @@ def diloco(model, images, labels, schedules, outer):
             for batch in schedule[first:first + LOCAL_STEPS]:
                 step(replica, optimizer, images[batch], labels[batch])
         for name, parameter in model.named_parameters():
-            local = torch.stack([x.get_parameter(name) for x in replicas])
+            local = torch.stack([replica.get_parameter(name) for replica in replicas])
             parameter.grad = (parameter - local.mean(0)).detach()
         outer.step()
     return replicas

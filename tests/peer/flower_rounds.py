@@ -54,9 +54,10 @@ def make_model():
     return nn.Sequential(OrderedDict(fc1=nn.Linear(3, 4), relu=nn.ReLU(), fc2=nn.Linear(4, 3)))
 
 
-START = {name: x.round(decimals=2) for name, x in make_model().state_dict().items()}
+START = {name: tensor.round(decimals=2) for name, tensor in make_model().state_dict().items()}
 SHARDS = [
-    ((torch.randn(len(y), 3) + torch.eye(3)[y]).round(decimals=2), torch.tensor(y)) for y in CLASSES
+    ((torch.randn(len(labels), 3) + torch.eye(3)[labels]).round(decimals=2), torch.tensor(labels))
+    for labels in CLASSES
 ]
 
 
@@ -102,11 +103,11 @@ def run(server, make_client):
         common = {"net": model, "trainloader": loader, "valloader": None, "device": "cpu"}
         server.client_manager().register(LocalProxy(cid, make_client(cid, **common, **LOCAL)))
     server.fit(ROUNDS, timeout=None)
-    return dict(zip(START, (x.tolist() for x in parameters_to_ndarrays(server.parameters))))
+    return dict(zip(START, (array.tolist() for array in parameters_to_ndarrays(server.parameters))))
 
 
 def server_of(kind, **options):
-    start = ndarrays_to_parameters([x.numpy().copy() for x in START.values()])
+    start = ndarrays_to_parameters([tensor.numpy().copy() for tensor in START.values()])
     rule = kind(fraction_evaluate=0, initial_parameters=start, **options)
     return Server(client_manager=SimpleClientManager(), strategy=rule)
 
@@ -135,7 +136,7 @@ def main(folder):
     }
     recorded = {
         "flwr": flwr.__version__,
-        "start": {name: x.tolist() for name, x in START.items()},
+        "start": {name: tensor.tolist() for name, tensor in START.items()},
         "shards": [{"x": x.tolist(), "y": y.tolist()} for x, y in SHARDS],
         "results": results,
     }

@@ -29,8 +29,8 @@ def load(folder):
     def part(name):
         images = read_idx(folder / f"{name}-images-idx3-ubyte.gz")
         labels = read_idx(folder / f"{name}-labels-idx1-ubyte.gz")
-        x = torch.from_numpy(images.astype("f4") / 255).unsqueeze(1)
-        return x, torch.from_numpy(labels.astype("i8"))
+        pixels = torch.from_numpy(images.astype("f4") / 255).unsqueeze(1)
+        return pixels, torch.from_numpy(labels.astype("i8"))
 
     train, test = part("train"), part("t10k")
     mean, std = train[0].mean(), train[0].std()
@@ -47,7 +47,7 @@ def lenet5(channels=1, padding=2):
 
 @torch.no_grad()
 def accuracy(model, test):
-    logits = torch.cat([model(x) for x in test[0].split(1000)])
+    logits = torch.cat([model(images) for images in test[0].split(1000)])
     return (logits.argmax(1) == test[1]).float().mean().item()
 
 
@@ -90,12 +90,12 @@ def main():
     print("| epoch | loss | torch | test acc % | torch | within noise |")
     print("|---|---|---|---|---|---|")
     good = len(ours) == EPOCHS
-    for k, own in enumerate(ours[:EPOCHS]):
-        near = (abs(numpy.array(own) - mean[k]) <= allowed[k]).all()
+    for epoch, own in enumerate(ours[:EPOCHS]):
+        near = (abs(numpy.array(own) - mean[epoch]) <= allowed[epoch]).all()
         good = good and near
-        print(f"| {k + 1} | {own[0]:.4f} | {mean[k][0]:.4f} ± {std[k][0]:.4f} "
-              f"| {100 * own[1]:.2f} | {100 * mean[k][1]:.2f} ± "
-              f"{100 * std[k][1]:.2f} | {'yes' if near else 'NO'} |")
+        print(f"| {epoch + 1} | {own[0]:.4f} | {mean[epoch][0]:.4f} ± {std[epoch][0]:.4f} "
+              f"| {100 * own[1]:.2f} | {100 * mean[epoch][1]:.2f} ± "
+              f"{100 * std[epoch][1]:.2f} | {'yes' if near else 'NO'} |")
     sys.exit(0 if good else 1)
 
 

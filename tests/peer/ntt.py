@@ -33,9 +33,9 @@ def class_windows(labels, random):
     """Returns the sample indices of each node: a share of 8 of the 10 classes."""
     owners = np.empty(len(labels), int)
     for position, label in enumerate(random.permutation(10)):
-        holders = [i for i in range(NODES) if (position - 4 * i) % 10 < 8]
+        holders = [node for node in range(NODES) if (position - 4 * node) % 10 < 8]
         owners[labels == label] = random.choice(holders, (labels == label).sum())
-    return [np.flatnonzero(owners == i) for i in range(NODES)]
+    return [np.flatnonzero(owners == node) for node in range(NODES)]
 
 
 def connect(checkout, method, models):
@@ -52,14 +52,23 @@ def connect(checkout, method, models):
 
     def swap(edge, kind):
         if edge in opposite:  # the initial exchange is not needed, since all models are equal
-            own, other = (getattr(x, f"prm_{kind}") for x in (edge, opposite[edge]))
-            own["rcv"], other["rcv"] = ([x.data.clone() for x in y["snd"]] for y in (other, own))
+            own, other = (getattr(end, f"prm_{kind}") for end in (edge, opposite[edge]))
+            own["rcv"], other["rcv"] = (
+                [tensor.data.clone() for tensor in sender["snd"]] for sender in (other, own)
+            )
         return True
 
     edgecons.gateway.Edge.swap_params = swap
-    result = [make(x, ROUND, nodes[x]["edges"], hosts, models[i]) for i, x in enumerate(nodes)]
-    ends = {(i, edge.dst_index): edge for i, x in enumerate(result) for edge in x.edges()}
-    opposite.update({edge: ends[j, i] for (i, j), edge in ends.items()})
+    result = [
+        make(name, ROUND, nodes[name]["edges"], hosts, models[node])
+        for node, name in enumerate(nodes)
+    ]
+    ends = {
+        (node, edge.dst_index): edge
+        for node, optimizer in enumerate(result)
+        for edge in optimizer.edges()
+    }
+    opposite.update({edge: ends[there, here] for (here, there), edge in ends.items()})
     return result
 
 

@@ -24,14 +24,14 @@ def train_step(model, optimizer, tokens):
 def refresh(rounded, weights):
     """Rounds `weights` into the list `rounded`, and returns the number of changed elements."""
     before = rounded.copy()
-    rounded[:] = [x.bfloat16() for x in weights]
-    return sum(int((x != y).count_nonzero()) for x, y in zip(before, rounded))
+    rounded[:] = [weight.bfloat16() for weight in weights]
+    return sum(int((old != new).count_nonzero()) for old, new in zip(before, rounded))
 
 
 def plain(model, batches, lr):
     """Yields the number of changed elements of each step."""
     optimizer = torch.optim.Adam(model.parameters(), lr, fused=True)
-    rounded = [x.bfloat16() for x in model.parameters()]
+    rounded = [weight.bfloat16() for weight in model.parameters()]
     for tokens in batches:
         train_step(model, optimizer, tokens)
         yield {"weights": refresh(rounded, model.parameters())}
@@ -40,10 +40,10 @@ def plain(model, batches, lr):
 def skipping(model, batches, lr):
     """Yields the number of sent elements of each step. Leaves the server's weights in `model`."""
     weights = list(model.parameters())
-    server = [x.clone() for x in weights]
-    rounded = [x.bfloat16() for x in weights]
+    server = [weight.clone() for weight in weights]
+    rounded = [weight.bfloat16() for weight in weights]
     optimizers = [torch.optim.Adam(weights, lr, fused=True) for _ in range(WORKERS)]
-    residuals = [[torch.zeros_like(x) for x in weights] for _ in range(WORKERS)]
+    residuals = [[torch.zeros_like(weight) for weight in weights] for _ in range(WORKERS)]
     for batch in batches:
         pushed = 0
         for tokens, optimizer, residual in zip(batch.split(1), optimizers, residuals):
@@ -79,7 +79,7 @@ def main():
         model = AutoModelForCausalLM.from_pretrained(MODEL).eval()  # no dropout
         counts = list(loop(model, batches, args.lr))
         for name in counts[0]:
-            changed = sum(x[name] for x in counts) / args.steps / model.num_parameters()
+            changed = sum(count[name] for count in counts) / args.steps / model.num_parameters()
             print(f"{loop.__name__}: {1 - changed:.2%} of the {name} unchanged per step")
         print(f"{loop.__name__}: test loss {model(input_ids=test, labels=test).loss:.4f}")
 

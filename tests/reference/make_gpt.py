@@ -39,8 +39,8 @@ def backward(model, tokens):
 def train(model, tokens, **options):
     """Takes three Muon steps, halving the learning rates after each."""
     model = copy.deepcopy(model)
-    hidden = [x for x in model.transformer.h.parameters() if x.dim() == 2]
-    others = [x for x in model.parameters() if x not in set(hidden)]
+    hidden = [parameter for parameter in model.transformer.h.parameters() if parameter.dim() == 2]
+    others = [parameter for parameter in model.parameters() if parameter not in set(hidden)]
     optimizers = [torch.optim.Muon(hidden, lr=0.02, **options), torch.optim.AdamW(others)]
     for _ in range(3):
         backward(model, tokens)
@@ -61,7 +61,7 @@ def main():
         "logits": logits,
         "loss": loss,
         "accuracy": (logits.argmax(-1) == tokens[:, 1:]).double().mean(),
-        "gradient": parameters_to_vector(x.grad for x in model.parameters()),
+        "gradient": parameters_to_vector(parameter.grad for parameter in model.parameters()),
     }
     with mock.patch("torch.bfloat16", torch.float64):  # orthogonalize without rounding
         tensors["muon"] = train(model, tokens)

@@ -57,16 +57,16 @@ def install_beside_torch():
 
 
 def check_bundle(prefix):
-    files = {str(x): x.locate() for x in metadata.files("caps_runtime")}
+    files = {str(file): file.locate() for file in metadata.files("caps_runtime")}
     for package in ("caf", "cli11", "gcc", "libcsv", "libopenblas", "libtorch", "openssl"):
-        assert any(f".dist-info/licenses/{package}/" in x for x in files), package
+        assert any(f".dist-info/licenses/{package}/" in name for name in files), package
     libraries = [file for name, file in files.items() if name.startswith("caps_runtime/lib/")]
     assert libraries
     # A cluster's modules may provide other libraries of the same names.
     Path("modules").mkdir()
     for library in libraries:
         paths = re.findall(re.escape(os.fsencode(prefix)) + b"[^\0]*", library.read_bytes())
-        assert all(x.endswith((b".cpp", b".hpp")) for x in paths), paths  # in error messages
+        assert all(path.endswith((b".cpp", b".hpp")) for path in paths), paths  # in error messages
         Path("modules", library.name).touch()
     shell(f"env LD_LIBRARY_PATH=modules {files['caps_runtime/bin/caps_runtime']} --version")
 

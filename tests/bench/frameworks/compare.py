@@ -58,8 +58,12 @@ def restart_in(python):
 def print_versions(program):
     version = subprocess.run([program, "--version"], capture_output=True, text=True, check=True)
     print(version.stdout.splitlines()[0])
-    installed = {x.name: x.version for x in importlib.metadata.distributions()}
-    print(", ".join(f"{x} {installed.get(x, 'missing')}" for x in ("torch", "pfl", "flwr", "ray")))
+    installed = {package.name: package.version for package in importlib.metadata.distributions()}
+    print(
+        ", ".join(
+            f"{name} {installed.get(name, 'missing')}" for name in ("torch", "pfl", "flwr", "ray")
+        )
+    )
 
 
 def contenders(name, arguments):
@@ -69,7 +73,10 @@ def contenders(name, arguments):
 
     program = arguments.program
     if name in OVERHEADS:
-        return {x: functools.partial(f, program) for x, f in overheads.CONTENDERS[name].items()}
+        return {
+            contender: functools.partial(function, program)
+            for contender, function in overheads.CONTENDERS[name].items()
+        }
     workload = WORKLOADS[name]
     if arguments.memory_format:
         workload = dataclasses.replace(workload, memory_format=arguments.memory_format)
@@ -85,7 +92,9 @@ def contenders(name, arguments):
 def measure(arguments):
     """Returns the results by workload and contender. They alternate, in case the speed drifts."""
     runners = {name: contenders(name, arguments) for name in arguments.workloads}
-    results = {name: {x: [] for x in runners[name]} for name in runners if runners[name]}
+    results = {
+        name: {contender: [] for contender in runners[name]} for name in runners if runners[name]
+    }
     for seed in range(1, arguments.repetitions + 1):
         for name, runs in results.items():
             print(f"repetition {seed}: {name}", file=sys.stderr)
@@ -95,7 +104,7 @@ def measure(arguments):
 
 
 def with_range(values, digits):
-    middle, low, high = (f"{f(values):.{digits}f}" for f in (median, min, max))
+    middle, low, high = (f"{statistic(values):.{digits}f}" for statistic in (median, min, max))
     return f"{middle} ({low} to {high})" if len(values) > 1 else middle
 
 
@@ -108,29 +117,32 @@ def print_rows(name, results):
         gradients, baseline = OVERHEADS[name], next(iter(results))
         unit = "gradients/s" if gradients else "s"
     values = {
-        key: [gradients / x.seconds if gradients else x.seconds for x in runs]
+        key: [gradients / run.seconds if gradients else run.seconds for run in runs]
         for key, runs in results.items()
     }
     for contender, runs in results.items():
         middle = median(values[contender])
-        ratios = [x / y for x, y in zip(values[contender], values.get(baseline, []))]
+        ratios = [
+            value / reference
+            for value, reference in zip(values[contender], values.get(baseline, []))
+        ]
         has_details = name in WORKLOADS
         cells = [
             name,
             contender,
             f"{middle:.{2 if middle < 10 else 1}f} {unit}",
             with_range(ratios, 2) if ratios and contender != baseline else "",
-            f"{max(x.peak_bytes for x in runs) / 1e6:.0f}" if has_details else "",
-            with_range([x.final_loss for x in runs], 3) if has_details else "",
+            f"{max(run.peak_bytes for run in runs) / 1e6:.0f}" if has_details else "",
+            with_range([run.final_loss for run in runs], 3) if has_details else "",
         ]
         print(f"| {' | '.join(cells)} |")
 
 
 def losses_agree(results):
-    losses = [[x.final_loss for x in runs] for runs in results.values()]
-    means = [mean(x) for x in losses]
+    losses = [[run.final_loss for run in runs] for runs in results.values()]
+    means = [mean(by_seed) for by_seed in losses]
     decrease = next(iter(results.values()))[0].initial_loss - mean(means)
-    seed_noise = max(max(x) - min(x) for x in losses)
+    seed_noise = max(max(by_seed) - min(by_seed) for by_seed in losses)
     return max(means) - min(means) <= LOSS_TOLERANCE * decrease + seed_noise
 
 

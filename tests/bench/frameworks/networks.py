@@ -58,8 +58,8 @@ class BasicBlock(nn.Module):
         self.shortcut = nn.Sequential(*convolution(inputs, outputs, 1, 2) if stride > 1 else ())
 
     def forward(self, x):
-        y = self.bn2(self.conv2(self.bn1(self.conv1(x)).relu_()))
-        return y.add_(self.shortcut(x)).relu_()
+        residual = self.bn2(self.conv2(self.bn1(self.conv1(x)).relu_()))
+        return residual.add_(self.shortcut(x)).relu_()
 
 
 class ResNet18(nn.Module):
@@ -118,7 +118,9 @@ def load_model(workload, path):
 
 def save_model(model, path):
     state = model.state_dict().items()
-    save_file({key: x.clone(memory_format=torch.contiguous_format) for key, x in state}, path)
+    save_file(
+        {key: tensor.clone(memory_format=torch.contiguous_format) for key, tensor in state}, path
+    )
 
 
 def make_optimizer(workload, parameters, **changes):

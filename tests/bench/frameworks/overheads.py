@@ -44,10 +44,12 @@ def ring3(program, seed, settings=()):
     """Times the second epoch, with its evaluation, on one compute thread."""
     with tempfile.TemporaryDirectory() as out:
         options = ["--scenario", SCENARIOS / "ring3.toml", "--threads", "1", "--out", out]
-        options += [f"--set={x}" for x in (f"seed={seed}", "training.epochs=2", *settings)]
+        options += [
+            f"--set={setting}" for setting in (f"seed={seed}", "training.epochs=2", *settings)
+        ]
         execute(program, program, *options)
         with open(Path(out, "metrics.csv")) as file:
-            first, second = (x for x in csv.DictReader(file) if x["node"] == "0")
+            first, second = (row for row in csv.DictReader(file) if row["node"] == "0")
     assert 3 * int(first["step"]) == RING3_GRADIENTS
     return Result(float(second["wall_time"]) - float(first["wall_time"]))
 

@@ -28,7 +28,7 @@ def torchrun_environments(ranks):
         port = unused.getsockname()[1]
     shared = {"MASTER_ADDR": "localhost", "MASTER_PORT": port, "TORCHELASTIC_RUN_ID": port}
     shared |= {"WORLD_SIZE": ranks, "LOCAL_WORLD_SIZE": ranks}
-    return [shared | {"RANK": x, "LOCAL_RANK": x} for x in range(ranks)]
+    return [shared | {"RANK": rank, "LOCAL_RANK": rank} for rank in range(ranks)]
 
 
 def run(command, environments, cores, log):
@@ -38,7 +38,9 @@ def run(command, environments, cores, log):
         running = [
             subprocess.Popen(
                 command,
-                env=os.environ | ENVIRONMENT | {key: str(x) for key, x in variables.items()},
+                env=os.environ
+                | ENVIRONMENT
+                | {key: str(value) for key, value in variables.items()},
                 stdout=output,
                 stderr=output,
                 preexec_fn=lambda: os.sched_setaffinity(0, allowed),
@@ -58,14 +60,16 @@ def run(command, environments, cores, log):
 def watch(running):
     """Returns the peak proportional set size (PSS), which counts shared pages once."""
     peak, largest_rss = 0, 0
-    while pending := [x for x in running if x.poll() != 0]:
-        if failed := next((x for x in pending if x.returncode), None):
+    while pending := [process for process in running if process.poll() != 0]:
+        if failed := next((process for process in pending if process.returncode), None):
             raise subprocess.CalledProcessError(failed.returncode, failed.args)
         descendants = psutil.Process().children(recursive=True)
-        rss = sum(memory(x, "status", "RssAnon", "RssShmem") for x in descendants)
+        rss = sum(memory(process, "status", "RssAnon", "RssShmem") for process in descendants)
         # Reading the PSS takes 15 ms per PyTorch process, which would distort the rates.
         if rss > 1.02 * largest_rss:
-            pss = sum(memory(x, "smaps_rollup", "Pss_Anon", "Pss_Shmem") for x in descendants)
+            pss = sum(
+                memory(process, "smaps_rollup", "Pss_Anon", "Pss_Shmem") for process in descendants
+            )
             peak, largest_rss = max(peak, pss), rss
         with contextlib.suppress(subprocess.TimeoutExpired):
             pending[0].wait(SAMPLE_SECONDS)
@@ -78,4 +82,4 @@ def memory(process, file, *fields):
         lines = Path(f"/proc/{process.pid}/{file}").read_text().splitlines()
     except OSError:  # it has exited
         return 0
-    return sum(int(x.split()[1]) << 10 for x in lines if x.startswith(fields))
+    return sum(int(line.split()[1]) << 10 for line in lines if line.startswith(fields))

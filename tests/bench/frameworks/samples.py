@@ -56,13 +56,13 @@ def load(trial, split):
 
 
 def shard(workload, data, node):
-    return [x.narrow(0, node * workload.shard_size, workload.shard_size) for x in data]
+    return [tensor.narrow(0, node * workload.shard_size, workload.shard_size) for tensor in data]
 
 
 def shuffled_batches(workload, data):
     """Yields the batches of one epoch. Indexing tensors is faster than a DataLoader."""
     for indices in torch.randperm(len(data[0])).split(workload.batch_size):
-        yield [x[indices] for x in data]
+        yield [tensor[indices] for tensor in data]
 
 
 def endless_batches(workload, data, node):

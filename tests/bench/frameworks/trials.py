@@ -56,7 +56,7 @@ def run_script(trial, framework):
     is_distributed = ranks > 1 or framework == "ddp"
     environments = processes.torchrun_environments(ranks) if is_distributed else [{}]
     threads = cores if framework == "plain" else trial.workload.intra_op_threads
-    environments = [x | {"OMP_NUM_THREADS": threads} for x in environments]
+    environments = [variables | {"OMP_NUM_THREADS": threads} for variables in environments]
     command = [sys.executable, Path(__file__).with_name(f"with_{framework}.py"), trial.folder]
     return processes.run(command, environments, cores, trial.folder / "log")
 

@@ -87,7 +87,7 @@ def command(trial, program, model_keys):
     """Writes the scenario and returns the command that runs it."""
     keys = training_keys(trial) | model_keys
     scenario = trial.folder / "scenario.toml"
-    scenario.write_text("".join(f"{key} = {json.dumps(x)}\n" for key, x in keys.items()))
+    scenario.write_text("".join(f"{key} = {json.dumps(value)}\n" for key, value in keys.items()))
     threads = str(trial.workload.cores)
     return [program, "--scenario", scenario, "--threads", threads, "--out", trial.folder / "run"]
 
@@ -102,5 +102,5 @@ def collect(trial):
         return
     clock = "virtual_time" if workload.protocol == "allreduce_sgd" else "wall_time"
     with (run / "metrics.csv").open() as file:
-        rows = [x for x in csv.DictReader(file) if int(x["node"]) == node]
-    trial.write_times({int(x["step"]) - 1: float(x[clock]) for x in rows})
+        rows = [row for row in csv.DictReader(file) if int(row["node"]) == node]
+    trial.write_times({int(row["step"]) - 1: float(row[clock]) for row in rows})

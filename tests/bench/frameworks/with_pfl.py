@@ -47,10 +47,12 @@ def make_clients(trial):
 
     def make_dataset(client):
         order = torch.randperm(workload.shard_size)
-        return Dataset([x[order] for x in samples.shard(workload, data, client)])
+        return Dataset([tensor[order] for tensor in samples.shard(workload, data, client)])
 
     draw = random.Random(trial.seed).sample
-    ids = (x for _ in itertools.count() for x in draw(range(workload.nodes), workload.cohort))
+    ids = (
+        client for _ in itertools.count() for client in draw(range(workload.nodes), workload.cohort)
+    )
     return FederatedDataset(make_dataset, lambda: next(ids))
 
 

@@ -82,7 +82,7 @@ def caps_seconds(simulator, width):
             "SELECT sent - lag(time) OVER (PARTITION BY destination ORDER BY time) "
             "FROM event WHERE kind = 'gradient_ready'"
         )
-        return statistics.median(x / 1e9 for (x,) in gaps if x is not None)
+        return statistics.median(gap / 1e9 for (gap,) in gaps if gap is not None)
 
 
 def compression_rates(simulator):
@@ -93,11 +93,14 @@ def compression_rates(simulator):
         return simulator.summary(case, scenario="training.toml")["wall_seconds"] / STEPS
 
     server = {"protocol.name": "sync_sgd"}
-    protocols = {x: server | {"protocol.compressor": x} for x in COMPRESSORS}
+    protocols = {name: server | {"protocol.compressor": name} for name in COMPRESSORS}
     protocols["demo"] = {"protocol.name": "demo"}
     protocols["sparseloco"] = {"protocol.name": "sparseloco", "protocol.local_steps": 1}
     plain, megabytes = seconds(server), 4 * parameters(WIDTHS[-1]) / 1e6
-    return {name: f"{megabytes / (seconds(x) - plain):.0f}MB/s" for name, x in protocols.items()}
+    return {
+        name: f"{megabytes / (seconds(protocol) - plain):.0f}MB/s"
+        for name, protocol in protocols.items()
+    }
 
 
 def main():
@@ -106,12 +109,12 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         simulator = Simulator(parser.parse_args().program, Path(folder))
         Path(folder, "training.toml").write_text(TRAINING)
-        cases = [{"nodes.count": 2, "target.parameters": parameters(x)} for x in WIDTHS]
+        cases = [{"nodes.count": 2, "target.parameters": parameters(width)} for width in WIDTHS]
         times = {"gloo": gloo_seconds(folder)}
         with second_host(simulator):
-            times["caps"] = [caps_seconds(simulator, x) for x in WIDTHS]
+            times["caps"] = [caps_seconds(simulator, width) for width in WIDTHS]
         for name, seconds in times.items():
-            print(name, [f"{x:.3g} s" for x in seconds], simulator.fit(zip(cases, seconds)))
+            print(name, [f"{value:.3g} s" for value in seconds], simulator.fit(zip(cases, seconds)))
         print("compressors", compression_rates(simulator))
 
 

@@ -60,7 +60,9 @@ def read_links(directory: Path) -> Links:
     """Returns the round-trip time and the bandwidth, with their units."""
     rtt = medians(directory / "latency.csv", "avg_rtt")
     rate = medians(directory / "throughput.csv", "throughput_received")
-    return {x: (f"{rtt[x]:.3f}ms", f"{rate[x]:.0f}bit/s") for x in rtt.keys() & rate.keys()}
+    return {
+        ends: (f"{rtt[ends]:.3f}ms", f"{rate[ends]:.0f}bit/s") for ends in rtt.keys() & rate.keys()
+    }
 
 
 def draw_peers(count: int, regions: list[str], seed: int) -> list[str]:
@@ -72,13 +74,13 @@ def draw_peers(count: int, regions: list[str], seed: int) -> list[str]:
 
 def allreduce_seconds(program: Path, links: Links, peers: list[str], *settings: str) -> float:
     rows = ["from,to,rtt,bandwidth"]
-    for (i, a), (j, b) in itertools.combinations(enumerate(peers), 2):
-        rtt, bandwidth = LOCAL_LINK if a == b else links[frozenset((a, b))]
-        rows.append(f"{i},{j},{rtt},{bandwidth}")
+    for (first, here), (second, there) in itertools.combinations(enumerate(peers), 2):
+        rtt, bandwidth = LOCAL_LINK if here == there else links[frozenset((here, there))]
+        rows.append(f"{first},{second},{rtt},{bandwidth}")
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "matrix.csv").write_text("\n".join(rows) + "\n")
         Path(directory, "pccl.toml").write_text(SCENARIO)
-        options = [f"--set={x}" for x in (f"nodes.count={len(peers)}", *settings)]
+        options = [f"--set={setting}" for setting in (f"nodes.count={len(peers)}", *settings)]
         command = [program, "--scenario=pccl.toml", "--out=out", "--threads=1", *options]
         run = subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
         if run.returncode != 0:
@@ -101,7 +103,9 @@ def main() -> None:
 
     def predict(count: int, regions: list[str], *settings: str) -> list[float]:
         rings = (draw_peers(count, regions, seed) for seed in range(arguments.samples))
-        return [allreduce_seconds(arguments.program.resolve(), links, x, *settings) for x in rings]
+        return [
+            allreduce_seconds(arguments.program.resolve(), links, ring, *settings) for ring in rings
+        ]
 
     print("Seconds per all-reduce: median (range)")
     for name, (count, regions, published) in EXPERIMENTS.items():

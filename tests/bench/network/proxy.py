@@ -46,7 +46,7 @@ def run_time(results):
 
 def predict(settings, directory):
     out = Path(tempfile.mkdtemp(dir=directory))
-    options = [f"--set={x}" for x in settings]
+    options = [f"--set={setting}" for setting in settings]
     caps_runtime(directory, f"--scenario={SCENARIO}", f"--out={out}", *options)
     return run_time(out)
 
@@ -54,7 +54,7 @@ def predict(settings, directory):
 def describe_model(directory):
     """Returns the settings that charge a proxy's run at the size and speed of the real model."""
     settings = [*MODEL, "nodes.count=1", "training.steps=1", "compute.measure=true"]
-    options = [f"--set={x}" for x in settings]
+    options = [f"--set={setting}" for setting in settings]
     caps_runtime(directory, f"--scenario={SCENARIO}", "--threads=1", "--out=alone", *options)
     summary = json.loads(Path(directory, "alone/summary.json").read_text())
     compute = tomllib.loads(Path(directory, "alone/scenario.toml").read_text())["compute"]
@@ -68,11 +68,11 @@ def compare(rate, target, directory):
     """Yields the error of each case in percent, on links of `rate` Mbit/s."""
     network = f'network={{uplink="{rate}Mbit/s", downlink="{rate}Mbit/s"}}'
     with Testbed(HOSTS, Links(rate, rate, mtu=MTU), tempfile.mkdtemp(dir=directory)) as testbed:
-        for i, case in enumerate(CASES):
+        for index, case in enumerate(CASES):
             workers = HOSTS - (case in SERVER_PROTOCOLS)
             settings = [*COMMON, f"nodes.count={workers}", *PROTOCOLS[case]]
             predicted = predict([*settings, *PROXY, *target, network], directory)
-            measured = run_time(testbed.run(SCENARIO, settings + MODEL, f"run-{i}"))
+            measured = run_time(testbed.run(SCENARIO, settings + MODEL, f"run-{index}"))
             error = 100 * (predicted / measured - 1)
             print(
                 f"{rate} Mbit/s  {case:22}  measured {measured:6.2f} s  "
@@ -92,7 +92,7 @@ def main():
         target = describe_model(directory)
         print(*target, flush=True)
         for rate in arguments.rates:
-            errors = [abs(x) for x in compare(rate, target, directory)]
+            errors = [abs(error) for error in compare(rate, target, directory)]
             print(f"median error {statistics.median(errors):.1f} %, worst {max(errors):.1f} %")
 
 

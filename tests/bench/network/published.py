@@ -78,8 +78,8 @@ def read(file):
 
 def ratios(times, published):
     """Formats the median ratio, and for several also their median error."""
-    values = [x / y for x, y in zip(times, published)]
-    error = statistics.median(abs(x - 1) for x in values)
+    values = [time / reference for time, reference in zip(times, published)]
+    error = statistics.median(abs(ratio - 1) for ratio in values)
     return f"{statistics.median(values):.2f}" + (
         f" ({100 * error:.0f} %)" if len(values) > 1 else ""
     )
@@ -90,14 +90,14 @@ def print_row(*cells):
 
 
 def compare(simulator, name, runs, costs=None, source=""):
-    published = [x.published for x in runs]
+    published = [run.published for run in runs]
 
     def predict(settings):
-        return ratios([simulator.step_seconds(x.case | settings) for x in runs], published)
+        return ratios([simulator.step_seconds(run.case | settings) for run in runs], published)
 
-    formula = ratios([x.formula for x in runs], published)
+    formula = ratios([run.formula for run in runs], published)
     with_costs = (
-        (ratios([x.formula_with(costs) for x in runs], published), predict(costs))
+        (ratios([run.formula_with(costs) for run in runs], published), predict(costs))
         if costs
         else ("", "")
     )
@@ -119,8 +119,11 @@ def host_links(bits, round_trip):
 
 def butterfly(simulator, name, parameters, uplink, links, published):
     """Describes hivemind's all-reduce. `links` has a round trip and a rate in bit/s per pair."""
-    nodes = 1 + max(j for _, j in links)
-    rows = [f"{i},{j},{rtt:.6f}s,{rate:.0f}bit/s" for (i, j), (rtt, rate) in links.items()]
+    nodes = 1 + max(second for _, second in links)
+    rows = [
+        f"{first},{second},{rtt:.6f}s,{rate:.0f}bit/s"
+        for (first, second), (rtt, rate) in links.items()
+    ]
     (simulator.folder / f"{name}.csv").write_text("\n".join(["from,to,rtt,connection_rate", *rows]))
     bits, slowest = 16 * parameters, min(rate for _, rate in links.values())
     formula = max(allreduce_bytes(nodes, bits) / uplink, 2 * bits / nodes / slowest)
@@ -133,8 +136,10 @@ def without_rates(simulator, run):
     """Leaves the rate of a connection to the model of TCP."""
     name = run.case["network.matrix"]
     lines = (simulator.folder / name).read_text().splitlines()
-    (simulator.folder / f"ping{name}").write_text("\n".join(x.rpartition(",")[0] for x in lines))
-    rtt = max(float(x["rtt"][:-1]) for x in read(simulator.folder / name))
+    (simulator.folder / f"ping{name}").write_text(
+        "\n".join(line.rpartition(",")[0] for line in lines)
+    )
+    rtt = max(float(row["rtt"][:-1]) for row in read(simulator.folder / name))
     formula = 4 * run.case["target.parameters"] / run.case["nodes.count"] / (WINDOW / rtt)
     return replace(run, formula=formula, case=run.case | {"network.matrix": f"ping{name}"})
 
@@ -152,16 +157,19 @@ def hivemind(simulator, data):
     for row in read(data / "hivemind/rounds.csv"):
         peers = row["peers"].split()
         pairs = itertools.combinations(enumerate(peers), 2)
-        links = {(i, j): measured[frozenset((a, b))] for (i, a), (j, b) in pairs}
+        links = {
+            (first, second): measured[frozenset((here, there))]
+            for (first, here), (second, there) in pairs
+        }
         uplink = measured[frozenset(peers[:1])][1]
         run = butterfly(
             simulator, row["run"], int(row["parameters"]), uplink, links, float(row["stall_s"])
         )
         runs[row["experiment"][0]].append(run)
-    costs = simulator.fit((x.case, x.published) for x in runs["A"])
+    costs = simulator.fit((run.case, run.published) for run in runs["A"])
     compare(simulator, "hivemind, one zone (A)", runs["A"], costs, "hivemind *")
     compare(simulator, "hivemind, US and Europe (B)", runs["B"], costs, "hivemind")
-    pings = [without_rates(simulator, x) for x in runs["B"]]
+    pings = [without_rates(simulator, run) for run in runs["B"]]
     compare(simulator, "the same, given ping but not iperf", pings, costs, "hivemind")
     compare(simulator, "hivemind, another provider (L)", runs["L"], costs, "hivemind")
     return costs
@@ -234,7 +242,10 @@ def powersgd(simulator):
     """arXiv 1905.13727, tables 3 and 4: steps of ResNet-18 on 8 x 2 GPUs, with 134 ms of compute."""
     shapes = resnet18_shapes()
     size, sides = 4 * sum(map(math.prod, shapes)), 4 * sum(map(sum, shapes))
-    base = {"nodes.count": 16, "target.shapes": json.dumps([f"{x}x{y}" for x, y in shapes])}
+    base = {
+        "nodes.count": 16,
+        "target.shapes": json.dumps([f"{rows}x{columns}" for rows, columns in shapes]),
+    }
     base |= {"compute.step_time": "134ms", "host": machines(8, 2), **host_links(10e9, 1e-4)}
 
     def run(published, sent, **protocol):
@@ -249,7 +260,9 @@ def powersgd(simulator):
     fitted += [run(0.429, 15 * size / 32, compressor="sign")]
     fitted += [run(0.444, 15 * size / 32, compressor="top_k", ratio=1 / 64)]
     fitted += [run(0.540, allreduce_bytes(16, size / 32), compressor="random_k", ratio=1 / 32)]
-    costs = simulator.fit(((x.case, x.published) for x in fitted), "network.sync_overhead=0s")
+    costs = simulator.fit(
+        ((known.case, known.published) for known in fitted), "network.sync_overhead=0s"
+    )
     compare(simulator, "PowerSGD's paper, one run per compressor", fitted, costs, "its own *")
     compare(simulator, "PowerSGD, other ranks", list(ranks.values()), costs, "its own")
     return costs
@@ -272,12 +285,16 @@ def nccl(simulator):
         return Run(published, allreduce_bytes(gpus, size) / rate, case)
 
     rates = (32, 2**30, 362), (32, 2**24, 64.4), (8, 2**30, 723), (8, 2**24, 255)
-    compare(simulator, "NCCL on B200s (ml-engineering)", [run(n, 900e9, *x) for n, *x in rates])
+    compare(
+        simulator,
+        "NCCL on B200s (ml-engineering)",
+        [run(gpus, 900e9, *measurement) for gpus, *measurement in rates],
+    )
     rates = enumerate([436, 362, 160, 100, 85, 65, 33])
     compare(
         simulator,
         "NCCL on H100s (Ultra-Scale Playbook)",
-        [run(8 * 2**i, 450e9, 2**28, x) for i, x in rates],
+        [run(8 * 2**doublings, 450e9, 2**28, bus_rate) for doublings, bus_rate in rates],
     )
 
 
@@ -330,8 +347,8 @@ def throughput(simulator, data):
     times, groups = TokenTimes(simulator).times, {}
     for row in read(data / "llm_foundry/throughput.csv"):
         if "fp8" not in row["precision"]:
-            sizes = [int(row[x]) for x in ("parameters", "layers", "width", "context")]
-            limit = next(x for x in (2048, 8192, 65536) if sizes[-1] <= x)
+            sizes = [int(row[column]) for column in ("parameters", "layers", "width", "context")]
+            limit = next(bound for bound in (2048, 8192, 65536) if sizes[-1] <= bound)
             rate = int(row["tokens_per_s"]) / int(row["gpus"])
             run = times(row["gpu"], rate, *sizes, model_type="mpt", max_seq_len=sizes[-1])
             groups.setdefault(f"llm-foundry, context to {limit:,}", []).append(run)
@@ -342,7 +359,8 @@ def throughput(simulator, data):
         "vocab_size": 128256,
     }
     groups["torchtitan, Llama 3.1 8B"] = [
-        times("h100_80gb", x, 8.03e9, 32, 4096, 8192, **llama) for x in (5762, 6667)
+        times("h100_80gb", tokens_per_second, 8.03e9, 32, 4096, 8192, **llama)
+        for tokens_per_second in (5762, 6667)
     ]
     olmo = 1.3e9, 16, 2048, 4096
     groups["OLMoE"] = [times("h100_80gb", 23600, *olmo, model_type="olmoe", intermediate_size=1024)]

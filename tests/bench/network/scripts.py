@@ -28,7 +28,7 @@ def on_gloo(network, arguments):
         network.start(host, "env", *variables, f"RANK={rank}", *command, log="gloo.log")
         for rank, host in enumerate(HOSTS)
     ]
-    if any(x.wait(timeout=300) for x in ranks):
+    if any(process.wait(timeout=300) for process in ranks):
         sys.exit((network.directory / "gloo.log").read_text())
 
 
@@ -54,7 +54,7 @@ def main():
             on_gloo(network, [*arguments, "--out=real"])
             simulated(directory, options.rate, [*arguments, "--out=model"])
             real, model = (
-                torch.load(Path(directory, x, "0.pt"))["seconds"] for x in ("real", "model")
+                torch.load(Path(directory, out, "0.pt"))["seconds"] for out in ("real", "model")
             )
             error = 100 * (model / real - 1)
             print(

@@ -43,15 +43,18 @@ class Simulator:
 
     def step_seconds(self, case):
         """Returns the time of a step after the first, which also opens the connections."""
-        one, three = (self.summary(case | {"training.steps": x}) for x in (1, 3))
+        one, three = (self.summary(case | {"training.steps": steps}) for steps in (1, 3))
         return (three["virtual_seconds"] - one["virtual_seconds"]) / 2
 
     def fit(self, measurements, *known):
         """Returns the settings that `calibrate` fits to pairs of a case and its seconds."""
-        rows = [{"scenario": "base.toml", "round_time": f"{t:.6f}s", **x} for x, t in measurements]
+        rows = [
+            {"scenario": "base.toml", "round_time": f"{seconds:.6f}s", **case}
+            for case, seconds in measurements
+        ]
         with open(self.folder / "times.csv", "w") as file:
             table = csv.DictWriter(file, list(dict.fromkeys(key for row in rows for key in row)))
             table.writeheader()
             table.writerows(rows)
-        fit = self.command("calibrate", "times.csv", *(f"--set={x}" for x in known))
+        fit = self.command("calibrate", "times.csv", *(f"--set={setting}" for setting in known))
         return {f"network.{key}": value for key, value in fit["network"].items()}

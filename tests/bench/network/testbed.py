@@ -87,7 +87,7 @@ class Testbed(contextlib.AbstractContextManager):
     """Hosts h0, h1, ... with one node each. The last host is the head."""
 
     def __init__(self, hosts, links, directory):
-        self.hosts = [f"h{i}" for i in range(hosts)]
+        self.hosts = [f"h{node}" for node in range(hosts)]
         self.head = self.hosts[-1]
         self.network = Network(self.hosts, directory)
         try:
@@ -119,6 +119,6 @@ class Testbed(contextlib.AbstractContextManager):
     def run(self, scenario, settings, out):
         """Runs a scenario with as many nodes as there are hosts. Returns its output directory."""
         command = [program(), f"--scenario={scenario}", "--hosts=hosts.toml", "--clock=real"]
-        command += ["--threads=1", f"--out={out}", *(f"--set={x}" for x in settings)]
+        command += ["--threads=1", f"--out={out}", *(f"--set={setting}" for setting in settings)]
         self.network.run(self.head, *command, timeout=300)
         return self.network.directory / out

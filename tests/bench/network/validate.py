@@ -54,7 +54,7 @@ def predict(settings, directory):
     times = []
     for seed in SEEDS:
         out = Path(tempfile.mkdtemp(dir=directory))
-        overrides = [f"--set={x}" for x in settings]
+        overrides = [f"--set={setting}" for setting in settings]
         caps_runtime(
             directory, f"--scenario={SCENARIO}", f"--seed={seed}", f"--out={out}", *overrides
         )
@@ -65,10 +65,12 @@ def predict(settings, directory):
 def compare(group, fit, directory):
     """Yields a row for each protocol of a group."""
     kind = KINDS[2 if group in BEYOND_THE_MODEL else group.links.packet_loss > 0]
-    predicted = {x: predict(group.settings(x) + fit, directory) for x in group.protocols}
+    predicted = {
+        protocol: predict(group.settings(protocol) + fit, directory) for protocol in group.protocols
+    }
     with Testbed(group.hosts, group.links, tempfile.mkdtemp(dir=directory)) as testbed:
-        for i, protocol in enumerate(group.protocols):
-            measured = run_time(testbed.run(SCENARIO, group.settings(protocol), f"run-{i}"))
+        for index, protocol in enumerate(group.protocols):
+            measured = run_time(testbed.run(SCENARIO, group.settings(protocol), f"run-{index}"))
             yield {
                 "kind": kind,
                 "network": str(group.links),
@@ -83,14 +85,14 @@ def compare(group, fit, directory):
 
 def print_summary(rows):
     for kind in KINDS:
-        if errors := [abs(x["error_percent"]) for x in rows if x["kind"] == kind]:
+        if errors := [abs(row["error_percent"]) for row in rows if row["kind"] == kind]:
             median, worst = statistics.median(errors), max(errors)
             print(f"{kind}: {len(errors)} runs, median error {median:.1f} %, worst {worst:.1f} %")
     ordered = [
         fast["predicted_s"] < slow["predicted_s"]
         for fast, slow in itertools.permutations(rows, 2)
         if fast["kind"] != KINDS[2]
-        and all(fast[x] == slow[x] for x in ("network", "hosts", "model"))
+        and all(fast[column] == slow[column] for column in ("network", "hosts", "model"))
         and slow["measured_s"] > 1.2 * fast["measured_s"]
     ]
     print(f"right order: {sum(ordered)} of {len(ordered)} pairs that differ by over 20 %")
@@ -100,7 +102,7 @@ def plot(rows, file):
     figure = Figure(figsize=(5.6, 5.2), layout="constrained")
     axes = figure.subplots()
     ticks = [1, 2, 3, 5, 10, 20, 30]
-    band = ([factor * x for x in ticks] for factor in (0.85, 1.15))
+    band = ([factor * tick for tick in ticks] for factor in (0.85, 1.15))
     axes.fill_between(ticks, *band, color="#e8e8e8", label="within 15 %")
     axes.loglog(ticks, ticks, color="gray", linewidth=1)
     styles = [
@@ -109,8 +111,8 @@ def plot(rows, file):
         {"marker": "x", "color": "black", "label": "shallow buffers (not modeled)"},
     ]
     for kind, style in zip(KINDS, styles):
-        runs = [x for x in rows if x["kind"] == kind]
-        times = ([x[column] for x in runs] for column in ("measured_s", "predicted_s"))
+        runs = [row for row in rows if row["kind"] == kind]
+        times = ([row[column] for row in runs] for column in ("measured_s", "predicted_s"))
         axes.plot(*times, linestyle="none", **style)
     axes.set(xlim=(1, 30), xlabel="measured run time (s)", aspect="equal")
     axes.set(ylim=(1, 30), ylabel="predicted run time (s)")
@@ -140,7 +142,7 @@ def main():
     )
     arguments = parser.parse_args()
     os.environ["CAPS_RUNTIME"] = arguments.program
-    groups = [x for x in GROUPS + BEYOND_THE_MODEL if arguments.network in str(x.links)]
+    groups = [group for group in GROUPS + BEYOND_THE_MODEL if arguments.network in str(group.links)]
     if not groups:
         parser.error(f"no network in cases.py has the text '{arguments.network}'")
     rows, fits = [], {}

@@ -32,7 +32,7 @@ def check_elections(outcome):
         yield f"elections: a term has two leaders: {sorted(outcome.elections)}"
     final = outcome.results.resolve()
     # The leader of a later term has a directory only if it found the run unfinished.
-    started = [x for x in terms if (final.parent / f"term-{x}").exists()]
+    started = [term for term in terms if (final.parent / f"term-{term}").exists()]
     if started and final.name != f"term-{max(started)}":
         yield f"elections: {final.name} finished the run after term {max(started)} had started"
 
@@ -63,7 +63,11 @@ def check_applied_once(results):
     for event in query(results, sql):
         server, version = event["destination"], event["node_step"]
         # A restarted server loses the updates after the version that it recovers.
-        history = {k: v for k, v in histories[server].items() if v < version}
+        history = {
+            update: applied_at
+            for update, applied_at in histories[server].items()
+            if applied_at < version
+        }
         what = f"step {event['step']} of worker {event['source']} at version {event['version']}"
         if what in history:
             yield f"duplicate: server {server} applies {what} again in event {event['sequence']}"

@@ -48,7 +48,7 @@ def caps_runtime(directory, *arguments, check=True):
 
 
 def scenario_arguments(settings):
-    return [f"--scenario={SCENARIO}", "--threads=1", *(f"--set={x}" for x in settings)]
+    return [f"--scenario={SCENARIO}", "--threads=1", *(f"--set={setting}" for setting in settings)]
 
 
 def read_summary(results):
@@ -147,7 +147,7 @@ class Cluster:
             return log.exists() and "all nodes start" in log.read_text()
 
         deadline = time.monotonic() + 120
-        while not any(has_started(x / "log.txt") for x in self.outputs()):
+        while not any(has_started(out / "log.txt") for out in self.outputs()):
             if self.services[HEAD].process.poll() is not None or time.monotonic() > deadline:
                 raise RuntimeError(f"training did not start; see {self.network.directory}")
             time.sleep(0.05)
@@ -169,8 +169,8 @@ class Cluster:
 
     def progress(self):
         """Returns the evaluations so far, as (node, epoch or round) pairs."""
-        rows = [x for out in self.outputs() for x in read_metrics(out)]
-        return {(x["node"], x.get("epoch") or x.get("round")) for x in rows}
+        rows = [row for out in self.outputs() for row in read_metrics(out)]
+        return {(row["node"], row.get("epoch") or row.get("round")) for row in rows}
 
 
 class ElectedCluster(Cluster):
@@ -179,18 +179,22 @@ class ElectedCluster(Cluster):
     members = ("e1", "e2", "e3")
     heads = (HEAD, "h5")
     hosts = (*HOSTS, "h5", *members)
-    targets = (*Cluster.targets, *(("h5", x) for x in ROLES), *((x, "host") for x in members))
+    targets = (
+        *Cluster.targets,
+        *(("h5", role) for role in ROLES),
+        *((member, "host") for member in members),
+    )
     head_argument = f"--rendezvous=etcd://{','.join(members)}/run"
     results = "out/final"
 
     def _add_heads(self, command):
         addresses = self.network.addresses
-        peers = ",".join(f"{x}=http://{addresses[x]}:2380" for x in self.members)
+        peers = ",".join(f"{member}=http://{addresses[member]}:2380" for member in self.members)
         for host in self.members:
             url = f"http://{addresses[host]}"
             etcd = ["etcd", f"--name={host}", f"--initial-cluster={peers}", "--unsafe-no-fsync"]
-            etcd += [f"--{x}-peer-urls={url}:2380" for x in ("listen", "initial-advertise")]
-            etcd += [f"--{x}-client-urls={url}:2379" for x in ("listen", "advertise")]
+            etcd += [f"--{kind}-peer-urls={url}:2380" for kind in ("listen", "initial-advertise")]
+            etcd += [f"--{kind}-client-urls={url}:2379" for kind in ("listen", "advertise")]
             self.services[host] = Service(self.network, host, etcd, etcd)
         candidate = [*command, self.head_argument]
         for host in self.heads:
@@ -226,7 +230,9 @@ def merge_leftover_parts(directory, results):
     with contextlib.closing(sqlite3.connect(collected[-1])) as part:
         (descriptor,) = part.execute("SELECT value FROM meta WHERE key = 'part'").fetchone()
     kept = directory.glob(f"h?/{json.loads(descriptor)['run']}-*.caps")
-    parts = {x.name.split("-", 1)[1]: x for x in kept} | {x.name: x for x in collected}
+    parts = {file.name.split("-", 1)[1]: file for file in kept} | {
+        file.name: file for file in collected
+    }
     caps_runtime(directory, "merge", *parts.values(), "--out=merged.caps")
     (directory / "merged.caps").replace(results / "run.caps")
     return True
@@ -234,8 +240,10 @@ def merge_leftover_parts(directory, results):
 
 def run(directory, settings, schedule, stall_limit=90, layout=Cluster):
     """Returns the `Outcome`. A run hangs if it has no evaluation for `stall_limit` seconds."""
-    actions = [(x.at, x.inject) for x in schedule] + [(x.at + x.duration, x.heal) for x in schedule]
-    actions.sort(key=lambda x: x[0])
+    actions = [(fault.at, fault.inject) for fault in schedule] + [
+        (fault.at + fault.duration, fault.heal) for fault in schedule
+    ]
+    actions.sort(key=lambda action: action[0])
     with Network(layout.hosts, directory) as network, open(directory / "faults.log", "w", 1) as log:
 
         def act(target, until):

@@ -20,7 +20,11 @@ ZOMBIE = Path("zombie")
 
 def forward(path, request):
     if "--unfenced" in FLAGS and "compare" in request:
-        request["compare"] = [x for x in request["compare"] if x.get("create_revision", "0") == "0"]
+        request["compare"] = [
+            condition
+            for condition in request["compare"]
+            if condition.get("create_revision", "0") == "0"
+        ]
     try:
         with urllib.request.urlopen(ETCD + path, json.dumps(request).encode()) as reply:
             return reply.status, reply.read()

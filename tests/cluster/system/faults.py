@@ -29,7 +29,7 @@ class Reset(Fault):
 
     def inject(self, cluster):
         network = cluster.network
-        peers = " or ".join(f"dst {network.addresses[x]}" for x in self.peers)
+        peers = " or ".join(f"dst {network.addresses[peer]}" for peer in self.peers)
         network.run(self.host, "ss", "--kill", "--tcp", "state", "established", f"( {peers} )")
 
 
@@ -50,7 +50,7 @@ class Partition(Fault):
         network = cluster.network
         action = f"{self.match()} {self.verdict}"
         for host, sources in self._receivers():
-            addresses = ", ".join(network.addresses[x] for x in sources)
+            addresses = ", ".join(network.addresses[source] for source in sources)
             rules = f"""
                 add table {self._table()}
                 add chain {self._table()} input {{ type filter hook input priority 0; }}
@@ -63,8 +63,8 @@ class Partition(Fault):
             cluster.network.run(host, "nft", "delete", "table", self._table())
 
     def _receivers(self):
-        back = [] if self.one_way else [(x, self.hosts) for x in self.others]
-        return [(x, self.others) for x in self.hosts] + back
+        back = [] if self.one_way else [(host, self.hosts) for host in self.others]
+        return [(host, self.others) for host in self.hosts] + back
 
     def _table(self):
         return f"fault{id(self)}"
@@ -117,7 +117,7 @@ def random_schedule(seed, hosts, agents, targets, seconds, kinds=KINDS):
     `targets` lists the (host, role) pairs that can be killed or paused.
     """
     rng = random.Random(seed)
-    brief_kinds = [x for x in kinds if x != "cut"]
+    brief_kinds = [kind for kind in kinds if kind != "cut"]
 
     def random_fault():
         # Durations span the failure timeout (1.5 s) and the session timeout (5 s).
@@ -141,4 +141,4 @@ def random_schedule(seed, hosts, agents, targets, seconds, kinds=KINDS):
         first, second = rng.sample(agents, 2)
         verdict = rng.choice(list(VERDICTS.values()))
         schedule.append(Partition(*timing, [first], [second], rng.random() < 0.5, verdict))
-    return sorted(schedule, key=lambda x: x.at)
+    return sorted(schedule, key=lambda fault: fault.at)

@@ -10,5 +10,5 @@ def code_block(containing, guide="runtime/cluster/launchers.md"):
     """Returns the only code block with this text."""
     text = (ROOT / guide).read_text()
     blocks = re.findall(r"^```\w+\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
-    (block,) = (x for x in blocks if containing in x)
+    (block,) = (block for block in blocks if containing in block)
     return block

@@ -57,7 +57,7 @@ class Network(contextlib.AbstractContextManager):
     """Hosts that resolve each other's names and share the working directory."""
 
     def __init__(self, names, directory):
-        self.addresses = {name: f"10.77.0.{i + 1}" for i, name in enumerate(names)}
+        self.addresses = {name: f"10.77.0.{index + 1}" for index, name in enumerate(names)}
         self.directory = Path(directory).resolve()
         self._started = []
         arguments = [word for pair in self.addresses.items() for word in pair]

@@ -62,8 +62,8 @@ class Report:
 def goodput(outcome):
     """Returns the training throughput relative to nodes that never wait or lose a step."""
     # A server's rows include the samples of its workers, which are not evaluated.
-    rows = [x for x in cluster.read_metrics(outcome.results) if x["test_loss"]]
-    samples = sum(int(x["train_samples"] or 0) for x in rows)
+    rows = [row for row in cluster.read_metrics(outcome.results) if row["test_loss"]]
+    samples = sum(int(row["train_samples"] or 0) for row in rows)
     return samples / outcome.seconds / (SAMPLES / SECONDS)
 
 
@@ -103,8 +103,8 @@ def main():
 
     with ThreadPoolExecutor(options.jobs) as pool:
         reports = list(pool.map(run, options.seeds))
-    failed = sum(bool(x.violations) for x in reports)
-    print(f"median goodput {statistics.median(x.goodput for x in reports):.0%}")
+    failed = sum(bool(report.violations) for report in reports)
+    print(f"median goodput {statistics.median(report.goodput for report in reports):.0%}")
     print(f"{len(reports) - failed} passed, {failed} failed")
     return int(failed > 0)
 

@@ -47,7 +47,7 @@ class Slurm:
             self.run("ln", "-s", device, f"/run/gpu{index}")
         self.run("mkdir", "/run/munge")
         self.run("mungekey", "--keyfile=/run/munge/key")
-        files = [f"--{x}-file=/run/munge/{x}" for x in ("key", "log", "pid", "seed")]
+        files = [f"--{kind}-file=/run/munge/{kind}" for kind in ("key", "log", "pid", "seed")]
         self.run("munged", "--force", *files)
         network.start("login", "slurmctld", "-D", log="slurmctld.log")
         for host in HOSTS:

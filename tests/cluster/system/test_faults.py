@@ -16,11 +16,11 @@ pytestmark = pytest.mark.usefixtures("namespaces")
 
 # A failure timeout that a busy machine does not reach.
 SHORT_RUN = ["training.epochs=5", "membership.failure_timeout=4s"]
-RESETS = [Reset(1 + i / 2, 0, host, HOSTS) for i, host in enumerate(HOSTS)]
+RESETS = [Reset(1 + index / 2, 0, host, HOSTS) for index, host in enumerate(HOSTS)]
 
 
 def others(*hosts):
-    return [x for x in HOSTS if x not in hosts]
+    return [host for host in HOSTS if host not in hosts]
 
 
 def test_killed_head_is_resumed(tmp_path):
@@ -53,7 +53,7 @@ class PauseLeader(OnLeader, Pause):
     [
         pytest.param([KillLeader(3, 60, None, "host")], id="killed"),
         pytest.param([PauseLeader(3, 12, None, "host")], id="paused"),
-        pytest.param([Kill(1, 12, x, "host") for x in ("e1", "e2")], id="no_quorum"),
+        pytest.param([Kill(1, 12, member, "host") for member in ("e1", "e2")], id="no_quorum"),
     ],
 )
 def test_leader_is_replaced(tmp_path, schedule):

@@ -68,8 +68,8 @@ def test_ring_connects_along_its_edges(tmp_path, verdicts, relayed):
     outcome = cluster.run(tmp_path, RING, [connections], layout=firewalled(verdicts))
     undisturbed = cluster.simulate(tmp_path, RING)
     edges = [("h1", "h2"), ("h2", "h3"), ("h3", "h4")]
-    pairs = sorted(tuple(sorted(x)) for x in connections.found)
-    assert pairs == [x for x in edges if x not in relayed]
+    pairs = sorted(tuple(sorted(connection)) for connection in connections.found)
+    assert pairs == [edge for edge in edges if edge not in relayed]
     assert not any(listener in verdicts for _, listener in connections.found)
     assert relayed_pairs(outcome.results) == relayed
     assert not checks.violations(outcome, undisturbed)

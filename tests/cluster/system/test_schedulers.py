@@ -79,14 +79,14 @@ def test_slurm_job_with_several_runs(slurm):
     header = re.findall(r"^#(?:!|SBATCH).*\n", code_block("#SBATCH"), re.MULTILINE)
     slurm.wait_for_success(slurm.submit("".join(header) + code_block("join --slurm")))
     runs = sorted((slurm.directory / "runs").iterdir())
-    assert [read_summary(x)["seed"] for x in runs] == [1, 2, 3]
+    assert [read_summary(run)["seed"] for run in runs] == [1, 2, 3]
     assert_matches_simulation(slurm.directory, runs[-1])
 
 
 def test_mpirun(network, monkeypatch):
     directory = network.directory
     write_scenario(directory, epochs=1)
-    (directory / "hosts").write_text("".join(f"{x} slots=1\n" for x in HOSTS))
+    (directory / "hosts").write_text("".join(f"{host} slots=1\n" for host in HOSTS))
     (directory / "bin/remote_shell").write_text(REMOTE_SHELL)
     (directory / "bin/remote_shell").chmod(0o755)
     monkeypatch.setenv("OMPI_MCA_plm_rsh_agent", "remote_shell")

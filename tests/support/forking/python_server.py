@@ -45,7 +45,7 @@ def preload(modules):
     for name in modules:
         with contextlib.suppress(ImportError):
             importlib.import_module(name)
-    preloaded += [x for x in sys.modules if x.partition(".")[0] in modules]
+    preloaded += [name for name in sys.modules if name.partition(".")[0] in modules]
     gc.freeze()
     gc.enable()
 
@@ -65,19 +65,19 @@ def fork(library):
     ctypes.pythonapi.PyOS_AfterFork_Child()
     libc = ctypes.CDLL(None)
     libc.on_exit(libc._exit, None)  # skips the static destructors of the preloaded libraries
-    return [os.fsdecode(x) for x in strings(arguments)]
+    return [os.fsdecode(argument) for argument in strings(arguments)]
 
 
 def strings(array):
     """Returns the elements of a null-terminated C array."""
-    return list(itertools.takewhile(lambda x: x is not None, array))
+    return list(itertools.takewhile(lambda element: element is not None, array))
 
 
 def adopt_environment():
     """`os.environ` is a copy from the start of the server."""
     entries = strings(ctypes.POINTER(ctypes.c_char_p).in_dll(ctypes.CDLL(None), "environ"))
     os.environb.clear()
-    os.environb.update(x.split(b"=", 1) for x in entries)
+    os.environb.update(entry.split(b"=", 1) for entry in entries)
     importlib.invalidate_caches()
 
 

@@ -15,35 +15,39 @@ def main():
     problem = json.load(sys.stdin)
     options = ["network/model:CM02", "network/crosstraffic:0", "network/TCP-gamma:0"]
     options += ["maxmin/precision:1e-12", "surf/precision:1e-12"]
-    engine = simgrid.Engine(["oracle", "--log=root.thres:error", *(f"--cfg={x}" for x in options)])
+    engine = simgrid.Engine(
+        ["oracle", "--log=root.thres:error", *(f"--cfg={option}" for option in options)]
+    )
     zone = simgrid.NetZone.create_full_zone("network")
     links = {name: zone.create_link(name, rate).seal() for name, rate in problem["links"].items()}
     names = sorted({name for ends in problem["routes"] for name in ends.split()})
     hosts = {name: zone.create_host(name, 1).seal() for name in names}
     for ends, route in problem["routes"].items():
-        points = [hosts[x].netpoint for x in ends.split()]
-        zone.add_route(*points, None, None, [simgrid.LinkInRoute(links[x]) for x in route], False)
+        points = [hosts[name].netpoint for name in ends.split()]
+        zone.add_route(
+            *points, None, None, [simgrid.LinkInRoute(links[name]) for name in route], False
+        )
     zone.seal()
     finished = {}
 
     def connection(source, destination):
-        for i, (*ends, sent, data, acknowledgments) in enumerate(problem["messages"]):
+        for index, (*ends, sent, data, acknowledgments) in enumerate(problem["messages"]):
             if ends == [source, destination]:
                 if sent > simgrid.Engine.clock:
                     simgrid.this_actor.sleep_until(sent)
-                a, b = hosts[source], hosts[destination]
+                sender, receiver = hosts[source], hosts[destination]
                 flows = [
-                    simgrid.Comm.sendto_async(a, b, data),
-                    simgrid.Comm.sendto_async(b, a, acknowledgments),
+                    simgrid.Comm.sendto_async(sender, receiver, data),
+                    simgrid.Comm.sendto_async(receiver, sender, acknowledgments),
                 ]
                 for flow in flows:
                     flow.wait()
-                finished[i] = simgrid.Engine.clock
+                finished[index] = simgrid.Engine.clock
 
     for ends in problem["routes"]:
         simgrid.Actor.create(ends, hosts[names[0]], connection, *ends.split())
     engine.run()
-    print(json.dumps([finished[i] for i in sorted(finished)]), flush=True)
+    print(json.dumps([finished[index] for index in sorted(finished)]), flush=True)
 
 
 if __name__ == "__main__":

@@ -10,12 +10,12 @@ EDGES = "topology.kind=edges", "topology.file=graph.edges"
 
 
 def check(sandbox, *settings, scenario="protocols.toml", code=0):
-    arguments = [f"--set={x}" for x in settings]
+    arguments = [f"--set={setting}" for setting in settings]
     return sandbox.command("check", scenario, *arguments, code=code)
 
 
 def resolved(sandbox, *settings):
-    arguments = [f"--set={x}" for x in settings]
+    arguments = [f"--set={setting}" for setting in settings]
     return json.loads(sandbox.command("check", "protocols.toml", "--json", *arguments))["scenario"]
 
 
@@ -51,7 +51,10 @@ def test_edges_in_both_directions_are_undirected(sandbox, count, directed):
     nx.write_edgelist(graph, file)
     used_edges(sandbox, graph)
     expected = (sandbox.path / "out/0.safetensors").read_bytes()
-    file.write_text(count + "".join(f"{a} {b}\n" for a, b in graph.to_directed().edges))
+    file.write_text(
+        count
+        + "".join(f"{source} {destination}\n" for source, destination in graph.to_directed().edges)
+    )
     settings = *EDGES, "nodes.count=5", "training.steps=3", f"topology.directed={directed}"
     sandbox.train("protocols", *settings, out="both")
     assert (sandbox.path / "both/0.safetensors").read_bytes() == expected
@@ -134,7 +137,7 @@ def test_bandwidth_with_a_unit(sandbox):
     edges = "edge=[{from=0, to=1, bandwidth='2.5kB/s'}, {from=1, to=2, bandwidth='unlimited'}]"
     scenario = resolved(sandbox, "link.bandwidth=20Mbit/s", edges)
     assert scenario["link"]["bandwidth"] == 2.5e6
-    assert [x["bandwidth"] for x in scenario["edge"]] == [2500, 0]
+    assert [edge["bandwidth"] for edge in scenario["edge"]] == [2500, 0]
     assert resolved(sandbox, "link.bandwidth=1e6")["link"]["bandwidth"] == 1e6
     (sandbox.path / "bad.toml").write_text('[[edge]]\nto = 1\nbandwidth = "20Mb"\n')
     output = check(sandbox, scenario="bad.toml", code=2)

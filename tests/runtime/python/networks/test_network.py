@@ -83,7 +83,7 @@ def wire_bytes(message):
 def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
     draw = random.Random(seed)
     nodes = range(6)
-    site = {x: "abc"[x % 3] for x in nodes}
+    site = {node: "abc"[node % 3] for node in nodes}
     links = {
         f"{host} {way}": draw.randrange(200, 2000) * 1000
         for host in (*nodes, *"abc")
@@ -101,14 +101,17 @@ def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
             *(wide_area if site[source] != site[destination] else []),
             f"{destination} down",
         ]
-    rows = [f"{x},{y},{links[f'{x} {y}']}B/s" for x, y in itertools.permutations("abc", 2)]
+    rows = [
+        f"{first},{second},{links[f'{first} {second}']}B/s"
+        for first, second in itertools.permutations("abc", 2)
+    ]
     (box.path / "matrix.csv").write_text("\n".join(["from,to,bandwidth", *rows]))
 
-    def link(x):
-        return f"uplink='{links[f'{x} up']}B/s', downlink='{links[f'{x} down']}B/s'"
+    def link(owner):
+        return f"uplink='{links[f'{owner} up']}B/s', downlink='{links[f'{owner} down']}B/s'"
 
-    hosts = ", ".join(f"{{nodes=[{x}], site='{site[x]}', {link(x)}}}" for x in nodes)
-    sites = ", ".join(f"{{name='{x}', {link(x)}}}" for x in "abc")
+    hosts = ", ".join(f"{{nodes=[{node}], site='{site[node]}', {link(node)}}}" for node in nodes)
+    sites = ", ".join(f"{{name='{name}', {link(name)}}}" for name in "abc")
     network = [
         "network={queueing='fair', matrix='matrix.csv'}",
         f"host=[{hosts}]",
@@ -119,10 +122,16 @@ def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
 
     # Messages that are still under way at the end are not recorded, but slow others down.
     end = 0.6 * summary(box)["virtual_seconds"]
-    sent = [x for x in messages(box) if x[2] < end]
+    sent = [message for message in messages(box) if message[2] < end]
     flows = [
-        [str(x), str(y), time, wire_bytes(size), round(wire_bytes(size) * 66 / (2 * 1514))]
-        for x, y, time, _, size in sent
+        [
+            str(source),
+            str(destination),
+            time,
+            wire_bytes(size),
+            round(wire_bytes(size) * 66 / (2 * 1514)),
+        ]
+        for source, destination, time, _, size in sent
     ]
     oracle = subprocess.run(
         [sys.executable, Path(__file__).with_name("simgrid_oracle.py")],
@@ -131,10 +140,14 @@ def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
         text=True,
         check=True,
     )
-    pairs = [(x[3], y) for x, y in zip(sent, json.loads(oracle.stdout), strict=True) if x[3] < end]
+    pairs = [
+        (message[3], expected)
+        for message, expected in zip(sent, json.loads(oracle.stdout), strict=True)
+        if message[3] < end
+    ]
     assert len(pairs) > 40
     # SimGrid rounds acknowledgments to whole bytes.
-    assert [x for x, _ in pairs] == pytest.approx([y for _, y in pairs], abs=2e-4)
+    assert [ours for ours, _ in pairs] == pytest.approx([theirs for _, theirs in pairs], abs=2e-4)
 
 
 @pytest.mark.parametrize(
@@ -184,7 +197,7 @@ def test_acknowledgments_load_the_reverse_direction(box):
     one_way = "topology={kind='edges', directed=true, edges=[0, 1, 1, 2, 2, 0]}"
     slow_downlink = "host=[{nodes=[0], downlink='8Mbit/s'}]"
     box.train("s", "nodes.count=3", "protocol.name=push_sum", one_way, slow_downlink)
-    first = next(x for x in messages(box) if x[:2] == (0, 1))
+    first = next(message for message in messages(box) if message[:2] == (0, 1))
     assert MESSAGE_SECONDS * 0.02 < first[3] - first[2] < MESSAGE_SECONDS * 0.25
 
 
@@ -199,9 +212,12 @@ def test_latencies_add_up_along_a_route(box):
         "site=[{name='a', latency='4ms'}]",
         "edge=[{from=1, to=3, latency='8ms', bidirectional=false}]",
     )
-    found = {(x, y): round(1e3 * (end - start)) for x, y, start, end, _ in messages(box)}
+    found = {
+        (source, destination): round(1e3 * (end - start))
+        for source, destination, start, end, _ in messages(box)
+    }
     expected = {(0, 1): 3, (0, 2): 16, (2, 0): 16, (1, 3): 32, (3, 1): 24, (2, 3): 30, (3, 2): 40}
-    assert {x: found[x] for x in expected} == expected
+    assert {ends: found[ends] for ends in expected} == expected
 
 
 def test_messages_that_always_time_out_cause_a_warning(box):

@@ -67,7 +67,7 @@ def arguments(flag, *settings):
         "--out=out",
         "--threads=1",
         flag,
-        *(f"--set={x}" for x in settings),
+        *(f"--set={setting}" for setting in settings),
     ]
 
 
@@ -96,7 +96,7 @@ def training_seconds(box):
 def weights(box, out):
     """Returns the tensor bytes of each weight file, without the header that names the run."""
     files = results(box, out)[0].items()
-    return {name: x[8 + int.from_bytes(x[:8], "little") :] for name, x in files}
+    return {name: content[8 + int.from_bytes(content[:8], "little") :] for name, content in files}
 
 
 def check_fork(box, *settings):
@@ -119,7 +119,7 @@ def check_limit(box, flag, bottleneck):
 
 
 @pytest.mark.parametrize(
-    ("flag", "bottleneck"), [(ONE, "downlink"), *((THREE, x) for x in BOTTLENECKS)]
+    ("flag", "bottleneck"), [(ONE, "downlink"), *((THREE, name) for name in BOTTLENECKS)]
 )
 @pytest.mark.matrix(5)
 def test_run_is_no_faster_than_its_bottleneck(box, flag, bottleneck):
@@ -199,7 +199,7 @@ def test_restarted_process_ignores_the_tickets_of_its_predecessor(box):
     assert summary(box)["lost_nodes"] == []
     sql = "SELECT time - sent FROM event WHERE source = 1 AND destination = 0"
     # The margin covers the alignment of the processes' clocks in the merged recording.
-    assert all(x > 2.8e9 for x in query(box.path / "out" / "run.caps", sql))
+    assert all(delay > 2.8e9 for delay in query(box.path / "out" / "run.caps", sql))
     assert_verifies(box, "out")
 
 

@@ -97,9 +97,13 @@ def test_peak_counts_other_hosts(box):
 
 def test_local_receivers_share_one_copy(box):
     def shared_bytes():
-        files = [x for p in process_tree(run) for x in Path(f"/proc/{p.pid}/fd").iterdir()]
-        pools = [x.stat() for x in files if "caps payloads" in str(x.readlink())]
-        return sum({x.st_ino: 512 * x.st_blocks for x in pools}.values())
+        files = [
+            file
+            for process in process_tree(run)
+            for file in Path(f"/proc/{process.pid}/fd").iterdir()
+        ]
+        pools = [file.stat() for file in files if "caps payloads" in str(file.readlink())]
+        return sum({pool.st_ino: 512 * pool.st_blocks for pool in pools}.values())
 
     box.train("s", FULL, "nodes.count=6", out="simulated")
     settings = [FULL, "nodes.count=6", "compute.delay=300ms", "evaluation.every_steps=10"]
@@ -112,7 +116,7 @@ def test_local_receivers_share_one_copy(box):
 
 def tcp_bytes_received(root):
     """Returns the kernel's count for the open connections of a process tree."""
-    pids = {str(x.pid) for x in process_tree(root)}
+    pids = {str(process.pid) for process in process_tree(root)}
     sockets = subprocess.check_output(["ss", "-tinpOH"], text=True)
     counts = re.findall(r"pid=(\d+).* bytes_received:(\d+)", sockets)
     return sum(int(count) for pid, count in counts if pid in pids)

@@ -44,9 +44,9 @@ def events(box, run):
 
 def script(box, *commands, run="out", flags=(), code=0):
     """Returns the JSON result of each debugger command."""
-    lines = [f"--command={x}" for x in commands]
+    lines = [f"--command={command}" for command in commands]
     output = box.command("replay", run, "--json", "--threads=1", *flags, *lines, code=code)
-    return [json.loads(x) for x in output.splitlines() if x.startswith("{")]
+    return [json.loads(line) for line in output.splitlines() if line.startswith("{")]
 
 
 @contextmanager
@@ -107,18 +107,22 @@ def test_a_position_that_was_not_reached_is_refused(box, command):
 
 def test_the_prompt_forks_like_the_command(box):
     settings = "link.latency=7ms", 'node=[{id=0, step_time="13ms"}]'
-    box.command("fork", "out", "--at=55ms", "--out=command", *(f"--set={x}" for x in settings))
+    box.command(
+        "fork", "out", "--at=55ms", "--out=command", *(f"--set={setting}" for setting in settings)
+    )
     line = f"fork --set='{settings[0]}' {settings[1]} --out prompt"
     here, fork, later, parent, back, listed, compared = script(
         box, "goto 55ms", line, "goto 118ms", "branch 1", "branch 2", "branch", "compare"
     )
     assert events(box, "prompt") == events(box, "command") != events(box, "out")
     assert (fork["branch"], fork["position"]) == (2, here["position"])
-    loss = next(x for x in fork["results"] if x["result"] == "mean_test_loss")
+    loss = next(row for row in fork["results"] if row["result"] == "mean_test_loss")
     for column, run in ("first", "out"), ("second", "command"):
         summary = json.loads((box.path / run / "summary.json").read_text())
         assert loss[column] == summary["mean_test_loss"]
-    assert parent["position"] == sum(x[0] <= later["event"]["time"] for x in events(box, "out"))
+    assert parent["position"] == sum(
+        event[0] <= later["event"]["time"] for event in events(box, "out")
+    )
     assert back["event"] == later["event"]
     assert listed["branches"][1]["from"] == f"1 at #{here['position']}"
     assert compared["diff"] == json.loads(box.command("diff", "out", "command", "--json"))
@@ -127,7 +131,7 @@ def test_the_prompt_forks_like_the_command(box):
 def test_a_fork_at_the_start_can_change_the_protocol(box):
     settings = "protocol.name=async_sgd", "nodes.count=4"
     table = box.train("pdmm", *settings, out="served").splitlines()
-    assert [x.split()[0] for x in table if x.endswith("  server")] == ["4"]
+    assert [line.split()[0] for line in table if line.endswith("  server")] == ["4"]
     script(box, f"fork --at start {' '.join(settings)} --out anew", "exact on", "show 4 weights")
     assert events(box, "anew") == events(box, "served")
     # Only the running protocol refuses this change.

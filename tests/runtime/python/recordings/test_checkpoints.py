@@ -40,15 +40,15 @@ def box(sandbox):
 def assert_evaluates_as_in_the_run(box, out="out"):
     output = box.command("evaluate", f"{out}/0.safetensors", "--json", "--trust")
     [result] = json.loads(output)["files"]
-    row = [x for x in box.metrics(out) if x["node"] == "0"][-1]
+    row = [row for row in box.metrics(out) if row["node"] == "0"][-1]
     assert result["loss"] == pytest.approx(float(row["test_loss"]), rel=1e-5)
 
 
 def test_no_file_of_a_run_holds_the_frozen_tensors(box):
     box.train("python")
-    files = [x for x in (box.path / "out").rglob("*") if x.is_file()]
-    assert sum(x.suffix == ".safetensors" for x in files) == 8
-    assert sum(x.stat().st_size for x in files) < 200_000  # the frozen weights have 1 MB
+    files = [file for file in (box.path / "out").rglob("*") if file.is_file()]
+    assert sum(file.suffix == ".safetensors" for file in files) == 8
+    assert sum(file.stat().st_size for file in files) < 200_000  # the frozen weights have 1 MB
     model = partly_frozen.probe().model
     result = model.load_state_dict(caps.load(box.path / "out").state_dict(), strict=False)
     assert (set(result.missing_keys), result.unexpected_keys) == (partly_frozen.FROZEN, [])
@@ -57,8 +57,8 @@ def test_no_file_of_a_run_holds_the_frozen_tensors(box):
 
     start = "model.init_from=out/0.safetensors"
     box.train("python", start, "checkpoint.tensors=all", *STANDSTILL, out="next")
-    for name, x in [*model.named_parameters(), ("table", model.table)]:
-        assert_close(box.weights("next")[name], x.data)
+    for name, tensor in [*model.named_parameters(), ("table", model.table)]:
+        assert_close(box.weights("next")[name], tensor.data)
 
 
 def test_copies_of_a_large_frozen_part_get_a_warning(box):
@@ -66,7 +66,7 @@ def test_copies_of_a_large_frozen_part_get_a_warning(box):
     large = "data.height=32", "data.width=32", "model.hidden=[1000]"
 
     def check(*settings):
-        return box.command("check", "default.toml", *(f"--set={x}" for x in settings))
+        return box.command("check", "default.toml", *(f"--set={setting}" for setting in settings))
 
     output = box.train("default", *large)
     assert '1.0 million frozen values; set checkpoint.tensors = "trained"' in output
@@ -79,14 +79,14 @@ def test_a_built_in_model_omits_what_a_policy_freezes(box):
     box.train("mlp", "checkpoint.tensors=all", out="whole")
     box.train("mlp")
     whole = box.weights("whole")
-    trained = {name: x for name, x in whole.items() if not name.startswith("fc1.")}
+    trained = {name: tensor for name, tensor in whole.items() if not name.startswith("fc1.")}
     assert len(trained) < len(whole)
     assert_close(box.weights(), trained, rtol=0, atol=0)
     assert_evaluates_as_in_the_run(box)
 
     start = "model.init_from=out/0.safetensors"
     box.train("mlp", start, "checkpoint.tensors=all", *STANDSTILL, out="next")
-    for name in (x for x in whole if x.startswith("fc")):
+    for name in (name for name in whole if name.startswith("fc")):
         assert_close(box.weights("next")[name], whole[name])
     for change in "seed=99", "model.tensors={'fc1.*'='shared'}":
         assert "omits the parameters" in box.train("mlp", start, change, out="no", code=2)
@@ -99,7 +99,7 @@ def test_a_built_in_model_omits_what_a_policy_freezes(box):
 def test_a_task_omits_what_a_policy_freezes(box):
     policy = "model.tensors={'head.weight'='frozen', 'head.bias'='personal'}"
     box.train("python", policy)
-    assert {x for x in box.weights() if not x.startswith("norm.")} == {"head.bias"}
+    assert {name for name in box.weights() if not name.startswith("norm.")} == {"head.bias"}
     assert_evaluates_as_in_the_run(box)
     start = "model.init_from=out/0.safetensors"
     box.train("python", policy, start, *STANDSTILL, out="next")
@@ -137,7 +137,11 @@ def test_a_file_may_omit_only_the_frozen_tensors(removed, added, culprit):
         saved.load(model)
         saved.check_omitted(partly_frozen.FROZEN)
 
-    given = {name: x for name, x in model.state_dict().items() if name not in partly_frozen.FROZEN}
+    given = {
+        name: tensor
+        for name, tensor in model.state_dict().items()
+        if name not in partly_frozen.FROZEN
+    }
     load(given)
     given.pop(removed, None)
     if added:

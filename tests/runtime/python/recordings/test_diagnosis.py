@@ -41,12 +41,12 @@ def variants(default):
     """All cases but one of `default` are long. The seed and node count differ in each case."""
     cases = [
         pytest.param(
-            [*settings, f"seed={seed + i}", f"nodes.count={3 + (seed + i) % 4}"],
+            [*settings, f"seed={seed + index}", f"nodes.count={3 + (seed + index) % 4}"],
             id=f"{name}, {seed}",
             marks=[pytest.mark.long] if seed > 0 or name != default else [],
         )
         for seed in (0, 10, 21)
-        for i, (name, settings) in enumerate(PROTOCOLS.items())
+        for index, (name, settings) in enumerate(PROTOCOLS.items())
     ]
     return pytest.mark.parametrize("settings", cases)
 
@@ -55,13 +55,17 @@ def variants(default):
 def blobs(shared_sandbox):
     """Ten Gaussian classes. Except in clean.npz, one sample is scaled."""
     random = np.random.default_rng(0)
-    y = random.integers(0, 10, 1200)
-    x = (0.8 * random.normal(size=(10, 16))[y] + random.normal(size=(1200, 16))).astype("float32")
+    labels = random.integers(0, 10, 1200)
+    inputs = (0.8 * random.normal(size=(10, 16))[labels] + random.normal(size=(1200, 16))).astype(
+        "float32"
+    )
     for name, factor in {"clean": 1, "large": -1e4, "larger": -1e8, "huge": -1e18}.items():
-        train = x[:1000].copy()
+        train = inputs[:1000].copy()
         train[CORRUPT] *= factor
         file = shared_sandbox.path / f"{name}.npz"
-        np.savez(file, x_train=train, y_train=y[:1000], x_test=x[1000:], y_test=y[1000:])
+        np.savez(
+            file, x_train=train, y_train=labels[:1000], x_test=inputs[1000:], y_test=labels[1000:]
+        )
     (shared_sandbox.path / "blobs.toml").write_text(BLOBS)
     (shared_sandbox.path / "task.toml").write_text(TASK)
     return shared_sandbox
@@ -70,7 +74,7 @@ def blobs(shared_sandbox):
 def output_of(sandbox, *settings, scenario="blobs", flags=()):
     """Returns the output of a run that succeeds or diverges."""
     arguments = [f"--scenario={scenario}.toml", "--out=out", "--force", *flags]
-    code, output = sandbox.execute(*arguments, *(f"--set={x}" for x in settings))
+    code, output = sandbox.execute(*arguments, *(f"--set={setting}" for setting in settings))
     assert code in (0, 4), output
     return output
 
@@ -89,18 +93,20 @@ def diagnose(sandbox, trust=False):
 
 
 def causes(sandbox, trust=False):
-    return [x.cause for x in diagnose(sandbox, trust).findings if x.cause != "unknown"]
+    return [
+        finding.cause for finding in diagnose(sandbox, trust).findings if finding.cause != "unknown"
+    ]
 
 
 def only_finding(sandbox, cause, trust=False):
     result = diagnose(sandbox, trust)
-    assert [x.cause for x in result.findings] == [cause], result
+    assert [finding.cause for finding in result.findings] == [cause], result
     assert result.remark is None
     return result.findings[0]
 
 
 def debug(sandbox, *commands, opening=("replay", "out")):
-    output = sandbox.command(*opening, "--json", *(f"--command={x}" for x in commands))
+    output = sandbox.command(*opening, "--json", *(f"--command={command}" for command in commands))
     return [json.loads(line) for line in output.splitlines()]
 
 
@@ -123,8 +129,8 @@ def test_corrupt_sample(blobs, settings):
     opening = shlex.split(found.command)[1:]
     where, batch = debug(blobs, "where", f"show {found.node} batch", opening=opening)
     assert (where["position"], batch["step"]) == (found.event, found.step)
-    assert [x["sample"] for x in batch["samples"]] == found.batch
-    assert max(batch["samples"], key=lambda x: x["loss"])["sample"] == CORRUPT
+    assert [row["sample"] for row in batch["samples"]] == found.batch
+    assert max(batch["samples"], key=lambda row: row["loss"])["sample"] == CORRUPT
 
 
 @variants("federated")
@@ -149,7 +155,7 @@ def test_partition_is_the_cause_only_if_it_harms(blobs, settings):
     train(blobs, *settings, "fault=[{kind='partition', nodes=[1], at='155ms', duration='2s'}]")
     found, *others = diagnose(blobs).findings
     loses_many_updates = {"protocol.name=async_sgd", "nodes.count=3"} <= set(settings)
-    assert [x.cause for x in others] == ["partition"] * loses_many_updates
+    assert [finding.cause for finding in others] == ["partition"] * loses_many_updates
     assert (found.cause, found.node) == ("unknown", 1)
     assert 1 in (found.message["source"], found.message["destination"])
     assert 100e6 <= found.message["time"] <= 155e6
@@ -159,7 +165,7 @@ def test_stale_updates(blobs):
     train(blobs, "protocol.name=async_sgd", "nodes.count=16")
     found = only_finding(blobs, "staleness")
     assert found.message["staleness"] == 15
-    assert any("a staleness of 15 has abnormal" in x for x in found.evidence)
+    assert any("a staleness of 15 has abnormal" in line for line in found.evidence)
 
 
 @pytest.mark.long
@@ -248,11 +254,17 @@ def test_loss_that_never_falls_is_an_observation(blobs):
 def regression(sandbox, factors):
     """Returns settings for data with a long clean tail; `factors` scale single targets."""
     random = np.random.default_rng(0)
-    x = random.normal(size=(900, 3)).astype("float32")
-    y = x[:, :1] * x[:, 1:2] + x[:, 2:]
+    inputs = random.normal(size=(900, 3)).astype("float32")
+    targets = inputs[:, :1] * inputs[:, 1:2] + inputs[:, 2:]
     for sample, factor in factors.items():
-        y[sample] *= factor
-    np.savez(sandbox.path / "tail.npz", x_train=x[:800], y_train=y[:800], x_test=x, y_test=y)
+        targets[sample] *= factor
+    np.savez(
+        sandbox.path / "tail.npz",
+        x_train=inputs[:800],
+        y_train=targets[:800],
+        x_test=inputs,
+        y_test=targets,
+    )
     return "data.path=tail.npz", "data.regression=true", "optimizer.momentum=0"
 
 
@@ -404,7 +416,7 @@ def test_diagnose_break_and_continue(blobs):
         *["continue", "continue", "reverse-continue", "delete", "continue"],
     )
     assert answers[0]["position"] == found.event
-    stops = [(x["position"], x["breakpoint"]) for x in answers[4:7]]
+    stops = [(answer["position"], answer["breakpoint"]) for answer in answers[4:7]]
     assert stops == [(9, 2), (found.event, 1), (9, 2)]
     assert answers[-1]["note"] == "the recording ends here"
 
@@ -426,7 +438,7 @@ def test_blame_recovers_the_mixing_weights(blobs, mix):
         messages = received[received.source == sender]
         sent = messages[messages.step <= step].cause.iloc[-1]
         expected = np.linalg.norm(weights(sender, int(sent)) - weights(3, write - 1)) / 3
-        (row,) = (x for x in blame["by"] if x["by"] == f"node {sender}")
+        (row,) = (entry for entry in blame["by"] if entry["by"] == f"node {sender}")
         assert row["moved"] == pytest.approx(expected, rel=1e-3)
 
 

@@ -94,7 +94,7 @@ def box(recorded):
 def test_only_the_users_files_are_kept(box):
     write(box, FILES)
     checked = subprocess.check_output(["sha256sum", "-c", box.path / "out/sources/sha256sums.txt"])
-    assert set(checked.decode().splitlines()) == {f"{box.path / x}: OK" for x in FILES}
+    assert set(checked.decode().splitlines()) == {f"{box.path / name}: OK" for name in FILES}
     assert NOTICE not in box.command(*VERIFY, "--trust")
 
 
@@ -120,12 +120,12 @@ def test_a_fork_needs_neither_the_originals_nor_its_parent(box):
 
 
 def test_one_command_uses_the_code_of_each_run(box):
-    write(box, {name: x.replace("x * x", "x * x + 5") for name, x in FILES.items()})
+    write(box, {name: text.replace("x * x", "x * x + 5") for name, text in FILES.items()})
     box.train("s", out="later")
     files = "out/0.safetensors", "later/0.safetensors"
     output = box.command("evaluate", *files, "--trust", "--threads=1")
     for run in "out", "later":
-        row = [x for x in box.metrics(run) if x["node"] == "0"][-1]
+        row = [row for row in box.metrics(run) if row["node"] == "0"][-1]
         assert f"{float(row['test_loss']):.4f}" in output
 
 
@@ -159,7 +159,7 @@ def test_a_moved_run_finds_its_pickle(tmp_path, capsys):
 def plant(folder, file, code):
     """Replaces the copy of `file` and its digest."""
     index, digest = folder / "sha256sums.txt", hashlib.sha256(code.encode()).hexdigest()
-    others = [x for x in index.read_text().splitlines(True) if str(file) not in x]
+    others = [line for line in index.read_text().splitlines(True) if str(file) not in line]
     index.write_text("".join(others) + f"{digest}  {file}\n")
     (folder / f"{digest[:12]}-{file.name}").write_text(code)
     (folder / "files.txt").write_text("\n".join(os.listdir(folder)))
@@ -183,8 +183,8 @@ def test_copies_run_only_if_the_run_is_trusted(box):
 @pytest.mark.parametrize(
     ("damage", "code"),
     [
-        (lambda x: x.write_text("\x1b[2J"), 3),
-        (lambda x: x.symlink_to("/dev/zero"), 2),
+        (lambda file: file.write_text("\x1b[2J"), 3),
+        (lambda file: file.symlink_to("/dev/zero"), 2),
         (os.mkfifo, 2),
     ],
 )

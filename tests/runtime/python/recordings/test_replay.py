@@ -57,8 +57,12 @@ def assert_same_bits(actual, expected):
 
 def debuggers():
     """Returns the ids of this process's children that serve a cursor."""
-    children = " ".join(x.read_text() for x in Path("/proc/self/task").glob("*/children")).split()
-    return [int(x) for x in children if b"--channel" in Path(f"/proc/{x}/cmdline").read_bytes()]
+    children = " ".join(
+        file.read_text() for file in Path("/proc/self/task").glob("*/children")
+    ).split()
+    return [
+        int(pid) for pid in children if b"--channel" in Path(f"/proc/{pid}/cmdline").read_bytes()
+    ]
 
 
 def test_navigation_agrees_with_the_event_table(built_in):
@@ -88,7 +92,9 @@ def test_navigation_agrees_with_the_event_table(built_in):
 
 def test_a_function_and_bisect_find_the_same_event(built_in):
     def norm(cursor):
-        return torch.cat([x.flatten() for x in cursor.weights(1).values()]).double().norm()
+        return (
+            torch.cat([tensor.flatten() for tensor in cursor.weights(1).values()]).double().norm()
+        )
 
     with built_in.replay(threads=1) as cursor:
         cursor.goto("end")
@@ -96,10 +102,12 @@ def test_a_function_and_bisect_find_the_same_event(built_in):
         cursor.goto("start")
         threshold = (threshold + norm(cursor)) / 2
         assert norm(cursor) < threshold
-        found = cursor.until(lambda x: norm(x) > threshold)
+        found = cursor.until(lambda state: norm(state) > threshold)
         assert found == cursor.event and found.node == 1
-        assert cursor.until(lambda x: x.goto("end") is None) is None and cursor.event == found
-        before = cursor.until(lambda x: norm(x) <= threshold, backward=True)
+        assert (
+            cursor.until(lambda state: state.goto("end") is None) is None and cursor.event == found
+        )
+        before = cursor.until(lambda state: norm(state) <= threshold, backward=True)
         assert before.sequence == found.sequence - 1
         assert cursor.bisect(f"norm(1) > {threshold}") == found
 
@@ -131,8 +139,14 @@ def test_gradients_equal_autograd(train, scenario, overrides):
             loss = torch.nn.functional.cross_entropy(task.model(inputs), targets)
             loss.backward()
             assert loss.item() == pytest.approx(event.loss, rel=1e-5)
-            trained = {name: x for name, x in task.model.named_parameters() if x.requires_grad}
-            assert_close(cursor.gradient(), {name: x.grad for name, x in trained.items()})
+            trained = {
+                name: parameter
+                for name, parameter in task.model.named_parameters()
+                if parameter.requires_grad
+            }
+            assert_close(
+                cursor.gradient(), {name: parameter.grad for name, parameter in trained.items()}
+            )
 
 
 def test_the_prompt_shows_the_gradient_of_an_earlier_event(built_in):
@@ -166,10 +180,14 @@ def test_optimizer_state_equals_torch_optim(train, overrides, make_optimizer):
     with train(overrides=overrides).replay(threads=1) as cursor:
         for step in range(1, 6):
             cursor.goto(step=step, node=2)
-            for name, x in cursor.gradient().items():
-                parameters[name].grad = x
+            for name, gradient in cursor.gradient().items():
+                parameters[name].grad = gradient
             optimizer.step()
-        expected = {name: optimizer.state[x] for name, x in parameters.items() if x.requires_grad}
+        expected = {
+            name: optimizer.state[parameter]
+            for name, parameter in parameters.items()
+            if parameter.requires_grad
+        }
         assert_close(cursor.optimizer_state(), expected, check_dtype=False)
 
 
@@ -190,10 +208,14 @@ def test_the_state_of_a_python_protocol(train):
     with run.replay(threads=1) as cursor:
         cursor.goto(step=1, node=0)
         state, weights = cursor.protocol_state(), cursor.weights()
-        initial = {k: x.data for k, x in make_task().model.named_parameters() if x.requires_grad}
+        initial = {
+            name: parameter.data
+            for name, parameter in make_task().model.named_parameters()
+            if parameter.requires_grad
+        }
         assert_same_bits(state["previous"], initial)
         rate = cursor.command("show 0 options")["options"]["optimizer"]["lr"]
-        momentum = {name: 0.1 * (x - weights[name]) / rate for name, x in initial.items()}
+        momentum = {name: 0.1 * (start - weights[name]) / rate for name, start in initial.items()}
         assert_close(state["momentum"], momentum)
         assert len(cursor.protocol_state(everything=True)) > len(state)
 
@@ -206,7 +228,11 @@ def test_state_per_neighbor(train):
 
 
 def norm(*by_parameter):
-    return torch.cat([x.flatten() for part in by_parameter for x in part.values()]).double().norm()
+    return (
+        torch.cat([tensor.flatten() for part in by_parameter for tensor in part.values()])
+        .double()
+        .norm()
+    )
 
 
 @pytest.fixture(scope="module")
@@ -221,8 +247,10 @@ def test_the_prompt_shows_and_plots_the_cursors_state(straggling):
         event = cursor.goto(step=4, node=1)
         shown, state = cursor.command("show 1 state"), cursor.protocol_state(1)
         assert state.keys() == {"outgoing_dual", "received.dual", "received.weights"}
-        fields = {f"{name}[{j}]": state[name][j] for name in state for j in (0, 2)}
-        assert {x["name"] for x in shown["layers"]} == fields.keys()
+        fields = {
+            f"{name}[{neighbor}]": state[name][neighbor] for name in state for neighbor in (0, 2)
+        }
+        assert {layer["name"] for layer in shown["layers"]} == fields.keys()
         assert shown["norm"] == pytest.approx(norm(*fields.values()).item())
 
         earlier = cursor.command(f"print 1 at node = 1 and sequence < {event.sequence}")["count"]
@@ -237,7 +265,9 @@ def test_the_prompt_shows_and_plots_the_cursors_state(straggling):
 def test_a_message_has_the_fields_that_were_sent(straggling):
     with straggling.replay(threads=1) as cursor:
         event = cursor.until("kind = 'dual' and source = 2 and step = 3")
-        fields = {x["name"]: x["norm"] for x in cursor.command("show message")["fields"]}
+        fields = {
+            field["name"]: field["norm"] for field in cursor.command("show message")["fields"]
+        }
         cursor.goto(event.cause)
         dual = cursor.protocol_state(2)["outgoing_dual"][event.node]
         sent = {"dual": norm(dual).item(), "weights": norm(cursor.weights(2)).item()}
@@ -258,7 +288,10 @@ def test_scalars_are_shown_by_value(train):
 def test_who_waits_for_the_straggler(straggling):
     with straggling.replay(threads=1) as cursor:
         cursor.goto(time=0.13)
-        rows = [(x["activity"], x["for"], x["since"]) for x in cursor.command("nodes")["nodes"]]
+        rows = [
+            (node["activity"], node["for"], node["since"])
+            for node in cursor.command("nodes")["nodes"]
+        ]
         assert rows == [("waiting", 2, "110ms")] * 2 + [("computing", None, "100ms")]
         assert "waiting for node 2 since 110ms" in cursor.command("show 0").text
         assert cursor.until("node = 0 and waited = 0.04 and waited_for = 2").time == 150e6
@@ -291,7 +324,7 @@ def test_servers_and_idle_clients(train):
         cursor.goto("end")
         assert_same_bits(cursor.weights(3), run.state_dict())
         *clients, server = (cursor.protocol_state(node)["control"] for node in range(4))
-        assert_close(server, {name: sum(x[name] for x in clients) / 3 for name in server})
+        assert_close(server, {name: sum(client[name] for client in clients) / 3 for name in server})
         with pytest.raises(caps.RunError, match="client between two rounds"):
             cursor.weights(0)
         with pytest.raises(caps.RunError, match="node 3 has computed no gradient"):

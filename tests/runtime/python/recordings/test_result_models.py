@@ -58,8 +58,8 @@ def box(sandbox):
 def own_loss(weights, node):
     model = personal.classifier().eval()
     model.load_state_dict(weights)
-    x, y = personal.shard(node).tensors
-    return functional.cross_entropy(model(x), y).item()
+    inputs, labels = personal.shard(node).tensors
+    return functional.cross_entropy(model(inputs), labels).item()
 
 
 def check_personal_models(box, nodes=range(NODES)):
@@ -85,7 +85,7 @@ def check_personal_models(box, nodes=range(NODES)):
 def test_personal_models_are_scored_on_their_own_data(box, name):
     output = box.train("s", *PERSONAL[name], "evaluation.at_start=true")
     run = check_personal_models(box)
-    curve = [x["test_loss"] for x in read_metrics(run.folder).means if "test_loss" in x]
+    curve = [row["test_loss"] for row in read_metrics(run.folder).means if "test_loss" in row]
     initial = personal.classifier().state_dict()
     assert curve[0] == approx(mean(own_loss(initial, node) for node in range(NODES)))
     printed = re.findall(r"test loss ([\d.]+)", output)
@@ -132,14 +132,17 @@ def test_a_study_target_waits_for_all_clients(box):
     box.train("built_in", *DITTO, "protocol.clients_per_round=1")
     run = read_metrics(box.path / "out")
     complete = run.values("test_loss").groupby("node")["position"].min().max()
-    (row,) = (x for x in run.rows if (x["node"], x["position"]) == (SERVER, complete))
+    (row,) = (row for row in run.rows if (row["node"], row["position"]) == (SERVER, complete))
     cost = cost_of_target(run, 99, Objective("loss", minimize=True))
     assert cost["seconds_to_target"] == row["time"]
 
 
 def test_results_of_only_some_personal_models_are_warned_of(box):
     box.train("built_in", *DITTO, "protocol.clients_per_round=1", "stopping.target=0.001")
-    assert any("only 1 of 3 nodes" in x for x in caps.load(box.path / "out").summary["warnings"])
+    assert any(
+        "only 1 of 3 nodes" in warning
+        for warning in caps.load(box.path / "out").summary["warnings"]
+    )
     options = "--directions=random", "--grid=3", "--samples=10", "--trust"
     assert "the landscape shows one model" in box.command("landscape", "out", *options)
 
@@ -197,7 +200,7 @@ def test_the_viewer_predicts_each_nodes_own_samples(box):
             body = json.dumps({"node": node, "event": 10}).encode()
             headers = {"Authorization": f"Bearer {token}"}
             with urlopen(Request(f"{address}/api/1/predictions", body, headers)) as reply:
-                return {x["target"] for x in json.load(reply)["samples"]}
+                return {sample["target"] for sample in json.load(reply)["samples"]}
 
         assert not targets(0) & targets(1)
 
@@ -212,8 +215,8 @@ def test_personal_models_are_validated_on_their_own_data(box):
     files = [f"out/{node}.safetensors" for node in range(NODES)]
     output = box.command("evaluate", *files, "--split=validation", "--json", "--trust")
     found, rows = json.loads(output)["files"], caps.load(box.path / "out").summary["nodes"]
-    assert sum(x["samples"] for x in found) == 18
-    assert [x["loss"] for x in found] == approx([x["val_loss"] for x in rows[:NODES]])
+    assert sum(file["samples"] for file in found) == 18
+    assert [file["loss"] for file in found] == approx([row["val_loss"] for row in rows[:NODES]])
 
 
 def test_scores_that_depend_on_unsaved_state_are_warned_of(box):
@@ -247,4 +250,4 @@ def test_the_default_export_is_not_a_departed_peer(box):
     box.train("built_in", "training.steps=20", "fault=[{node=0, kind='leave', at='30ms'}]")
     run = caps.load(box.path / "out")
     assert run.summary["result"] == {"models": "peers", "nodes": [1, 2], "test_data": "common"}
-    assert all(x.equal(box.weights(node=1)[name]) for name, x in run.state_dict().items())
+    assert all(tensor.equal(box.weights(node=1)[name]) for name, tensor in run.state_dict().items())

@@ -16,8 +16,10 @@ import caps_runtime as caps
 from conftest import Sandbox
 
 SAVED = Path(__file__).parent / "saved_runs"
-FAMILIES = sorted({x.stem for x in SAVED.glob("*.toml")} - {"base"})
-*EARLIER, CURRENT = sorted(int(x.name.removeprefix("schema-")) for x in SAVED.glob("schema-*"))
+FAMILIES = sorted({file.stem for file in SAVED.glob("*.toml")} - {"base"})
+*EARLIER, CURRENT = sorted(
+    int(folder.name.removeprefix("schema-")) for folder in SAVED.glob("schema-*")
+)
 
 
 def longer(family):
@@ -52,7 +54,11 @@ def leaves(value, path=""):
     if not value or not isinstance(value, dict | list):
         return {path: value}
     items = value.items() if isinstance(value, dict) else enumerate(value)
-    return {k: v for key, item in items for k, v in leaves(item, f"{path}.{key}").items()}
+    return {
+        leaf_path: leaf
+        for key, item in items
+        for leaf_path, leaf in leaves(item, f"{path}.{key}").items()
+    }
 
 
 def versioned_layout(run):
@@ -60,16 +66,24 @@ def versioned_layout(run):
     with closing(sqlite3.connect(f"{(run / 'run.caps').as_uri()}?immutable=1", uri=True)) as file:
         tables = dict(file.execute("SELECT name, sql FROM sqlite_master"))
         meta = dict(file.execute("SELECT key, value FROM meta"))
-    fields = {key: json.loads(x) if x.startswith(("{", "[")) else x for key, x in meta.items()}
+    fields = {
+        key: json.loads(text) if text.startswith(("{", "[")) else text for key, text in meta.items()
+    }
     fields["outline.json"] = json.loads((run / "outline.json").read_text())
-    return {"schema": meta["schema"]} | tables | {k: type(v) for k, v in leaves(fields).items()}
+    return (
+        {"schema": meta["schema"]}
+        | tables
+        | {path: type(value) for path, value in leaves(fields).items()}
+    )
 
 
 def output_names(run):
     """The files, the columns of the tables and the fields of the summary."""
-    names = {x.name for x in run.iterdir()}
+    names = {file.name for file in run.iterdir()}
     for table in run.glob("*.csv"):
-        names |= {f"{table.name}: {x}" for x in table.read_text().splitlines()[0].split(",")}
+        names |= {
+            f"{table.name}: {column}" for column in table.read_text().splitlines()[0].split(",")
+        }
     return names | leaves(json.loads((run / "summary.json").read_text()), "summary").keys()
 
 
@@ -82,7 +96,9 @@ def test_no_output_is_gone(saved, fresh):
 
 
 def test_keys_keep_their_defaults(family, saved, fresh):
-    old, new = (leaves(tomllib.loads((x / "scenario.toml").read_text())) for x in (saved, fresh))
+    old, new = (
+        leaves(tomllib.loads((run / "scenario.toml").read_text())) for run in (saved, fresh)
+    )
     changed = [f"{key}={new.get(key)}" for key in old if new.get(key) != old[key]]
     assert changed == ["." + longer(family)]
 
@@ -101,7 +117,8 @@ def test_it_resumes_from_a_snapshot(sandbox, family, saved, fresh):
     output = sandbox.command("resume", "saved", f"--set={longer(family)}")
     assert "resuming from the run snapshot" in output
     resumed, uninterrupted = (
-        {x.name: x.read_bytes() for x in run.glob("*.safetensors")} for run in (saved, fresh)
+        {file.name: file.read_bytes() for file in run.glob("*.safetensors")}
+        for run in (saved, fresh)
     )
     assert resumed and resumed == uninterrupted
 
@@ -127,6 +144,6 @@ def test_it_has_a_report(sandbox, saved):
 @pytest.mark.parametrize("schema", EARLIER)
 def test_an_earlier_version_is_refused_and_left_intact(sandbox, schema, command):
     saved = unpack("peers", sandbox, schema)
-    before = {x: x.read_bytes() for x in saved.iterdir()}
+    before = {file: file.read_bytes() for file in saved.iterdir()}
     assert f"this program reads schema {CURRENT}" in sandbox.command(command, "saved", code=3)
-    assert {x: x.read_bytes() for x in before} == before
+    assert {file: file.read_bytes() for file in before} == before

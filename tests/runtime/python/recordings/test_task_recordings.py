@@ -23,8 +23,8 @@ def assert_same_bits(sandbox, out):
 def test_results_do_not_depend_on_the_executor_count(recorded):
     assert recorded.train("ring", out="two", threads=2).count("options:") == 2
     assert_same_bits(recorded, "two")
-    assert [x["test_loss"] for x in recorded.metrics("two")] == [
-        x["test_loss"] for x in recorded.metrics()
+    assert [row["test_loss"] for row in recorded.metrics("two")] == [
+        row["test_loss"] for row in recorded.metrics()
     ]
 
 
@@ -44,7 +44,7 @@ def test_a_joining_peer_continues_the_counters_of_its_donor(recorded):
 @pytest.mark.matrix(2)
 def test_peers_do_not_spread_an_initial_infinity(sandbox, protocol):
     sandbox.train("ring", "task.python=small.py:observed", f"protocol.name={protocol}")
-    assert all(sandbox.weights(node=x)["4.min_val"].isfinite() for x in range(3))
+    assert all(sandbox.weights(node=node)["4.min_val"].isfinite() for node in range(3))
 
 
 def test_a_fork_restores_all_state_of_a_model(sandbox):
@@ -55,7 +55,7 @@ def test_a_fork_restores_all_state_of_a_model(sandbox):
 
 def test_evaluate_reproduces_the_test_loss(recorded):
     output = recorded.command("evaluate", "out/0.safetensors", "--trust", "--threads=1", "--json")
-    last = [x for x in recorded.metrics() if x["node"] == "0"][-1]
+    last = [row for row in recorded.metrics() if row["node"] == "0"][-1]
     (result,) = json.loads(output.removeprefix("options: {}"))["files"]
     assert result["loss"] == pytest.approx(float(last["test_loss"]))
 
@@ -146,10 +146,13 @@ def test_a_study_varies_task_options_and_reuses_finished_runs(sandbox):
 
     def run_study():
         sandbox.command("study", "a.study.toml", "--out=study", "--threads=1")
-        return {x.parent: x.stat().st_mtime_ns for x in sandbox.path.glob("study/**/metrics.csv")}
+        return {
+            file.parent: file.stat().st_mtime_ns
+            for file in sandbox.path.glob("study/**/metrics.csv")
+        }
 
     runs = run_study()
-    assert {float(sandbox.metrics(x)[-1]["train_bytes"]) for x in runs} == {4, 8}
+    assert {float(sandbox.metrics(folder)[-1]["train_bytes"]) for folder in runs} == {4, 8}
     assert run_study() == runs
 
 
@@ -157,7 +160,7 @@ def test_the_center_of_a_landscape_has_the_test_loss(recorded):
     options = "--grid=3 --range=-1:1 --directions=random --trajectory=0 --split=test"
     recorded.command("landscape", "out", "--out=plane", "--trust", "--threads=1", *options.split())
     with open(recorded.path / "plane/grid.csv") as file:
-        losses = [float(x["loss"]) for x in csv.DictReader(file)]
-    last = [x for x in recorded.metrics() if x["node"] == "0"][-1]
+        losses = [float(row["loss"]) for row in csv.DictReader(file)]
+    last = [row for row in recorded.metrics() if row["node"] == "0"][-1]
     assert len(set(losses)) == 9
     assert losses[4] == pytest.approx(float(last["test_loss"]))

@@ -29,7 +29,9 @@ def contour_lines(landscape, level):
     """Returns the points of each line that the contour plot has at a loss."""
     index = list(LossScale(landscape.loss).levels.round(9)).index(level)
     axes = contour_figure(landscape).axes[0]
-    outlines = [x for x in axes.collections if x.get_linewidth()[0] == 0.5]
+    outlines = [
+        collection for collection in axes.collections if collection.get_linewidth()[0] == 0.5
+    ]
     # Since matplotlib 3.8, one collection holds all levels.
     paths = outlines[index].get_paths() if len(outlines) > 1 else [outlines[0].get_paths()[index]]
     return [
@@ -85,7 +87,9 @@ def test_the_figures_show_names_directions_and_trajectories():
     for figure in (contour, surface):
         texts = texts_of(style.to_svg(figure))
         assert {"Loss landscape: a <b>", "one & $only$", "_other"} <= texts
-        assert any(x.endswith("first principal direction, 75.0 % of the variance") for x in texts)
+        assert any(
+            text.endswith("first principal direction, 75.0 % of the variance") for text in texts
+        )
     axes = contour.axes[0]
     np.testing.assert_equal([line.get_xydata() for line in axes.lines], [PATH, 2 * PATH])
     ends = [marker.get_offsets()[0] for marker in axes.collections[-4:]]

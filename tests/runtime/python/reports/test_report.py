@@ -174,9 +174,9 @@ def test_comparison_overlays_runs(runs, comparison):
     expected = {"small (out)", "small (async/run.caps)", "Test accuracy by total bytes sent"}
     assert expected <= set(texts(page))
     results = page.partition('<section id="results">')[2].partition("</section>")[0]
-    headers = [re.findall(r">([^<]*)</th>", x) for x in results.split("<table>")[1:]]
-    assert all(x[0] == "run" and len(x) <= 9 for x in headers)
-    assert {"protocol", "test loss", "status"} <= {title for x in headers for title in x}
+    headers = [re.findall(r">([^<]*)</th>", table) for table in results.split("<table>")[1:]]
+    assert all(header[0] == "run" and len(header) <= 9 for header in headers)
+    assert {"protocol", "test loss", "status"} <= {title for header in headers for title in header}
     assert "<td>optimizer.lr</td><td>0.02</td><td>0.05</td>" in page
     for name in ("test_accuracy", "run1_test_accuracy", "run2_graph", "run1_confusion_mean"):
         assert len(elements(read(runs, f"both/{name}.svg"), "*")) > 10
@@ -211,19 +211,21 @@ def test_report_of_a_hierarchy(sandbox):
     train(sandbox, protocol, rounds, "nodes.count=10", "node=[{id=3, slowdown=2.5}]")
     run = parse(sandbox.command("report-data", "out", "--quiet", "--classify=none").encode())
     tiles, accuracy = dict(RunReport(run, "").headlines()), summary(sandbox)["mean_test_acc"]
-    assert [x for x in tiles if tiles[x] == f"{100 * accuracy:.2f} %"] == ["test accuracy"]
+    assert [title for title in tiles if tiles[title] == f"{100 * accuracy:.2f} %"] == [
+        "test accuracy"
+    ]
     assert "consensus distance" not in tiles
     assert tables.concise_final_table([run]).cells()[0].count(f"{100 * accuracy:.2f}") == 1
     # Sites are neither outliers nor part of the clients' mean.
-    (sent,) = [x for x in curves.run_charts(run) if x.name == "bytes_sent"]
-    names = {x.name for x in sent.lines}
+    (sent,) = [chart for chart in curves.run_charts(run) if chart.name == "bytes_sent"]
+    names = {line.name for line in sent.lines}
     assert names == {"clients", "sites", "server 10", "mean of sampled clients"}
     lowest, highest = curves.mean_line(run, "bytes_sent", "time").band
-    clients = [x["bytes_sent"] for x in summary(sandbox)["nodes"][:10]]
+    clients = [node["bytes_sent"] for node in summary(sandbox)["nodes"][:10]]
     assert (lowest.iloc[-1], highest.iloc[-1]) == (min(clients), max(clients))
     assert run.analysis.time_breakdown["overview"][0]["compute"] == approx(0.12 * 1.15)
-    (mean,) = [x for x in curves.step_loss_chart(run).lines if x.weight == "bold"]
-    assert list(mean.y) == approx([x["train_loss"] for x in run.means])
+    (mean,) = [line for line in curves.step_loss_chart(run).lines if line.weight == "bold"]
+    assert list(mean.y) == approx([row["train_loss"] for row in run.means])
 
 
 @functools.cache
@@ -249,7 +251,11 @@ def confusion_of(runs, nodes):
 
     saved = [load_file(runs.path / f"out/{node}.safetensors").values() for node in nodes]
     weight, bias = (
-        np.mean([x for model in saved for x in model if x.ndim == rank], axis=0, dtype=float)
+        np.mean(
+            [tensor for model in saved for tensor in model if tensor.ndim == rank],
+            axis=0,
+            dtype=float,
+        )
         for rank in (2, 1)
     )
     pixels, labels = fashion_test_set()
@@ -258,12 +264,17 @@ def confusion_of(runs, nodes):
 
 def test_classification_matches_the_predictions(runs, ring):
     models, expected = ring["runs"][0]["classification"], summary(runs)
-    assert [x["parameters"] for x in models[1:]] == ["node 0", "node 1", "node 2"]
-    accuracies = [expected["mean_model_test_acc"], *(x["test_acc"] for x in expected["nodes"])]
-    assert [x["correct"] / 10000 for x in models] == accuracies
-    written = {x["parameters"]: {} for x in models}
-    for x in rows(runs, "tables/confusion.csv"):
-        written[x["parameters"]][int(x["actual"]), int(x["predicted"])] = int(x["samples"])
+    assert [model["parameters"] for model in models[1:]] == ["node 0", "node 1", "node 2"]
+    accuracies = [
+        expected["mean_model_test_acc"],
+        *(node["test_acc"] for node in expected["nodes"]),
+    ]
+    assert [model["correct"] / 10000 for model in models] == accuracies
+    written = {model["parameters"]: {} for model in models}
+    for cell in rows(runs, "tables/confusion.csv"):
+        written[cell["parameters"]][int(cell["actual"]), int(cell["predicted"])] = int(
+            cell["samples"]
+        )
     counts = confusion_of(runs, [1])
     assert written["node 1"] == counts
     assert written["mean of all parameters"] == confusion_of(runs, [0, 1, 2])
@@ -356,7 +367,7 @@ def test_metrics_that_are_not_finite_differ_from_missing_ones(copy):
     table = copy.metrics()
     table[-1] |= {"test_loss": "nan", "train_loss": "inf", "lr": ""}
     lines = [table[0], *(row.values() for row in table)]
-    (copy.path / "out/metrics.csv").write_text("".join(",".join(x) + "\n" for x in lines))
+    (copy.path / "out/metrics.csv").write_text("".join(",".join(cells) + "\n" for cells in lines))
     (node,) = tables.node_table(read_metrics(copy.path / "out")).csv().splitlines()[3:]
     assert node.startswith("node 2,2,20,inf,")
     assert ",nan," in node
@@ -480,7 +491,7 @@ def test_compare_runs_scenarios(runs, tmp_path):
     table = caps.compare(runs.path / "small.toml", overrides=overrides, seeds=2, out=tmp_path / "c")
     assert table[["seed", "epochs"]].values.tolist() == [[9, 1], [10, 1]]
     assert table.test_loss.tolist() == [
-        caps.load(x).summary["mean_test_loss"] for x in table.source
+        caps.load(source).summary["mean_test_loss"] for source in table.source
     ]
 
 

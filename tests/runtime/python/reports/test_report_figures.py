@@ -32,8 +32,8 @@ def axes_of(picture):
 def visible_ticks(axis):
     low, high = axis.get_view_interval()
     return [
-        x.get_text()
-        for x, at in zip(axis.get_ticklabels(), axis.get_ticklocs())
+        tick_label.get_text()
+        for tick_label, at in zip(axis.get_ticklabels(), axis.get_ticklocs())
         if low <= at <= high
     ]
 
@@ -116,7 +116,9 @@ def test_line_chart_draws_its_points():
 def test_values_of_a_diverged_run_leave_a_gap(value):
     broken = chart([0, 1, 2, 4, 5], [1, 2, value, 5, 6])
     assert not broken.is_empty()
-    (line,) = [x for x in elements(broken.picture().svg, "g") if x.find("{*}title") is not None]
+    (line,) = [
+        group for group in elements(broken.picture().svg, "g") if group.find("{*}title") is not None
+    ]
     outline = line.find("{*}path").get("d")
     assert (outline.count("M"), outline.count("L"), len(line.findall(".//{*}use"))) == (2, 2, 4)
     assert chart([1], [value]).is_empty()
@@ -198,7 +200,7 @@ def test_layers_of_a_large_model_are_grouped_by_module():
             for block in range(blocks)
             for layer in ("conv1", "conv2")
         ]
-        return {x.name: x.y[1] for x in metric_chart(rows, "skipped_share", "epoch").lines}
+        return {line.name: line.y[1] for line in metric_chart(rows, "skipped_share", "epoch").lines}
 
     assert len(means(6)) == len(means(12)) == 12
     assert means(12)["layer2.3"] == 2.75
@@ -261,4 +263,4 @@ def test_table_as_markdown_latex_and_html(tmp_path):
 
 def test_durations():
     expected = ["59.0 s", "2 min 05 s", "1 h 01 min", "inf s"]
-    assert [formats.duration(x) for x in (59, 125, 3660, math.inf)] == expected
+    assert [formats.duration(seconds) for seconds in (59, 125, 3660, math.inf)] == expected

@@ -241,7 +241,7 @@ def test_an_unknown_metric_is_refused_before_training(empty, keys, advice):
 
 def test_every_number_in_a_summary_can_be_a_metric(finished):
     fields = summary("small/1-epoch/seed-3")
-    numbers = {key for key, x in fields.items() if x is None or type(x) in (int, float)}
+    numbers = {key for key, value in fields.items() if value is None or type(value) in (int, float)}
     assert {key for key in numbers if not metric_of_field(key)} - set(RUN_FIELDS) == {"error"}
 
 
@@ -249,12 +249,12 @@ def test_a_plot_shows_the_mean_and_deviation_over_seeds(empty):
     table = {"set": {"protocol.name": "dsgd"}, "grid": {"optimizer.lr": np.array([0.1, 1e300])}}
     with pytest.warns(RuntimeWarning, match="0.1, is the smallest value tried"):
         results = study(table, seeds=range(2))
-    epochs = [caps.load(x).metrics.groupby("epoch") for x in results.runs["folder"][:2]]
-    losses = pd.concat([x["test_loss"].mean() for x in epochs], axis=1)
+    epochs = [caps.load(folder).metrics.groupby("epoch") for folder in results.runs["folder"][:2]]
+    losses = pd.concat([by_epoch["test_loss"].mean() for by_epoch in epochs], axis=1)
     mean, deviation = losses.mean(axis=1), losses.std(axis=1)
     costs = {"time": epochs[0]["virtual_time"].mean(), "bytes": epochs[0]["bytes_sent"].sum()}
-    for x, cost in costs.items():
-        axes = results.plot("test_loss", x=x, ax=Figure().subplots())
+    for axis, cost in costs.items():
+        axes = results.plot("test_loss", x=axis, ax=Figure().subplots())
         assert axes.lines[0].get_xydata() == pytest.approx(np.c_[cost, mean])
         band = np.unique(axes.collections[0].get_paths()[0].vertices[:, 1])
         assert band == pytest.approx(np.unique([mean - deviation, mean + deviation]))

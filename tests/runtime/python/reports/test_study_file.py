@@ -126,7 +126,10 @@ def test_mistakes_are_reported_with_their_line(old, new, place, message):
         ("grid = 3", "a table of keys"),
         ("grid = {lr = []}", "an array of values"),
         ("grid = {lr = [[2020-01-01]]}", "a number, a string, a boolean or an array"),
-        ("[table.grid]\n" + "".join(f"k{i} = [1, 2]\n" for i in range(17)), "at most 100000"),
+        (
+            "[table.grid]\n" + "".join(f"k{index} = [1, 2]\n" for index in range(17)),
+            "at most 100000",
+        ),
         ("trials = 3", "must be given together"),
         ("random = {lr = [1]}", "must be given together"),
         ("trials = 3\nrandom = {lr = {from = 0, to = 1, log = true}}", "0 < a"),

@@ -35,7 +35,7 @@ def test_median_stopping_compares_the_best_values_so_far(values, stopped_at, obj
     curves = [(0.5, 0.7), (0.6, 0.5), (0.2, 0.3), values]
     trials = [trial(*(sign * value for value in curve)) for curve in curves]
     MedianStopping(trials, objective)
-    assert [x.stopped_at for x in trials] == [None, None, None, stopped_at]
+    assert [member.stopped_at for member in trials] == [None, None, None, stopped_at]
 
 
 def test_median_stopping_needs_three_rivals_at_the_same_epoch():
@@ -60,7 +60,7 @@ def test_values_after_a_stop_do_not_count():
     curves = [(0.5, 0.5), (0.5, 0.6), (0.5, 0.7), (0.1, 0.9), (0.5, 0.6)]
     trials = [trial(*curve) for curve in curves]
     MedianStopping(trials, ACCURACY)
-    assert [x.stopped_at for x in trials[3:]] == [1, None]
+    assert [member.stopped_at for member in trials[3:]] == [1, None]
 
 
 @pytest.mark.parametrize(
@@ -91,18 +91,18 @@ def test_rungs_grow_by_eta(first, eta, length, rungs):
 )
 def test_a_rung_promotes_the_best_third(values, promoted):
     trials = [
-        trial(row=str(i), outcome=Outcome(1)) if value is None else trial(value, row=str(i))
-        for i, value in enumerate(values)
+        trial(row=str(index), outcome=Outcome(1)) if value is None else trial(value, row=str(index))
+        for index, value in enumerate(values)
     ]
-    assert SuccessiveHalving(trials, ACCURACY, 3).due() == [trials[i] for i in promoted]
+    assert SuccessiveHalving(trials, ACCURACY, 3).due() == [trials[index] for index in promoted]
 
 
 def test_successive_halving_ranks_configurations_by_their_mean():
-    trials = [trial(row=str(i // 2), length=4) for i in range(8)]
+    trials = [trial(row=str(index // 2), length=4) for index in range(8)]
     schedule = SuccessiveHalving(trials, ACCURACY, 2)
     assert schedule.due() == trials
-    for i, member in enumerate(trials):
-        member.values[1] = 0.1 * i if i else 0.9  # means: 0.5, 0.25, 0.45, 0.65
+    for index, member in enumerate(trials):
+        member.values[1] = 0.1 * index if index else 0.9  # means: 0.5, 0.25, 0.45, 0.65
     assert schedule.due() == trials[:2] + trials[6:]
     assert trials[2].stopped_at == 1
     for member in schedule.due():
@@ -146,7 +146,7 @@ def test_a_minimized_metric_reaches_its_target_from_above():
 )
 def test_a_cell_shows_its_results_next_to_published_ones(values, published, text):
     study = SimpleNamespace(metric=Metric("steps", "steps", scale=2, digits=1), tolerance=3)
-    trials = [trial(outcome=Outcome(value=x, diverged=x is None)) for x in values]
+    trials = [trial(outcome=Outcome(value=value, diverged=value is None)) for value in values]
     result = CellResult(study, Cell("t/r/c", "r", "c", (), published), trials)
     assert result.text(study.metric) == text
 
@@ -165,11 +165,11 @@ def test_a_cell_shows_its_results_next_to_published_ones(values, published, text
     ],
 )
 def test_a_best_value_at_the_edge_of_a_search_gets_a_warning(losses, edge):
-    cells = [Cell(str(x), str(x), "value", (f"lr={x}",), Published()) for x in losses]
+    cells = [Cell(str(rate), str(rate), "value", (f"lr={rate}",), Published()) for rate in losses]
     table = Table("t", [[cell] for cell in cells], is_search=True, searched_keys=("lr",))
     trials = [
-        Trial(table, cell, 1, 0, Path(), outcome=Outcome(value=x, diverged=x is None))
-        for cell, x in zip(cells, losses.values())
+        Trial(table, cell, 1, 0, Path(), outcome=Outcome(value=loss, diverged=loss is None))
+        for cell, loss in zip(cells, losses.values())
     ]
     study = SimpleNamespace(metric=Metric("loss", "loss"), smallest=True)
     warnings = TableResult(study, table, trials).warnings()

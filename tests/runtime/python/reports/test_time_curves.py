@@ -60,4 +60,4 @@ def test_a_run_with_an_interval_is_plotted_by_time(sandbox):
     axes = caps.load(sandbox.path / "out").plot(label="run", ax=Figure().subplots())
     assert axes.lines[0].get_xdata() == approx([0.1, 0.2, 0.3])
     assert axes.lines[0].get_drawstyle() == "steps-post"
-    assert [x.name for x in curves.run_charts(run)].count("test_loss_by_time") == 1
+    assert [chart.name for chart in curves.run_charts(run)].count("test_loss_by_time") == 1

@@ -92,7 +92,7 @@ def test_the_head_cannot_choose_the_schema(pair, is_declared):
     pair.write("host/own.toml", PRIVATE)
     if is_declared:
         lines = pair.head.command("check", "../s.toml").splitlines()
-        schema = next(x[x.index("schema = ") :] for x in lines if "schema = " in x)
+        schema = next(line[line.index("schema = ") :] for line in lines if "schema = " in line)
         pair.write("host/own.toml", PRIVATE + schema)
         (pair.host.path / "test.csv").unlink()
     with pair.serve("--scenario=own.toml", "--max-epsilon=1"):
@@ -119,7 +119,9 @@ def test_the_keys_in_a_refusal_do_not_depend_on_files(pair):
     pair.write("s.toml", SCENARIO)
     pair.train(code=0)
     for value, side in enumerate([pair.head, pair.host]):
-        weights = {name: torch.full_like(x, value) for name, x in pair.head.weights().items()}
+        weights = {
+            name: torch.full_like(tensor, value) for name, tensor in pair.head.weights().items()
+        }
         save_file(weights, side.path / "start")
     pair.write("s.toml", f"model.init_from = '{HERE}/start'\n" + SCENARIO)
     with pair.serve(*APPROVED):

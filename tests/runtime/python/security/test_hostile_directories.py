@@ -75,7 +75,7 @@ CASES = {
     "landscape": Case("landscape . --grid 3 --threads 1 --force"),
     "evaluate": Case("evaluate . --threads 1"),
     "viewer": Case("viewer . --threads 1"),
-    "replay": Case("replay . " + " ".join(f"--command={x}" for x in EXPORTS)),
+    "replay": Case("replay . " + " ".join(f"--command={command}" for command in EXPORTS)),
     "diagnose": Case("diagnose . --threads 1"),
     "diff": Case("diff . ."),
     "race": Case("race . --node 0 --threads 1"),
@@ -155,7 +155,7 @@ class Victim(Sandbox):
 
     def run_line(self, command):
         """Returns the exit code and the output. A crash or hang is a failure."""
-        with self.start(*(x.replace(",", " ") for x in command.split())) as process:
+        with self.start(*(word.replace(",", " ") for word in command.split())) as process:
             try:
                 if command.startswith("viewer"):
                     fork_in_viewer(process)
@@ -207,18 +207,22 @@ class Victim(Sandbox):
         code, output = self.run_line(case.command)
         assert code == case.code, output
         after = state_of(self.theirs)
-        written = {x for x in {*before, *after} if before.get(x) != after.get(x)}
-        directories = {x for x in written if (after.get(x) or before[x])[2] is None}
+        written = {name for name in {*before, *after} if before.get(name) != after.get(name)}
+        directories = {name for name in written if (after.get(name) or before[name])[2] is None}
         files = written - directories
-        temporary = {x + suffix for x in files for suffix in TEMPORARY_SUFFIXES}
-        databases = [x for x in {*before, *after} if x.endswith(".caps")]
-        temporary |= {x + suffix for x in databases for suffix in DATABASE_SUFFIXES} - files
-        directories |= {str(Path(x).parent / y) for x in files & manifests(after) for y in BACKUPS}
+        temporary = {name + suffix for name in files for suffix in TEMPORARY_SUFFIXES}
+        databases = [name for name in {*before, *after} if name.endswith(".caps")]
+        temporary |= {name + suffix for name in databases for suffix in DATABASE_SUFFIXES} - files
+        directories |= {
+            str(Path(name).parent / backup)
+            for name in files & manifests(after)
+            for backup in BACKUPS
+        }
         return sorted(files), sorted(directories - NAMED.get(key, set())), sorted(temporary)
 
 
 def manifests(names):
-    return {x for x in names if Path(x).name == "files.txt"}
+    return {name for name in names if Path(name).name == "files.txt"}
 
 
 def fork_in_viewer(process):
@@ -237,7 +241,7 @@ def fork_in_viewer(process):
 def representatives(names):
     """Returns the ten shortest paths whose last components differ in more than numbers."""
     longest_first = sorted(names, key=len, reverse=True)
-    shortest = {re.sub(r"\d+", "", Path(x).name): x for x in longest_first}
+    shortest = {re.sub(r"\d+", "", Path(name).name): name for name in longest_first}
     return sorted(shortest.values(), key=len)[:10]
 
 
@@ -249,7 +253,7 @@ def victim(tmp_path_factory):
 def test_every_command_has_a_case(victim):
     victim.reset("empty")
     commands = set(re.findall(r"^  ([a-z][a-z-]+)  ", victim.command("--help-all"), re.MULTILINE))
-    assert commands == {x.command.split()[0] for x in CASES.values()} - {"--scenario"}
+    assert commands == {case.command.split()[0] for case in CASES.values()} - {"--scenario"}
 
 
 @pytest.mark.parametrize(
@@ -343,7 +347,8 @@ def test_a_rollback_journal_cannot_name_a_file_to_delete(victim):
     with contextlib.closing(sqlite3.connect(part)) as database:
         database.execute("PRAGMA journal_mode = DELETE")
         pages, size = (
-            database.execute(f"PRAGMA {x}").fetchone()[0] for x in ("page_count", "page_size")
+            database.execute(f"PRAGMA {pragma}").fetchone()[0]
+            for pragma in ("page_count", "page_size")
         )
     # A journal without pages, and the name of its super-journal (sqlite.org/fileformat.html).
     name = bytes(victim.plant("unused", "file link"))
@@ -420,12 +425,16 @@ def test_matrix(victim, key):
     """Plants each kind of entry at the inputs, outputs, temporary names and directories."""
     case = CASES[key]
     files, directories, temporary = victim.names_of(key)
-    present = [x for x, entry in state_of(victim.root / case.start).items() if entry[2] is not None]
+    present = [
+        name for name, entry in state_of(victim.root / case.start).items() if entry[2] is not None
+    ]
     every = {*files, *present}
     # A command stops at the first of these that it refuses.
-    critical = {x for x in every if re.search(r"files\.txt|\.caps", x)}
-    locks = {x for x in every if x.endswith(".caps-lock")}  # a killed run leaves its lock file
-    side_files = [x for x in temporary if x.endswith(tuple(DATABASE_SUFFIXES))]
+    critical = {name for name in every if re.search(r"files\.txt|\.caps", name)}
+    locks = {
+        name for name in every if name.endswith(".caps-lock")
+    }  # a killed run leaves its lock file
+    side_files = [name for name in temporary if name.endswith(tuple(DATABASE_SUFFIXES))]
     groups = [
         sorted(every - critical),
         sorted(set(temporary) - set(side_files)),

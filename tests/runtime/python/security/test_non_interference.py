@@ -72,7 +72,7 @@ def content(file):
         return summary
     if file.suffix == ".csv":
         rows = csv.DictReader(file.read_text().splitlines())
-        return [without_measurements(x.items()) for x in rows]
+        return [without_measurements(row.items()) for row in rows]
     if file.name == "log.txt":
         return re.sub(r"(?m)^\S+ \S+", "", file.read_text())
     if file.suffix != ".caps":
@@ -81,10 +81,10 @@ def content(file):
         result = {}
         for (table,) in recording.execute("SELECT name FROM sqlite_master WHERE type = 'table'"):
             rows = recording.execute(f"SELECT * FROM {table}")
-            columns = [x[0] for x in rows.description]
+            columns = [column[0] for column in rows.description]
             result[table] = [without_measurements(zip(columns, row)) for row in rows]
         del result["seal"]  # checksums of the other tables, taken at wall-clock intervals
-        result["meta"] = without_measurements(x.values() for x in result["meta"])
+        result["meta"] = without_measurements(row.values() for row in result["meta"])
         return result
 
 
@@ -100,7 +100,9 @@ def results(sandbox, scenario, settings, code=0):
     for row in ROWS:
         (sandbox.path / "train-0.csv").write_text(TABLE + row)
         output = sandbox.train("s", *settings, flags=["--force", "--quiet"], code=code)
-        both.append({str(x.relative_to(out)): content(x) for x in out.rglob("*") if x.is_file()})
+        both.append(
+            {str(file.relative_to(out)): content(file) for file in out.rglob("*") if file.is_file()}
+        )
     return *both, output
 
 

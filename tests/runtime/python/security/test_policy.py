@@ -182,7 +182,7 @@ def stranger(sandbox):
     ],
 )
 def test_check_skips_code_and_validates_the_rest(stranger, settings, skipped):
-    check = ["check", "protocols.toml", *(f"--set={x}" for x in settings)]
+    check = ["check", "protocols.toml", *(f"--set={setting}" for setting in settings)]
     found = json.loads(stranger.command(*check, "--json"))["skipped"]
     assert all(text in line for text, line in zip(skipped, found[:2], strict=True))
     assert "optimizer.rl" in stranger.command(*check, "--set=optimizer.rl=1", code=2)

@@ -111,7 +111,7 @@ def test_a_trusted_head_reads_everything_and_sees_errors(pair):
 def test_python_code_in_the_working_directory_needs_permission(pair, entry_point, allowed):
     for side in "head", "host":
         pair.write(f"{side}/reader.py", PROTOCOL)
-    allow = [f"--allow-code={x}" for x in allowed]
+    allow = [f"--allow-code={code}" for code in allowed]
     assert "--allow-code" in pair.train(f"protocol.python={entry_point}", allow=allow)
     assert not (pair.host.path / "executed").exists()
 

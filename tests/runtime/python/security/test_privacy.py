@@ -37,9 +37,9 @@ PROTOCOLS = """dsgd sync_sgd async_sgd diloco gossip_sgd push_sum gradient_track
 local_sgd admm_isvr ad_psgd easgd scaffold fedbuff fedprox choco_sgd"""
 
 
-def write_table(file, x, y):
-    header = ",".join([*(f"x{i}" for i in range(x.shape[1])), "y"])
-    np.savetxt(file, np.column_stack([x, y]), "%.9g", ",", header=header, comments="")
+def write_table(file, features, labels):
+    header = ",".join([*(f"x{column}" for column in range(features.shape[1])), "y"])
+    np.savetxt(file, np.column_stack([features, labels]), "%.9g", ",", header=header, comments="")
 
 
 class Lab:
@@ -55,8 +55,8 @@ class Lab:
             self.write(node, self.x[node], self.y)
         write_table(self.path / "test.csv", self.x[-1], self.y)
 
-    def write(self, node, x, y):
-        write_table(self.path / f"train-{node}.csv", x, y)
+    def write(self, node, features, labels):
+        write_table(self.path / f"train-{node}.csv", features, labels)
 
     def train(self, *settings, accounts=False, flags=(), **options):
         self.sandbox.environment["CAPS_PYTHON"] = sys.executable if accounts else "false"
@@ -71,7 +71,7 @@ class Lab:
 
 
 def flat(file):
-    return torch.cat([x.flatten() for _, x in sorted(load_file(file).items())])
+    return torch.cat([tensor.flatten() for _, tensor in sorted(load_file(file).items())])
 
 
 @pytest.fixture
@@ -123,10 +123,10 @@ def test_the_largest_influence_of_a_sample_or_client(lab, settings, rows, share)
     def influence(clip_norm, scale=1e4):
         results = []
         for sign in 1, -1:  # opposite outliers
-            x, y = lab.x[0].copy(), lab.y.copy()
-            x[:rows] = scale * sign * x[0]
-            y[:rows] = 0
-            lab.write(0, x, y)
+            features, labels = lab.x[0].copy(), lab.y.copy()
+            features[:rows] = scale * sign * features[0]
+            labels[:rows] = 0
+            lab.write(0, features, labels)
             results.append(lab.weights(*settings, NO_NOISE, f"privacy.clip_norm={clip_norm}"))
         return (results[0] - results[1]).norm() / share
 
@@ -148,10 +148,10 @@ def test_batches_are_poisson_samples_with_a_fixed_denominator(lab):
     steps = ["training.steps=300", "training.batch_size=2", "checkpoint.every_steps=1"]
     lab.train(*SAMPLE, *steps, "nodes.count=1", NO_NOISE, "privacy.clip_norm=1e-7")
     files = sorted(
-        lab.path.glob("out/checkpoints/**/*.safetensors"), key=lambda x: (len(str(x)), x)
+        lab.path.glob("out/checkpoints/**/*.safetensors"), key=lambda file: (len(str(file)), file)
     )
     # All samples have the same clipped gradient, so a step's length counts them.
-    sizes = torch.stack([flat(x) for x in files]).diff(dim=0).norm(dim=1) * 2 / 1e-7
+    sizes = torch.stack([flat(file) for file in files]).diff(dim=0).norm(dim=1) * 2 / 1e-7
     assert len(sizes) == 299
     assert (sizes - sizes.round()).abs().max() < 1e-3
     assert sizes.mean() == pytest.approx(2, abs=0.25)
@@ -162,7 +162,9 @@ def test_batches_are_poisson_samples_with_a_fixed_denominator(lab):
 def test_clients_are_poisson_samples_and_an_empty_round_counts(lab):
     lab.train(*SERVER, "training.rounds=300", "protocol.clients_per_round=1", NO_NOISE)
     rows = lab.sandbox.metrics()
-    rounds = [int(x["round"]) - 1 for x in rows if x["node"] != "4" and x["train_samples"] != "0"]
+    rounds = [
+        int(row["round"]) - 1 for row in rows if row["node"] != "4" and row["train_samples"] != "0"
+    ]
     sizes = np.bincount(rounds, minlength=300)
     assert sizes.mean() == pytest.approx(1, abs=0.2)
     assert sizes.var() == pytest.approx(0.75, abs=0.2)
@@ -179,7 +181,7 @@ def test_adaptive_clipping_finds_the_quantile_of_the_norms(lab, settings):
         lab.write(node, np.tile(lab.x[0, :1], (ROWS, 1)) * 10**node, np.ones(ROWS))
     lab.train(*settings, *still, *adaptive, "privacy.clip_lr=0.5", "optimizer.lr=1e-3")
     with open(lab.path / "out/protocol.csv") as file:
-        norms = [float(x["value"]) for x in csv.DictReader(file) if "clip_norm" in x.values()]
+        norms = [float(row["value"]) for row in csv.DictReader(file) if "clip_norm" in row.values()]
     # In the first round, all but the two small updates are clipped.
     assert norms[0] == pytest.approx(np.exp(-0.5 * (0.5 - 0.6)))
     assert 1.5 < norms[-1] < 5
@@ -216,8 +218,10 @@ def test_each_node_gets_the_noise_for_the_target(lab):
     lab.train(*SAMPLE, *length, "privacy.target_epsilon=2", accounts=True)
     large, small = lab.summary()["privacy"]["mechanisms"]
     assert (large["sampling_rate"], small["sampling_rate"]) == (1 / 16, 1 / 4)
-    for x in large, small:
-        assert 1.99 < rdp_epsilon(x["noise_multiplier"], x["sampling_rate"], 20) <= 2
+    for mechanism in large, small:
+        assert (
+            1.99 < rdp_epsilon(mechanism["noise_multiplier"], mechanism["sampling_rate"], 20) <= 2
+        )
     assert "stopping" not in lab.summary()
     output = lab.sandbox.command("resume", "out", "--set=training.steps=30", code=2)
     assert "has spent privacy.target_epsilon" in output
@@ -268,7 +272,7 @@ def test_no_landscape_shows_the_training_loss(lab):
 
 
 def test_check_predicts_epsilon(lab):
-    settings = [f"--set={x}" for x in [*SAMPLE, "privacy.noise_multiplier=2"]]
+    settings = [f"--set={setting}" for setting in [*SAMPLE, "privacy.noise_multiplier=2"]]
     assert f"epsilon {rdp_epsilon(2, 1, 1):.4g}" in lab.sandbox.command(
         "check", "s.toml", *settings
     )
@@ -281,12 +285,12 @@ def test_losses_norms_and_digests_are_withheld(lab, settings):
         with contextlib.closing(sqlite3.connect(lab.path / "out/run.caps")) as recording:
             events = recording.execute("SELECT count(loss), count(norm) FROM event")
             counts = events.fetchone()
-        files = b"".join(x.read_bytes() for x in lab.path.glob("out/*") if x.is_file())
-        losses = [x["train_loss"] + x["train_acc"] for x in lab.sandbox.metrics()]
+        files = b"".join(file.read_bytes() for file in lab.path.glob("out/*") if file.is_file())
+        losses = [row["train_loss"] + row["train_acc"] for row in lab.sandbox.metrics()]
         return [*map(bool, counts), any(losses), b"data_digest" in files]
 
     assert not any(released(*settings, "privacy.noise_multiplier=1"))
-    assert all(released(*(x for x in settings if not x.startswith("privacy"))))
+    assert all(released(*(setting for setting in settings if not setting.startswith("privacy"))))
 
 
 @pytest.mark.parametrize(
@@ -367,7 +371,7 @@ def test_on_the_real_clock_nobody_can_repeat_the_noise(lab, flags):
 def test_on_the_real_clock_no_output_shows_who_was_sampled(lab):
     settings = ["training.rounds=10", "protocol.clients_per_round=2", "privacy.noise_multiplier=1"]
     lab.train(*SERVER, *settings, flags=["--processes=2"])
-    assert {(x["node"], x["bytes_sent"]) for x in lab.sandbox.metrics()} == {("4", "0")}
+    assert {(row["node"], row["bytes_sent"]) for row in lab.sandbox.metrics()} == {("4", "0")}
     assert len((lab.path / "out/edges.csv").read_text().splitlines()) <= 1
     assert "uploads" not in (lab.path / "out/protocol.csv").read_text()
     assert lab.summary()["recording"]["events"] == 0
@@ -376,7 +380,10 @@ def test_on_the_real_clock_no_output_shows_who_was_sampled(lab):
 def counted(path):
     """Returns the most steps that a ledger below `path` has for a node."""
     files = path.glob("state/caps/privacy/*.ledger")
-    return max((int(x.split()[-1]) for f in files for x in f.read_text().splitlines()), default=0)
+    return max(
+        (int(line.split()[-1]) for file in files for line in file.read_text().splitlines()),
+        default=0,
+    )
 
 
 def test_steps_that_a_resume_repeats_are_counted(lab):
@@ -385,7 +392,7 @@ def test_steps_that_a_resume_repeats_are_counted(lab):
     lab.sandbox.environment["CAPS_PYTHON"] = "false"
 
     with lab.sandbox.start(
-        "--scenario=s.toml", "--out=out", *(f"--set={x}" for x in settings)
+        "--scenario=s.toml", "--out=out", *(f"--set={setting}" for setting in settings)
     ) as run:
         while counted(lab.path) < 10:
             assert run.poll() is None
@@ -426,7 +433,7 @@ def test_a_budget_covers_the_earlier_runs_of_its_ledger(lab, flags):
     later += ["privacy.noise_multiplier=8", "privacy.max_epsilon=3"]
     lab.train(*later, accounts=True, flags=flags)
     steps = counted(lab.path)
-    spent, beyond = (composed_epsilon((4, 1, 3), (8, 1, x)) for x in (steps, steps + 1))
+    spent, beyond = (composed_epsilon((4, 1, 3), (8, 1, count)) for count in (steps, steps + 1))
     assert spent <= 3 < beyond
     assert lab.summary()["epsilon"] == pytest.approx(spent)
     assert "beyond the budget" in lab.train(*later, accounts=True, code=2)
@@ -471,7 +478,9 @@ def test_a_client_may_miss_a_deadline(lab, level):
     late = ["protocol.local_steps=3", "protocol.deadline=45ms", "node=[{id=1, slowdown=2}]"]
     lab.train(*ROUND, "training.rounds=4", *late, f"privacy.level={level}", NO_NOISE)
     with open(lab.path / "out/protocol.csv") as file:
-        counts = [float(x["value"]) for x in csv.DictReader(file) if "late_clients" in x.values()]
+        counts = [
+            float(row["value"]) for row in csv.DictReader(file) if "late_clients" in row.values()
+        ]
     assert counts[-1] == 4
 
 
@@ -479,7 +488,7 @@ def test_preprocessing_that_is_fitted_on_the_training_data_protects_nobody(lab):
     settings = [*SAMPLE, "nodes.count=2", "data.node_path=''", NO_NOISE]
     assert "have no noise" in lab.train(*settings, "clock.kind=real", code=2)
     lab.train(*settings)
-    assert any("have no noise" in x for x in lab.summary()["warnings"])
+    assert any("have no noise" in warning for warning in lab.summary()["warnings"])
 
 
 class Clinic(Pair):
@@ -500,21 +509,23 @@ class Clinic(Pair):
 
     def approve(self, *settings):
         """Returns the flags of a host with a budget that approves an attack with `settings`."""
-        keys = dict(x.split("=", 1) for x in [*self.ATTACK, *settings])
-        lines = [f"{key} = {repr(x) if x[0].isalpha() else x}" for key, x in keys.items()]
+        keys = dict(setting.split("=", 1) for setting in [*self.ATTACK, *settings])
+        lines = [
+            f"{key} = {repr(value) if value[0].isalpha() else value}" for key, value in keys.items()
+        ]
         self.write("approved.toml", "\n".join(["include = 's.toml'", *lines]))
         return ["--scenario=../approved.toml", "--max-epsilon=1"]
 
     @functools.cached_property
     def initial_weights(self):
         self.train(*self.ATTACK, "optimizer.lr=1e-30", code=0)
-        return {name: x.clone() for name, x in self.head.weights(node=2).items()}
+        return {name: tensor.clone() for name, tensor in self.head.weights(node=2).items()}
 
     def reconstruct(self, *settings, **options):
         """Returns how well the update of the weight matrix correlates with the secret row."""
         before = self.initial_weights
         self.train(*self.ATTACK, *settings, code=0, **options)
-        name = max(before, key=lambda x: before[x].dim())
+        name = max(before, key=lambda key: before[key].dim())
         update = (self.head.weights(node=2)[name] - before[name])[0]
         return abs(np.corrcoef(update, self.row)[0, 1])
 
@@ -573,7 +584,7 @@ def test_the_epsilon_of_a_lost_host_is_unknown(clinic):
     train = ["--scenario=../s.toml", "--hosts=hosts.toml", "--out=out", "--threads=1"]
     join = ["join", clinic.address, "--identity=identity", "--token-file=token", "--threads=1"]
     agent = clinic.host.start(*join)
-    with agent, clinic.head.start(*train, *(f"--set={x}" for x in settings)) as head:
+    with agent, clinic.head.start(*train, *(f"--set={setting}" for setting in settings)) as head:
         try:
             while counted(clinic.host.path) < 5:
                 assert head.poll() is None, head.stdout.read()

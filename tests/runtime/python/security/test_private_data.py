@@ -44,16 +44,16 @@ SLOW = ["training.steps=200", "compute.delay=20ms", "checkpoint.every_steps=10"]
 
 def samples(seed, size, classes):
     random = np.random.default_rng(seed)
-    y = random.permutation(np.resize(classes, size))
-    return (random.normal(size=(size, 3)) + np.eye(3)[y]) * [1, 2, 0.5] + [0, 1, -1], y
+    labels = random.permutation(np.resize(classes, size))
+    return (random.normal(size=(size, 3)) + np.eye(3)[labels]) * [1, 2, 0.5] + [0, 1, -1], labels
 
 
 def node_samples(node):
     return samples(node, SIZES[node], CLASSES[node])
 
 
-def write_table(file, x, y, header="a,b,c,y"):
-    np.savetxt(file, np.column_stack([x, y]), "%.17g", ",", header=header, comments="")
+def write_table(file, features, labels, header="a,b,c,y"):
+    np.savetxt(file, np.column_stack([features, labels]), "%.17g", ",", header=header, comments="")
 
 
 @pytest.fixture
@@ -109,7 +109,7 @@ class Silos:
 
     def running(self, *settings):
         flags = ["--scenario=files.toml", "--hosts=hosts.toml", "--clock=real", "--out=out"]
-        return running(self.head, *flags, *(f"--set={x}" for x in settings))
+        return running(self.head, *flags, *(f"--set={setting}" for setting in settings))
 
 
 @pytest.fixture
@@ -118,12 +118,12 @@ def silos(everything):
         yield Silos(everything, address)
 
 
-def assert_same_bits(a, b):
-    torch.testing.assert_close(a, b, rtol=0, atol=0)
+def assert_same_bits(actual, expected):
+    torch.testing.assert_close(actual, expected, rtol=0, atol=0)
 
 
 def losses_of(sandbox, out="out"):
-    result = [x["test_loss"] for x in sandbox.metrics(out) if x["test_loss"]]
+    result = [row["test_loss"] for row in sandbox.metrics(out) if row["test_loss"]]
     assert result
     return result
 
@@ -132,9 +132,12 @@ def test_hosts_match_the_simulation_and_fedavg_in_pytorch(everything, silos):
     torch.manual_seed(0)
     model = torch.nn.Linear(3, 3).double()
     everything.train("files", out="names")
-    names = sorted(everything.weights("names", SERVER), key=lambda x: "bias" in x)
+    names = sorted(everything.weights("names", SERVER), key=lambda name: "bias" in name)
     start = everything.path / "start.safetensors"
-    save_file({name: x.detach().numpy() for name, x in zip(names, model.parameters())}, start)
+    save_file(
+        {name: parameter.detach().numpy() for name, parameter in zip(names, model.parameters())},
+        start,
+    )
     settings = ["training.batch_size=0", "model.dtype=float64", f"model.init_from={start}"]
     everything.train("files", *settings)
     silos.train("files", *settings, policy=["--allow-read=../start.safetensors"])
@@ -147,17 +150,20 @@ def test_hosts_match_the_simulation_and_fedavg_in_pytorch(everything, silos):
     for _ in range(4):
         total = 0
         for node, size in enumerate(SIZES):
-            x, y = node_samples(node)
-            x, y = torch.from_numpy((x - test.mean(0)) / test.std(0)), torch.from_numpy(y)
+            features, labels = node_samples(node)
+            features, labels = (
+                torch.from_numpy((features - test.mean(0)) / test.std(0)),
+                torch.from_numpy(labels),
+            )
             torch.nn.utils.vector_to_parameters(average.clone(), model.parameters())
             optimizer = torch.optim.SGD(model.parameters(), lr=0.1)
             for _ in range(2):
                 optimizer.zero_grad()
-                torch.nn.functional.cross_entropy(model(x), y).backward()
+                torch.nn.functional.cross_entropy(model(features), labels).backward()
                 optimizer.step()
             total += size * torch.nn.utils.parameters_to_vector(model.parameters()).detach()
         average = total / sum(SIZES)
-    found = torch.cat([weights[x].flatten() for x in names])
+    found = torch.cat([weights[name].flatten() for name in names])
     torch.testing.assert_close(found, average, rtol=0, atol=1e-12)
 
     # The head can report and evaluate, but only a machine with all files can re-execute.
@@ -189,7 +195,7 @@ def test_python_task_on_hosts_matches_the_simulation(everything, silos):
 @pytest.mark.long
 def test_head_needs_no_data_if_the_scenario_has_the_schema(everything, silos):
     plan = json.loads(silos.head.command("check", "files.toml", "--json"))
-    assert sum("is not on this host" in x for x in plan["warnings"]) == 3
+    assert sum("is not on this host" in warning for warning in plan["warnings"]) == 3
     (silos.head.path / "test.csv").unlink()
     silos.train("files", 'data.path=""', f"data.schema='{plan['scenario']['data']['schema']}'")
     everything.train("files")
@@ -247,11 +253,11 @@ def test_processes_and_counted_sizes_match_the_simulation(everything):
 def test_evaluation_on_the_training_data_spans_all_nodes(everything):
     everything.train("files")
     output = everything.command("evaluate", f"out/{SERVER}.safetensors", "--split=train", "--json")
-    x, y = map(np.concatenate, zip(*map(node_samples, range(3))))
+    features, labels = map(np.concatenate, zip(*map(node_samples, range(3))))
     test = samples(9, 30, [0, 1, 2])[0]
     bias, weight = sorted(everything.weights(node=SERVER).values(), key=torch.Tensor.dim)
-    logits = torch.from_numpy((x - test.mean(0)) / test.std(0)).float() @ weight.T + bias
-    expected = torch.nn.functional.cross_entropy(logits, torch.from_numpy(y)).item()
+    logits = torch.from_numpy((features - test.mean(0)) / test.std(0)).float() @ weight.T + bias
+    expected = torch.nn.functional.cross_entropy(logits, torch.from_numpy(labels)).item()
     assert json.loads(output)["files"][0]["loss"] == pytest.approx(expected, rel=1e-5)
 
 
@@ -269,16 +275,18 @@ def test_columns_and_labels_are_matched_by_name(everything):
     everything.train("files")
     for name in ["test", "train-0", "train-1", "train-2"]:
         file = everything.path / f"{name}.csv"
-        rows = [x.split(",") for x in file.read_text().split()]
+        rows = [line.split(",") for line in file.read_text().split()]
         for row in rows[1:]:
             row[-1] = ["ant", "bee", "cat"][int(row[-1])]
-        file.write_text("\n".join(",".join(x[::-1] if name == "train-2" else x) for x in rows))
+        file.write_text(
+            "\n".join(",".join(row[::-1] if name == "train-2" else row) for row in rows)
+        )
     everything.train("files", "data.label=y", out="named")
     assert_same_bits(everything.weights("named", SERVER), everything.weights(node=SERVER))
 
 
-def write_arrays(name, file, split, x, y):
-    arrays = {f"x_{split}": x, f"y_{split}": y}
+def write_arrays(name, file, split, features, labels):
+    arrays = {f"x_{split}": features, f"y_{split}": labels}
     np.savez(file, **arrays) if name == "npz" else save_file(arrays, file)
 
 
@@ -299,25 +307,27 @@ def test_arrays_match_tables(everything, name):
     everything.train("files")
     everything.train("files", *paths(name, f".{name}"), out="arrays")
     assert_same_bits(everything.weights("arrays", SERVER), everything.weights(node=SERVER))
-    x, y = node_samples(1)
+    features, labels = node_samples(1)
     for wrong, message in [
-        ((x[:, :2].copy(), y), "has samples of shape [2], expected [3]"),
-        ((x.astype(np.uint8), y), "only uint8 is divided by 255"),
-        ((x, y + 0.5), "has regression targets, expected the classes"),
+        ((features[:, :2].copy(), labels), "has samples of shape [2], expected [3]"),
+        ((features.astype(np.uint8), labels), "only uint8 is divided by 255"),
+        ((features, labels + 0.5), "has regression targets, expected the classes"),
     ]:
         write_arrays(name, everything.path / f"train-1.{name}", "train", *wrong)
         assert message in everything.train("files", *paths(name, f".{name}"), out="x", code=3)
 
 
 def test_images_share_class_indices(everything):
-    for name, (x, y) in {
+    for name, (features, labels) in {
         "test": samples(9, 30, [0, 1, 2]),
         **{f"train-{node}": node_samples(node) for node in range(3)},
     }.items():
-        images = np.tile((128 + 10 * x).astype(np.uint8)[:, :, None, None], (2, 2))
-        write_arrays("npz", everything.path / f"{name}.npz", name.split("-")[0], images, y)
+        images = np.tile((128 + 10 * features).astype(np.uint8)[:, :, None, None], (2, 2))
+        write_arrays("npz", everything.path / f"{name}.npz", name.split("-")[0], images, labels)
     settings = paths("npz", ".npz")
-    output = everything.command("check", "files.toml", *(f"--set={x}" for x in settings))
+    output = everything.command(
+        "check", "files.toml", *(f"--set={setting}" for setting in settings)
+    )
     assert "node 1: 12 samples, by class: 0 0 12" in output
     everything.train("files", *settings, "data.flip=true")
 
@@ -358,6 +368,6 @@ def test_inconsistent_keys_are_reported(everything, setting, code, message):
 
 def test_other_units_cause_a_warning(everything):
     assert "check their units" not in everything.command("check", "files.toml")
-    x, y = node_samples(2)
-    write_table(everything.path / "train-2.csv", x * [1, 1000, 1], y)
+    features, labels = node_samples(2)
+    write_table(everything.path / "train-2.csv", features * [1, 1000, 1], labels)
     assert 'train-2.csv: the features or channels "b" differ' in everything.train("files")

@@ -35,7 +35,9 @@ def released_sums(sandbox, nodes, rows):
     with caps.load(sandbox.path / "out", trust=True).replay(threads=1) as cursor:
         for node in range(nodes):
             cursor.goto(node=node, step=1)
-            mean = torch.cat([x.double().flatten() for x in cursor.gradient(node).values()])
+            mean = torch.cat(
+                [tensor.double().flatten() for tensor in cursor.gradient(node).values()]
+            )
             sums.append(mean * rows / CLIP_NORM)
     return sums
 
@@ -82,12 +84,14 @@ def test_an_extreme_row_in_a_built_in_model_changes_no_other(sandbox, train, mod
     settings += [f"model.name={model}", f"model.dtype={dtype}"]
     settings += [f"model.hidden=[{crafted.HIDDEN}]"] if model == "mlp" else []
     train(*settings)
-    weights = {name: x.clone() for name, x in sorted(sandbox.weights(node=2).items())}
+    weights = {name: tensor.clone() for name, tensor in sorted(sandbox.weights(node=2).items())}
     if model == "mlp":
-        by_shape = {x.shape: x for x in crafted.crafted_weights(getattr(torch, dtype))}
-        weights = {name: by_shape[x.shape] for name, x in weights.items()}
+        by_shape = {
+            tensor.shape: tensor for tensor in crafted.crafted_weights(getattr(torch, dtype))
+        }
+        weights = {name: by_shape[tensor.shape] for name, tensor in weights.items()}
     else:
-        first = next(x for x in weights.values() if x.dim() > 1)
+        first = next(tensor for tensor in weights.values() if tensor.dim() > 1)
         first.fill_(torch.finfo(first.dtype).max ** 0.44)
     save_file(weights, sandbox.path / "crafted.safetensors")
     train(*settings, "model.init_from=crafted.safetensors")
@@ -134,15 +138,19 @@ def write_rows(folder, model, has_outlier):
 def test_an_outlier_changes_no_other_row_in_any_model_family(sandbox, train, model, dtype):
     """Compares two runs of the same node, because two nodes would draw different dropout masks."""
     settings = ["nodes.count=1", "data.node_sizes=[]", "optimizer.lr=1e-30"]
-    settings += [f"model.{x}" for x in (f"name={model}", f"dtype={dtype}", *FAMILIES[model][0])]
+    settings += [
+        f"model.{option}" for option in (f"name={model}", f"dtype={dtype}", *FAMILIES[model][0])
+    ]
     train(write_rows(sandbox.path, model, has_outlier=False), *settings)
     # Enlarge the weights that read the outlier: its token's embedding, or the first layer.
-    weights = {name: x.clone() for name, x in sandbox.weights(node=1).items()}
+    weights = {name: tensor.clone() for name, tensor in sandbox.weights(node=1).items()}
     if model == "gpt":
         del weights["lm_head.weight"]  # tied to the embedding
         reader = weights["transformer.wte.weight"][1, :1]
     else:
-        [reader] = [x for x in weights.values() if x.shape[1:2] == FAMILIES[model][1][:1]]
+        [reader] = [
+            tensor for tensor in weights.values() if tensor.shape[1:2] == FAMILIES[model][1][:1]
+        ]
     reader.fill_(torch.finfo(reader.dtype).max ** 0.44)
     save_file(weights, sandbox.path / "crafted.safetensors")
     sums = []

@@ -29,7 +29,7 @@ class Private(roles.FedAvg):
         assert node.clients.available == node.clients.sample() == [0, 1, 2, 3]
 
     def aggregate(self, node, event):
-        assert [x.sender for x in event.received] == [node.id]
+        assert [message.sender for message in event.received] == [node.id]
         assert not (event.missing or event.steps or event.samples)
         super().aggregate(node, event)
 

@@ -14,8 +14,8 @@ def make_model():
 
 def batch(node):
     generator = torch.Generator().manual_seed(node)
-    x = torch.randn(8, 3, 3, generator=generator) + node / 2
-    return x.double(), torch.randint(10, (8,), generator=generator)
+    inputs = torch.randn(8, 3, 3, generator=generator) + node / 2
+    return inputs.double(), torch.randint(10, (8,), generator=generator)
 
 
 def make_task():

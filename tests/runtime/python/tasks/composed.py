@@ -32,8 +32,8 @@ def signed(node, tag):
     return vector
 
 
-def are_close(a, b):
-    return all(abs(x - y) < 1e-5 for x, y in zip(a, b, strict=True))
+def are_close(found, expected):
+    return all(abs(value - target) < 1e-5 for value, target in zip(found, expected, strict=True))
 
 
 class Composed(caps.Protocol):
@@ -48,22 +48,24 @@ class Composed(caps.Protocol):
     field_sizes = {"piece*": "fixed"}
 
     def run_from(self, node, index, round):
-        for i, word in list(enumerate(self.operations.split()))[index:]:
+        for position, word in list(enumerate(self.operations.split()))[index:]:
             name, _, period = word.partition("/")
             if (round + 1) % int(period or 1) == 0:
-                tag = (1 + i + 8 * (node.step % 32) * self.punctual) / 256
-                return getattr(self, name)(node, {"index": i, "round": round, "tag": tag})
+                tag = (1 + position + 8 * (node.step % 32) * self.punctual) / 256
+                return getattr(self, name)(node, {"index": position, "round": round, "tag": tag})
         self.end_round(node)
 
     def proceed(self, node, event):
         self.run_from(node, int(event.kept["index"]) + 1, int(event.kept["round"]))
 
     def pieces(self, node, tag):
-        return {f"piece{i}": torch.tensor([node.id, tag, i]) for i in range(self.fields)}
+        return {
+            f"piece{piece}": torch.tensor([node.id, tag, piece]) for piece in range(self.fields)
+        }
 
     def check_pieces(self, message, tag):
-        for i in {0, self.fields // 2, self.fields - 1}:
-            found, sent = message[f"piece{i}"].tolist(), [message.sender, tag, i]
+        for piece in {0, self.fields // 2, self.fields - 1}:
+            found, sent = message[f"piece{piece}"].tolist(), [message.sender, tag, piece]
             assert found == sent or not self.exact, f"got {found} instead of {sent}"
 
     def gathered(self, node, event):
@@ -76,9 +78,13 @@ class Composed(caps.Protocol):
         shares, tags = mean[: 2 * MAX_NODES].view(2, -1).tolist()
         if self.exact:
             assert are_close([sum(shares)], [1]), f"the weights of a mean are {shares}"
-            assert are_close(tags, [tag * x for x in shares]), "a mean mixes different operations"
+            assert are_close(tags, [tag * share for share in shares]), (
+                "a mean mixes different operations"
+            )
             if expected:
-                right = [expected.get(i, 0) / sum(expected.values()) for i in range(MAX_NODES)]
+                right = [
+                    expected.get(member, 0) / sum(expected.values()) for member in range(MAX_NODES)
+                ]
                 assert are_close(shares, right), f"a mean has the weights {shares}, not {right}"
         node.weights = torch.cat([node.weights[: 2 * MAX_NODES], mean[2 * MAX_NODES :]])
 
@@ -98,7 +104,7 @@ class Training(Composed):
     @property
     def steps_per_round(self):
         steps = {"train": self.steps, "overlap": self.steps, "perturb": 1}
-        return sum(steps.get(x, 0) for x in self.operations.split())
+        return sum(steps.get(operation, 0) for operation in self.operations.split())
 
     def start(self, node):
         self.begin_round(node)
@@ -164,7 +170,7 @@ class Ring(Training):
         node.state["pending"] -= 1
         if node.state["pending"] == 0:
             mean = node.state["mean"]
-            members = [i for i in range(node.nodes) if self.complete or mean[i] != 0]
+            members = [member for member in range(node.nodes) if self.complete or mean[member] != 0]
             self.adopt(node, mean, event.kept["tag"], dict.fromkeys(members, 1))
             self.proceed(node, event)
 
@@ -200,10 +206,10 @@ class Servers(Training):
             self.workers_changed(node)
 
     def workers_changed(self, node):
-        active = [x for x in node.workers.members if x.is_active]
-        if self.asynchronous or not active or not all(x.is_waiting for x in active):
+        active = [worker for worker in node.workers.members if worker.is_active]
+        if self.asynchronous or not active or not all(worker.is_waiting for worker in active):
             return
-        changes = {x.id: node.state_of(x.id)["pushed"] for x in active}
+        changes = {worker.id: node.state_of(worker.id)["pushed"] for worker in active}
         mean = node.workers.aggregate(changes)
         low, high = torch.stack(list(changes.values())).aminmax(dim=0)
         excess = (mean - mean.clamp(low, high)).abs().max()
@@ -236,7 +242,9 @@ class Clients(Composed):
 
     def averaged(self, node, event):
         if event.received:
-            weights = {x.sender: node.clients.weight(x.sender) for x in event.received}
+            weights = {
+                message.sender: node.clients.weight(message.sender) for message in event.received
+            }
             self.adopt(node, node.clients.mean(event.received, "model"), event.kept["tag"], weights)
         self.proceed(node, event)
 

@@ -26,7 +26,10 @@ def crafted_weights(dtype):
     first[0, 0] = torch.finfo(dtype).max ** 0.47  # with more, the run counts as diverged
     first[1:, 1] = torch.cat([values, values[order]])
     second = torch.cat([first[0, 0].expand(CLASSES, 1), factors, -factors[:, order]], dim=1)
-    return [x.to(dtype) for x in (first, torch.zeros(HIDDEN), second, torch.zeros(CLASSES))]
+    return [
+        parameter.to(dtype)
+        for parameter in (first, torch.zeros(HIDDEN), second, torch.zeros(CLASSES))
+    ]
 
 
 def rows(node):
@@ -76,5 +79,8 @@ def task(dtype="float32", reaction="none", has_step=False):
     test = TensorDataset(-1 - torch.rand(4, 2), torch.arange(4))
     result = caps.Task(model, lambda node: TensorDataset(*rows(node)), test, loss=loss)
     if has_step:
-        result.step, result.optimizer = step, lambda x: torch.optim.SGD(x.parameters(), lr=0.1)
+        result.step, result.optimizer = (
+            step,
+            lambda model: torch.optim.SGD(model.parameters(), lr=0.1),
+        )
     return result

@@ -38,24 +38,26 @@ class Experts(nn.Module):
             if int(self.batches) // self.batches_per_step % 3 == 1:
                 routes = torch.zeros_like(routes)
             self.batches += 1
-        return torch.stack([self.experts[i](h) for i, h in zip(routes, self.body(x).tanh())])
+        return torch.stack(
+            [self.experts[route](hidden) for route, hidden in zip(routes, self.body(x).tanh())]
+        )
 
 
 def batch(node):
     """Node i has 1 + 2i tokens per sample and uses expert i. One sample of node 0 uses expert 2."""
     generator = torch.Generator().manual_seed(node)
-    x = torch.randn(SAMPLES, 6, 4, generator=generator).double()
+    inputs = torch.randn(SAMPLES, 6, 4, generator=generator).double()
     labels = torch.randint(3, (SAMPLES, 6), generator=generator)
     labels[:, 1 + 2 * node :] = PADDING
     routes = torch.full((SAMPLES,), node)
     if node == 0:
         routes[0] = 2
-    return x, routes, labels
+    return inputs, routes, labels
 
 
 def loss(model, batch):
-    x, routes, labels = batch
-    return nn.functional.cross_entropy(model(x, routes).transpose(1, 2), labels)
+    inputs, routes, labels = batch
+    return nn.functional.cross_entropy(model(inputs, routes).transpose(1, 2), labels)
 
 
 def count(batch):
@@ -74,7 +76,7 @@ def make_task(batches_per_step=1, has_optimizer=False):
 
 def make_pause():
     """`paused` has a gradient in the first step, none in the next ten, and then one of zero."""
-    model = nn.ParameterDict({x: torch.zeros(8).double() for x in ("paused", "other")})
+    model = nn.ParameterDict({name: torch.zeros(8).double() for name in ("paused", "other")})
     model.register_buffer("steps", torch.tensor(0))
 
     def loss(model, _):
@@ -92,9 +94,9 @@ def make_optimizer(model, has_groups):
         optimizer = torch.optim.AdamW(model.parameters(), lr=0.05, weight_decay=0.5)
         return optimizer, torch.optim.lr_scheduler.ExponentialLR(optimizer, 1)
     groups = [
-        {"params": [x.bias for x in (model.body, *model.experts)], "weight_decay": 0},
+        {"params": [layer.bias for layer in (model.body, *model.experts)], "weight_decay": 0},
         {"params": [model.body.weight], "lr": 0.01, "betas": (0.5, 0.999), "amsgrad": True},
-        {"params": [x.weight for x in model.experts]},
+        {"params": [expert.weight for expert in model.experts]},
     ]
     optimizer = torch.optim.AdamW(groups, lr=0.05, weight_decay=0.5)
     return optimizer, torch.optim.lr_scheduler.ExponentialLR(optimizer, 0.9)
@@ -112,7 +114,7 @@ def train(model, case, compute_loss):
         optimizer.step()
         scheduler.step()
     assert not max_norm or max(norms) > max_norm
-    return {name: x.detach() for name, x in model.named_parameters()}
+    return {name: parameter.detach() for name, parameter in model.named_parameters()}
 
 
 def train_in_a_loop(case):

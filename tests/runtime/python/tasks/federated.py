@@ -28,8 +28,8 @@ class Scaffold(caps.FederatedProtocol):
 
     def aggregate(self, server):
         super().aggregate(server)
-        change = server.mean(x.message["change"] for x in server.uploads)
-        server.state["control"] += sum(x.weight for x in server.uploads) * change
+        change = server.mean(upload.message["change"] for upload in server.uploads)
+        server.state["control"] += sum(upload.weight for upload in server.uploads) * change
 
 
 class Private(caps.FederatedProtocol):
@@ -42,9 +42,9 @@ class Private(caps.FederatedProtocol):
         return {"delta": delta, "id": client.id, "steps": client.steps, "round": client.round}
 
     def aggregate(self, server):
-        for x in server.uploads:
-            assert (x.id, x.steps) == (x.message["id"], x.message["steps"])
-            assert x.staleness == server.round - x.message["round"]
+        for upload in server.uploads:
+            assert (upload.id, upload.steps) == (upload.message["id"], upload.message["steps"])
+            assert upload.staleness == server.round - upload.message["round"]
         assert server.clients == 4
         super().aggregate(server)
 

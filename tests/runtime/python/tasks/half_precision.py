@@ -24,6 +24,8 @@ def gain(dtype="float16", factor=1e-8, own_optimizer=False):
     return caps.Task(
         Gain().to(getattr(torch, dtype)),
         list(torch.arange(32.0).view(8, 4) / 32 + 0.5),
-        loss=lambda model, x: factor * model(x).square().mean(),
-        optimizer=(lambda x: torch.optim.Adam(x.parameters(), 0.01)) if own_optimizer else None,
+        loss=lambda model, batch: factor * model(batch).square().mean(),
+        optimizer=(lambda model: torch.optim.Adam(model.parameters(), 0.01))
+        if own_optimizer
+        else None,
     )

@@ -27,7 +27,7 @@ def make_model():
 
 def sequences(seed):
     generator = torch.Generator().manual_seed(seed)
-    return [torch.randn(1 + i % 3, 2, generator=generator) for i in range(SIZE)]
+    return [torch.randn(1 + index % 3, 2, generator=generator) for index in range(SIZE)]
 
 
 def pad(samples):
@@ -40,14 +40,16 @@ def loss(model, batch):
 
 def weighted(dataset):
     generator = torch.Generator().manual_seed(3)
-    return data.WeightedRandomSampler([len(x) for x in dataset], 26, generator=generator)
+    return data.WeightedRandomSampler(
+        [len(sequence) for sequence in dataset], 26, generator=generator
+    )
 
 
 class ByLength:
     """Batches of six time steps each."""
 
     def __init__(self, dataset):
-        self.lengths, self.epoch = [len(x) for x in dataset], 0
+        self.lengths, self.epoch = [len(sequence) for sequence in dataset], 0
 
     def set_epoch(self, epoch):
         self.epoch = epoch
@@ -55,9 +57,9 @@ class ByLength:
     def __iter__(self):
         order, batches = list(range(len(self.lengths))), {}
         random.Random(self.epoch).shuffle(order)
-        for i in order:
-            length = self.lengths[i]
-            batches.setdefault(length, []).append(i)
+        for index in order:
+            length = self.lengths[index]
+            batches.setdefault(length, []).append(index)
             if len(batches[length]) * length == 6:
                 yield batches.pop(length)
 
@@ -112,7 +114,7 @@ def train(kind, rank=0, nodes=1):
 
 class Counter(data.IterableDataset):
     def __iter__(self):
-        return (torch.tensor([i, torch.rand(())]) for i in itertools.count())
+        return (torch.tensor([number, torch.rand(())]) for number in itertools.count())
 
 
 def endless(prefetch=0, per_node=False):
@@ -121,7 +123,7 @@ def endless(prefetch=0, per_node=False):
     def logging_loss(model, batch):
         if model.training:
             with open("seen", "a") as file:
-                file.write("".join(f"{x:.0f}\n" for x in batch[:, 0]))
+                file.write("".join(f"{number:.0f}\n" for number in batch[:, 0]))
         return loss(model, batch.cos())
 
     stream = (lambda _: Counter()) if per_node else Counter()
@@ -142,9 +144,9 @@ class Noisy(data.Dataset):
     def __len__(self):
         return 30
 
-    def __getitem__(self, i):
+    def __getitem__(self, index):
         Path(f"reader-{os.getpid()}").touch()
-        return torch.randn(2) + i / 30 + random.random()
+        return torch.randn(2) + index / 30 + random.random()
 
 
 def augmented(prefetch=0, sampler=False):

@@ -21,8 +21,14 @@ class Node:
         self.model = copy.deepcopy(model)
         self.parameters = list(self.model.parameters())
         groups = [
-            {"params": [x for x in self.parameters if x.dim() > 1], "weight_decay": 0.1},
-            {"params": [x for x in self.parameters if x.dim() == 1], "weight_decay": 0},
+            {
+                "params": [parameter for parameter in self.parameters if parameter.dim() > 1],
+                "weight_decay": 0.1,
+            },
+            {
+                "params": [parameter for parameter in self.parameters if parameter.dim() == 1],
+                "weight_decay": 0,
+            },
         ]
         self.optimizer = torch.optim.AdamW(groups, lr, betas=(0.5, 0.99))
         self.schedule = torch.optim.lr_scheduler.LinearLR(self.optimizer, 1 / warmup, 1, warmup)
@@ -44,7 +50,7 @@ class Node:
         self.schedule.step()
         degree = len(self.duals)
         penalty = PIW / (ROUND * degree + ROUND - PIW * degree)  # lr times eta
-        pull = sum(self.sign(j) * z for j, z in self.duals.items())
+        pull = sum(self.sign(neighbor) * dual for neighbor, dual in self.duals.items())
         weights = (self.weights() + penalty * pull) / (1 + penalty * degree)
         vector_to_parameters(weights, self.parameters)
 
@@ -54,11 +60,14 @@ class Node:
 
 def train(model, loss, steps, lr, warmup):
     """Yields the models of all nodes after each step. Calls `loss(model, rank)`."""
-    nodes = [Node(i, model, lr, warmup) for i in range(NODES)]
+    nodes = [Node(rank, model, lr, warmup) for rank in range(NODES)]
     for step in range(steps):
-        for x in nodes:
-            x.step(loss(x.model, x.rank))
-        for a, b in zip(nodes, nodes[1:] + nodes[:1], strict=True):
-            if step % ROUND == exchange_step(a.rank):
-                a.duals[b.rank], b.duals[a.rank] = b.message(a.rank), a.message(b.rank)
-        yield [x.model for x in nodes]
+        for node in nodes:
+            node.step(loss(node.model, node.rank))
+        for left, right in zip(nodes, nodes[1:] + nodes[:1], strict=True):
+            if step % ROUND == exchange_step(left.rank):
+                left.duals[right.rank], right.duals[left.rank] = (
+                    right.message(left.rank),
+                    left.message(right.rank),
+                )
+        yield [node.model for node in nodes]

@@ -31,11 +31,11 @@ class Tracking(caps.PeerProtocol):
         return {"weights": node.weights, "tracker": node.state["tracker"]}
 
     def update(self, node):
-        for j in node.neighbors:
-            node.record_flow(j, "tracker", node.state["tracker"], j.weight)
+        for neighbor in node.neighbors:
+            node.record_flow(neighbor, "tracker", node.state["tracker"], neighbor.weight)
         node.weights *= node.self_weight
-        for j, weights in zip(node.neighbors, node.received("weights")):
-            node.weights += j.weight * weights
+        for neighbor, weights in zip(node.neighbors, node.received("weights")):
+            node.weights += neighbor.weight * weights
         node.average_state("tracker")
 
 

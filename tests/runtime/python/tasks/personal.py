@@ -11,8 +11,8 @@ import caps_runtime as caps
 
 def shard(node):
     generator = torch.Generator().manual_seed(node)
-    x = torch.randn(16 + 8 * node, 3, generator=generator, dtype=torch.float64)
-    return TensorDataset(x * (1 + node) + node, (x[:, 0] > 0).long() ^ node % 2)
+    inputs = torch.randn(16 + 8 * node, 3, generator=generator, dtype=torch.float64)
+    return TensorDataset(inputs * (1 + node) + node, (inputs[:, 0] > 0).long() ^ node % 2)
 
 
 def classifier():
@@ -32,8 +32,8 @@ def disagreeing():
 
 def unequal_scales():
     def test(node):
-        x, y = shard(node).tensors
-        return TensorDataset(x * 1e4**node, 1 - y)
+        inputs, labels = shard(node).tensors
+        return TensorDataset(inputs * 1e4**node, 1 - labels)
 
     return caps.Task(nn.Linear(3, 2).double(), shard, test)
 
@@ -89,7 +89,7 @@ def memory():
 
 def step_counters():
     """With a learning rate of 1, each tensor counts the steps that it has kept."""
-    model = nn.ParameterDict({x: nn.Parameter(torch.zeros(())) for x in ("body", "head")})
+    model = nn.ParameterDict({name: nn.Parameter(torch.zeros(())) for name in ("body", "head")})
     model.register_buffer("passes", torch.zeros(()))
 
     def loss(model, _):

@@ -10,8 +10,10 @@ import caps_runtime as caps
 
 def images():
     generator = torch.Generator().manual_seed(0)
-    x = torch.randn(16, 1, 6, 6, generator=generator) * torch.logspace(-2, 1, 16).view(-1, 1, 1, 1)
-    return TensorDataset(x, torch.arange(16) % 3)
+    pixels = torch.randn(16, 1, 6, 6, generator=generator) * torch.logspace(-2, 1, 16).view(
+        -1, 1, 1, 1
+    )
+    return TensorDataset(pixels, torch.arange(16) % 3)
 
 
 def network(norm=None, dropout=0, inplace=False):
@@ -28,9 +30,15 @@ def classifier(flaw="", dropout=0):
         "batch_statistics": nn.BatchNorm2d(4, track_running_stats=False),
     }
     losses = {
-        "centered": lambda m, b: functional.cross_entropy(m(b[0] - b[0].mean(0)), b[1]),
-        "sum": lambda m, b: functional.cross_entropy(m(b[0]), b[1], reduction="sum"),
-        "weights": lambda m, b: functional.cross_entropy(m(b[0]), b[1], weight=torch.ones(3)),
+        "centered": lambda model, batch: functional.cross_entropy(
+            model(batch[0] - batch[0].mean(0)), batch[1]
+        ),
+        "sum": lambda model, batch: functional.cross_entropy(
+            model(batch[0]), batch[1], reduction="sum"
+        ),
+        "weights": lambda model, batch: functional.cross_entropy(
+            model(batch[0]), batch[1], weight=torch.ones(3)
+        ),
     }
     task = caps.Task(
         network(norms.get(flaw), dropout, inplace=True), data, data, loss=losses.get(flaw)
@@ -56,8 +64,8 @@ def classifier(flaw="", dropout=0):
 
 def rare(flaw):
     """One sample of 1,000, which the dry run misses, takes another branch or has no label."""
-    x, y = torch.zeros(1000, 2), torch.zeros(1000, dtype=torch.long)
-    x[500], y[500] = 1e6, -100 if flaw == "label" else 1
+    inputs, labels = torch.zeros(1000, 2), torch.zeros(1000, dtype=torch.long)
+    inputs[500], labels[500] = 1e6, -100 if flaw == "label" else 1
     model = nn.Sequential(nn.Linear(2, 2), nn.Linear(2, 2))
     nn.init.zeros_(model[1].weight)
 
@@ -67,7 +75,7 @@ def rare(flaw):
             logits = logits + functional.linear(batch[0], model[1].weight)
         return functional.cross_entropy(logits, batch[1])
 
-    return caps.Task(model, TensorDataset(x, y), loss=loss)
+    return caps.Task(model, TensorDataset(inputs, labels), loss=loss)
 
 
 def tokens():
@@ -75,15 +83,17 @@ def tokens():
     torch.manual_seed(0)
     model = nn.Sequential(nn.Embedding(7, 5), nn.LayerNorm(5), nn.Linear(5, 7))
     model[2].weight = model[0].weight
-    x = torch.randint(7, (16, 6))
-    y = x.roll(1, 1).masked_fill(torch.arange(6) > torch.arange(16).view(-1, 1) % 6, -100)
-    data = TensorDataset(x, y)
+    inputs = torch.randint(7, (16, 6))
+    labels = inputs.roll(1, 1).masked_fill(torch.arange(6) > torch.arange(16).view(-1, 1) % 6, -100)
+    data = TensorDataset(inputs, labels)
     return caps.Task(
         model,
         data,
         data,
-        loss=lambda m, b: functional.cross_entropy(m(b[0]).transpose(1, 2), b[1]),
-        count=lambda b: (b[1] >= 0).sum(),
+        loss=lambda model, batch: functional.cross_entropy(
+            model(batch[0]).transpose(1, 2), batch[1]
+        ),
+        count=lambda batch: (batch[1] >= 0).sum(),
     )
 
 
@@ -126,9 +136,9 @@ def wrapped():
 def neighbors(kind, present):
     """Without `present`, one sample has no label, as if the batch had not drawn it."""
     dtype = torch.bfloat16 if kind == "bfloat16" else torch.float32
-    x = 1 + torch.randn(600, 64, generator=torch.Generator().manual_seed(0))
-    y = torch.zeros(600, dtype=torch.long)
-    x[1], y[1] = (torch.nan if kind == "nan" else 100, 0) if present else (0, -100)
+    inputs = 1 + torch.randn(600, 64, generator=torch.Generator().manual_seed(0))
+    labels = torch.zeros(600, dtype=torch.long)
+    inputs[1], labels[1] = (torch.nan if kind == "nan" else 100, 0) if present else (0, -100)
     model = nn.Linear(64, 2, bias=False).to(dtype)
     nn.init.zeros_(model.weight)
 
@@ -137,10 +147,10 @@ def neighbors(kind, present):
             return functional.cross_entropy(model(batch[0]), batch[1]).nan_to_num()
 
     def collate(samples):
-        x, y = torch.utils.data.default_collate(samples)
-        return x / (x.max() / 10).clamp(min=1), y
+        inputs, labels = torch.utils.data.default_collate(samples)
+        return inputs / (inputs.max() / 10).clamp(min=1), labels
 
-    task = caps.Task(model, TensorDataset(x.to(dtype), y), loss=loss)
+    task = caps.Task(model, TensorDataset(inputs.to(dtype), labels), loss=loss)
     task.count = lambda batch: (batch[1] >= 0).sum()
     task.collate = collate if kind == "collate" else None
     return task
@@ -163,9 +173,9 @@ class Centered(nn.Module):
 
 def buffered(write=""):
     """With `write`, the model stores the value 12345 of a sample that the dry runs miss."""
-    x = torch.rand(200, 200)
-    x[101, 0] = 12345
-    return caps.Task(Centered(write), TensorDataset(x, torch.arange(200) % 2))
+    inputs = torch.rand(200, 200)
+    inputs[101, 0] = 12345
+    return caps.Task(Centered(write), TensorDataset(inputs, torch.arange(200) % 2))
 
 
 class Rows(torch.utils.data.IterableDataset):

@@ -16,7 +16,9 @@ training.batch_size = 0
 def write_quadratic(sandbox, centers):
     """Gives node i the loss |w - centers[i]|^2 / 2, with w = 0 at the start."""
     eye = np.eye(len(centers[0]))
-    for node, x in enumerate(centers):
-        np.savez(sandbox.path / f"{node}.npz", x_train=eye, y_train=x, x_test=eye, y_test=x)
+    for node, center in enumerate(centers):
+        np.savez(
+            sandbox.path / f"{node}.npz", x_train=eye, y_train=center, x_test=eye, y_test=center
+        )
     save_file({"fc.weight": np.zeros((1, len(eye)))}, sandbox.path / "zero.safetensors")
     (sandbox.path / "quadratic.toml").write_text(f"nodes.count = {len(centers)}{SCENARIO}")

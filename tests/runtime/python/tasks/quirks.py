@@ -101,12 +101,12 @@ class Quirks(nn.Module):
             for own, other in zip(self.teacher.parameters(), self.student.parameters()):
                 own.data.lerp_(other.data, 0.5)
         self.lstm.flatten_parameters()
-        x = self.lstm(self.embedding(tokens) + self.bounded(tokens))[0][:, -1]
-        x = self.state(self.layers(torch.tanh(x + self.conv(image).flatten(1))))
+        hidden = self.lstm(self.embedding(tokens) + self.bounded(tokens))[0][:, -1]
+        hidden = self.state(self.layers(torch.tanh(hidden + self.conv(image).flatten(1))))
         if not self.state.odd:
-            x = x + self.sometimes(x)
-        x = self.student(x) + self.teacher(x) @ self.transposed + self.view
-        return self.head(x * self.scale) + self.empty.sum()
+            hidden = hidden + self.sometimes(hidden)
+        hidden = self.student(hidden) + self.teacher(hidden) @ self.transposed + self.view
+        return self.head(hidden * self.scale) + self.empty.sum()
 
 
 def loss(model, batch):
@@ -119,9 +119,9 @@ def make_task(dtype="float32", sparse=False):
     data = [
         {
             "inputs": {"tokens": torch.randint(7, (3,)), "image": torch.randn(2, 2, 2)},
-            "label": i % 7,
+            "label": index % 7,
         }
-        for i in range(24)
+        for index in range(24)
     ]
     model = Quirks(sparse)
     torch.set_default_dtype(torch.float32)

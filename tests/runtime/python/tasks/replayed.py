@@ -21,4 +21,6 @@ def make_task(adam=False, poison=None):
 
 
 def make_adam(model):
-    return torch.optim.Adam([x for x in model.parameters() if x.requires_grad], lr=0.01)
+    return torch.optim.Adam(
+        [parameter for parameter in model.parameters() if parameter.requires_grad], lr=0.01
+    )

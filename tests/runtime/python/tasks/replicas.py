@@ -34,13 +34,13 @@ def make_optimizer(model, name, options):
 
 def batch(node, dtype):
     generator = torch.Generator().manual_seed(node)
-    x = torch.randn(SAMPLES, 4, generator=generator) + node
-    return x.to(getattr(torch, dtype)), torch.randint(3, (SAMPLES,), generator=generator)
+    inputs = torch.randn(SAMPLES, 4, generator=generator) + node
+    return inputs.to(getattr(torch, dtype)), torch.randint(3, (SAMPLES,), generator=generator)
 
 
 def loss(model, node, dtype):
-    x, y = batch(node, dtype)
-    return nn.functional.cross_entropy(model(x), y)
+    inputs, labels = batch(node, dtype)
+    return nn.functional.cross_entropy(model(inputs), labels)
 
 
 def make_task(dtype):

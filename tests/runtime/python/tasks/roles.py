@@ -51,9 +51,9 @@ class SyncSgd(AsyncSgd):
 
     def receive_push(self, node, event):
         node.state_of(event.sender)["pushed"] = event["gradient"]
-        active = [x for x in node.workers.members if x.is_active]
-        if all(x.is_waiting for x in active):
-            gradients = {x.id: node.state_of(x.id)["pushed"] for x in active}
+        active = [worker for worker in node.workers.members if worker.is_active]
+        if all(worker.is_waiting for worker in active):
+            gradients = {worker.id: node.state_of(worker.id)["pushed"] for worker in active}
             node.optimizer_step(node.workers.aggregate(gradients))
             if node.finish_step():
                 for worker in active:
@@ -182,16 +182,18 @@ class Streaming(SyncSgd):
 
     def synchronize(self, node):
         step, is_blocked = node.step + 1, False
-        for i, held in enumerate(node.servers.slices):
-            if not held.is_pending and 0 < node.state["merge_at"][i] <= step:
-                node.weights[held.part] = (node.weights[held.part] + node.servers.parameters(i)) / 2
-                node.state["merge_at"][i] = 0
-            is_free = node.state["merge_at"][i] == 0 and not held.is_finished
-            if is_free and step >= self.next_push(node, i, held.version):
-                delta = node.servers.parameters(i) - node.weights[held.part]
-                node.servers.push_to(i, delta, then=self.receive)
-                node.state["merge_at"][i] = min(step + 1, node.steps_total)
-            is_blocked |= bool(0 < node.state["merge_at"][i] <= step)
+        for fragment, held in enumerate(node.servers.slices):
+            if not held.is_pending and 0 < node.state["merge_at"][fragment] <= step:
+                node.weights[held.part] = (
+                    node.weights[held.part] + node.servers.parameters(fragment)
+                ) / 2
+                node.state["merge_at"][fragment] = 0
+            is_free = node.state["merge_at"][fragment] == 0 and not held.is_finished
+            if is_free and step >= self.next_push(node, fragment, held.version):
+                delta = node.servers.parameters(fragment) - node.weights[held.part]
+                node.servers.push_to(fragment, delta, then=self.receive)
+                node.state["merge_at"][fragment] = min(step + 1, node.steps_total)
+            is_blocked |= bool(0 < node.state["merge_at"][fragment] <= step)
         if not is_blocked:
             self.compute(node)
 
@@ -202,8 +204,10 @@ class Streaming(SyncSgd):
     def receive_push(self, node, event):
         node.state_of(event.sender)["pushed"] = event["gradient"]
         workers = node.workers.members
-        if all(x.is_waiting for x in workers):
-            mean = node.workers.aggregate({x.id: node.state_of(x.id)["pushed"] for x in workers})
+        if all(worker.is_waiting for worker in workers):
+            mean = node.workers.aggregate(
+                {worker.id: node.state_of(worker.id)["pushed"] for worker in workers}
+            )
             node.weights = node.state["outer"].step(node.weights, mean)
             version = self.next_push(node, node.id - len(workers), node.step)
             node.workers.finish_update(version - node.step)
@@ -222,12 +226,15 @@ class Scatter(Gossip):
     """Sends each neighbor its own term of the average; the mixing weights must be symmetric."""
 
     def synchronize(self, node):
-        terms = {i: {"term": weight * node.weights} for i, weight in node.in_neighbors.items()}
+        terms = {
+            neighbor: {"term": weight * node.weights}
+            for neighbor, weight in node.in_neighbors.items()
+        }
         node.neighbors.exchange_each(terms, then=self.adopt)
 
     def adopt(self, node, event):
         own = 1 - sum(node.in_neighbors.values())
-        node.weights = own * node.weights + sum(x["term"] for x in event.received)
+        node.weights = own * node.weights + sum(message["term"] for message in event.received)
         self.start(node)
 
 
@@ -298,7 +305,7 @@ class TwoExchanges(caps.Protocol):
         node.neighbors.exchange({"step": node.step}, then=then)
 
     def check(self, node, event):
-        assert all(x["step"] == node.step for x in event.received)
+        assert all(message["step"] == node.step for message in event.received)
         node.log_metric("received", len(event.received))
 
     def first(self, node, event):

@@ -17,7 +17,7 @@ class Stream(data.IterableDataset):
 
 def make_task(kind):
     """Nine samples leave one over in batches of four."""
-    samples = [(torch.randn(2), i % 2) for i in range(9)]
+    samples = [(torch.randn(2), index % 2) for index in range(9)]
     has_buffers = kind not in ("no_buffers", "evaluation")
     model = nn.Sequential(nn.BatchNorm1d(2, track_running_stats=has_buffers), nn.Linear(2, 2))
     fields = {

@@ -23,8 +23,10 @@ class Augmented(torch.utils.data.Dataset):
     def __len__(self):
         return len(self.x)
 
-    def __getitem__(self, i):
-        return self.x[i] + 0.1 * (torch.randn(4) + np.random.rand() + random.random()), self.y[i]
+    def __getitem__(self, index):
+        return self.x[index] + 0.1 * (torch.randn(4) + np.random.rand() + random.random()), self.y[
+            index
+        ]
 
 
 def make_task(**options):
@@ -86,11 +88,11 @@ def failing(how):
 
 def poisoned(nodes, samples, gradient_only=False):
     """The first `samples` of the 16 samples of each of `nodes` give a NaN."""
-    x = torch.randn(16, 4)
+    inputs = torch.randn(16, 4)
 
     def train(node):
         poison = (torch.arange(16) < samples) & (node in nodes)
-        return torch.utils.data.TensorDataset(x, poison)
+        return torch.utils.data.TensorDataset(inputs, poison)
 
     def loss(model, batch):
         result = model(batch[0]).square().mean()
@@ -167,10 +169,10 @@ def ragged():
 
 def class_weighted(scale):
     """The mean divides by the sum of the class weights in a batch."""
-    x = torch.randn(32, 4)
-    y = (x[:, 0] > 0.8).long()
-    weights = scale / torch.bincount(y)
-    data = list(zip(x, y))
+    inputs = torch.randn(32, 4)
+    labels = (inputs[:, 0] > 0.8).long()
+    weights = scale / torch.bincount(labels)
+    data = list(zip(inputs, labels))
     return caps.Task(
         nn.Linear(4, 2),
         data,
@@ -192,8 +194,10 @@ class Mixture(nn.Module):
         self.body = nn.Linear(12, 8)
 
     def forward(self, tokens):
-        x = self.source(tokens[:, 0]) + self.target(tokens[:, 1])
-        return self.head(self.body(sum(torch.tanh(x @ w.T) for w in self.experts)).tanh())
+        embedded = self.source(tokens[:, 0]) + self.target(tokens[:, 1])
+        return self.head(
+            self.body(sum(torch.tanh(embedded @ expert.T) for expert in self.experts)).tanh()
+        )
 
 
 def mixture():

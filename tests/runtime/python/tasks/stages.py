@@ -90,7 +90,9 @@ def task(recipe="own", extras=False, dtype="float32", log="", dies_at=0):
         "own": {"optimizer": adamw},
         "scheduled": {
             "optimizer": adamw,
-            "scheduler": lambda x, steps: torch.optim.lr_scheduler.OneCycleLR(x, 0.02, steps),
+            "scheduler": lambda optimizer, steps: torch.optim.lr_scheduler.OneCycleLR(
+                optimizer, 0.02, steps
+            ),
         },
         "custom": {"optimizer": adamw, "step": accumulating_step},
     }[recipe]

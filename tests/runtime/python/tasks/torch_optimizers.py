@@ -20,8 +20,8 @@ STEPS = 12
 
 def batch(node):
     generator = torch.Generator().manual_seed(node)
-    x = torch.randn(8, 4, generator=generator, dtype=torch.float64) + node
-    return x, torch.randint(3, (8,), generator=generator)
+    inputs = torch.randn(8, 4, generator=generator, dtype=torch.float64) + node
+    return inputs, torch.randint(3, (8,), generator=generator)
 
 
 def data(node):
@@ -44,7 +44,7 @@ def adamw(model):
 
 def one_cycle(optimizer, steps):
     """Also cycles the momentum, and fails after its last step."""
-    rates = [x["lr"] for x in optimizer.param_groups]
+    rates = [group["lr"] for group in optimizer.param_groups]
     return lr_scheduler.OneCycleLR(optimizer, rates, total_steps=steps, pct_start=0.4)
 
 
@@ -80,7 +80,7 @@ def mortal(model):
 
 def make_task(**fields):
     """Each option names a function of this module, or is the value of the field."""
-    fields = {key: globals().get(x, x) for key, x in fields.items()}
+    fields = {key: globals().get(value, value) for key, value in fields.items()}
     return caps.Task(make_model(), data, data(0), **fields)
 
 
@@ -99,7 +99,7 @@ def gan_optimizers(model):
 
 
 def gan_schedulers(optimizers, steps):
-    return [cosine(x, steps) for x in optimizers]
+    return [cosine(optimizer, steps) for optimizer in optimizers]
 
 
 def gan_step(model, samples, optimizers):
@@ -134,7 +134,11 @@ def counts_in_a_hook():
             super().step()
 
     return caps.Task(
-        model, data, loss=loss, optimizer=lambda x: Counting(x.parameters(), 0.1), state=["updates"]
+        model,
+        data,
+        loss=loss,
+        optimizer=lambda module: Counting(module.parameters(), 0.1),
+        state=["updates"],
     )
 
 

@@ -62,11 +62,16 @@ class Pieces(caps.Protocol):
         node.train(1, then=self.share)
 
     def share(self, node):
-        fields = {f"p{i}": x for i, x in enumerate(node.weights.tensor_split(self.pieces))}
+        fields = {
+            f"p{index}": piece for index, piece in enumerate(node.weights.tensor_split(self.pieces))
+        }
         fields[self.padding_name] = torch.zeros(self.padding)
         node.neighbors.all_gather(fields, then=self.adopt)
 
     def adopt(self, node, event):
-        models = [torch.cat([x[f"p{i}"] for i in range(self.pieces)]) for x in event.received]
+        models = [
+            torch.cat([message[f"p{index}"] for index in range(self.pieces)])
+            for message in event.received
+        ]
         node.weights = torch.stack(models).mean(0)
         self.start(node)

@@ -10,8 +10,10 @@ def macro_f1(targets, logits):
     predicted = logits.argmax(1)
     return np.mean(
         [
-            2 * np.sum((predicted == c) & (targets == c)) / np.sum([predicted == c, targets == c])
-            for c in np.union1d(targets, predicted)
+            2
+            * np.sum((predicted == label) & (targets == label))
+            / np.sum([predicted == label, targets == label])
+            for label in np.union1d(targets, predicted)
         ]
     )
 

@@ -25,7 +25,7 @@ FEDAVG = "protocol={name='fedavg', local_steps=3, clients_per_round=2}"
 
 
 def task(function, **options):
-    values = ", ".join(f"{name}={json.dumps(x)}" for name, x in options.items())
+    values = ", ".join(f"{name}={json.dumps(value)}" for name, value in options.items())
     return f"task={{python='loaders.py:{function}', options={{{values}}}}}"
 
 
@@ -41,11 +41,11 @@ def recipe(kind, nodes, prefetch=0):
 def seen_by_node_1(sandbox):
     """Returns the positions in its part of the stream. Dry runs use the part of node 0."""
     numbers = map(int, (sandbox.path / "seen").read_text().split())
-    return [x // 3 for x in numbers if x % 3 == 1]
+    return [number // 3 for number in numbers if number % 3 == 1]
 
 
 def assert_same_bits(sandbox, out):
-    names = [x.stem for x in (sandbox.path / "out").glob("*.safetensors")]
+    names = [file.stem for file in (sandbox.path / "out").glob("*.safetensors")]
     assert names
     for name in names:
         assert_close(sandbox.weights(out, name), sandbox.weights("out", name), atol=0, rtol=0)
@@ -58,7 +58,7 @@ def test_one_node_equals_a_data_loader_loop(sandbox, kind):
     expected = loaders.train(kind)
     assert_close(sandbox.weights(), expected)
     samples = {"weighted": 26, "by_length": loaders.SIZE, "stream": loaders.SIZE}[kind]
-    assert [int(x["train_samples"]) for x in sandbox.metrics()] == [samples] * loaders.EPOCHS
+    assert [int(row["train_samples"]) for row in sandbox.metrics()] == [samples] * loaders.EPOCHS
 
 
 @pytest.mark.long
@@ -106,9 +106,9 @@ def test_prefetching_keeps_the_bits_and_leaves_no_process(sandbox, sampler, sett
         "ring", task("augmented", sampler=sampler, prefetch=2), *settings, out="ahead", threads=2
     )
     assert_close(sandbox.weights("ahead", node), sandbox.weights(node=node), atol=0, rtol=0)
-    readers = [x.name.removeprefix("reader-") for x in sandbox.path.glob("reader-*")]
+    readers = [file.name.removeprefix("reader-") for file in sandbox.path.glob("reader-*")]
     assert len(readers) == 1 + 2 * (1 + 2)
-    assert not any(Path("/proc", x).exists() for x in readers)
+    assert not any(Path("/proc", pid).exists() for pid in readers)
 
 
 @pytest.mark.parametrize("prefetch", [1, 0])
@@ -159,7 +159,7 @@ def test_a_restarted_process_does_not_repeat_its_stream(sandbox):
     settings = [task("endless"), "training.steps=600", "compute.delay=50ms"]
     flags = ["--scenario=ring.toml", "--out=out", "--processes=3", "--threads=1"]
     (sandbox.path / "seen").touch()
-    with running(sandbox, *flags, *(f"--set={x}" for x in settings)) as run:
+    with running(sandbox, *flags, *(f"--set={setting}" for setting in settings)) as run:
         wait_for(lambda: len(seen_by_node_1(sandbox)) > 40, run)
         os.kill(node_processes_of(run)[1], signal.SIGKILL)
         wait_for(lambda: "node 1 begins in view" in log_of(sandbox), run)
@@ -176,7 +176,7 @@ def test_a_snapshot_of_a_lost_or_restarted_node_keeps_its_stream_position(sandbo
     settings = [task("endless"), "training.steps=3000", "compute.delay=50ms", fault]
     settings += ["recording.snapshot_every_steps=3"]
     flags = ["--scenario=ring.toml", "--out=out", "--processes=3", "--threads=1"]
-    with running(sandbox, *flags, *(f"--set={x}" for x in settings)) as run:
+    with running(sandbox, *flags, *(f"--set={setting}" for setting in settings)) as run:
         wait_for(lambda: "view 1" in log_of(sandbox), run)
         os.kill(node_processes_of(run)[1], signal.SIGKILL)
         wait_for_snapshots(sandbox, run, 3, count=100)
@@ -184,7 +184,7 @@ def test_a_snapshot_of_a_lost_or_restarted_node_keeps_its_stream_position(sandbo
     recording = sandbox.path / "out/run.caps"
     states = "SELECT DISTINCT sequence + 1 FROM snapshot WHERE kind = 'node'"
     while_lost = query(recording, f"{states} AND length(bytes) = 10")
-    after_restart = min(x for x in query(recording, states) if x > max(while_lost))
+    after_restart = min(event for event in query(recording, states) if event > max(while_lost))
     for at in [min(while_lost), after_restart]:
         (sandbox.path / "seen").write_text("")
         flags = [f"--at={at}", f"--out=fork{at}", "--trust", "--threads=1"]
@@ -258,7 +258,9 @@ def test_batches_beyond_a_pass_get_a_warning(sandbox, kind, samples):
 @pytest.mark.long
 def test_check_describes_streams(sandbox):
     settings = task("endless"), "training.steps=2", "partition.kind=dirichlet"
-    output = sandbox.command("check", "ring.toml", "--trust", *(f"--set={x}" for x in settings))
+    output = sandbox.command(
+        "check", "ring.toml", "--trust", *(f"--set={setting}" for setting in settings)
+    )
     assert "node 2: a stream of an unknown number of samples" in output
     assert "has no effect: Task.train is a stream" in output
     assert "evaluations are 1000 steps apart" in output
@@ -270,6 +272,6 @@ def test_epochs_of_different_lengths(sandbox):
     assert "1 batches in epoch 1 but 2 in epoch 2" in sandbox.train("ring", task("growing"))
     protocol = "protocol={name='fedavg', local_epochs=1}"
     sandbox.train("ring", task("growing"), protocol, "training.rounds=3", out="rounds")
-    assert [x["train_samples"] for x in sandbox.metrics("rounds") if x["node"] == "0"] == list(
-        "123"
-    )
+    assert [
+        row["train_samples"] for row in sandbox.metrics("rounds") if row["node"] == "0"
+    ] == list("123")

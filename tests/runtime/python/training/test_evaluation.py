@@ -29,26 +29,29 @@ def f1_of(sandbox, weights, nodes=(0, 1)):
 
 
 def test_every_output_has_the_value_of_the_whole_set(trained):
-    nodes = [trained.weights(node=i) for i in range(2)]
-    expected = [f1_of(trained, x) for x in nodes]
+    nodes = [trained.weights(node=node) for node in range(2)]
+    expected = [f1_of(trained, weights) for weights in nodes]
     rows = trained.metrics()
     assert [float(row["test_f1"]) for row in rows[-2:]] == expected
-    assert sum(float(rows[-1][f"test_count_{c}"]) for c in range(3)) == 40
+    assert sum(float(rows[-1][f"test_count_{label}"]) for label in range(3)) == 40
     summary = json.loads((trained.path / "out/summary.json").read_text())
     assert summary["mean_test_f1"] == pytest.approx(sum(expected) / 2)
-    assert summary["higher_is_better"] == {"f1": True, **{f"count_{c}": False for c in range(3)}}
+    assert summary["higher_is_better"] == {
+        "f1": True,
+        **{f"count_{label}": False for label in range(3)},
+    }
     mean = {name: (nodes[0][name] + nodes[1][name]) / 2 for name in nodes[0]}
     assert summary["mean_model_test_f1"] == f1_of(trained, mean)
     with open(trained.path / "out/clients.csv") as file:
         clients = [float(row["test_f1"]) for row in csv.DictReader(file)]
-    assert clients == [f1_of(trained, x, [i]) for i, x in enumerate(nodes)]
+    assert clients == [f1_of(trained, weights, [node]) for node, weights in enumerate(nodes)]
     assert re.search(r"epoch 0/3 .* test f1", trained.console)
 
 
 @pytest.mark.long
 def test_the_report_has_the_metric(trained):
     report = json.loads(trained.command("report", "out/run.caps", "--json"))["runs"][0]
-    expected = [f1_of(trained, trained.weights(node=i)) for i in range(2)]
+    expected = [f1_of(trained, trained.weights(node=node)) for node in range(2)]
     assert report["mean_test_f1"] == pytest.approx(sum(expected) / 2)
     assert "Test f1" in (trained.path / "out/report.html").read_text()
 
@@ -64,8 +67,8 @@ def test_subsets_and_step_0(trained):
     settings = ["evaluation.test_samples=15", "data.validation=12", "optimizer.lr=0"]
     trained.train("whole_set", *settings, out="frozen", threads=2)
     for row in trained.metrics("frozen"):
-        assert sum(float(row[f"test_count_{c}"]) for c in range(3)) == 15
-        assert sum(float(row[f"val_count_{c}"]) for c in range(3)) == 12
+        assert sum(float(row[f"test_count_{label}"]) for label in range(3)) == 15
+        assert sum(float(row[f"val_count_{label}"]) for label in range(3)) == 12
     assert float(trained.metrics()[0]["test_f1"]) == f1_of(trained, trained.weights("frozen"))
 
 
@@ -89,8 +92,10 @@ def test_updates_do_not_depend_on_the_batch_size(monkeypatch, batch_size):
 
     monkeypatch.setattr(accumulator, "_ELEMENTS_PER_UPDATE", 4)
     values = torch.arange(14.0)
-    found = compute({"sum": SumOfEachUpdate()}, batches=[(x, x) for x in values.split(batch_size)])
-    assert list(found.values()) == [x.sum() for x in values.split([4, 4, 6])]
+    found = compute(
+        {"sum": SumOfEachUpdate()}, batches=[(part, part) for part in values.split(batch_size)]
+    )
+    assert list(found.values()) == [part.sum() for part in values.split([4, 4, 6])]
 
 
 def test_lists_dictionaries_and_half_precision():
@@ -110,8 +115,14 @@ def test_lists_dictionaries_and_half_precision():
         ([{"f1": 3}], r"Task.metrics\['f1'\] is int"),
         ([{"loss": len}], "'loss' is reserved"),
         ([None, len], "Task.predict has no effect"),
-        ([{"a": lambda t, p: p}], "'a' is ndarray, expected a number or a vector"),
-        ([{"a": lambda t, p: 1, "b": lambda t, p: {"a": 1}}], "two metrics named 'a'"),
+        (
+            [{"a": lambda targets, predictions: predictions}],
+            "'a' is ndarray, expected a number or a vector",
+        ),
+        (
+            [{"a": lambda targets, predictions: 1, "b": lambda targets, predictions: {"a": 1}}],
+            "two metrics named 'a'",
+        ),
         ([{"a": max}, lambda model, batch: batch[0]], r"expected \(predictions, targets\)"),
         ([{"a": max}, lambda model, batch: (batch[0].T, batch[1])], "cannot be concatenated"),
         ([{"a": max}, None, [{"x": 1}]], "set Task.predict"),

@@ -32,9 +32,9 @@ FOLDER = "data.node_path=clients", "data.path=tables/test.csv"
 def table(seed, sizes):
     random = np.random.default_rng(seed)
     user = random.permutation(np.repeat(list(sizes), list(sizes.values())))
-    y = random.integers(3, size=len(user))
-    a, b = (random.normal(size=(len(user), 2)) + np.eye(3)[y, :2]).T
-    return pd.DataFrame({"a": a, "b": b, "y": y, "user": user})
+    labels = random.integers(3, size=len(user))
+    first, second = (random.normal(size=(len(user), 2)) + np.eye(3)[labels, :2]).T
+    return pd.DataFrame({"a": first, "b": second, "y": labels, "user": user})
 
 
 TRAIN = table(1, SIZES)
@@ -65,12 +65,12 @@ def summary(sandbox):
 
 
 def evaluate(weights, rows):
-    bias, weight = (x for _, x in sorted(weights.items()))
+    bias, weight = (tensor for _, tensor in sorted(weights.items()))
     logits = torch.tensor(rows[["a", "b"]].values).to(weight) @ weight.T + bias
-    y = torch.tensor(rows.y.values)
+    labels = torch.tensor(rows.y.values)
     return [
-        torch.nn.functional.cross_entropy(logits, y).item(),
-        (logits.argmax(1) == y).double().mean().item(),
+        torch.nn.functional.cross_entropy(logits, labels).item(),
+        (logits.argmax(1) == labels).double().mean().item(),
     ]
 
 
@@ -107,7 +107,9 @@ def test_the_global_model_is_evaluated_on_each_client(users, settings, flags):
     assert (clients["count"], clients["evaluated"]) == (5, 4)
     for name, worst in [("test_loss", max), ("test_acc", min)]:
         values = found[name].dropna()
-        percentiles = {f"p{x}": np.percentile(values, x) for x in [10, 25, 50, 75, 90]}
+        percentiles = {
+            f"p{percent}": np.percentile(values, percent) for percent in [10, 25, 50, 75, 90]
+        }
         expected = {"mean": values.mean(), "worst": worst(values), **percentiles}
         assert clients[name] == pytest.approx(expected)
 

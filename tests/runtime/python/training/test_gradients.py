@@ -33,7 +33,7 @@ NOISE = "fault=[{node=2, kind='byzantine', attack='noise'}]"
 def parameters(sandbox, out="out"):
     """Returns the parameters of the last node, which is the first server if there are any."""
     path = max((sandbox.path / out).glob("[0-9].safetensors"))
-    return {name: x for name, x in load_file(path).items() if x.is_floating_point()}
+    return {name: tensor for name, tensor in load_file(path).items() if tensor.is_floating_point()}
 
 
 @pytest.fixture(scope="module")
@@ -98,7 +98,11 @@ def test_two_nodes_are_ddp(sandbox, ddp, case, settings, tolerance):
 def test_only_the_unused_expert_stays_unchanged(sandbox, settings):
     sandbox.train("experts", "nodes.count=3", *settings)
     initial = experts.Experts().state_dict()
-    unchanged = [x for x, y in parameters(sandbox).items() if (y - initial[x]).abs().max() < 1e-12]
+    unchanged = [
+        name
+        for name, tensor in parameters(sandbox).items()
+        if (tensor - initial[name]).abs().max() < 1e-12
+    ]
     assert sorted(unchanged) == ["experts.3.bias", "experts.3.weight"]
 
 
@@ -162,7 +166,9 @@ def test_groups_of_a_built_in_model(sandbox, optimizer):
     rest = train("rest", "optimizer.lr=0.25")
     first = train("first", "optimizer={lr=0.5, weight_decay=2}")
     assert not torch.equal(first["fc1.weight"], rest["fc1.weight"])
-    assert_close(actual, {x: (first if x.startswith("fc1.") else rest)[x] for x in rest})
+    assert_close(
+        actual, {name: (first if name.startswith("fc1.") else rest)[name] for name in rest}
+    )
 
 
 @pytest.mark.parametrize(

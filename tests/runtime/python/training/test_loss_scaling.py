@@ -27,55 +27,60 @@ class Step(ExecutorClient):
 
 @pytest.mark.parametrize("factor", [1e-8, 1, 1e3, 1e6])
 def test_gradients_neither_underflow_nor_overflow(factor):
-    half, full = (Step(half_precision.gain(x, factor)) for x in ("float16", "float32"))
+    half, full = (Step(half_precision.gain(dtype, factor)) for dtype in ("float16", "float32"))
     assert_close(half.gradient, full.gradient, rtol=3e-3, atol=0)
     assert half.loss == pytest.approx(full.loss, rel=1e-6, abs=0)
     assert half.buffers[0] == 1  # forward passes
 
 
 def test_a_repeated_backward_pass_leaves_no_trace_in_buffers():
-    def loss(model, x):
-        return 1e3 * checkpoint(model, x.requires_grad_(), use_reentrant=True).square().mean()
+    def loss(model, batch):
+        return 1e3 * checkpoint(model, batch.requires_grad_(), use_reentrant=True).square().mean()
 
     half, full = (
-        Step(dataclasses.replace(half_precision.gain(x), loss=loss)) for x in ("float16", "float32")
+        Step(dataclasses.replace(half_precision.gain(dtype), loss=loss))
+        for dtype in ("float16", "float32")
     )
     assert_close(half.gradient, full.gradient, rtol=3e-3, atol=0)
     assert torch.equal(half.buffers, full.buffers)
 
 
 @pytest.mark.parametrize(
-    "loss", [lambda m, x: m(x).sum() * math.inf, lambda m, x: (0 * m(x)).sqrt().sum()]
+    "loss",
+    [
+        lambda model, batch: model(batch).sum() * math.inf,
+        lambda model, batch: (0 * model(batch)).sqrt().sum(),
+    ],
 )
 def test_a_gradient_that_is_not_finite_stays_so(loss):
     assert not Step(dataclasses.replace(half_precision.gain(), loss=loss)).gradient.isfinite().any()
 
 
 def test_a_backward_pass_within_the_loss_is_refused():
-    def loss(model, x):
-        model(x).sum().backward()
-        return model(x).sum()
+    def loss(model, batch):
+        model(batch).sum().backward()
+        return model(batch).sum()
 
     with pytest.raises(TaskError, match="bypasses the loss scaling"):
         Step(dataclasses.replace(half_precision.gain(), loss=loss))
 
 
 def test_a_custom_step_is_told_that_it_has_no_scaling():
-    def step(model, x, optimizer):
-        loss = model(x).sum()
+    def step(model, batch, optimizer):
+        loss = model(batch).sum()
         loss.backward()
         optimizer.step()
         return loss
 
     task = half_precision.gain()
-    task.step, task.optimizer = step, lambda x: torch.optim.SGD(x.parameters(), 0.01)
+    task.step, task.optimizer = step, lambda model: torch.optim.SGD(model.parameters(), 0.01)
     assert "without loss scaling" in " ".join(Step(task).warnings)
 
 
 def small_errors(own_autocast):
-    def loss(model, x):
+    def loss(model, batch):
         with torch.autocast("cpu", torch.float16) if own_autocast else contextlib.nullcontext():
-            return 1e-8 * model(x).float().square().mean()
+            return 1e-8 * model(batch).float().square().mean()
 
     torch.manual_seed(0)
     return Task(nn.Sequential(nn.Linear(4, 4), nn.Linear(4, 2)), list(torch.randn(8, 4)), loss=loss)
@@ -88,7 +93,7 @@ def test_autocast_equals_a_loop_with_grad_scaler(autocast):
     scaler, optimizer = torch.amp.GradScaler("cpu"), torch.optim.SGD(task.model.parameters())
     scaler.scale(task.loss(task.model, torch.stack(task.train))).backward()
     scaler.unscale_(optimizer)
-    expected = torch.cat([x.grad.flatten() for x in task.model.parameters()])
+    expected = torch.cat([parameter.grad.flatten() for parameter in task.model.parameters()])
     assert expected.all()
     assert torch.equal(Step(small_errors(autocast == "none"), autocast).gradient, expected)
 

@@ -28,9 +28,11 @@ def test_summary_matches_pytorch(trained):
         task.model.load_state_dict(weights)
         return task.loss(task.model, batch)[0].item(), task.metrics(task.model, batch)[MISS].item()
 
-    nodes = [trained.weights(node=i) for i in range(3)]
+    nodes = [trained.weights(node=node) for node in range(3)]
     losses, misses = zip(*map(evaluate, nodes))
-    mean_loss, mean_miss = evaluate({key: sum(x[key] for x in nodes) / 3 for key in nodes[0]})
+    mean_loss, mean_miss = evaluate(
+        {key: sum(weights[key] for weights in nodes) / 3 for key in nodes[0]}
+    )
     expected = {
         "mean_test_perplexity": math.exp(sum(losses) / 3),
         "mean_model_test_perplexity": math.exp(mean_loss),
@@ -102,5 +104,5 @@ def test_a_metric_declares_its_direction(tmp_path):
     assert len(errors) == 5
     model.load_state_dict(load_file(run.folder / "checkpoints/best/0.safetensors"))
     assert score(3 * inputs, model(inputs)).item() == pytest.approx(errors.min())
-    (warning,) = [x for x in run.summary["warnings"] if "evaluation.batch_size" in x]
+    (warning,) = [text for text in run.summary["warnings"] if "evaluation.batch_size" in text]
     assert "'root' depends on" in warning

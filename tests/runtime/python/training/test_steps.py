@@ -37,7 +37,9 @@ def program(tmp_path, monkeypatch):
 
 
 def results(folder):
-    weights = {x.relative_to(folder): x.read_bytes() for x in folder.rglob("*.safetensors")}
+    weights = {
+        file.relative_to(folder): file.read_bytes() for file in folder.rglob("*.safetensors")
+    }
     return weights, pd.read_csv(folder / "metrics.csv").drop(columns="wall_time").to_csv()
 
 
@@ -48,11 +50,14 @@ def test_outputs_count_steps(program, tmp_path):
     assert "epoch" not in console
     metrics = pd.read_csv(out / "metrics.csv")
     assert list(metrics.global_step.unique()) == [4, 8, 10, 12, 16, 20, 23]
-    assert sorted(x.name for x in out.glob("checkpoints/*-*")) == ["step-000010", "step-000020"]
+    assert sorted(folder.name for folder in out.glob("checkpoints/*-*")) == [
+        "step-000010",
+        "step-000020",
+    ]
     for pattern in "*.csv", "*.json", "log.txt", "*.safetensors", "node-0/events*":
         files = list(out.rglob(pattern))
         assert files
-        assert [x for x in files if b"epoch" in x.read_bytes()] == []
+        assert [file for file in files if b"epoch" in file.read_bytes()] == []
     assert ">epoch" not in (out / "report.html").read_text()
 
 
@@ -97,8 +102,8 @@ def test_nanogpt_schedule(program, tmp_path):
         f"--scenario s.toml --out out --set lr_schedule={{{schedule}}} --set optimizer.lr=1e-3 "
         "--set evaluation.every_steps=1 --set nodes.count=1"
     )
-    warmup = [1e-3 * (i + 1) / 6 for i in range(5)]
-    decay = [1e-4 + 9e-4 * (1 + math.cos(math.pi * i / 15)) / 2 for i in range(15)]
+    warmup = [1e-3 * (step + 1) / 6 for step in range(5)]
+    decay = [1e-4 + 9e-4 * (1 + math.cos(math.pi * step / 15)) / 2 for step in range(15)]
     rates = pd.read_csv(tmp_path / "out/metrics.csv").lr
     assert list(rates) == pytest.approx(warmup + decay + [1e-4] * 3, rel=1e-9)
 
@@ -170,9 +175,15 @@ def test_accumulation_clipping_and_schedule_match_pytorch(program, tmp_path):
     (tmp_path / "task.py").write_text(TASK)
     (tmp_path / "s.toml").write_text(TASK_SCENARIO)
     program("--scenario s.toml --out out --threads 1")
-    batches = [json.loads(x) for x in (tmp_path / "batches.txt").read_text().splitlines()[-25:]]
-    assert [len(x) for x in batches] == [4, 4, 4, 4, 3] * 5
-    steps = [x for i in range(0, 25, 5) for x in (batches[i : i + 3], batches[i + 3 : i + 5])]
+    batches = [
+        json.loads(line) for line in (tmp_path / "batches.txt").read_text().splitlines()[-25:]
+    ]
+    assert [len(batch) for batch in batches] == [4, 4, 4, 4, 3] * 5
+    steps = [
+        step
+        for start in range(0, 25, 5)
+        for step in (batches[start : start + 3], batches[start + 3 : start + 5])
+    ]
     task = runpy.run_path("task.py")["make"](os.devnull)
     expected = reference_loop(task, steps)
     assert expected.norm.min() < 1 < expected.norm.max()

@@ -54,8 +54,10 @@ def evaluations(run):
     return rows.reset_index(drop=True)
 
 
-def same_weights(a, b):
-    return a.keys() == b.keys() and all(torch.equal(a[name], b[name]) for name in a)
+def same_weights(first, second):
+    return first.keys() == second.keys() and all(
+        torch.equal(first[name], second[name]) for name in first
+    )
 
 
 def command(*arguments):
@@ -65,8 +67,8 @@ def command(*arguments):
 @pytest.mark.parametrize(
     "protocol",
     [
-        pytest.param(x, marks=[pytest.mark.long] * (i not in (0, 2)))
-        for i, x in enumerate(PROTOCOLS)
+        pytest.param(name, marks=[pytest.mark.long] * (index not in (0, 2)))
+        for index, name in enumerate(PROTOCOLS)
     ],
 )
 def test_a_stopped_run_is_the_beginning_of_the_full_run(protocol):
@@ -82,7 +84,7 @@ def test_a_stopped_run_is_the_beginning_of_the_full_run(protocol):
     last = full[full[unit] == third]
     assert stopped.summary["mean_test_loss"] == pytest.approx(last["test_loss"].mean())
     saved = json.loads(command("evaluate", stopped.folder, "--json"))["files"]
-    assert [x["loss"] for x in saved] == list(last["test_loss"])
+    assert [file["loss"] for file in saved] == list(last["test_loss"])
     assert "all as recorded" in command("replay", stopped.folder / "run.caps", "--verify")
 
     from_start = evaluations(train(settings, {"evaluation.at_start": True}))
@@ -159,7 +161,7 @@ def test_a_search_keeps_trials_that_stopped_early():
 
     def search():
         folder = caps.study(definition, out="study", jobs=1, threads=1, quiet=True).folder
-        return {x: x.read_text() for x in folder.rglob("summary.json")}
+        return {file: file.read_text() for file in folder.rglob("summary.json")}
 
     first = search()
     assert "patience" in "".join(first.values())
@@ -208,7 +210,7 @@ def test_an_exception_in_a_callback_leaves_nothing_running(kind, monkeypatch):
     def descendants(pid):
         tasks = Path(f"/proc/{pid}/task").glob("*/children")
         direct = [child for file in tasks for child in file.read_text().split()]
-        return direct + [x for child in direct for x in descendants(child)]
+        return direct + [descendant for child in direct for descendant in descendants(child)]
 
     def runs_program(pid):  # the fork server of Python executors is meant to stay
         with suppress(OSError):

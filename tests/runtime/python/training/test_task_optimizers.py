@@ -30,7 +30,7 @@ def train(sandbox, *settings, **options):
 
 
 def check(sandbox, *settings, code=0):
-    overrides = [f"--set={x}" for x in settings]
+    overrides = [f"--set={setting}" for setting in settings]
     return sandbox.command("check", "torch_optimizers.toml", "--trust", *overrides, code=code)
 
 
@@ -39,12 +39,12 @@ def assert_trained(sandbox, model, node=0):
 
 
 def final_weights(sandbox, out):
-    return [load_file(x) for x in sorted((sandbox.path / out).glob("*.safetensors"))]
+    return [load_file(file) for file in sorted((sandbox.path / out).glob("*.safetensors"))]
 
 
 def average_into(target, models):
-    for x, *others in zip(target.parameters(), *(x.parameters() for x in models)):
-        x.data.copy_(torch.stack(others).mean(0))
+    for parameter, *others in zip(target.parameters(), *(model.parameters() for model in models)):
+        parameter.data.copy_(torch.stack(others).mean(0))
 
 
 @pytest.fixture(scope="module")
@@ -99,7 +99,7 @@ def test_one_node_follows_a_plain_loop_and_logs_its_rate(sandbox, settings, batc
         rates += scheduler.get_last_lr()[:1]
         scheduler.step()
     assert_trained(sandbox, model)
-    logged = [float(x["lr"]) for x in sandbox.metrics() if x["node"] == "0"]
+    logged = [float(row["lr"]) for row in sandbox.metrics() if row["node"] == "0"]
     assert logged == pytest.approx(rates, rel=1e-5)
 
 
@@ -120,20 +120,24 @@ def test_outer_optimizers_follow_a_plain_loop(sandbox, settings, node):
     outer = recipe.nadam(server)
     outer_scheduler = recipe.cosine(outer, 4)
     models = [copy.deepcopy(server) for _ in range(2)]
-    optimizers = [recipe.adamw(x) for x in models]
-    schedulers = [recipe.one_cycle(x, 4 if is_federated else STEPS) for x in optimizers]
+    optimizers = [recipe.adamw(model) for model in models]
+    schedulers = [
+        recipe.one_cycle(optimizer, 4 if is_federated else STEPS) for optimizer in optimizers
+    ]
     for step in range(STEPS):
-        for i, (model, optimizer, scheduler) in enumerate(zip(models, optimizers, schedulers)):
+        for rank, (model, optimizer, scheduler) in enumerate(zip(models, optimizers, schedulers)):
             if step % 3 == 0:
                 model.load_state_dict(server.state_dict())
             if step % 3 == 0 and is_federated:
                 optimizer.state.clear()
             if step > 0 and (step % 3 == 0 or not is_federated):
                 scheduler.step()
-            recipe.momentum_step(model, recipe.batch(i), optimizer)
+            recipe.momentum_step(model, recipe.batch(rank), optimizer)
         if step % 3 == 2:
-            for x, a, b in zip(server.parameters(), *(x.parameters() for x in models)):
-                x.grad = (x - (a + b) / 2).detach()
+            for parameter, first, second in zip(
+                server.parameters(), *(model.parameters() for model in models)
+            ):
+                parameter.grad = (parameter - (first + second) / 2).detach()
             outer.step()
             outer_scheduler.step()
     assert_trained(sandbox, server, node)
@@ -145,19 +149,21 @@ def test_a_gan_follows_a_loop_that_averages(sandbox, nodes, personal):
     policy = ["model.tensors={'critic.*'='personal'}"] if personal else []
     train(sandbox, GAN, f"nodes.count={nodes}", "protocol.name=local_sgd", ROUNDS, *policy)
     models = [recipe.gan_model() for _ in range(nodes)]
-    optimizers = [recipe.gan_optimizers(x) for x in models]
-    schedulers = [y for x in optimizers for y in recipe.gan_schedulers(x, STEPS)]
+    optimizers = [recipe.gan_optimizers(model) for model in models]
+    schedulers = [
+        scheduler for pair in optimizers for scheduler in recipe.gan_schedulers(pair, STEPS)
+    ]
     for step in range(STEPS):
-        for i, model in enumerate(models):
-            recipe.gan_step(model, recipe.batch(i), optimizers[i])
+        for node, model in enumerate(models):
+            recipe.gan_step(model, recipe.batch(node), optimizers[node])
         for scheduler in schedulers:
             scheduler.step()
         if step % 3 == 2:
-            shared = [x.generator if personal else x for x in models]
+            shared = [model.generator if personal else model for model in models]
             average_into(shared[0], shared)
             shared[-1].load_state_dict(shared[0].state_dict())
-    for i, model in enumerate(models):
-        assert_trained(sandbox, model, i)
+    for node, model in enumerate(models):
+        assert_trained(sandbox, model, node)
     assert "train_critic_loss" in sandbox.metrics()[-1]
 
 
@@ -255,7 +261,7 @@ def test_an_outer_optimizer_replaces_the_built_in_one(sandbox, protocol):
     common = [protocol, "training.epochs=40"]
     if "streaming" in protocol:  # whole tensors, as the task's optimizer needs, without any loss
         common += ["protocol.fragments=2", "protocol.compressor=powersgd", "protocol.rank=1024"]
-    train(sandbox, *common, *(f"protocol.{x}" for x in own), out="built_in")
+    train(sandbox, *common, *(f"protocol.{option}" for option in own), out="built_in")
     train(sandbox, *common, "task.options.outer_optimizer=momentum")
     expected = final_weights(sandbox, "built_in")
     assert_close(final_weights(sandbox, "out"), expected, atol=1e-9, rtol=0)

@@ -64,7 +64,11 @@ def test_per_node_data_and_token_weighted_means_in_bfloat16(sandbox, dtype, auto
         f"task.autocast={autocast}",
     )
     rows = sandbox.metrics()
-    assert {(x["node"], float(x["train_loss"])) for x in rows} == {("0", 1), ("1", 2), ("2", 3)}
+    assert {(row["node"], float(row["train_loss"])) for row in rows} == {
+        ("0", 1),
+        ("1", 2),
+        ("2", 3),
+    }
     last = rows[-1]
     # The test batches hold no tokens, four ones and eight twos.
     assert float(last["test_perplexity"]) == pytest.approx(math.exp(20 / 12))
@@ -76,7 +80,9 @@ def test_per_node_data_and_token_weighted_means_in_bfloat16(sandbox, dtype, auto
 def test_options_reach_the_task_and_labels_the_partitioner(sandbox):
     options = "{a=0.1, b=[1, 'é\"', {c=true}], 'd e'={f=-inf}}"
     settings = [f"task.options={options}", "task.options.g.h=2.0", "partition.kind=shards"]
-    output = sandbox.command("check", "ring.toml", "--trust", *(f"--set={x}" for x in settings))
+    output = sandbox.command(
+        "check", "ring.toml", "--trust", *(f"--set={setting}" for setting in settings)
+    )
     expected = {"a": 0.1, "b": [1, 'é"', {"c": True}], "d e": {"f": -math.inf}, "g": {"h": 2.0}}
     assert f"options: {expected}" in output
 

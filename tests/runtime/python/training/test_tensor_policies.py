@@ -37,9 +37,9 @@ def box(sandbox):
 
 
 def policies(box, scenario, *settings):
-    overrides = [f"--set={x}" for x in settings]
+    overrides = [f"--set={setting}" for setting in settings]
     plan = json.loads(box.command("check", f"{scenario}.toml", "--json", "--trust", *overrides))
-    return {x["name"]: x["policy"] for x in plan["tensors"]}
+    return {tensor["name"]: tensor["policy"] for tensor in plan["tensors"]}
 
 
 def saved_models(box, out):
@@ -55,9 +55,9 @@ def make_optimizer(model):
 
 
 def backward(model, node):
-    x, y = personal.shard(node).tensors
+    inputs, labels = personal.shard(node).tensors
     model.zero_grad()
-    functional.cross_entropy(model(x), y).backward()
+    functional.cross_entropy(model(inputs), labels).backward()
     torch.nn.utils.clip_grad_norm_(model.parameters(), 0.5)
 
 
@@ -65,7 +65,9 @@ def average(states, weights, own):
     """Replaces the floating-point tensors that do not match `own` by their weighted mean."""
     for name, first in states[0].items():
         if first.is_floating_point() and not fnmatch(name, own):
-            mean = sum(w * x[name] for w, x in zip(weights, states)) / sum(weights)
+            mean = sum(weight * state[name] for weight, state in zip(weights, states)) / sum(
+                weights
+            )
             for state in states:
                 state[name].copy_(mean)
 
@@ -75,8 +77,8 @@ def assert_results_are(box, models):
         rows = list(csv.DictReader(file))
     for node, model in enumerate(models):
         assert_close(box.weights(node=node), dict(model.state_dict()), atol=1e-10, rtol=0)
-        x, y = personal.shard(node).tensors
-        loss = functional.cross_entropy(model.eval()(x), y).item()
+        inputs, labels = personal.shard(node).tensors
+        loss = functional.cross_entropy(model.eval()(inputs), labels).item()
         assert float(rows[node]["test_loss"]) == pytest.approx(loss, rel=1e-4)
 
 
@@ -94,12 +96,12 @@ def test_fedavg_with_personal_layers_equals_a_plain_loop(box, pattern, own):
                 backward(model, node)
                 optimizer.step()
         sizes = [len(personal.shard(node)) for node in range(NODES)]
-        average([x.state_dict() for x in models], sizes, own)
+        average([model.state_dict() for model in models], sizes, own)
     assert_results_are(box, models)
     for name, initial in personal.classifier().state_dict().items():
         assert torch.equal(box.weights(node=NODES)[name], initial) == fnmatch(name, own), name
     summary = json.loads((box.path / "out/summary.json").read_text())
-    losses = [x["test_loss"] for x in summary["nodes"]]
+    losses = [node["test_loss"] for node in summary["nodes"]]
     assert losses[NODES] is None
     assert summary["mean_test_loss"] == pytest.approx(sum(losses[:NODES]) / NODES)
 
@@ -114,8 +116,10 @@ def test_peers_with_personal_heads_and_a_frozen_layer_equal_a_plain_loop(box):
         "model.tensors={'head.*'='personal', 'norm.weight'='frozen'}",
     )
     models = [personal.classifier() for _ in range(NODES)]
-    optimizers = [make_optimizer(x) for x in models]
-    schedulers = [torch.optim.lr_scheduler.CosineAnnealingLR(x, 6) for x in optimizers]
+    optimizers = [make_optimizer(model) for model in models]
+    schedulers = [
+        torch.optim.lr_scheduler.CosineAnnealingLR(optimizer, 6) for optimizer in optimizers
+    ]
     for _ in range(3):
         for node, model in enumerate(models):
             model.norm.weight.requires_grad_(False)
@@ -123,7 +127,7 @@ def test_peers_with_personal_heads_and_a_frozen_layer_equal_a_plain_loop(box):
                 backward(model, node)
                 optimizers[node].step()
                 schedulers[node].step()
-        average([x.state_dict() for x in models], [1] * NODES, "head.*")
+        average([model.state_dict() for model in models], [1] * NODES, "head.*")
     assert_results_are(box, models)
 
 
@@ -250,7 +254,7 @@ def test_a_late_client_keeps_only_its_own_tensors(box, delay):
         "model.tensors={head='personal', passes='local'}",
         delay,
     )
-    steps = max(int(x["step"]) for x in box.metrics() if x["node"] == "1")
-    late = {name: x.item() for name, x in box.weights(node=1).items()}
+    steps = max(int(row["step"]) for row in box.metrics() if row["node"] == "1")
+    late = {name: tensor.item() for name, tensor in box.weights(node=1).items()}
     assert steps > 4
     assert late == {"body": 20, "head": steps, "passes": steps}

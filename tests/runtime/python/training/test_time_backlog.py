@@ -24,7 +24,7 @@ recording.level = "metrics"
 def start(sandbox, *settings, processes=2, out="out"):
     (sandbox.path / "slow.toml").write_text(SCENARIO)
     flags = "--scenario=slow.toml", f"--out={out}", f"--processes={processes}", "--threads=1"
-    return sandbox.start(*flags, "--quiet", *(f"--set={x}" for x in settings))
+    return sandbox.start(*flags, "--quiet", *(f"--set={setting}" for setting in settings))
 
 
 def train(sandbox, *settings, processes=2, out="out"):

@@ -14,11 +14,11 @@ UNEVEN = "node=[{id=1, slowdown=3}]", "link.latency=1ms"
 
 
 def scored(sandbox, node, out="out"):
-    return [x for x in sandbox.metrics(out) if int(x["node"]) == node and x["test_loss"]]
+    return [row for row in sandbox.metrics(out) if int(row["node"]) == node and row["test_loss"]]
 
 
 def cuts(sandbox, node):
-    return [(int(x["interval"]), float(x["virtual_time"])) for x in scored(sandbox, node)]
+    return [(int(row["interval"]), float(row["virtual_time"])) for row in scored(sandbox, node)]
 
 
 def check_replay(sandbox):
@@ -29,10 +29,10 @@ def check_replay(sandbox):
 def check_saved_models(sandbox):
     """The final weights are those of the last rows."""
     nodes = summary(sandbox)["result"]["nodes"]
-    output = sandbox.command("evaluate", *(f"out/{x}.safetensors" for x in nodes), "--json")
+    output = sandbox.command("evaluate", *(f"out/{node}.safetensors" for node in nodes), "--json")
     files = json.loads(output[output.index("{\n") :])["files"]
     reported = [float(scored(sandbox, node)[-1]["test_loss"]) for node in nodes]
-    assert [x["loss"] for x in files] == pytest.approx(reported)
+    assert [file["loss"] for file in files] == pytest.approx(reported)
 
 
 def check_timed_run(sandbox):
@@ -42,7 +42,7 @@ def check_timed_run(sandbox):
     assert result["result"]["nodes"]
     for node in result["result"]["nodes"]:
         assert cuts(sandbox, node) == CUTS
-        assert len({x["test_loss"] for x in scored(sandbox, node)}) > 1
+        assert len({row["test_loss"] for row in scored(sandbox, node)}) > 1
         assert (sandbox.path / f"out/{node}.safetensors").exists()
     check_replay(sandbox)
 
@@ -50,7 +50,7 @@ def check_timed_run(sandbox):
 @pytest.fixture(scope="module")
 def options():
     listed = json.loads(program("list", "protocols", "--json"))["components"]
-    return {entry["name"]: {x["key"] for x in entry["options"]} for entry in listed}
+    return {entry["name"]: {option["key"] for option in entry["options"]} for entry in listed}
 
 
 @pytest.mark.parametrize("variant", protocols())
@@ -103,9 +103,9 @@ def test_finished_peers_stay_in_later_cuts(sandbox):
     assert cuts(sandbox, 1) == [*CUTS[:4], (5, 0.48)]
     assert cuts(sandbox, 0)[:2] == [(1, 0.1), (2, 0.12)]
     rows = scored(sandbox, 0)
-    assert [int(x["step"]) for x in rows] == [10, 12, 12, 12, 12]
-    assert [bool(x["train_loss"]) for x in rows] == [True, True, False, False, False]
-    assert len({x["test_loss"] for x in rows[1:]}) == 1
+    assert [int(row["step"]) for row in rows] == [10, 12, 12, 12, 12]
+    assert [bool(row["train_loss"]) for row in rows] == [True, True, False, False, False]
+    assert len({row["test_loss"] for row in rows[1:]}) == 1
     check_replay(sandbox)
 
 
@@ -115,8 +115,8 @@ def test_a_duration_with_cuts_by_progress(sandbox):
     sandbox.train("protocols", *settings, "node=[{id=1, slowdown=5}]")
     assert summary(sandbox)["status"] == "ok"
     assert "epoch" in sandbox.metrics()[0]
-    assert [int(x["step"]) for x in scored(sandbox, 0)] == [*range(8, 81, 8), 85]
-    assert [int(x["step"]) for x in scored(sandbox, 1)] == [8, 16, 17]
+    assert [int(row["step"]) for row in scored(sandbox, 0)] == [*range(8, 81, 8), 85]
+    assert [int(row["step"]) for row in scored(sandbox, 1)] == [8, 16, 17]
     check_saved_models(sandbox)
 
 
@@ -182,7 +182,7 @@ def test_finished_workers_are_scored_with_the_server_model_of_each_cut(sandbox):
     settings = "protocol.name=async_sgd", "evaluation.interval=100ms", PERSONAL
     sandbox.train("protocols", *settings, STRAGGLER)
     assert cuts(sandbox, 0) == cuts(sandbox, 1) == [*CUTS[:4], (5, 0.48)]
-    assert len({x["test_loss"] for x in scored(sandbox, 0)}) == 5
+    assert len({row["test_loss"] for row in scored(sandbox, 0)}) == 5
     check_saved_models(sandbox)
 
 

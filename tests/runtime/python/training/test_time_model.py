@@ -64,7 +64,7 @@ def in_empty_directory(tmp_path, monkeypatch):
 def task():
     Path("normed.py").write_text(SOURCE)
     exec(SOURCE, names := {})
-    return names["model"](), [names["data"](i).tensors for i in range(2)]
+    return names["model"](), [names["data"](client).tensors for client in range(2)]
 
 
 def train(settings, scenario=SCENARIO):
@@ -146,14 +146,14 @@ def test_personal_models_of_ditto_have_their_own_statistics(task):
     personal = [copy.deepcopy(shared) for _ in data]
     for _ in range(3):
         uploads = [copy.deepcopy(shared) for _ in data]
-        for (x, y), own, upload in zip(data, personal, uploads):
+        for (inputs, labels), own, upload in zip(data, personal, uploads):
             for model, pull in (own, 0.1), (upload, 0):
                 model.zero_grad()
-                cross_entropy(model(x), y).backward()
-                for p, center in zip(model.parameters(), shared.parameters()):
-                    p.data -= 0.3 * (p.grad + pull * (p.data - center.data))
-        first, second = (x.state_dict() for x in uploads)
-        shared.load_state_dict({k: (first[k] + second[k]) / 2 for k in first})
+                cross_entropy(model(inputs), labels).backward()
+                for parameter, center in zip(model.parameters(), shared.parameters()):
+                    parameter.data -= 0.3 * (parameter.grad + pull * (parameter.data - center.data))
+        first, second = (upload.state_dict() for upload in uploads)
+        shared.load_state_dict({name: (first[name] + second[name]) / 2 for name in first})
     for name in "0.weight", "1.running_mean", "1.running_var":
         expected = personal[1].state_dict()[name]
         torch.testing.assert_close(run.state_dict(1)[name], expected, rtol=0, atol=1e-4)
@@ -168,6 +168,6 @@ def test_a_second_model_without_buffers_is_warned_of(task):
 def test_evaluate_uses_evaluation_mode(task):
     model, data = task
     with (train_clients("normed.py:AskLoss", 1).folder / "protocol.csv").open() as file:
-        (total,) = (float(x["value"]) for x in csv.DictReader(file) if "total" in x.values())
-    expected = sum(cross_entropy(model.eval()(x), y).item() for x, y in data)
+        (total,) = (float(row["value"]) for row in csv.DictReader(file) if "total" in row.values())
+    expected = sum(cross_entropy(model.eval()(inputs), labels).item() for inputs, labels in data)
     assert total == pytest.approx(expected, rel=1e-5)

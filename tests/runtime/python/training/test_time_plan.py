@@ -35,7 +35,9 @@ def check(*settings, file="s.toml"):
 
 
 def results(folder):
-    weights = {x.relative_to(folder): x.read_bytes() for x in folder.rglob("*.safetensors")}
+    weights = {
+        file.relative_to(folder): file.read_bytes() for file in folder.rglob("*.safetensors")
+    }
     return weights, pd.read_csv(folder / "metrics.csv").drop(columns="wall_time").to_csv()
 
 

@@ -31,8 +31,10 @@ def rates(box, node=0):
 
 def cosine_at_cuts(rate, step_ms):
     """The rates of the steps that end at the ten evaluations."""
-    percents = [(40 * k - step_ms) // 4 for k in range(1, 11)]
-    return pytest.approx([rate * (1 + math.cos(math.pi * x / 100)) / 2 for x in percents])
+    percents = [(40 * cut - step_ms) // 4 for cut in range(1, 11)]
+    return pytest.approx(
+        [rate * (1 + math.cos(math.pi * percent / 100)) / 2 for percent in percents]
+    )
 
 
 def test_fast_and_slow_nodes_span_the_schedule(box):

@@ -51,7 +51,9 @@ name = "least_squares"
 intercept = false
 dtype = "float64"
 init_from = "start.safetensors"
-""" + "".join(f'[[node]]\nid = {i}\nstep_time = "{time}us"\n' for i, time in enumerate(STEP_TIMES))
+""" + "".join(
+    f'[[node]]\nid = {node}\nstep_time = "{time}us"\n' for node, time in enumerate(STEP_TIMES)
+)
 
 SAMPLES = np.random.default_rng(0).normal(size=(6 * NODES, 4)).astype("float32")
 START = torch.ones(3, dtype=torch.float64)
@@ -79,13 +81,17 @@ def event_loop(models, apply):
             now, node, finished = heapq.heappop(pending)
             point = apply(node, finished)
             heapq.heappush(pending, (now + STEP_TIMES[node], node, gradient(node, point)))
-        curve.append((cut / 1e6, np.mean([losses(x).mean().item() for x in models.values()])))
+        curve.append(
+            (cut / 1e6, np.mean([losses(weights).mean().item() for weights in models.values()]))
+        )
     return curve
 
 
 def train(sandbox, protocol):
-    x, y = SAMPLES[:, :3], SAMPLES[:, 3]
-    np.savez(sandbox.path / "data.npz", x_train=x, y_train=y, x_test=x, y_test=y)
+    inputs, targets = SAMPLES[:, :3], SAMPLES[:, 3]
+    np.savez(
+        sandbox.path / "data.npz", x_train=inputs, y_train=targets, x_test=inputs, y_test=targets
+    )
     save_file({"fc.weight": START[None].numpy()}, sandbox.path / "start.safetensors")
     (sandbox.path / "timed.toml").write_text(SCENARIO)
     sandbox.train("timed", f"protocol.name={protocol}")
@@ -113,7 +119,7 @@ def test_ad_psgd_matches_an_event_loop(sandbox):
     run = train(sandbox, "ad_psgd")
     # Only the random partners come from the run. The first pairs average equal weights.
     requests = run.events[run.events["kind"] == "pair_request"]
-    partners = {node: list(x["destination"])[1:] for node, x in requests.groupby("source")}
+    partners = {node: list(sent["destination"])[1:] for node, sent in requests.groupby("source")}
     models = dict.fromkeys(range(NODES), START)
 
     def apply(node, finished):

@@ -44,7 +44,7 @@ with contextlib.ExitStack() as stack:
             torch.set_autocast_dtype("cuda", dtype)
         else:
             stack.enter_context(torch.autocast("cuda", dtype))
-        inputs = [torch.ones(4, 4, 4, device="cuda", dtype=x) for x in (torch.float32, dtype)]
+        inputs = [torch.ones(4, 4, 4, device="cuda", dtype=kind) for kind in (torch.float32, dtype)]
         for name, case in CASES.items():
             print(":", name, case(*inputs).dtype)
         stack.close()

@@ -27,7 +27,7 @@ def both(module, lossless=False, **options):
 
 
 def flat(tensors):
-    return torch.cat([x.detach().flatten() for x in tensors])
+    return torch.cat([tensor.detach().flatten() for tensor in tensors])
 
 
 def assert_same_on_all_ranks(values):
@@ -41,10 +41,12 @@ class Given(nn.Module):
 
     def __init__(self, gradients):
         super().__init__()
-        self.weights = nn.ParameterList(nn.Parameter(torch.zeros_like(x)) for x in gradients)
+        self.weights = nn.ParameterList(
+            nn.Parameter(torch.zeros_like(gradient)) for gradient in gradients
+        )
 
     def forward(self, gradients):
-        return sum((x * y).sum() for x, y in zip(self.weights, gradients))
+        return sum((weight * gradient).sum() for weight, gradient in zip(self.weights, gradients))
 
 
 def check_mean(gradients, rtol, **options):
@@ -52,7 +54,7 @@ def check_mean(gradients, rtol, **options):
     pair = both(Given(gradients), **options)
     for model in pair:
         model(gradients).backward()
-    expected, found = (flat(x.grad for x in model.parameters()) for model in pair)
+    expected, found = (flat(parameter.grad for parameter in model.parameters()) for model in pair)
     assert_close(found, expected, rtol=rtol, atol=0, equal_nan=True)
     if "process_group" not in options:
         assert_same_on_all_ranks(found)
@@ -60,14 +62,17 @@ def check_mean(gradients, rtol, **options):
 
 def check_values():
     shapes = (), (0,), (1,), (70,), (100, 3), (3, 100), (40, 50), (9, 4, 3, 3)
-    dense = [1 + torch.rand(x) for x in shapes]
+    dense = [1 + torch.rand(shape) for shape in shapes]
     dense[-1] = dense[-1].contiguous(memory_format=torch.channels_last)
-    sparse = [(-1) ** i * x * (torch.rand_like(x) < 0.01) for i, x in enumerate(dense)]
+    sparse = [
+        (-1) ** index * gradient * (torch.rand_like(gradient) < 0.01)
+        for index, gradient in enumerate(dense)
+    ]
     for gradients in dense, sparse:
         check_mean(gradients, 2e-3)
         check_mean(gradients, 1e-6, lossless=True)
-    check_mean([x.double() * 1e-200 for x in sparse], 1e-14)
-    check_mean([x.half() for x in sparse], 3e-3)
+    check_mean([gradient.double() * 1e-200 for gradient in sparse], 1e-14)
+    check_mean([gradient.half() for gradient in sparse], 3e-3)
     check_mean([torch.zeros(40, 50) * (-1) ** rank], 0)
     check_mean([(1 + torch.rand(76, 32)) * torch.logspace(-37, 38, 76)[:, None]], 2e-3)
     for gradients in dense, sparse:
@@ -112,7 +117,7 @@ def check_training(loop, module=None, **options):
     start = flat(pair[0].parameters())
     for model in pair:
         loop(model)
-    expected, found = (flat(x.parameters()) for x in pair)
+    expected, found = (flat(model.parameters()) for model in pair)
     assert (found - expected).norm() < 0.02 * (expected - start).norm()
     assert_same_on_all_ranks(found)
 
@@ -146,16 +151,20 @@ def check_checkpoint():
 
 
 check_values()
-check_training(lambda x: train(x, adam(x), range(6)))
-check_training(lambda x: train(x, sgd(x), range(4), accumulates=True), gradient_as_bucket_view=True)
-check_training(lambda x: train(x, sgd(x), range(4)), static_graph=True)
+check_training(lambda model: train(model, adam(model), range(6)))
+check_training(
+    lambda model: train(model, sgd(model), range(4), accumulates=True), gradient_as_bucket_view=True
+)
+check_training(lambda model: train(model, sgd(model), range(4)), static_graph=True)
 partly_used = network()
 partly_used.unused = nn.Parameter(torch.ones(500))
-check_training(lambda x: train(x, adam(x), range(3)), partly_used, find_unused_parameters=True)
+check_training(
+    lambda model: train(model, adam(model), range(3)), partly_used, find_unused_parameters=True
+)
 if hasattr(torch.amp, "GradScaler"):
     check_training(scaled_loss)
 check_checkpoint()
 check_training(uneven_inputs)
 if "--sparse" in sys.argv:
-    check_training(lambda x: train(x, sgd(x), range(3)), network(sparse=True))
+    check_training(lambda model: train(model, sgd(model), range(3)), network(sparse=True))
 dist.destroy_process_group()

@@ -22,8 +22,8 @@ for copied in host.cuda(), host.to(gpu.device), derived.to(0), gpu.cpu(), gpu.to
 assert host.sum() == derived.sum() == gpu.sum() == 0
 assert gpu.to(device) is gpu and host.cpu() is host
 assert gpu.is_cuda and gpu.device == device and not host.is_cuda
-for x in gpu * 2, copy.deepcopy(gpu), torch.cuda.FloatTensor([1]), host.type_as(gpu):
-    assert x.cuda() is x and x.type() == "torch.cuda.FloatTensor"
+for on_gpu in gpu * 2, copy.deepcopy(gpu), torch.cuda.FloatTensor([1]), host.type_as(gpu):
+    assert on_gpu.cuda() is on_gpu and on_gpu.type() == "torch.cuda.FloatTensor"
 assert derived.is_cpu and torch.from_numpy(host.numpy()).is_cpu and not gpu.is_cpu
 dist.all_reduce(total := gpu + 1, async_op=True)
 torch.cuda.synchronize()
@@ -37,10 +37,10 @@ model = nn.SyncBatchNorm.convert_sync_batchnorm(copy.deepcopy(whole)).to(device)
 replica = nn.parallel.DistributedDataParallel(model, device_ids=[local_rank])
 replica = torch.compile(replica) if hasattr(torch, "compile") else replica
 optimizer, scaler = torch.optim.SGD(model.parameters(), lr=0), torch.cuda.amp.GradScaler()
-x = torch.randn(size, 5, 4, device=device, generator=torch.Generator(device).manual_seed(1))
+inputs = torch.randn(size, 5, 4, device=device, generator=torch.Generator(device).manual_seed(1))
 start, end = (torch.cuda.Event(enable_timing=True) for _ in range(2))
 start.record()
-loss = replica(x[local_rank].cpu().pin_memory().cuda(non_blocking=True)).square().mean()
+loss = replica(inputs[local_rank].cpu().pin_memory().cuda(non_blocking=True)).square().mean()
 scaler.scale(loss).backward()
 scaler.step(optimizer)
 end.record()
@@ -48,6 +48,6 @@ torch.cuda.synchronize()
 print("=", start.elapsed_time(end))
 
 # The ranks together compute the same as one model on all samples.
-whole(x.flatten(0, 1)).square().mean().backward()
+whole(inputs.flatten(0, 1)).square().mean().backward()
 torch.testing.assert_close(model[0].weight.grad, whole[0].weight.grad)
 torch.testing.assert_close(model.state_dict(), whole.state_dict())

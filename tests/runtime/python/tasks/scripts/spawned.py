@@ -16,8 +16,8 @@ def member(rank, size):
 
 if __name__ == "__main__":
     mp.spawn(member, (3,), nprocs=3)
-    assert [Path(f"{x}.txt").exists() for x in range(3)] == [True] * 3
-    children = [mp.Process(target=member, args=(x, 3)) for x in range(3)]
+    assert [Path(f"{rank}.txt").exists() for rank in range(3)] == [True] * 3
+    children = [mp.Process(target=member, args=(rank, 3)) for rank in range(3)]
     for child in children:
         child.start()
     for child in children:

@@ -41,12 +41,12 @@ with takes(5 * 0.03 + ALL_REDUCE):  # a queue; only the last all-reduce is expos
     outbox, sums = queue.Queue(), []
     sender = threading.Thread(target=lambda: sums.extend(map(total, iter(outbox.get, None))))
     sender.start()
-    for i in range(5):
+    for value in range(5):
         step()
-        outbox.put(i)
+        outbox.put(value)
     outbox.put(None)
     sender.join()
-    assert sums == [size * i for i in range(5)] and not sender.is_alive()
+    assert sums == [size * value for value in range(5)] and not sender.is_alive()
 
 with takes(4 * 0.03), ThreadPoolExecutor() as pool:  # several rounds during the computation
     future = pool.submit(lambda: [total(1) for _ in range(5)])

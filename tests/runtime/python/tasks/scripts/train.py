@@ -113,7 +113,7 @@ def gossip(model):
     def step(x, y):
         local_step(x, y)
         own = nn.utils.parameters_to_vector(model.parameters()).detach()
-        others = {(rank + i) % size: torch.empty_like(own) for i in (-1, 1)}
+        others = {(rank + offset) % size: torch.empty_like(own) for offset in (-1, 1)}
         pending = [dist.irecv(buffer, peer) for peer, buffer in others.items()]
         for work in pending + [dist.isend(own, peer) for peer in others]:
             work.wait()
@@ -132,21 +132,24 @@ def main():
     dist.init_process_group("gloo")
     torch.manual_seed(0)
     width = arguments.width
-    hidden = [x for _ in range(3) for x in (nn.Linear(width, width), nn.Tanh())]
+    hidden = [layer for _ in range(3) for layer in (nn.Linear(width, width), nn.Tanh())]
     model = nn.Sequential(nn.Linear(FEATURES, width), nn.Tanh(), *hidden, nn.Linear(width, 1))
     step = globals()[arguments.method](model)
     torch.manual_seed(1 + int(os.environ["RANK"]))
-    for i in range(arguments.steps):
-        if i == 1:
+    for index in range(arguments.steps):
+        if index == 1:
             dist.barrier()
             start = time.perf_counter()
         x = torch.randn(BATCH, FEATURES)
         step(x, x[:, :1] * x[:, 1:2] + x[:, 2:3])
     dist.barrier()
     seconds = time.perf_counter() - start
-    weights = [x.full_tensor() if hasattr(x, "full_tensor") else x for x in model.parameters()]
+    weights = [
+        parameter.full_tensor() if hasattr(parameter, "full_tensor") else parameter
+        for parameter in model.parameters()
+    ]
     arguments.out.mkdir(exist_ok=True)
-    result = {"weights": [x.detach() for x in weights], "seconds": seconds}
+    result = {"weights": [weight.detach() for weight in weights], "seconds": seconds}
     torch.save(result, arguments.out / f"{dist.get_rank()}.pt")
     dist.destroy_process_group()
 

@@ -9,7 +9,7 @@ from transformers import GPT2Config, GPT2LMHeadModel, Trainer, TrainingArguments
 out = Path(sys.argv[-1])
 torch.manual_seed(0)
 model = GPT2LMHeadModel(GPT2Config(vocab_size=50, n_positions=16, n_embd=16, n_layer=2, n_head=2))
-rows = [{"input_ids": x, "labels": x} for x in torch.randint(50, (96, 16))]
+rows = [{"input_ids": tokens, "labels": tokens} for tokens in torch.randint(50, (96, 16))]
 arguments = TrainingArguments(
     out,
     use_cpu=True,
@@ -26,5 +26,6 @@ arguments = TrainingArguments(
 Trainer(model, arguments, train_dataset=rows, eval_dataset=rows[:16]).train()
 out.mkdir(exist_ok=True)
 torch.save(
-    {"weights": [x.detach() for x in model.parameters()]}, out / f"{arguments.process_index}.pt"
+    {"weights": [parameter.detach() for parameter in model.parameters()]},
+    out / f"{arguments.process_index}.pt",
 )
