@@ -34,7 +34,10 @@ CLEANUP_SECONDS = 20
 
 
 def current_commit(source):
-    """Appends a digest of uncommitted changes. Without Git, no two calls are equal."""
+    """Returns an identifier of the sources: the commit, plus a digest of uncommitted changes.
+
+    Without Git, each call returns a new identifier, so that no earlier result is reused.
+    """
 
     def git(*arguments):
         return subprocess.check_output(["git", *arguments], cwd=source, stderr=subprocess.DEVNULL)
@@ -66,7 +69,10 @@ def is_alive(process):
 
 
 def stop_tests(ctest):
-    """Interrupts first, so that tests can remove their mounts and network namespaces."""
+    """Ends ctest and every process that the tests have started.
+
+    SIGINT precedes SIGKILL, so that tests can remove their mounts and network namespaces.
+    """
     processes = marked_processes()
     # While it is stopped, ctest starts nothing, but the tests can still write to its pipes.
     ctest.send_signal(signal.SIGSTOP)
@@ -84,6 +90,8 @@ def stop_tests(ctest):
 
 
 class Session:
+    """One invocation of test-all: runs entries until a deadline, and saves each result at once."""
+
     def __init__(self, build, commit, seconds):
         self.build, self.commit, self.seconds = build, commit, seconds
         self.deadline = time.monotonic() + seconds
@@ -112,7 +120,12 @@ class Session:
         return entry["result"] if entry.get("commit") == self.commit else None
 
     def priority(self, name):
-        """An entry that may never fit into the time must not keep the others from running."""
+        """Returns the sort key of an entry; entries with smaller keys run first.
+
+        An entry that was interrupted after more than half of the time limit runs last: it may never
+        fit into the limit, and must not keep the others from running. Of the rest, those without a
+        result on the current sources run first, beginning with those that did not pass before.
+        """
         entry = self.entries[name]
         return (
             entry.get("interrupted_after", 0) > self.seconds / 2,
@@ -121,6 +134,7 @@ class Session:
         )
 
     def lines(self, pipe):
+        """Yields the lines of `pipe`. Polls, to notice the deadline while the tests are silent."""
         rest = b""
         while self.has_time():
             if select.select([pipe], [], [], 0.2)[0]:
@@ -226,6 +240,7 @@ def main():
     signal.signal(signal.SIGTERM, session.interrupt)
     if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as under nohup
         signal.signal(signal.SIGHUP, session.interrupt)
+    # ctest chooses its own order, so each priority needs a separate call.
     queue = sorted((session.priority(name), name) for name in names)
     for _, batch in itertools.groupby(queue, key=lambda entry: entry[0]):
         missing = [name for _, name in batch if session.current_result(name) != "passed"]

@@ -22,6 +22,7 @@ import tempfile
 import threading
 import time
 
+# Idle connections, trickling connections, and connections per second that send garbage.
 SILENT, SLOW, GARBAGE = 900, 100, 10
 
 
@@ -122,6 +123,7 @@ def main():
         for pair in range(pairs):
             rates = {}
             where = [("head", port), ("aside", aside.getsockname()[1])]
+            # Alternate the order, to cancel any drift in the speed of the machine.
             for what, at in where if pair % 2 else reversed(where):
                 rates[what] = steps_per_second(program, folder, port, at)
             ratios.append(rates["head"] / rates["aside"])

@@ -1,4 +1,4 @@
-"""The driver of ./bootstrap test-all, on a toy project."""
+"""Tests run_all.py, the driver of `./bootstrap test-all`, on a toy CMake project."""
 
 import contextlib
 import json
@@ -29,6 +29,8 @@ entry(skip "exit 77")
 entry(slow "test ! -e hang || exec $ENV{PYTHON} hang" DEPENDS good)
 entry(tail true DEPENDS slow)
 """
+# A test that hangs. It starts a daemon, which leaves its session and outlives its parent, and
+# writes the daemon's pid to the file `daemon`. The file `cleaned` shows that its cleanup ran.
 HANG = """
 import os, pathlib, time
 if os.fork() == 0:

@@ -58,6 +58,7 @@ def adamw(model):
 
 def log_requests(path, model, copied):
     """Appends a line for each request, with the device and the bytes that it has `copied`."""
+    # A task has no reference to its executor, so find it on the call stack.
     frame = sys._getframe()
     while not hasattr(executor := frame.f_locals.get("self"), "dispatch"):
         frame = frame.f_back

@@ -103,6 +103,7 @@ def _drawing_from(generator):
 
 
 def _run(operator, *arguments, **keywords):
+    """Implements the operators of the device: runs the CPU's kernel on the same memory."""
     if operator.is_view or operator._schema.name == "aten::set_":  # these touch no values
         return operator.redispatch(_CPU_KERNEL, *arguments, **keywords)
     index = _device_index(operator, arguments, keywords)
@@ -112,6 +113,7 @@ def _run(operator, *arguments, **keywords):
     def to_device(value):
         if not torch.is_tensor(value):
             return value
+        # An in-place operator returns an argument, and the caller must get that same tensor back.
         original = originals.get(id(value))
         if original is not None and original.shape == value.shape:
             return original

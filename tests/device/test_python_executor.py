@@ -29,6 +29,7 @@ DEVICE = importlib.import_module("emulated_accelerator").NAME if IS_EMULATED els
 counts_bytes = pytest.mark.skipif(not IS_EMULATED, reason="only the emulated device counts bytes")
 
 NODES, BATCH = 2, 4
+#: Each sample has float32 features and an int64 label.
 BATCH_BYTES = BATCH * (4 * device_task.FEATURES + 8)
 #: BatchNorm's statistics and counter.
 BUFFER_BYTES = 2 * 4 * device_task.WIDTH + 8
@@ -69,7 +70,10 @@ CASES = {
 
 @pytest.fixture(scope="module", autouse=True)
 def environment(tmp_path_factory):
-    """The fork server imports what each executor's first optimizer would, which takes seconds."""
+    """Lets the fork server import `torch._dynamo` once.
+
+    Otherwise, the first optimizer of each executor would import it, which takes seconds.
+    """
     folder = tmp_path_factory.mktemp("site")
     (folder / "sitecustomize.py").write_text("import torch._dynamo" * IS_EMULATED)
     with pytest.MonkeyPatch.context() as patch:
@@ -163,6 +167,7 @@ def test_a_checkpoint_starts_a_run_on_a_named_device():
 @counts_bytes
 @pytest.mark.parametrize("name", ["diloco", "fedavg"])
 def test_a_local_step_copies_only_its_batch_and_scalars(name):
+    """Apart from batches and norms, the copied bytes must not depend on the local steps."""
     totals = []
     for local_steps in 4, 16:
         run = Run(str(local_steps), *rounds(name, local_steps))
@@ -178,7 +183,7 @@ def test_a_local_step_copies_only_its_batch_and_scalars(name):
     ("name", "recipe"), [("allreduce_sgd", "own"), ("dsgd", "own"), ("dsgd", "custom")]
 )
 def test_a_node_with_its_own_executor_uploads_one_vector_per_step(name, recipe):
-    """That vector is the mean of the gradients or of the weights."""
+    """A step copies only one vector to the device: the mean of the gradients or the weights."""
     run = Run(
         "out", f"protocol.name={name}", f"task.options.recipe={recipe}", *steps(12), executors=2
     )
@@ -195,6 +200,7 @@ def test_a_node_with_its_own_executor_uploads_one_vector_per_step(name, recipe):
 
 
 def test_tensors_do_not_mix():
+    """The emulated device must be as strict as CUDA, or the other tests would prove little."""
     values = torch.ones(2, device=DEVICE)
     assert (values * torch.tensor(2.0)).tolist() == [2, 2]
     for other in ["cpu", f"{DEVICE}:1"][: getattr(torch, DEVICE).device_count()]:

@@ -90,7 +90,10 @@ def contenders(name, arguments):
 
 
 def measure(arguments):
-    """Returns the results by workload and contender. They alternate, in case the speed drifts."""
+    """Returns the results by workload and contender.
+
+    The order of the contenders alternates between repetitions, in case the machine's speed drifts.
+    """
     runners = {name: contenders(name, arguments) for name in arguments.workloads}
     results = {
         name: {contender: [] for contender in runners[name]} for name in runners if runners[name]
@@ -109,7 +112,7 @@ def with_range(values, digits):
 
 
 def print_rows(name, results):
-    """A ratio compares the runs of one repetition."""
+    """Prints the table rows of a workload. Each ratio pairs two runs of the same repetition."""
     if name in WORKLOADS:
         gradients, unit = WORKLOADS[name].timed_gradients, "gradients/s"
         baseline = WORKLOADS[name].rivals[0]

@@ -18,7 +18,7 @@ from flwr.simulation import run_simulation
 
 
 class ConfiguredClientApp(ClientApp):
-    """`run_simulation` has no argument for the run's configuration."""
+    """Passes the run's configuration to a `ClientApp`, which `run_simulation` cannot do."""
 
     def __init__(self, name, run_config):
         super().__init__()

@@ -8,7 +8,7 @@ import caps_runtime as caps
 
 
 def make_task():
-    import torch  # only in the workers
+    import torch  # only in the executors
 
     data = torch.utils.data.TensorDataset(torch.randn(64, 4), torch.randint(2, (64,)))
     return caps.Task(torch.nn.Linear(4, 2), data)

@@ -40,6 +40,7 @@ def read_images(split, count):
         return np.frombuffer(content, np.uint8, offset=header_size).reshape(count, *shape)
 
     pixels = read("images-idx3", 16, 1, 28, 28).astype(np.float32) / 255
+    # The mean and standard deviation of Fashion-MNIST's training set.
     return (pixels - 0.286) / 0.353, read("labels-idx1", 8).astype(np.int64)
 
 

@@ -50,7 +50,11 @@ def built_in_keys(trial):
 
 
 def training_keys(trial):
-    """Each evaluation writes a row of metrics.csv, which provides the times."""
+    """Returns the scenario keys that do not depend on the model.
+
+    Evaluations serve as timestamps: each writes a row of metrics.csv, and the first ends the
+    warm-up.
+    """
     workload = trial.workload
     keys = {
         "seed": trial.seed,

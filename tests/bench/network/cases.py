@@ -1,4 +1,7 @@
-"""The runs that validate.py predicts. The model was developed on other networks."""
+"""The runs that validate.py predicts.
+
+The network model was developed on other networks, so these runs are an independent test of it.
+"""
 
 from dataclasses import dataclass
 

@@ -133,7 +133,7 @@ def butterfly(simulator, name, parameters, uplink, links, published):
 
 
 def without_rates(simulator, run):
-    """Leaves the rate of a connection to the model of TCP."""
+    """Returns `run` without its measured connection rates, so that the TCP model derives them."""
     name = run.case["network.matrix"]
     lines = (simulator.folder / name).read_text().splitlines()
     (simulator.folder / f"ping{name}").write_text(

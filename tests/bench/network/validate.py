@@ -99,6 +99,7 @@ def print_summary(rows):
 
 
 def plot(rows, file):
+    """Draws predicted against measured run times."""
     figure = Figure(figsize=(5.6, 5.2), layout="constrained")
     axes = figure.subplots()
     ticks = [1, 2, 3, 5, 10, 20, 30]

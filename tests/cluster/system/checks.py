@@ -42,6 +42,7 @@ def check_delivered_once(results):
     seen = defaultdict(set)
     for event in query(results, "SELECT * FROM event ORDER BY sequence"):
         node = event["destination"]
+        # A start event begins a new incarnation, which may repeat the work of the previous one.
         if event["kind"] == "start":
             seen[node].clear()
             continue

@@ -20,7 +20,8 @@ AGENTS = ["h1", "h2", "h3", "h4"]
 HOSTS = [HEAD, *AGENTS]
 HOSTS_FILE = "--hosts=hosts.toml"
 
-# Selects from a service's process tree. The service is the head or the `join` agent.
+# The part of a host's process tree that a fault can target. The root of the tree is the host's
+# service: the head or the `join` agent.
 ROLES = {"service": slice(1), "node_process": slice(1, None), "host": slice(None)}
 
 # Exit codes after which the head is resumed.
@@ -89,6 +90,8 @@ class Service:
 
 @dataclass
 class Outcome:
+    """What `run` has observed of a run under faults; checks.py judges it."""
+
     results: Path
     elections: list = field(default_factory=list)
     exit_codes: list = field(default_factory=list)  # of each head
@@ -223,7 +226,10 @@ def route_changes(results):
 
 
 def merge_leftover_parts(directory, results):
-    """Does what the head asks for if a host was unreachable at the end of the run."""
+    """Merges the recording parts by hand, and returns whether there were any.
+
+    The head asks the user to do this if a host was unreachable at the end of the run.
+    """
     collected = sorted(results.glob("part-*.caps"))
     if not collected:
         return False
@@ -252,6 +258,7 @@ def run(directory, settings, schedule, stall_limit=90, layout=Cluster):
                 print(time.strftime("%T"), action.__name__, action.__self__, file=log)
                 action(target)
 
+        # Faults with a negative time take effect before the hosts start.
         act(SimpleNamespace(network=network), 0)
         cluster = layout(network, settings)
         outcome = cluster.outcome

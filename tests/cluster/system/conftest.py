@@ -1,3 +1,5 @@
+"""Skips the system tests that need Linux namespaces if this user cannot create them."""
+
 import pytest
 
 from network import can_create_namespaces

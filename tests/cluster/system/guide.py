@@ -1,4 +1,4 @@
-"""Extracts commands from the guides to schedulers."""
+"""Extracts code blocks from the guides, so that tests run the commands that users copy."""
 
 import re
 from pathlib import Path

@@ -122,4 +122,5 @@ def test_node_process_restarts_during_a_cut(tmp_path):
     assert not checks.violations(outcome, cluster.simulate(tmp_path, settings))
     for edge in (3, 4), (4, 3):
         sql = "SELECT max(step) FROM event WHERE source = {} AND destination = {}".format(*edge)
+        # The edge still carries messages near the end of the 200 steps.
         assert checks.query(outcome.results, sql)[0][0] > 190

@@ -80,6 +80,7 @@ def test_host_reaches_a_peer_that_was_cut_off_while_it_restarted(tmp_path):
     schedule = [Partition(1, 10, ["h2"], ["h1"]), Kill(1.5, 0, "h2", "node_process")]
     results = cluster.run(tmp_path, settings, schedule).results
     sql = "SELECT max(step) FROM event WHERE source = 1 AND destination = 2"
+    # The edge carries messages again near the end of the 200 steps.
     assert checks.query(results, sql)[0][0] > 190
 
 
@@ -89,12 +90,14 @@ class RefuseConnections(Partition):
 
 
 def test_resets_change_bits_without_reconnection(tmp_path):
+    """The control for test_resets_change_no_bit: shows that the resets do break connections."""
     schedule = [RefuseConnections(0.5, 8, ["h2"], others("h2")), *RESETS]
     outcome = cluster.run(tmp_path, SHORT_RUN, schedule)
     assert list(checks.check_same_weights(outcome.results, cluster.simulate(tmp_path, SHORT_RUN)))
 
 
 def test_hang_is_detected(tmp_path):
+    """Tests the harness: with a paused head, it must report a hang after a stall of 3 s."""
     outcome = cluster.run(tmp_path, SHORT_RUN, [Pause(1, 1000, cluster.HEAD, "host")], 3)
     assert next(checks.check_termination(outcome)).startswith("hang")
 

@@ -31,6 +31,8 @@ class UnfencedCluster(ProxiedCluster):
 
 
 class ForgeRenewals(Fault):
+    """Makes etcd_proxy.py confirm the leader's lease renewals while the lease expires."""
+
     def inject(self, hosts):
         network = hosts.network
         _, leader = max(cluster.elections(network.directory))
@@ -44,5 +46,6 @@ def test_deposed_leader_cannot_commit(tmp_path):
 
 
 def test_harness_fails_without_fencing(tmp_path):
+    """The control for the test above: without fencing, the deposed leader does commit."""
     outcome = cluster.run(tmp_path, SETTINGS, [ForgeRenewals(1, 0)], layout=UnfencedCluster)
     assert "finished the run after term" in next(checks.check_elections(outcome))

@@ -98,4 +98,5 @@ def test_relayed_host_rejoins(tmp_path, role):
     assert relayed_pairs(outcome.results) == [("h2", "h3")]
     for edge in (1, 2), (2, 1), (2, 3), (3, 2):
         sql = "SELECT max(step) FROM event WHERE source = {} AND destination = {}".format(*edge)
+        # The edge still carries messages near the end of the 200 steps.
         assert checks.query(outcome.results, sql)[0][0] > 190

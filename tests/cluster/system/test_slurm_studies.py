@@ -104,7 +104,7 @@ def job_log(slurm):
 
 
 def kill_node(slurm, node):
-    """Like a power failure, this closes no connection."""
+    """Fails a Slurm node. Its link goes down first, so that no peer sees a connection close."""
     slurm.network.run(None, "ip", "link", "set", node, "down")
     slurm.run("sh", "-c", f"kill -KILL $(ip netns pids {node})")
 

@@ -74,7 +74,7 @@ def strings(array):
 
 
 def adopt_environment():
-    """`os.environ` is a copy from the start of the server."""
+    """Loads the client's environment into `os.environ`, which still has the server's."""
     entries = strings(ctypes.POINTER(ctypes.c_char_p).in_dll(ctypes.CDLL(None), "environ"))
     os.environb.clear()
     os.environb.update(entry.split(b"=", 1) for entry in entries)
@@ -82,7 +82,7 @@ def adopt_environment():
 
 
 def adopt_ignored_signals():
-    """`signal` remembers the handlers from the start of the server."""
+    """Tells `signal` which signals the client ignores; it still has the server's handlers."""
     handler_of = ctypes.pythonapi.PyOS_getsig
     for number in range(1, 32):
         if handler_of(number) == signal.SIG_IGN:
@@ -102,7 +102,10 @@ def reopen_streams(is_buffered):
 
 
 def seed_generators():
-    """A new interpreter has new random numbers. `random` reseeds itself."""
+    """Reseeds NumPy and PyTorch, or all forks would draw the same numbers.
+
+    The module `random` reseeds itself after a fork.
+    """
     if numpy := sys.modules.get("numpy"):
         numpy.random.seed()
     if torch := sys.modules.get("torch"):

@@ -45,7 +45,7 @@ def test_directed_graph(sandbox):
 @pytest.mark.parametrize(("count", "directed"), [("5\n", "false"), ("", "false"), ("", "true")])
 @pytest.mark.matrix(3)
 def test_edges_in_both_directions_are_undirected(sandbox, count, directed):
-    """With the count, this is the layout of decentralizepy."""
+    """With the node count in its first line, the file has the format of decentralizepy."""
     graph = nx.lollipop_graph(3, 2)
     file = sandbox.path / "graph.edges"
     nx.write_edgelist(graph, file)

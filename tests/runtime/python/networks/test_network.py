@@ -68,7 +68,10 @@ def seconds(box, *settings, out="out"):
 
 
 def wire_bytes(message):
-    """Adds the headers of the transport, of TLS records and of TCP/IP on Ethernet."""
+    """Adds the headers of the transport, of TLS records and of TCP/IP on Ethernet.
+
+    The sizes are those of actors/network/tcp_model.cpp and its header.
+    """
     message += 130
     message += 22 * math.ceil(message / 16384)
     return message + 66 * math.ceil(message / 1448)
@@ -81,6 +84,7 @@ def wire_bytes(message):
 @pytest.mark.matrix(3)
 @needs_debian_package("python3-simgrid", find_spec("simgrid"))
 def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
+    # Six nodes in three sites, with a random rate on each link, so that the bottlenecks vary.
     draw = random.Random(seed)
     nodes = range(6)
     site = {node: "abc"[node % 3] for node in nodes}
@@ -123,6 +127,8 @@ def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
     # Messages that are still under way at the end are not recorded, but slow others down.
     end = 0.6 * summary(box)["virtual_seconds"]
     sent = [message for message in messages(box) if message[2] < end]
+    # SimGrid gets the recorded send times. Every second packet of 1,514 bytes causes an
+    # acknowledgment of 66 bytes.
     flows = [
         [
             str(source),
@@ -190,6 +196,7 @@ def test_six_hosts_behind_token_buckets(box, settings, measured):
 @pytest.mark.matrix(3)
 def test_messages_per_step_on_the_bottleneck(box, settings, per_step):
     total = seconds(box, FULL, "training.steps=40", "compute.step_time=1ms", *settings)
+    # Peers exchange their weights between two steps, so 40 steps have 39 exchanges.
     assert total / 39 == pytest.approx(per_step * MESSAGE_SECONDS, rel=0.07)
 
 

@@ -29,6 +29,7 @@ training.batch_size = 10
 evaluation.every_steps = 1000
 communication.timeout = "60s"
 """
+# The model has 1,010 float32 parameters.
 MESSAGE_BYTES = 4 * 1010
 STEPS = 8
 RATE = 160e3
@@ -182,7 +183,9 @@ def test_snapshots_of_one_process_hold_the_messages_in_the_network(box, name):
 
 @pytest.mark.long
 def test_restarted_process_ignores_the_tickets_of_its_predecessor(box):
-    # The killed process's tickets fall due while the new one holds the same numbers.
+    # A process holds each message until the head's network model releases its ticket number. The
+    # killed process's tickets fall due while the new one holds the same numbers, and must not
+    # release the new messages early.
     settings = [*GOSSIP, *SLOW, "compute.delay=20ms", "training.steps=250"]
     settings += ["edge=[{from=1, to=0, latency='3s', bidirectional=false}]"]
 

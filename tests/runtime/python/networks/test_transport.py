@@ -25,7 +25,7 @@ recording.level = "off"
 """
 MODEL_BYTES = 4 * 111_010
 HOSTS = "--hosts=hosts.toml"
-# The memory of these runs is level for four seconds.
+# With these settings, the memory stays constant for four seconds, long enough to sample it.
 SLOW = ["compute.delay=200ms", "evaluation.every_steps=2"]
 LARGE_DATA = "data.train=200000"
 
@@ -109,7 +109,8 @@ def test_local_receivers_share_one_copy(box):
     settings = [FULL, "nodes.count=6", "compute.delay=300ms", "evaluation.every_steps=10"]
     with running(box, *arguments("--processes=6", *settings)) as run:
         measured = samples(box, run, shared_bytes)
-    # Three steps and two evaluations at most; a copy per receiver makes six at least.
+    # Per node, shared memory holds at most five models: those of three steps and two evaluations.
+    # With a copy per receiver, it would hold at least six.
     assert 1 <= max(measured) / (6 * MODEL_BYTES) < 5.5
     assert weights(box, "out") == weights(box, "simulated")
 
@@ -127,5 +128,5 @@ def test_tensor_crosses_to_a_host_once(box):
     command = arguments(HOSTS, FULL, *SLOW)
     with second_host(box, [1, 2, 3]) as agent, running(box, *command) as run:
         measured = samples(box, run, lambda: tcp_bytes_received(agent))
-    # Node 0 sends to three nodes in each of 20 steps.
+    # Node 0 sends to three nodes in each of 20 steps, so a copy per receiver would make 60 models.
     assert 1 < max(measured) / MODEL_BYTES < 25

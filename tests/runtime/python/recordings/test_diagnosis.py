@@ -34,11 +34,15 @@ PROTOCOLS = {
     "asynchronous": ["protocol.name=async_sgd", "optimizer.momentum=0"],
     "local steps": ["protocol={name='local_sgd', local_steps=5}"],
 }
+#: The index of the training sample that `blobs` scales.
 CORRUPT = 777
 
 
 def variants(default):
-    """All cases but one of `default` are long. The seed and node count differ in each case."""
+    """Parametrizes a test over PROTOCOLS, with various seeds and node counts.
+
+    Only the first case of the protocol `default` runs without CAPS_LONG_TESTS.
+    """
     cases = [
         pytest.param(
             [*settings, f"seed={seed + index}", f"nodes.count={3 + (seed + index) % 4}"],
@@ -80,7 +84,7 @@ def output_of(sandbox, *settings, scenario="blobs", flags=()):
 
 
 def train(sandbox, *settings, scenario="blobs"):
-    """A quiet run takes no time to diagnose itself, unless it diverges."""
+    """Trains with --quiet, which skips the automatic diagnosis unless the run diverges."""
     output_of(sandbox, *settings, scenario=scenario, flags=["--quiet"])
 
 

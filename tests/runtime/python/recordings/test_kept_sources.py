@@ -84,7 +84,7 @@ def recorded(shared_sandbox):
 
 @pytest.fixture
 def box(recorded):
-    """Has a copy of the run in `out`, and edited files."""
+    """A project whose Python files now raise an error, with a fresh copy of its run in `out`."""
     shutil.rmtree(recorded.path / "out", ignore_errors=True)
     shutil.copytree(recorded.path / "original", recorded.path / "out")
     write(recorded, dict.fromkeys(FILES, EDITED))

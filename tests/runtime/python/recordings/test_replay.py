@@ -150,7 +150,7 @@ def test_gradients_equal_autograd(train, scenario, overrides):
 
 
 def test_the_prompt_shows_the_gradient_of_an_earlier_event(built_in):
-    """A node's next computation reuses the memory of its gradient."""
+    """The gradient must be right although the node's next computation reuses its memory."""
     with built_in.replay(threads=1) as cursor:
         cursor.command("exact on")
         cursor.goto("end")

@@ -62,7 +62,10 @@ def leaves(value, path=""):
 
 
 def versioned_layout(run):
-    """Omits messages and snapshots, which a replay checks field by field."""
+    """Returns the tables, and the type of each metadata field, that the schema version covers.
+
+    Messages and snapshots are omitted, because a replay checks them field by field.
+    """
     with closing(sqlite3.connect(f"{(run / 'run.caps').as_uri()}?immutable=1", uri=True)) as file:
         tables = dict(file.execute("SELECT name, sql FROM sqlite_master"))
         meta = dict(file.execute("SELECT key, value FROM meta"))

@@ -1,4 +1,8 @@
-"""Reproducibility of tasks, and the tools that open their recordings."""
+"""Reproducibility of Python tasks, and the commands that open their recordings.
+
+The task of ring.toml prints "options:" when it is loaded. The output of a command therefore shows
+whether it has executed the task's code, and in how many executors.
+"""
 
 import csv
 import json

@@ -114,8 +114,8 @@ def test_successive_halving_ranks_configurations_by_their_mean():
     assert schedule.due() == []
 
 
-#: Two nodes, evaluated after epochs 1 and 3.
 def cost(target, objective, means):
+    """Returns the seconds and bytes with which the three `means` reach `target`; [] if never."""
     curve = pd.DataFrame({"time": [2, 4, 6], "bytes": [400, 800, 1200], "mean": means})
     return list(cost_of_target(SimpleNamespace(curve=lambda _: curve), target, objective).values())
 

@@ -1,4 +1,4 @@
-"""Curves by time and by bytes show no value before it exists."""
+"""A point of a curve by time or by bytes uses only the evaluations made up to that point."""
 
 import re
 

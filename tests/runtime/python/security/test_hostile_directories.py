@@ -127,6 +127,12 @@ def remove(path):
 
 
 class Victim(Sandbox):
+    """A user who runs commands in the untrusted directory `theirs`, and owns the tree `mine`.
+
+    The constructor prepares the directories with which a case can start, such as a finished run and
+    a killed one.
+    """
+
     def __init__(self, path):
         super().__init__(path)
         self.root, self.theirs, self.mine = path, path / "theirs", path / "mine"
@@ -155,6 +161,7 @@ class Victim(Sandbox):
 
     def run_line(self, command):
         """Returns the exit code and the output. A crash or hang is a failure."""
+        # In CASES, a comma stands for a space within an argument.
         with self.start(*(word.replace(",", " ") for word in command.split())) as process:
             try:
                 if command.startswith("viewer"):
@@ -193,6 +200,7 @@ class Victim(Sandbox):
         assert state_of(self.mine) == before, why
 
     def attack(self, case, names, kind):
+        """Plants an entry of `kind` at each of `names`, and checks that `case` spares `mine`."""
         self.reset(case.start)
         for name in names:
             self.plant(name, kind)
@@ -429,7 +437,8 @@ def test_matrix(victim, key):
         name for name, entry in state_of(victim.root / case.start).items() if entry[2] is not None
     ]
     every = {*files, *present}
-    # A command stops at the first of these that it refuses.
+    # A command stops at the first of these that it refuses, and would not reach the other planted
+    # entries. They are therefore planted in separate groups.
     critical = {name for name in every if re.search(r"files\.txt|\.caps", name)}
     locks = {
         name for name in every if name.endswith(".caps-lock")

@@ -55,6 +55,8 @@ SAMPLE = [*NOISE, "privacy.level=sample", "optimizer.lr=1e-26", "recording.level
 # The real clock forces this recording level.
 SERVER = [*NOISE, "privacy.level=client", "protocol.outer_lr=1e-26", "recording.level=metrics"]
 CLIENTS = [*SERVER, "privacy.noise_at=clients"]
+#: A protocol of tests/plugins/test_federated.cpp that puts the marked row into a metric and a
+#: warning, and in its fourth round into an error.
 LEAKING = [f"plugins.load=['{os.environ['CAPS_TEST_FEDERATED']}']", "protocol.name=leaking"]
 PEERS = ["protocol.name=dsgd", "training={epochs=3, batch_size=4}"]
 #: Keys and columns that measure this machine, and differ between any two runs.
@@ -66,6 +68,7 @@ def without_measurements(pairs):
 
 
 def content(file):
+    """Returns the content of a result file, without the parts that differ between any two runs."""
     if file.name == "summary.json":
         summary = json.loads(file.read_text(), object_pairs_hook=without_measurements)
         del summary["recording"]["bytes"]  # includes the seals below
@@ -131,6 +134,7 @@ def test_no_result_has_the_training_metrics_of_a_task(sandbox):
 
 
 def test_without_privacy_the_row_reaches_the_results(sandbox):
+    """The control: shows that the comparison of the other tests does detect a leak."""
     plain, marked, _ = results(sandbox, TABLES, [*LEAKING, "optimizer.lr=1e-26"])
     for name in "summary.json", "metrics.csv", "protocol.csv", "log.txt", "run.caps":
         assert plain[name] != marked[name]

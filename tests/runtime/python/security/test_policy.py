@@ -11,7 +11,8 @@ import pytest
 from conftest import Sandbox, reserved_address
 
 SECRET = "patient-4711"
-# /proc/self/cwd gives the same absolute path different content in each process.
+# /proc/self/cwd is each process's own working directory. The head and the host can therefore have
+# different files at the same absolute path, as on two machines.
 HERE = "/proc/self/cwd"
 TABLE = "a,b,y\n" + "0.5,1,0\n1.5,2,1\n" * 4
 SCENARIO = f"""
@@ -25,6 +26,7 @@ node_path = "{HERE}/train-{{node}}.csv"
 node_sizes = [8, 8]
 """
 PLUGIN = os.path.realpath(os.environ["CAPS_TEST_ALGORITHMS"])
+# Importing this module creates the file `executed`, which shows whether untrusted code has run.
 PROTOCOL = """
 import pathlib
 import caps_runtime as caps

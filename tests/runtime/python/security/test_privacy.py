@@ -28,6 +28,7 @@ data = { name = "csv", path = "test.csv", node_path = "train-{node}.csv" }
 optimizer.lr = 1
 training.batch_size = 0
 """
+# A private run refuses a multiplier of 0, so this one is merely negligible.
 NO_NOISE = "privacy.noise_multiplier=1e-13"
 ROUND = ["protocol.name=fedavg", "training.rounds=1", "protocol.local_steps=1"]
 SAMPLE = ["privacy.level=sample", "protocol.name=allreduce_sgd", "training.steps=1"]
@@ -43,7 +44,11 @@ def write_table(file, features, labels):
 
 
 class Lab:
-    """Random tables for four nodes. Runs have no accountant, whose import is slow, unless asked."""
+    """A sandbox with random tables for four nodes.
+
+    The privacy accountant is slow to import, so a run has it only with `accounts=True`. Otherwise,
+    CAPS_PYTHON is the program `false`.
+    """
 
     def __init__(self, sandbox):
         self.sandbox, self.path = sandbox, sandbox.path
@@ -80,7 +85,10 @@ def lab(sandbox):
 
 
 def composed_epsilon(*runs):
-    """Each run is a noise multiplier, a sampling rate and a number of steps."""
+    """Returns the epsilon of dp_accounting's RDP accountant, at a delta of 1e-5.
+
+    Each run is a noise multiplier, a sampling rate and a number of steps.
+    """
     accountant = dp_accounting.rdp.RdpAccountant()
     for noise, rate, steps in runs:
         gaussian = dp_accounting.GaussianDpEvent(noise)
@@ -106,6 +114,7 @@ def rdp_epsilon(noise, rate, steps):
     ],
 )
 def test_the_noise_that_reaches_the_weights(lab, settings, factor):
+    """The noise is Gaussian, with a deviation of `factor` x noise multiplier x clipping norm."""
     settings = [*settings, "privacy.clip_norm=3"]
     quiet = lab.weights(*settings, NO_NOISE)
     noise = (lab.weights(*settings, "privacy.noise_multiplier=2") - quiet) / (2 * 3 * factor)
@@ -130,7 +139,7 @@ def test_the_largest_influence_of_a_sample_or_client(lab, settings, rows, share)
             results.append(lab.weights(*settings, NO_NOISE, f"privacy.clip_norm={clip_norm}"))
         return (results[0] - results[1]).norm() / share
 
-    # Replacing a unit removes one and adds one.
+    # Replacing a sample or client removes one and adds one, so the bound is two clipping norms.
     assert 0.099 < influence(0.1) <= 0.2 * (1 + 1e-6)
     assert influence(1e9) > 1000
 

@@ -17,7 +17,8 @@ from faults.test_recovery import node_processes_of, running, wait_for, wait_for_
 SIZES = [40, 12, 25]
 CLASSES = [[0, 1, 2], [2], [1, 2]]
 SERVER = len(SIZES)
-# /proc/self/cwd gives the same absolute path different content in each process.
+# /proc/self/cwd is each process's own working directory. The head and the hosts can therefore have
+# different files at the same absolute path, as on separate machines.
 DATA = """
 [data]
 name = "csv"
@@ -146,6 +147,8 @@ def test_hosts_match_the_simulation_and_fedavg_in_pytorch(everything, silos):
     assert losses_of(silos.head) == losses_of(everything)
 
     test = samples(9, 30, [0, 1, 2])[0]
+    # The same four rounds in plain PyTorch. The features are standardized with the statistics of
+    # the test set, as in the runtime.
     average = torch.nn.utils.parameters_to_vector(model.parameters()).detach()
     for _ in range(4):
         total = 0

@@ -1,4 +1,8 @@
-"""How far one row moves a private sum under weights that are crafted against it."""
+"""One row moves a sum of clipped gradients by a bounded amount, even under hostile weights.
+
+DP-SGD's guarantee rests on this bound. The weights are crafted so that one row overflows, which
+must not change the gradients of the other rows. See also tasks/crafted.py.
+"""
 
 import json
 

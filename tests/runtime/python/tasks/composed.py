@@ -26,6 +26,12 @@ def task(batch_norm=False, dropout=0.0):
 
 
 def signed(node, tag):
+    """Returns the node's weights, with its signature in the first 2 * MAX_NODES elements.
+
+    The signature is a one-hot vector of the node id, followed by that vector times `tag`. In a
+    mean, the first half thus holds the share of each node, and the second half its share times its
+    tag.
+    """
     vector = node.weights.clone()
     vector[: 2 * MAX_NODES] = 0
     vector[node.id], vector[MAX_NODES + node.id] = 1, tag
@@ -51,6 +57,7 @@ class Composed(caps.Protocol):
         for position, word in list(enumerate(self.operations.split()))[index:]:
             name, _, period = word.partition("/")
             if (round + 1) % int(period or 1) == 0:
+                # The tag identifies the operation and, if `punctual`, the step.
                 tag = (1 + position + 8 * (node.step % 32) * self.punctual) / 256
                 return getattr(self, name)(node, {"index": position, "round": round, "tag": tag})
         self.end_round(node)
@@ -74,7 +81,10 @@ class Composed(caps.Protocol):
         self.proceed(node, event)
 
     def adopt(self, node, mean, tag, expected=None):
-        """`expected` has the weights by node id, if they are known."""
+        """Checks the signature of a mean, and takes over the rest as the node's weights.
+
+        `expected` has the averaging weights by node id, if they are known.
+        """
         shares, tags = mean[: 2 * MAX_NODES].view(2, -1).tolist()
         if self.exact:
             assert are_close([sum(shares)], [1]), f"the weights of a mean are {shares}"

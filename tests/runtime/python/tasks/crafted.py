@@ -1,4 +1,8 @@
-"""Weights with which a head asks whether a node has a row whose first feature is positive."""
+"""An attack on DP-SGD for test_sensitivity.py.
+
+A malicious head chooses the weights so as to learn whether a node has a row whose first feature is
+positive.
+"""
 
 import sys
 

@@ -22,7 +22,10 @@ CASES = {"plain": (False, 0), "weighted": (True, 0), "clipped": (True, MAX_NORM)
 
 
 class Experts(nn.Module):
-    """Samples name their expert, but every third step uses only expert 0. None uses expert 3."""
+    """Each sample names its expert, but every third step uses only expert 0.
+
+    No sample uses expert 3, so it never has a gradient.
+    """
 
     def __init__(self, batches_per_step=1):
         super().__init__()

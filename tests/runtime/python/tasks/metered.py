@@ -55,6 +55,7 @@ def meter(executor, log, dies_after):
 
 
 def task(log, dies_after=()):
+    # A task has no reference to its executor, so find it on the call stack.
     frame = sys._getframe()
     while not hasattr(executor := frame.f_locals.get("self"), "dispatch"):
         frame = frame.f_back

@@ -1,4 +1,8 @@
-"""A task and a protocol whose executors end once at each place that has a file `die-<place>`."""
+"""A task and a protocol that kill their own executor, to test the recovery from its loss.
+
+A test selects a place in the code by creating the file `die-<place>`. The executor deletes the file
+before it dies, so it dies there only once.
+"""
 
 import os
 import signal

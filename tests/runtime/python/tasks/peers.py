@@ -101,7 +101,7 @@ class Faulty(caps.PeerProtocol):
         node.optimizer_step(node.gradient)
         if node.step == 1:
             exec(self.code, {**globals(), "self": self, "node": node, "j": node.neighbors[0]})
-        _ = calls, history, os, time  # the watch follows the names that a method uses
+        _ = calls, history, os, time  # only the globals that a method names are watched
 
 
 class CountingRequests(Faulty):

@@ -134,7 +134,10 @@ def wrapped():
 
 
 def neighbors(kind, present):
-    """Without `present`, one sample has no label, as if the batch had not drawn it."""
+    """Returns a task on one of two neighboring datasets, which differ in sample 1.
+
+    Without `present`, that sample has no label, as if the batch had not drawn it.
+    """
     dtype = torch.bfloat16 if kind == "bfloat16" else torch.float32
     inputs = 1 + torch.randn(600, 64, generator=torch.Generator().manual_seed(0))
     labels = torch.zeros(600, dtype=torch.long)

@@ -56,10 +56,12 @@ def accumulating_step(model, batch, optimizer, step):
 def log_requests(path, dies_at):
     """Appends the name of each request to a file. The executor exits once, at line `dies_at`.
 
-    The number of steps in a request "train" depends on their speed, so these count one by one.
+    How many steps one "train" request covers depends on the machine's speed. The log therefore has
+    a line for each step, and none for a request that only continues the training.
     """
     import sys
 
+    # A task has no reference to its executor, so find it on the call stack.
     frame = sys._getframe()
     while not hasattr(executor := frame.f_locals.get("self"), "dispatch"):
         frame = frame.f_back

@@ -39,7 +39,11 @@ def recipe(kind, nodes, prefetch=0):
 
 
 def seen_by_node_1(sandbox):
-    """Returns the positions in its part of the stream. Dry runs use the part of node 0."""
+    """Returns the positions in node 1's part of the stream that it has trained on.
+
+    The three nodes take the stream's numbers in turn. Node 0 is unsuitable for this check, because
+    dry runs also read its part.
+    """
     numbers = map(int, (sandbox.path / "seen").read_text().split())
     return [number // 3 for number in numbers if number % 3 == 1]
 
@@ -107,6 +111,8 @@ def test_prefetching_keeps_the_bits_and_leaves_no_process(sandbox, sampler, sett
     )
     assert_close(sandbox.weights("ahead", node), sandbox.weights(node=node), atol=0, rtol=0)
     readers = [file.name.removeprefix("reader-") for file in sandbox.path.glob("reader-*")]
+    # One executor in the first run; in the second, two executors with two prefetching processes
+    # each.
     assert len(readers) == 1 + 2 * (1 + 2)
     assert not any(Path("/proc", pid).exists() for pid in readers)
 

@@ -20,7 +20,7 @@ SCENARIO = {
     "optimizer": {"lr": 0.02},
 }
 UNEVEN = {"compute.step_time": "10ms", "compute.step_time_std": "4ms", "link.latency": "2ms"}
-# Only the first evaluation is an improvement, so the third ends the run.
+# With this min_delta, only the first evaluation is an improvement, so the third ends the run.
 THIRD = {"stopping.metric": "loss", "stopping.patience": 2, "stopping.min_delta": 100}
 EPOCHS = {"training.epochs": 8}
 ROUNDS = {"training.rounds": 8}

@@ -80,7 +80,7 @@ def test_groups_and_a_scheduler_match_ddp(sandbox, ddp, settings, node):
     ],
 )
 def test_one_node_follows_a_plain_loop_and_logs_its_rate(sandbox, settings, batches):
-    if batches == 2:  # a node with half the samples repeats its batch within an epoch
+    if batches == 2:  # with twice the samples, an epoch has two steps on the same batch
         (sandbox.path / "twice.py").write_text(
             "import torch_optimizers as x\n"
             "def make_task(**fields):\n"

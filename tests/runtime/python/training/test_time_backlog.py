@@ -60,7 +60,7 @@ def test_an_early_stop_overruns_by_at_most_two_rounds(sandbox, processes):
 
 @pytest.mark.parametrize("processes", [1, 2])
 def test_sigterm_saves_the_weights_during_an_evaluation(sandbox, processes):
-    """The first evaluation would take minutes."""
+    """The first evaluation would take minutes, so the weights must be saved without it."""
     data = "data={name='synthetic', train=64, test=500000, height=2, width=2}"
     settings = data, "model.hidden=[1500, 1500]", "evaluation.batch_size=1"
     log, weights = sandbox.path / "out/log.txt", sandbox.path / "out/1.safetensors"

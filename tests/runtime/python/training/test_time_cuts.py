@@ -1,4 +1,7 @@
-"""`training.duration` and `evaluation.interval` with each protocol, with faults, on both clocks."""
+"""`training.duration` and `evaluation.interval` with each protocol, with faults, on both clocks.
+
+A cut is the set of models that one evaluation scores. Here, most cuts are taken at equal times.
+"""
 
 import json
 

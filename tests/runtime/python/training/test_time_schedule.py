@@ -30,7 +30,10 @@ def rates(box, node=0):
 
 
 def cosine_at_cuts(rate, step_ms):
-    """The rates of the steps that end at the ten evaluations."""
+    """Returns the rates of the steps that end at the ten evaluations, 40 ms apart.
+
+    Each rate follows the whole percent of the 400 ms that had passed when its step began.
+    """
     percents = [(40 * cut - step_ms) // 4 for cut in range(1, 11)]
     return pytest.approx(
         [rate * (1 + math.cos(math.pi * percent / 100)) / 2 for percent in percents]

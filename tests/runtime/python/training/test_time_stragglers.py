@@ -28,6 +28,7 @@ def test_steps_per_second_with_one_straggler_among_16(sandbox, protocol, slowdow
     summary = caps.load(sandbox.path / "out").summary
     assert summary["status"] == "ok"
     assert summary["virtual_seconds"] == pytest.approx(steps / 100)
+    # All-reduce runs at the pace of the straggler. Otherwise, the other 15 nodes keep their pace.
     kept = 1 / slowdown if protocol == "allreduce_sgd" else (15 + 1 / slowdown) / 16
     assert summary["steps"] == round(kept * 16 * steps)
 

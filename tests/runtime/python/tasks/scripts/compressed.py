@@ -50,7 +50,10 @@ class Given(nn.Module):
 
 
 def check_mean(gradients, rtol, **options):
-    """The tolerance is relative, so zeros and non-finite values must be exact."""
+    """Compares the compressed mean of the ranks' `gradients` with that of plain DDP.
+
+    The tolerance is relative, so zeros and non-finite values must be exact.
+    """
     pair = both(Given(gradients), **options)
     for model in pair:
         model(gradients).backward()
@@ -112,7 +115,10 @@ def adam(model):
 
 
 def check_training(loop, module=None, **options):
-    """After the first step, DDP rebuilds its one bucket as several."""
+    """Compares the weights after `loop` with those of plain DDP.
+
+    The small bucket size makes DDP rebuild its one bucket as several after the first step.
+    """
     pair = both(module or network(), bucket_cap_mb=0.001, **options)
     start = flat(pair[0].parameters())
     for model in pair:
@@ -139,7 +145,10 @@ def scaled_loss(model):
 
 
 def check_checkpoint():
-    """The buckets of these models are fixed, so that the order of each sum is too."""
+    """Training that resumes from a checkpoint must give the same bits.
+
+    With `find_unused_parameters`, DDP keeps its buckets fixed, and thus the order of each sum.
+    """
     first, second = (both(network(), find_unused_parameters=True)[1] for _ in range(2))
     train(first, optimizer := adam(first), range(2))
     torch.save(first, io.BytesIO())

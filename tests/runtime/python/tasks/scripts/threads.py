@@ -13,6 +13,7 @@ dist.init_process_group("gloo")
 rank, size = dist.get_rank(), dist.get_world_size()
 model = torch.nn.Linear(8, 8)
 optimizer = torch.optim.SGD(model.parameters(), lr=0.1)
+# The seconds of a ring all-reduce: 2 (size - 1) messages in sequence.
 ALL_REDUCE = 2 * (size - 1) * 0.005
 
 
