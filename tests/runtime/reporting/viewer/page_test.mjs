@@ -798,6 +798,19 @@ await test("follows a run to its end", async () => {
   await run.end();
 });
 
+await longTest("returns from the tour on Escape", async () => {
+  const page = await open();
+  const title = await page.title();
+  await page.keyboard.press("?");
+  await page.click('button:has-text("tour")');
+  await page.waitForSelector(".tour");
+  assert.notEqual(await page.title(), title);
+  await page.keyboard.press("Escape");
+  await page.waitForFunction((own) => document.title === own, title);
+  assert.equal(await page.locator(".tour").count(), 0);
+  await page.context().close();
+});
+
 await longTest("shows the tour on the first visit", async () => {
   const tourServer = await view([]);
   const page = await open("", { from: tourServer, toured: false });

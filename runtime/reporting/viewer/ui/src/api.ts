@@ -244,10 +244,8 @@ export interface CommandResult {
   answer: Record<string, unknown> & { event?: RunEvent | null; note?: string };
 }
 
-export class ConnectionError extends Error {}
-
-/** Calls an endpoint. Throws the server's error message, or a `ConnectionError`
- * if the server does not answer. */
+/** Calls an endpoint. Throws the server's error message, or advice to restart
+ * the server if it does not answer. */
 export async function request<T>(endpoint: string, params: object): Promise<T> {
   const token = new URLSearchParams(location.search).get("token") ?? "";
   let response: Response;
@@ -258,7 +256,7 @@ export async function request<T>(endpoint: string, params: object): Promise<T> {
       body: JSON.stringify(params),
     });
   } catch {
-    throw new ConnectionError(
+    throw new Error(
       "Cannot reach the server. Restart caps_runtime viewer.",
     );
   }

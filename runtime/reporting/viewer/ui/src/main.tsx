@@ -170,7 +170,11 @@ async function start(): Promise<void> {
   // Build the page. The graph and the timeline draw on canvases, and the other
   // panels are Preact components.
   const body = document.body;
-  document.title = `${run.name} – CaPS`;
+  const showTitle = () => {
+    document.title = `${store.state.run.name} – CaPS`;
+  };
+  showTitle();
+  store.subscribe(showTitle);
   const head = appendElement("top", body);
   const stage = appendElement("stage", body, "main");
   const network = appendElement("network", stage);
@@ -237,7 +241,7 @@ async function start(): Promise<void> {
   );
   new Graph(graph, store, cursor, player);
   new Timeline(timeline, tip, store, cursor);
-  installShortcuts(store, cursor, player);
+  installShortcuts(store, cursor, player, endTour);
   syncUrlState(store);
   if (run.events === 0) return;
   cursor.refresh();

@@ -33,8 +33,6 @@ export class Player {
   #lanes: CoalescingClient<Lanes>;
   #lastFrameAt = 0;
   #lastRefreshAt = 0;
-  /** Number of frames played. */
-  frames = 0;
 
   constructor(
     private readonly store: Store,
@@ -110,7 +108,6 @@ export class Player {
       this.#chunks.length === 0
         ? from
         : Math.min(from + elapsed * speed, run.end);
-    ++this.frames;
     // The playhead moves in every frame, but the nodes' states need a request,
     // so refresh those only about eight times per second.
     if (now - this.#lastRefreshAt > 120 || time === run.end) {

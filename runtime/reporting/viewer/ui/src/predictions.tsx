@@ -5,8 +5,8 @@ import type { Store } from "./store";
 import { formatNumber } from "./format";
 
 /** Formats a class or token with visible whitespace. */
-function label(x: number | string) {
-  return String(x).replace(" ", "␣").replace("\n", "↵").replace("\t", "⇥");
+function label(name: number | string) {
+  return String(name).replace(" ", "␣").replace("\n", "↵").replace("\t", "⇥");
 }
 
 /** Shows a node's predictions on test samples, and first-layer activations for
@@ -28,16 +28,16 @@ export function PredictionsTab({
   if (!response) return <p class="muted">Loading the data…</p>;
   const [height = 1, width = 1] = response.shape.slice(-2);
   const correct = response.samples.filter(
-    (x) => x.classes?.[0]?.[0] === x.target,
+    (sample) => sample.classes?.[0]?.[0] === sample.target,
   ).length;
   return (
     <>
-      {response.samples[0]?.classes && (
-        <p class="muted">
-          {correct} of {response.samples.length} test samples classified
-          correctly.
-        </p>
-      )}
+      <p class="muted">
+        {response.samples[0]?.classes &&
+          `${correct} of ${response.samples.length} test samples classified correctly. `}
+        These predictions use the node's own parameters. The test metrics may
+        score another model, such as that of the last complete round.
+      </p>
       <ul class="samples">
         {response.samples.map(({ pixels, context, target, classes, output }) => (
           <li class={classes && classes[0]?.[0] !== target ? "wrong" : ""}>

@@ -13,6 +13,7 @@ export function installShortcuts(
   store: Store,
   cursor: Cursor,
   player: Player,
+  endTour: () => void,
 ): void {
   // Moves up or down the timeline's lanes, and wraps around at the ends.
   const moveSelection = (delta: number) => {
@@ -48,12 +49,14 @@ export function installShortcuts(
     t: () => toggleTheme(),
     "/": () => document.getElementById("prompt")?.focus(),
     "?": () => store.set({ help: !store.state.help }),
-    Escape: () =>
-      store.set(
-        store.state.help || store.state.breakdown
-          ? { help: false, breakdown: false }
-          : { node: null, chain: [], tour: null, error: "" },
-      ),
+    Escape: () => {
+      if (store.state.help || store.state.breakdown) {
+        store.set({ help: false, breakdown: false });
+        return;
+      }
+      store.set({ node: null, chain: [], error: "" });
+      if (store.state.tour !== null) endTour();
+    },
   };
   addEventListener("keydown", (e) => {
     const target = e.target as HTMLElement;
