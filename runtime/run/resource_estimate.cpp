@@ -284,6 +284,17 @@ double run_snapshots(const run_plan& plan, const memory_cost& state) {
                                               : due_run_snapshots(plan, state);
 }
 
+/// How often the recorder keeps the nodes' parameters between start and end.
+int64_t intermediate_node_snapshots(const run_plan& plan) {
+  auto rounds = snapshot_rounds(plan);
+  if (auto frequency = intervals_of(plan).snapshots;
+      frequency.per_epoch > 0 || frequency.is_required)
+    return rounds;
+  return std::min(rounds,
+                  (estimated_steps(plan) - 1)
+                    / std::max<int64_t>(1, plan.scenario.recording_steps));
+}
+
 /// The raw size of the parameter snapshots in the recording.
 double node_snapshot_bytes(const run_plan& plan) {
   const auto& scenario = plan.scenario;
@@ -291,12 +302,7 @@ double node_snapshot_bytes(const run_plan& plan) {
   if (!records_events(plan)
       || vector_bytes(plan) > static_cast<double>(budget.snapshot_bytes_max()))
     return 0;
-  auto rounds = snapshot_rounds(plan);
-  if (auto frequency = intervals_of(plan).snapshots;
-      frequency.per_epoch == 0 && !frequency.is_required)
-    rounds
-      = std::min(rounds, (estimated_steps(plan) - 1)
-                           / std::max<int64_t>(1, scenario.recording_steps));
+  auto rounds = intermediate_node_snapshots(plan);
   // Equal initial parameters are stored once.
   auto first = scenario.shared_init ? vector_bytes(plan) : reported_bytes(plan);
   return first + static_cast<double>(rounds + 1) * reported_bytes(plan);
@@ -373,18 +379,28 @@ double resident_bytes() {
                              + std::min(own.file, library_bytes_max));
 }
 
+/// The memory in which the recorder queues and compresses parameter snapshots.
+double recorder_memory(const run_plan& plan) {
+  // The recorder refers to the nodes' own vectors. These take extra memory only
+  // once training has replaced them, which never happens to the final ones.
+  auto has_intermediate = intermediate_node_snapshots(plan) > 0;
+  auto queued = has_intermediate ? reported_bytes(plan) : 0;
+  auto delta_bases = has_intermediate || !plan.scenario.shared_init
+                       ? reported_bytes(plan)
+                       : vector_bytes(plan);
+  auto row_buffers = 2 * vector_bytes(plan);
+  return std::min(queued, 2.0 * recorder::queued_bytes_max)
+         + std::min(delta_bases,
+                    static_cast<double>(snapshot_encoder::base_bytes_max))
+         + row_buffers;
+}
+
 double output_memory(const run_plan& plan, const memory_cost& state) {
   auto result = 0.0;
   if (plan.scenario.evaluation_mean_model && plan.training.servers.empty())
     result += vector_bytes(plan);
-  if (auto snapshots = node_snapshot_bytes(plan); snapshots > 0) {
-    constexpr auto bases_max
-      = static_cast<double>(snapshot_encoder::base_bytes_max);
-    // Queued versions, delta bases, and the buffers of one row.
-    result += std::min(reported_bytes(plan), 2.0 * recorder::queued_bytes_max)
-              + std::min(reported_bytes(plan), bases_max)
-              + 2 * vector_bytes(plan);
-  }
+  if (node_snapshot_bytes(plan) > 0)
+    result += recorder_memory(plan);
   if (run_snapshots(plan, state) > 0)
     result += 1.1 * run_snapshot_bytes(plan, state);
   return result;

@@ -46,14 +46,13 @@ memory_cost neighbor_compression::with_replicas(memory_cost cost,
     return cost;
   // A replica is the copy of a vector that is reconstructed from compressed
   // messages. For each neighbor and field, a node has one replica per
-  // direction, and its last message before and after compression. The result
-  // holds the vectors in memory, the vectors in a snapshot, and the relative
-  // size of a compressed message.
+  // direction, and its last message before and after compression.
   auto message = size_of_stream(compressor).message;
-  auto replicas
-    = fields * (3 + message) * static_cast<double>(node.in_neighbors.size());
-  auto [kept, most, unused] = cost;
-  return {kept + replicas, most + replicas, message};
+  auto streams = fields * static_cast<double>(node.in_neighbors.size());
+  // If the size of a message varies, the peak comes when nothing is left out.
+  auto largest = compressor.traits().fixed_size ? message : 1;
+  return {cost.resident + streams * (3 + largest),
+          cost.stored + streams * (3 + message), message};
 }
 
 round_cost exchange_cost(const node_setting& node, double vectors) {
