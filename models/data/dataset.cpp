@@ -20,7 +20,8 @@ batch dataset::gather_on(c10::Device device, std::span<const int64_t> indices,
                          random_stream* stream) const {
   if (device.is_cpu())
     return gather(indices, dtype, augmentation, stream);
-  auto copy = is_decoded() ? copies_->find(*this, dtype, device) : nullptr;
+  auto copy
+    = may_cache_on_device() ? copies_->find(*this, dtype, device) : nullptr;
   // Leave invalid augmentation to the host path, which reports the error.
   if (copy != nullptr
       && (!augmentation.enabled()

@@ -94,9 +94,9 @@ public:
   /// data.
   virtual std::vector<double> black() const { return {}; }
 
-  /// Whether `gather_on` may cache the whole dataset on a device. False if
+  /// Whether `gather_on` may copy the whole dataset to a device. False if
   /// samples must be decoded, or should be read only on demand.
-  virtual bool is_decoded() const { return true; }
+  virtual bool may_cache_on_device() const { return true; }
 
   /// A hash of every sample and target, in order. The default gathers them all.
   virtual uint64_t digest() const;

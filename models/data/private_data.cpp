@@ -172,7 +172,7 @@ public:
 
   /// Returns false to keep the dataset out of a GPU's cache, which would read
   /// the samples of all nodes.
-  bool is_decoded() const override { return false; }
+  bool may_cache_on_device() const override { return false; }
 
   uint64_t digest() const override {
     return hash_ranges(sizes_, schema_.sample);
@@ -279,7 +279,7 @@ public:
   int64_t size() const override { return size_; }
   data_shape shape() const override { return shape_; }
   std::span<const int64_t> labels() const override { return {}; }
-  bool is_decoded() const override { return false; }
+  bool may_cache_on_device() const override { return false; }
 
   batch gather(std::span<const int64_t> indices, at::ScalarType dtype,
                const augmentation&, random_stream*) const override {

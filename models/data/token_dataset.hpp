@@ -32,7 +32,7 @@ public:
                random_stream* stream) const override;
 
   /// False, so that the corpus is not cached on a device as int64 ids.
-  bool is_decoded() const override { return false; }
+  bool may_cache_on_device() const override { return false; }
 
   uint64_t digest() const override { return digest_; }
 

@@ -33,7 +33,7 @@ public:
 
   using dataset::gather;
 
-  bool is_decoded() const override { return decoded_; }
+  bool may_cache_on_device() const override { return decoded_; }
 
   mutable int gathered = 0;
 
