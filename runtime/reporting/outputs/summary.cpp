@@ -25,23 +25,19 @@ namespace caps {
 
 namespace {
 
-json_object to_json(const std::optional<double>& value) {
-  return value ? json_object(*value) : json_object(nullptr);
-}
-
 json_object to_json(const metrics_row& row, const metric_names& names,
                     progress_unit unit) {
   json_object result{{"node", row.node},
                      {position_key(unit), row.position},
                      {"step", row.step},
-                     {"lr", to_json(row.learning_rate)},
+                     {"lr", json_number(row.learning_rate)},
                      {"train_samples", row.train_samples},
                      {"bytes_sent", row.bytes_sent},
                      {"messages_sent", row.messages_sent}};
   for (const auto& name : names) {
-    result["train_" + name] = to_json(row.train.get(name));
-    result["val_" + name] = to_json(row.validation.get(name));
-    result["test_" + name] = to_json(row.test.get(name));
+    result["train_" + name] = json_number(row.train.get(name));
+    result["val_" + name] = json_number(row.validation.get(name));
+    result["test_" + name] = json_number(row.test.get(name));
   }
   return result;
 }
@@ -82,10 +78,11 @@ json_object to_json(const view_row& view) {
 }
 
 json_object to_json(const availability::costs& costs) {
-  return {{"goodput", to_json(costs.goodput)},
-          {"missed_updates", costs.missed_updates},
-          {"longest_stall_seconds", costs.longest_stall},
-          {"longest_state_transfer_seconds", to_json(costs.longest_transfer)}};
+  return {
+    {"goodput", json_number(costs.goodput)},
+    {"missed_updates", costs.missed_updates},
+    {"longest_stall_seconds", costs.longest_stall},
+    {"longest_state_transfer_seconds", json_number(costs.longest_transfer)}};
 }
 
 json_object to_json(const recording_outcome& outcome) {
@@ -133,8 +130,8 @@ void add_throughput(json_object& out, const throughput::results& measured) {
   if (!measured.host_profile.empty())
     out["host_profile"] = measured.host_profile;
   out["step_time_source"] = measured.step_time_source;
-  out["compute_utilization"] = to_json(measured.compute_utilization);
-  out["tokens_per_second"] = to_json(measured.tokens_per_second);
+  out["compute_utilization"] = json_number(measured.compute_utilization);
+  out["tokens_per_second"] = json_number(measured.tokens_per_second);
   out["bytes_between_sites"] = measured.bytes_between_sites
                                  ? count_json(*measured.bytes_between_sites)
                                  : json_object(nullptr);
@@ -270,7 +267,7 @@ void summary::finish(const run_end& end) {
   if (throughput_ != nullptr)
     add_throughput(out, throughput_->conclude());
   // The quality of the result, without the nodes that were lost or have left.
-  out["consensus_distance"] = to_json(consensus_distance_);
+  out["consensus_distance"] = json_number(consensus_distance_);
   for (auto node : end.excluded_nodes)
     result_nodes_.erase(node);
   if (run_.facts.has_model)
@@ -282,7 +279,7 @@ void summary::finish(const run_end& end) {
   if (!run_.selection.directions.empty())
     out[metric_directions_key] = run_.selection.directions;
   for (const auto& [key, value] : metrics.fields(run_.selection))
-    out[key] = to_json(value);
+    out[key] = json_number(value);
   if (privacy_ != nullptr) {
     out["privacy"] = privacy_->json();
     out["epsilon"] = json_object(out["privacy"]["epsilon"]);

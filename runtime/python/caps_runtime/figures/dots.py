@@ -21,8 +21,6 @@ _DOT_OFFSET = 0.115
 #: The position of missing results, as a fraction of the axis length.
 _MISSING_POSITION = 1.12
 _LABEL_CHARACTERS = 40
-#: Larger values would overflow the arithmetic of matplotlib's axes.
-_MAGNITUDE_MAX = 1e200
 
 
 class Dot(NamedTuple):
@@ -39,7 +37,7 @@ class Dot(NamedTuple):
 
     @property
     def is_on_axis(self) -> bool:
-        return abs(self.value) <= _MAGNITUDE_MAX
+        return abs(self.value) <= style.MAGNITUDE_MAX
 
 
 @dataclass
@@ -115,7 +113,7 @@ def _marker(color: str) -> dict[str, Any]:
 
 def _draw_dot(axes: Axes, dot: Dot, y: float, color: str, tooltip: str) -> None:
     artists: list[Artist] = []
-    if abs(dot.reference) <= _MAGNITUDE_MAX:
+    if abs(dot.reference) <= style.MAGNITUDE_MAX:
         artists += axes.plot(dot.reference, y, **_marker(color), markerfacecolor="none")
     if not dot.is_on_axis:
         beside = Line2D(
@@ -124,7 +122,7 @@ def _draw_dot(axes: Axes, dot: Dot, y: float, color: str, tooltip: str) -> None:
         artists.append(axes.add_artist(beside))
     else:
         artists += axes.plot(dot.value, y, **_marker(color))
-        if 0 < dot.spread <= _MAGNITUDE_MAX:
+        if 0 < dot.spread <= style.MAGNITUDE_MAX:
             axes.plot(
                 [dot.value - dot.spread, dot.value + dot.spread], [y, y], color=color, linewidth=0.8
             )

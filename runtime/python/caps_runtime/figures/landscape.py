@@ -18,6 +18,7 @@ from matplotlib.ticker import MaxNLocator
 
 from .. import _files
 from . import style
+from .picture import label
 
 _AXES = ("\N{GREEK SMALL LETTER ALPHA}", "\N{GREEK SMALL LETTER BETA}")
 _LEVELS_MAX = 12
@@ -227,20 +228,14 @@ def _line_style(index: int) -> dict[str, Any]:
     }
 
 
-def _label(text: str) -> str:
-    if len(text) > _NAME_CHARACTERS_MAX:
-        text = text[: _NAME_CHARACTERS_MAX - 1] + "\N{HORIZONTAL ELLIPSIS}"
-    return style.literal(text)
-
-
 def _titled_figure(landscape: Landscape) -> tuple[Figure, float]:
     """Return a figure with title and legend, and the share of its height that the legend takes."""
-    names = [_label(name) for name in landscape.trajectories]
+    names = [label(name, _NAME_CHARACTERS_MAX) for name in landscape.trajectories]
     columns = max(1, _LEGEND_ROW_CHARACTERS // (max(map(len, names), default=0) + 8))
     names = names[: columns * _LEGEND_ROWS_MAX]
     legend_height = 0.1 + 0.19 * math.ceil(len(names) / columns)  # in inches
     figure = style.new_figure(6.6, 5.8 + legend_height)
-    figure.suptitle(_label(landscape.title), fontsize=10.5, fontweight="bold")
+    figure.suptitle(label(landscape.title, _NAME_CHARACTERS_MAX), fontsize=10.5, fontweight="bold")
     if names:
         lines = [Line2D([], [], **_line_style(index)) for index in range(len(names))]
         figure.legend(lines, names, loc="lower center", ncol=columns)

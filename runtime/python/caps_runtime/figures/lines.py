@@ -22,8 +22,6 @@ Coordinates = Union[Sequence[Optional[float]], np.ndarray]
 _MARKERS_MAX = 30
 #: Longer lines are downsampled.
 _POINTS_MAX = 800
-#: Larger values, as in a diverged run, would overflow the arithmetic of matplotlib's axes.
-_MAGNITUDE_MAX = 1e200
 #: The least ratio of the largest to the smallest value on a logarithmic axis.
 _LOG_RATIO_MIN = 50
 
@@ -178,7 +176,7 @@ def _draw_line(axes: Axes, line: Line, steps: bool) -> Artist:
 def _drawable(values: Coordinates) -> np.ndarray:
     """Return the values as floats, with NaN for those that are missing, infinite or too large."""
     array = np.asarray(values, float)
-    return np.where(np.abs(array) <= _MAGNITUDE_MAX, array, np.nan)
+    return np.where(np.abs(array) <= style.MAGNITUDE_MAX, array, np.nan)
 
 
 def _downsampled(values: Coordinates, steps: bool) -> np.ndarray:

@@ -40,6 +40,8 @@ DASHES: tuple[str | tuple[int, tuple[float, ...]], ...] = (
     (0, (1, 3)),
 )
 INK, QUIET, FRAME, GRID, PAPER = "#24292f", "#57606a", "#8c959f", "#d8dee4", "#ffffff"
+#: Larger values, as in a diverged run, would overflow the arithmetic of matplotlib's axes.
+MAGNITUDE_MAX = 1e200
 #: The sequential color scale. Text in `INK` is legible on all of it.
 SHADES = LinearSegmentedColormap.from_list("caps", ["#f7fbfd", "#4799c8"], N=16)
 
