@@ -314,6 +314,7 @@ void server_cuts::visit_state(state_visitor& visitor,
                 [&](evaluation_report& part) { visit_field("part", part); });
             });
   visit_field("server_model", server_model_);
+  visit_field("fallback", fallback_);
   visit_map(visitor, "awaiting_server", awaiting_server_,
             [&](evaluation_report& report) { visit_field("report", report); });
   visit_map(visitor, "personal_models", personal_models_,

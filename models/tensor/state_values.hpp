@@ -72,10 +72,12 @@ void visit_optional(state_visitor& visitor, std::string_view name,
   }
   visitor.enter(name);
   visit_value(visitor, "present", present);
-  if (present)
-    element("value", value ? *value : value.emplace());
-  else
+  if (!present)
     value.reset();
+  else if (!value)
+    value = T{}; // Clang rejects `emplace()` for some nested classes
+  if (present)
+    element("value", *value);
   visitor.leave();
 }
 

@@ -402,9 +402,8 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
   if (auto warnings = released_warnings(plan, options); !warnings.empty())
     metadata.meta["warnings"] = nlohmann::json(warnings).dump(
       -1, ' ', false, nlohmann::json::error_handler_t::replace);
-  // "told" is the number of events whose order the parent's recording dictated.
   if (options.prefix_length > 0)
-    metadata.meta["told"] = std::to_string(options.prefix_length);
+    metadata.meta["prefix_length"] = std::to_string(options.prefix_length);
   return &all.add<recorder>(std::move(recorder_settings), std::move(metadata));
 }
 

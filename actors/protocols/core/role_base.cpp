@@ -28,23 +28,6 @@ void visit_queued(state_visitor& visitor, auto& computations) {
              });
 }
 
-/// Visits whether `work` is present as `flag`, and its content as `name`.
-template <class Computation>
-void visit_computation(state_visitor& visitor, std::string_view flag,
-                       std::string_view name,
-                       std::optional<Computation>& work) {
-  auto is_present = work.has_value();
-  visit_value(visitor, flag, is_present);
-  if (!is_present) {
-    work.reset();
-    return;
-  }
-  // Clang rejects `emplace()` for a nested class with member initializers.
-  if (!work)
-    work = Computation{};
-  visit_nested(visitor, name, *work);
-}
-
 } // namespace
 
 role_base::role_base(node_context& node, std::string_view protocol_name)
@@ -648,9 +631,7 @@ void role_base::enter_phase(phase other) {
 }
 
 void role_base::phase::visit_state(state_visitor& visitor, node_context& node) {
-  visitor.enter("work");
-  visit_computation(visitor, "present", "value", work);
-  visitor.leave();
+  visit_value(visitor, "work", work);
   visit_queued(visitor, queued);
   visit_list(visitor, "waits", waits, {},
              [&](const std::string& index, pending_wait& wait) {
@@ -928,7 +909,7 @@ void role_base::visit_state(state_visitor& visitor) {
   visit_value(visitor, "is_used", is_used);
   if (!is_used)
     return;
-  visit_computation(visitor, "computes", "computation", computation_);
+  visit_value(visitor, "computation", computation_);
   visit_queued(visitor, queued_);
   visit_value(visitor, "is_held", is_held_);
   visit_value(visitor, "has_uncounted_step", has_uncounted_step_);

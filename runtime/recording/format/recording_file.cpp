@@ -219,7 +219,7 @@ std::optional<std::string> recording_file::meta(std::string_view key) {
 }
 
 void recording_file::read_nodes() {
-  query rows{*this, "SELECT id, role, name, neighbours FROM node ORDER BY id"};
+  query rows{*this, "SELECT id, role, name, neighbors FROM node ORDER BY id"};
   while (rows.next()) {
     recorded_node entry;
     entry.id = rows.integer(0).value_or(-1);

@@ -12,7 +12,7 @@ constexpr std::array<recording_table, 8> tables{{
   {"meta", "CREATE TABLE meta(key TEXT PRIMARY KEY, value TEXT NOT NULL) "
            "STRICT, WITHOUT ROWID"},
   {"node", "CREATE TABLE node(id INTEGER PRIMARY KEY, role TEXT NOT NULL, name "
-           "TEXT NOT NULL, neighbours TEXT NOT NULL) STRICT"},
+           "TEXT NOT NULL, neighbors TEXT NOT NULL) STRICT"},
   {"event",
    "CREATE TABLE event(sequence INTEGER PRIMARY KEY, time INTEGER NOT NULL, "
    "wall INTEGER NOT NULL, kind TEXT NOT NULL, source INTEGER NOT NULL, "

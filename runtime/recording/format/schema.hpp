@@ -46,13 +46,14 @@ struct recording_table {
 /// - with several processes: processes (the count), placement (a JSON array of
 ///   each process's nodes), clock_uncertainty (error bound of the alignment of
 ///   the hosts' clocks)
-/// - in a fork: changes (a JSON array of {after, set}), told (the number of
+/// - in a fork: changes (a JSON array of {after, set}), prefix_length (the
+/// number of
 ///   leading events whose order comes from a real-clock recording), parent
 ///   ({path, after, time, fingerprint}; see replay/fork_parent.hpp)
 /// - after the run: ended ({code, text, status, warnings, excluded_nodes}),
 ///   events (the count), chain (of the last event)
 ///
-/// `node`: role ("peer", "worker", "parameter_server"), name, neighbours (the
+/// `node`: role ("peer", "worker", "parameter_server"), name, neighbors (the
 /// out-neighbors as a JSON array).
 ///
 /// `event`:

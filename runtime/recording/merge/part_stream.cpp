@@ -67,7 +67,7 @@ recording_metadata merged_metadata(const part_stream_list& parts) {
   result.meta["level"]
     = first.is_head() ? "events" : first.file.meta("level").value_or("events");
   query nodes{source_file,
-              "SELECT id, role, name, neighbours FROM node ORDER BY id"};
+              "SELECT id, role, name, neighbors FROM node ORDER BY id"};
   while (nodes.next())
     result.nodes.push_back(
       {static_cast<node_id>(nodes.integer(0).value_or(no_node)), nodes.text(1),

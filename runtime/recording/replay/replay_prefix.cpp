@@ -20,7 +20,7 @@
 namespace caps {
 
 int64_t replay_prefix_length(recording_file& file) {
-  return std::atoll(file.meta("told").value_or("0").c_str());
+  return std::atoll(file.meta("prefix_length").value_or("0").c_str());
 }
 
 replay_prefix::replay_prefix(recording_file& file, replay_driver& driver,

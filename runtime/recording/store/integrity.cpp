@@ -240,7 +240,7 @@ private:
       auto key = row.text();
       meta_[key] = row.text();
     }
-    query others{file_, "SELECT id, role, name, neighbours FROM node"};
+    query others{file_, "SELECT id, role, name, neighbors FROM node"};
     while (others.next()) {
       typed_columns row{others, path_, "node"};
       auto id = row.node();

@@ -121,7 +121,7 @@ void recording_writer::read_metadata() {
   SQLite::Statement meta{*database_, "SELECT key, value FROM meta"};
   while (meta.executeStep())
     metadata_.meta[meta.getColumn(0)] = meta.getColumn(1).getString();
-  SQLite::Statement nodes{*database_, "SELECT id, role, name, neighbours FROM "
+  SQLite::Statement nodes{*database_, "SELECT id, role, name, neighbors FROM "
                                       "node ORDER BY id"};
   while (nodes.executeStep())
     metadata_.nodes.push_back(

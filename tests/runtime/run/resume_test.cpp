@@ -80,7 +80,7 @@ void truncate_run(const fs::path& results, int64_t last) {
                          "('ended', 'events', 'chain')"};
     while (meta.next())
       metadata.meta[meta.text(0)] = meta.text(1);
-    query nodes{original, "SELECT id, role, name, neighbours FROM node"};
+    query nodes{original, "SELECT id, role, name, neighbors FROM node"};
     while (nodes.next())
       metadata.nodes.push_back({static_cast<node_id>(*nodes.integer(0)),
                                 nodes.text(1), nodes.text(2), nodes.text(3)});

@@ -307,7 +307,7 @@ answer show_summary(session& debugger, const recorded_node& node) {
                             is_named ? ", " + node.name : "",
                             fmt::join(node.neighbors, ", "));
   result.json = {{"node", node.id},   {"role", node.role},
-                 {"name", node.name}, {"neighbours", node.neighbors},
+                 {"name", node.name}, {"neighbors", node.neighbors},
                  {"step", mine.step}, {"inbox", waiting},
                  {"event", nullptr}};
   result.text

@@ -315,6 +315,27 @@ def test_fork_of_an_elastic_run_injects_the_remaining_faults(sandbox):
         assert_verifies(sandbox, "fork")
 
 
+def test_edges_that_a_view_adds_after_a_change_have_the_default_link(sandbox):
+    # Once the center of the star has left, the other nodes need new edges.
+    star = "topology.kind=star", "link.latency=20ms", 'fault=[{kind="leave", node=0, at="500ms"}]'
+    sandbox.train("tiny", *star)
+    fork(sandbox, "200ms", "link.latency=20ms")
+    assert results(sandbox, "fork") == results(sandbox, "out")
+    # This one starts from a snapshot that was taken after the change.
+    fork(sandbox, "1s", source="fork", out="again")
+    assert results(sandbox, "again") == results(sandbox, "out")
+
+
+def test_a_fork_saves_the_last_model_of_a_server_that_stays_down(sandbox):
+    settings = ["protocol.name=sync_sgd", "training={duration='1s', batch_size=20}"]
+    settings += ["checkpoint={}", "evaluation.interval=400ms", "recording.snapshot_every_steps=10"]
+    settings += ['fault=[{kind="restart", node=5, at="700ms", duration="5s"}]']
+    sandbox.train("tiny", *settings, code=5)
+    fork(sandbox, "690ms", code=5)  # from a snapshot after the only evaluation
+    saved, forked = (sandbox.weights(out, node=5) for out in ("out", "fork"))
+    assert all(tensor.equal(forked[name]) for name, tensor in saved.items())
+
+
 def test_fork_replaces_the_faults_of_an_elastic_simulation(sandbox):
     restart = 'fault=[{kind="restart", node=1, at="300ms", duration="50ms"}]'
     sandbox.train("tiny", restart, out="reference")

@@ -124,7 +124,7 @@ def test_the_command_draws_the_grid_that_it_saved(sandbox):
     assert result["files"][3:] == ["contour.svg", "contour.png", "surface.svg", "surface.png"]
     landscape = Landscape.read(folder)
     center = landscape.loss[landscape.beta == 0, landscape.alpha == 0]
-    assert center == pytest.approx([result["loss_at_centre"]])
+    assert center == pytest.approx([result["loss_at_center"]])
     assert list(landscape.trajectories) == ["mean of all nodes"]
     for name in ("contour", "surface"):
         assert "mean of all nodes" in texts_of((folder / f"{name}.svg").read_text())

@@ -115,7 +115,7 @@ TEST_CASE("a file with an unexpected schema is rejected", "[recording_file]") {
                && contains("this program reads schema"));
   CHECK_THAT(refusal_after("UPDATE meta SET value = '99' WHERE key = 'schema'"),
              contains("unsupported recording schema 99"));
-  CHECK_THAT(refusal_after("UPDATE node SET neighbours = 'all'"),
+  CHECK_THAT(refusal_after("UPDATE node SET neighbors = 'all'"),
              contains("neighbors of node 0"));
 }
 

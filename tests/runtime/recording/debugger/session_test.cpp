@@ -107,7 +107,7 @@ TEST_CASE_METHOD(fixture, "nodes lists the progress of each node",
   CHECK(nodes[2]["kind"] == "start");
   auto one = ask("show 1");
   CHECK(one["step"] == 1);
-  CHECK(one["neighbours"] == json::parse("[0, 2]"));
+  CHECK(one["neighbors"] == json::parse("[0, 2]"));
 }
 
 TEST_CASE_METHOD(fixture, "the inbox lists messages in flight", "[session]") {

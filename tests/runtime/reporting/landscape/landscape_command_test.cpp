@@ -91,8 +91,8 @@ TEST_CASE("landscape writes a grid and a trajectory", "[landscape_command]") {
   for (const auto& row : grid.rows)
     if (row.at("alpha") == "0" && row.at("beta") == "0") {
       ++centers;
-      CHECK(std::stod(row.at("loss")) == output["loss_at_centre"]);
-      CHECK(std::stod(row.at("accuracy")) == output["accuracy_at_centre"]);
+      CHECK(std::stod(row.at("loss")) == output["loss_at_center"]);
+      CHECK(std::stod(row.at("accuracy")) == output["accuracy_at_center"]);
     }
   CHECK(centers == 1);
   auto way = read_csv(sandbox / "out" / "landscape" / "trajectory.csv");
@@ -121,7 +121,7 @@ TEST_CASE("the center of a landscape is the mean model of the run",
                           without_python)
                     .out);
   CHECK(output["samples"] == 300);
-  CHECK(output["accuracy_at_centre"]
+  CHECK(output["accuracy_at_center"]
         == caps::test::summary_of(sandbox)["mean_model_test_acc"]);
 }
 
@@ -297,8 +297,8 @@ TEST_CASE("--range sets the axes of a landscape", "[landscape_command]") {
   auto two
     = landscape(sandbox, {"out", "--range", "-1:1,0:1e-3", "--out", "b"});
   CHECK(two["beta"] == json{0, 1e-3});
-  for (auto text :
-       {"1", "1:1", "2:1", "1:x", "1:2,3", "nan:1", "1:2:3", "-1e308:1e308"})
+  for (auto text : {"1", "1:1", "2:1", "1:x", ":1", "1:2,3", "nan:1", "1:2:3",
+                    "-1e308:1e308"})
     CHECK(refusal(sandbox, {"out", "--out", "c", "--range", text}, 2)
           == "error: --range " + std::string{text}
                + ": expected MIN:MAX for both directions, or "

@@ -85,6 +85,15 @@ TEST_CASE("the status tracker follows the progress of a run", "[metrics]") {
   CHECK_THAT(text, contains("1         4      2      0.5000       75.00"));
 }
 
+TEST_CASE("the status counts in the unit of the run", "[metrics]") {
+  null_observer next;
+  live_status_tracker board{next, "ring", 2, progress_unit::round};
+  board.notify(row(1, 4));
+  auto text = status_text(to_json(board.current_status()));
+  CHECK_THAT(text, contains("step  round"));
+  CHECK_THAT(text, contains("1         4      2"));
+}
+
 TEST_CASE("link statistics combine both endpoints", "[metrics]") {
   null_observer next;
   live_status_tracker board{next, "ring", 2};
