@@ -17,7 +17,7 @@ from pathlib import Path
 import hypothesis
 
 from generated.declarations import Declarations
-from generated.properties import FILE, PROPERTIES, Case, ends, keys_of
+from generated.properties import FILE, PROPERTIES, Case, TooManyStepsError, ends, keys_of
 from generated.sandbox import CampaignSandbox
 from generated.strategies import from_toml, scenarios
 
@@ -65,8 +65,11 @@ class Generator:
             }
             for current in properties:
                 del case.commands[1:]
-                if current(case):
-                    result["applied"].append(current.__name__)
+                with contextlib.suppress(TooManyStepsError):
+                    if current(case):
+                        result["applied"].append(current.__name__)
+        except TooManyStepsError:
+            pass  # like a refused scenario, it does not count
         except (AssertionError, LookupError, FileNotFoundError) as error:  # or a missing output
             result |= {"failed": current.__name__, "error": str(error).strip()}
             if folder and only in (None, current.__name__):

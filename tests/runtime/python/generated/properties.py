@@ -33,9 +33,15 @@ APPROXIMATE = "protocol.compressor protocol.aggregation protocol.allreduce_dtype
 #: The results of these protocols depend on the order of arrival.
 ASYNCHRONOUS = "ad_psgd async_* easgd fedbuff ringmaster_asgd *:FreeSites"
 #: These keys decide when models are evaluated.
-CUTS = "evaluation.every* evaluation.interval checkpoint.*"
+CUTS = "evaluation.every* evaluation.interval checkpoint.every* checkpoint.keep checkpoint.best"
 #: With these, training depends on the evaluations.
 DECIDING = "stopping.* privacy.max_epsilon membership.state_from"
+#: The most steps per node that a generated run may plan.
+STEPS_MAX = 2000
+
+
+class TooManyStepsError(Exception):
+    """A scenario is valid, but takes too long for a test."""
 
 
 def keys_of(scenario):
@@ -73,6 +79,7 @@ class Case:
     def start(self):
         shutil.rmtree(self.folder(""), ignore_errors=True)
         (self.sandbox.path / FILE).write_text(self.text)
+        self.require_few_steps(FILE)
         self.code = self.train("first")
         self.first_output = self.output
 
@@ -85,12 +92,25 @@ class Case:
         arguments = f"--scenario={FILE}", f"--out=out/{out}", f"--threads={threads}", "--quiet"
         return self.execute(*arguments, *flags, **options)
 
+    def require_few_steps(self, file):
+        """Raises `TooManyStepsError` if a run would take so long that it looks hung.
+
+        A simulated GPU can make a step of these tiny models take nanoseconds, so that even a short
+        `training.duration` holds millions of them.
+        """
+        has_duration = "training.duration" in (self.sandbox.path / file).read_text()
+        if has_duration and self.has("*.gpu *.peak_tflops"):
+            code, output = self.sandbox.execute("check", file, "--json", "--trust")
+            if code == 0 and (json.loads(output.splitlines()[-1])["steps"] or 0) > STEPS_MAX:
+                raise TooManyStepsError
+
     def train_variant(self, out, without, settings):
         """Trains without the keys that match `without`, and with further `settings`."""
         keys = dict(self.scenario)
         keys |= {f"training.{key}": x for key, x in keys.pop("training", {}).items()}
         kept = {key: x for key, x in keys.items() if not matches(key, without)}
         (self.sandbox.path / f"{out}.toml").write_text(to_toml(kept | settings))
+        self.require_few_steps(f"{out}.toml")
         return self.execute(f"--scenario={out}.toml", f"--out=out/{out}", "--threads=1", "--quiet")
 
     def expect(self, code, expected=0):
@@ -187,6 +207,21 @@ def fork(case):
         flags = f"--at={at}", f"--out=out/fork{at}", "--trust", "--threads=1", "--quiet"
         case.expect(case.execute("fork", "out/first", *flags), case.code)
         case.expect_same(case.results, f"fork{at}")
+    return True
+
+
+def idle_change(case):
+    """A fork that sets a key to the value that it already has reloads all changeable settings."""
+    if not case.events():
+        return False
+    [at] = case.positions(len(case.events()) // 2, 1)
+    setting = f"--set=link.latency={case.scenario.get('link.latency', '0s')}"
+    flags = f"--at={at}", "--out=out/changed", "--trust", "--threads=1", "--quiet"
+    code = case.execute("fork", "out/first", setting, *flags)
+    if case.is_refused(code, "changed"):
+        return False
+    case.expect(code, case.code)
+    case.expect_same(case.results, "changed")
     return True
 
 
@@ -336,10 +371,7 @@ def evaluations(case):
     if case.code != 0 or case.has(DECIDING) or not case.weights("first"):
         return False
     interval = f"{1 + int(case.summary()['virtual_seconds'] * 1e6 / 23)}us"
-    settings = {"evaluation.interval": interval}
-    if case.has("checkpoint.tensors"):  # both runs must save the same tensors
-        settings["checkpoint.tensors"] = case.scenario["checkpoint.tensors"]
-    code = case.train_variant("often", CUTS, settings)
+    code = case.train_variant("often", CUTS, {"evaluation.interval": interval})
     if case.is_refused(code, "often"):
         return False
     case.expect(code)
@@ -368,6 +400,7 @@ PROPERTIES = [
     averages,
     threads,
     fork,
+    idle_change,
     resume,
     replay,
     processes,
