@@ -463,9 +463,9 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     {"multiply_adds", plan.model->describe().multiply_adds},
     {"steps", estimated_steps(plan)},
     {"steps_per_epoch", plan.training.steps_per_epoch},
-    {"messages_a_round", sent.messages_per_round},
-    {"bytes_a_round", sent.bytes_per_round},
-    {"steps_a_round", sent.steps_per_round},
+    {"messages_per_round", sent.messages_per_round},
+    {"bytes_per_round", sent.bytes_per_round},
+    {"steps_per_round", sent.steps_per_round},
     {"bytes_sent", sent.bytes},
     {"train_samples", samples.train},
     {"validation_samples", samples.validation},
@@ -495,7 +495,7 @@ json_object plan_json(const run_plan& plan, const class_counts& classes,
     result["rounds"] = estimated_steps(plan);
     result["steps"]
       = steps_of_all(plan) / static_cast<double>(plan.scenario.nodes);
-    result["steps_per_epoch"] = result["steps_a_round"] = nullptr;
+    result["steps_per_epoch"] = result["steps_per_round"] = nullptr;
   }
   for (auto key : {"steps", "rounds", "bytes_sent"})
     if (has_unknown_steps(plan) && result.contains(key))

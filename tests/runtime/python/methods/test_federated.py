@@ -381,7 +381,7 @@ def test_check_predicts_steps_and_traffic(tiny, name):
     )
     assert plan["rounds"] == 12
     assert plan["steps"] * 6 == pytest.approx(summary(tiny)["steps"])
-    assert plan["messages_a_round"] * 12 == pytest.approx(summary(tiny)["messages_sent"])
+    assert plan["messages_per_round"] * 12 == pytest.approx(summary(tiny)["messages_sent"])
 
 
 def test_epochs_determine_the_rounds(tiny):
