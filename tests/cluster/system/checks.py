@@ -91,7 +91,10 @@ def check_accuracy(results, undisturbed):
 
 def check_same_weights(results, undisturbed):
     """Holds for a synchronous protocol if no message was lost."""
-    for file in sorted(undisturbed.glob("*.safetensors")):
+    files = sorted(undisturbed.glob("*.safetensors"))
+    if not files:
+        yield "weights: the undisturbed run has none to compare with"
+    for file in files:
         found = results / file.name
         if not found.exists() or found.read_bytes() != file.read_bytes():
             yield f"weights: {file.name} differs from the undisturbed run"

@@ -128,7 +128,7 @@ def test_asynchronous_work_overlaps_with_computation(sandbox, op):
         print("=", time.monotonic())
     """
     # A ring of three sends 4/3 of 3 MB; headers and acknowledgments add to that.
-    assert all(4 < seconds < 4.4 for seconds in printed(launch_code(sandbox, source, SLOW)))
+    assert printed(launch_code(sandbox, source, SLOW)) == [pytest.approx(4.2, abs=0.2)] * 3
 
 
 def test_buckets_overlap_with_the_backward_pass(sandbox):

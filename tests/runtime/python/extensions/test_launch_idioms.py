@@ -133,7 +133,6 @@ def test_doubtful_results_get_warnings(sandbox):
         assert text in warnings(sandbox)
 
 
-@pytest.mark.matrix(1)
 @pytest.mark.parametrize(
     ("write", "read"),
     [

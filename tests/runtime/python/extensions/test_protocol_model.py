@@ -131,7 +131,7 @@ def test_single_slices_give_the_weights_of_streaming_diloco(sandbox):
     sandbox.train("protocols", *common, *built_in, out="built_in")
     sandbox.train("protocols", role("Streaming"), *common, "protocol.servers=2")
     for name, expected in sandbox.weights("built_in").items():
-        assert_allclose(sandbox.weights("out", 4)[name], expected, atol=1e-12)
+        assert_allclose(sandbox.weights("out", 4)[name], expected, atol=1e-12, rtol=0)
 
 
 def test_each_neighbor_gets_its_own_values(sandbox):

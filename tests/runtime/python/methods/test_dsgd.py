@@ -57,7 +57,7 @@ def test_the_default_is_algorithm_1_of_lian_et_al(train):
     for _ in range(STEPS):
         momentum = 0.5 * momentum + (x - CENTERS)
         x = RING @ x - LR * momentum
-    assert_allclose(train("optimizer.momentum=0.5", "link.latency=25ms"), x, atol=1e-13)
+    assert_allclose(train("optimizer.momentum=0.5", "link.latency=25ms"), x, atol=1e-13, rtol=0)
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_the_variants(train, mix, rule):
     x = np.zeros_like(CENTERS)
     for _ in range(STEPS):
         x = rule(x, LR * (x - CENTERS))
-    assert_allclose(train(f"protocol.mix={mix}"), x, atol=1e-13)
+    assert_allclose(train(f"protocol.mix={mix}"), x, atol=1e-13, rtol=0)
 
 
 def test_compressed_gossip_is_choco_sgd(train):
@@ -81,7 +81,7 @@ def test_compressed_gossip_is_choco_sgd(train):
         delta = x - replicas
         replicas += np.where(abs(delta) >= np.sort(abs(delta))[:, [-5]], delta, 0)
     protocol = "protocol={compressor='top_k', ratio=0.05, consensus_step_size=0.2}"
-    assert_allclose(train(protocol), x, atol=1e-13)
+    assert_allclose(train(protocol), x, atol=1e-13, rtol=0)
 
 
 @pytest.mark.parametrize("compressor", ["'powersgd', rank=1", "'top_k', ratio=0.2"])
@@ -117,7 +117,7 @@ def test_the_default_consensus_step_size_is_stable(sandbox, compressor):
 def test_the_mean_takes_the_full_step(sandbox, train, settings):
     (sandbox.path / "by_hand.py").write_text(BY_HAND)
     weights = train(*settings.split())
-    assert_allclose(weights.mean(0), MEAN, atol=1e-12)
+    assert_allclose(weights.mean(0), MEAN, atol=1e-12, rtol=0)
     alone = (1 - (1 - LR) ** STEPS) * CENTERS
     assert np.linalg.norm(weights - MEAN) < np.linalg.norm(alone - MEAN)
 
@@ -130,7 +130,7 @@ def test_a_directed_graph_needs_one_compressed_message_for_all(sandbox, train):
     (sandbox.path / "by_hand.py").write_text(BY_HAND)
     assert "same_message_to_all" in sandbox.train("quadratic", *settings, out="refused", code=2)
     (sandbox.path / "by_hand.py").write_text(BY_HAND + "\n    same_message_to_all = True\n")
-    assert_allclose(train(*settings).mean(0), MEAN, atol=1e-12)
+    assert_allclose(train(*settings).mean(0), MEAN, atol=1e-12, rtol=0)
 
 
 def test_a_fork_can_change_the_mixing_of_buffers_on_an_irregular_graph(sandbox):

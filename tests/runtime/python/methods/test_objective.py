@@ -254,6 +254,7 @@ def check(sandbox, protocol, case):
     experiment = Experiment(sandbox, protocol, case)
     if experiment.is_refused:
         assert case, experiment.output
+        assert "unknown key" not in experiment.output  # a renamed key would disable its cases
     elif experiment.warns:
         assert max(experiment.error, experiment.buffer_error) > TOLERANCE / 10, experiment.output
         if f"{WARNING} of the averaged buffers" in experiment.output:

@@ -202,7 +202,7 @@ def test_restarted_process_ignores_the_tickets_of_its_predecessor(box):
     assert summary(box)["lost_nodes"] == []
     sql = "SELECT time - sent FROM event WHERE source = 1 AND destination = 0"
     # The margin covers the alignment of the processes' clocks in the merged recording.
-    assert all(delay > 2.8e9 for delay in query(box.path / "out" / "run.caps", sql))
+    assert min(query(box.path / "out" / "run.caps", sql)) > 2.8e9
     assert_verifies(box, "out")
 
 

@@ -217,6 +217,7 @@ def test_personal_layers_survive_forks_and_threads(box, family):
     box.train("mlp", *family, OWN_LAYERS, "recording.snapshot_every=1")
     box.command("fork", "out/run.caps", "--at=70", "--out=fork")
     box.train("mlp", *family, OWN_LAYERS, out="threads", threads=3)
+    assert saved_models(box, "out")
     for other in "fork", "threads":
         assert_close(saved_models(box, other), saved_models(box, "out"), atol=0, rtol=0)
 
