@@ -167,6 +167,17 @@ def test_an_outlier_changes_no_other_row_in_any_model_family(sandbox, train, mod
     assert 0.01 < torch.dist(*sums) < 2.001
 
 
+def test_a_failed_step_of_a_client_leaves_its_weights_unchanged(sandbox, train):
+    output = train(
+        "task.python=crafted.py:task_that_fails_late",
+        "protocol={name='fedavg', local_steps=3}",
+        "training={rounds=1, batch_size=0}",
+        "privacy={level='client', noise_at='clients', noise_multiplier=1e-12, clip_norm=1}",
+    )
+    assert "counts each local step as zero" in output
+    assert sandbox.weights(node=2)["weight"].abs().max() < 1e-9
+
+
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("privacy", "has_step"),

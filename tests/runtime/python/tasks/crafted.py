@@ -54,6 +54,30 @@ def round_batches_differently(module, inputs, hidden):
     return hidden * factors
 
 
+def task_that_fails_late():
+    """Its step raises an exception on all training rows, but only after the optimizer's update."""
+
+    def step(model, batch, optimizer):
+        optimizer.zero_grad()
+        (loss := nn.functional.cross_entropy(model(batch[0]), batch[1])).backward()
+        optimizer.step()
+        if batch[0].min() > 0:
+            raise ValueError("too late")
+        return loss
+
+    model = nn.Linear(2, 2, bias=False)
+    nn.init.zeros_(model.weight)
+    inputs, labels = 1 + torch.rand(ROWS, 2), torch.zeros(ROWS, dtype=torch.long)
+    test = TensorDataset(-torch.ones(4, 2), torch.arange(4) % 2)  # the dry runs read only these
+    return caps.Task(
+        model,
+        lambda node: TensorDataset(inputs + node, labels),
+        test,
+        step=step,
+        optimizer=lambda module: torch.optim.SGD(module.parameters(), lr=0.1),
+    )
+
+
 def task(dtype="float32", reaction="none", has_step=False):
     """`reaction` is what the loss does if it is not finite."""
     dtype = getattr(torch, dtype)
