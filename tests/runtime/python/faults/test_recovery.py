@@ -328,7 +328,11 @@ def test_edges_that_a_view_adds_after_a_change_have_the_default_link(sandbox):
 
 def test_a_fork_saves_the_last_model_of_a_server_that_stays_down(sandbox):
     settings = ["protocol.name=sync_sgd", "training={duration='1s', batch_size=20}"]
-    settings += ["checkpoint={}", "evaluation.interval=400ms", "recording.snapshot_every_steps=10"]
+    settings += [
+        "checkpoint.every_steps=0",
+        "evaluation.interval=400ms",
+        "recording.snapshot_every_steps=10",
+    ]
     settings += ['fault=[{kind="restart", node=5, at="700ms", duration="5s"}]']
     sandbox.train("tiny", *settings, code=5)
     fork(sandbox, "690ms", code=5)  # from a snapshot after the only evaluation

@@ -101,7 +101,10 @@ class Case:
         has_duration = "training.duration" in (self.sandbox.path / file).read_text()
         if has_duration and self.has("*.gpu *.peak_tflops"):
             code, output = self.sandbox.execute("check", file, "--json", "--trust")
-            if code == 0 and (json.loads(output.splitlines()[-1])["steps"] or 0) > STEPS_MAX:
+            if code != 0:  # the run itself will be refused
+                return
+            plan, _ = json.JSONDecoder().raw_decode(output, output.index("{\n"))
+            if (plan["steps"] or 0) > STEPS_MAX:
                 raise TooManyStepsError
 
     def train_variant(self, out, without, settings):
