@@ -102,9 +102,6 @@ private:
 
   void exchange_each(method_call& call,
                      const protocol_wire::exchange_each& request) {
-    if (neighbors_.codec() != nullptr)
-      throw error("exchange_each cannot use protocol.compressor, which encodes "
-                  "one message for all neighbors");
     auto values_for = [&](node_id to) {
       return request.values.contains(to) ? call.values(request.values.at(to))
                                          : named_values{};

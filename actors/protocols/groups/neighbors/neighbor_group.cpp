@@ -71,11 +71,15 @@ void neighbor_group::begin_collective(operation use, named_values own,
 }
 
 void neighbor_group::exchange(const named_values& own, continuation then) {
-  exchange_each([&](node_id) { return own; }, std::move(then));
+  begin(
+    collective_id::type::none, [&](node_id) { return own; }, std::move(then));
 }
 
 void neighbor_group::exchange_each(const values_for_neighbor& own,
                                    continuation then) {
+  if (codec_ && codec_->needs_same_values())
+    throw error("exchange_each cannot use protocol.compressor, which encodes "
+                "one message for all neighbors");
   begin(collective_id::type::none, own, std::move(then));
 }
 

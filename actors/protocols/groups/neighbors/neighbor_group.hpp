@@ -136,6 +136,7 @@ public:
   }
 
   /// The same with a different message for each neighbor.
+  /// @throws error if the group compresses one message for all neighbors
   template <message_source F>
   void exchange_each(F own, then_gathered<message_from<F>> then) {
     exchange_each(message_per_neighbor(std::ref(own)),
@@ -144,11 +145,12 @@ public:
 
   /// `send` and `collect` are the two halves of `exchange_each`, so that a
   /// gradient can be computed while the messages travel. No step may be counted
-  /// between them.
+  /// between them. If the group compresses one message for all neighbors, `own`
+  /// must return the same message for each.
   /// @param schedule_step the step after which the exchange is due, or -1 for
-  /// an
-  ///   exchange before the first step. With -1, `send` reaches all neighbors,
-  ///   and `collect` waits unless all nodes have the same initial weights.
+  ///   an exchange before the first step. With -1, `send` reaches all
+  ///   neighbors, and `collect` waits unless all nodes have the same initial
+  ///   weights.
   template <message_source F>
   void send(int64_t schedule_step, F own) {
     send(schedule_step, message_per_neighbor(std::ref(own)));

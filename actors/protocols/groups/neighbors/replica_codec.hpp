@@ -85,6 +85,9 @@ public:
   /// Whether `encode` finds a field to compress.
   bool applies_to(const named_values& values) const;
 
+  /// Whether all neighbors must get the same values.
+  bool needs_same_values() const noexcept { return options_.same_to_all; }
+
   /// Whether `values` are a result of `encode`.
   static bool is_encoded(const named_values& values);
 
