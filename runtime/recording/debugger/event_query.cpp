@@ -108,6 +108,31 @@ query event_query::ask(std::string_view columns, std::string_view tail) const {
                              enclosed(clauses_.condition), tail)};
 }
 
+std::string event_query::describe_columns() const {
+  std::string result;
+  for (const auto& name : event_query_columns(file_)) {
+    if (find_sql_word(clauses_.condition, name) == std::string_view::npos)
+      continue;
+    if (name == "kind") {
+      query kinds{file_, "SELECT DISTINCT kind FROM event ORDER BY 1 LIMIT 40"};
+      std::vector<std::string> found;
+      while (kinds.next())
+        found.push_back(kinds.text(0));
+      result += fmt::format("  kind is one of {}\n", join(found));
+      continue;
+    }
+    query range{file_, fmt::format("SELECT 1.0 * min({0}), 1.0 * max({0}) {1}",
+                                   in_quotes(name, '"'), rows_)};
+    range.next();
+    if (auto low = range.real(0), high = range.real(1); low && high)
+      result += fmt::format("  {} ranges from {:.6g} to {:.6g}\n", name, *low,
+                            *high);
+    else
+      result += fmt::format("  {} has no values\n", name);
+  }
+  return result;
+}
+
 /// Checks that SQLite accepts the query. Joining the metrics is slow, so it is
 /// tried only if the events alone lack a column.
 void event_query::compile(std::string_view columns, std::string_view tail) {
@@ -176,6 +201,8 @@ std::string event_query::error_with_hint(const std::string& problem) const {
                            "'help conditions' for the columns",
                            name)
              : fmt::format(" (did you mean '{}'?)", close);
+  } else if (problem.find("unrecognized token") != std::string::npos) {
+    hint = "; numbers have no units, so write a time as in seconds > 1.5";
   } else if (problem.find("not authorized") != std::string::npos
              || problem.find("prohibited") != std::string::npos) {
     hint = "; a query may only read the tables event, metric and node and call "

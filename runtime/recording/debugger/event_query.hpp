@@ -38,6 +38,11 @@ public:
   ///   LIMIT)
   query ask(std::string_view columns, std::string_view tail) const;
 
+  /// Returns one line for each column of the condition, with the values that
+  /// the column has in the recording. They show why a condition matches
+  /// nothing, as when it takes an accuracy for a percentage.
+  std::string describe_columns() const;
+
   /// Whether the expressions use an aggregate function such as count(*).
   bool is_aggregate() const noexcept { return is_aggregate_; }
 

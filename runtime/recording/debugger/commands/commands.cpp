@@ -89,7 +89,8 @@ constexpr std::string_view conditions_help
   kind = 'gradient' and staleness > 4
   node = 2 and state is not null          (its parameters changed)
   source = 0 and time - sent > 30e6       (more than 30 ms in flight)
-  test_loss < 0.6                         (when it was reported)
+  seconds > 1.5                           (numbers have no units)
+  test_acc > 0.7                          (when it was reported; 0.7 is 70 %)
 
 Columns:
   sequence         event number
@@ -98,10 +99,11 @@ Columns:
   kind             parameters, gradient, dual, ...: a message; gradient_ready: a
                    node's own computation; timer, start, stop, evaluation_due
   source           sending node (-1: none)
-  destination, node  receiving node
+  destination, node  receiving node; use source to select a worker's gradients
   message          per-sender sequence number
   step, version    sender's step and parameter version
-  staleness        receiver updates since that version
+  staleness        at a server: its updates since it sent that version; at a
+                   peer: the steps by which the sender was behind, at least 0
   bytes            serialized message size
   digest, state    hash of the message; hash of the receiver's new parameters,
                    if they changed

@@ -73,12 +73,13 @@ answer until(session& debugger, words& in,
       "expected a condition, such as kind = 'gradient' and staleness > 4");
   event_query filter{debugger.file(), {in.rest(), {}, {}}};
   auto met = (debugger.place().*move)(filter);
-  auto result
-    = met ? describe_position(debugger)
-          : describe_position(
-              debugger,
-              fmt::format("no event {} this position meets the condition",
-                          location));
+  auto result = describe_position(debugger);
+  if (!met) {
+    auto note
+      = fmt::format("no event {} this position meets the condition", location);
+    result.text = note + "\n" + filter.describe_columns() + result.text;
+    result.json["note"] = note;
+  }
   result.json["found"] = met;
   return result;
 }

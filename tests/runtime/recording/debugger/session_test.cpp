@@ -66,6 +66,10 @@ TEST_CASE_METHOD(fixture, "navigation commands move the cursor", "[session]") {
   CHECK(found["found"] == true);
   CHECK(ask("until step = 77")["found"] == false);
   CHECK(walk->place().position() == 32);
+  auto explained = text("until kind = 'gradeint' and node = 7");
+  CHECK_THAT(explained, contains("kind is one of gradient_ready, parameters"));
+  CHECK_THAT(explained, contains("node ranges from 0 to 2"));
+  CHECK_THAT(refusal("until time > 1.5s"), contains("seconds > 1.5"));
   CHECK_THAT(text("goto start"), contains("before event #1"));
 }
 
