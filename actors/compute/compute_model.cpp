@@ -98,7 +98,8 @@ void compute_model::describe(option_visitor& visitor) {
     "[target], or are 6 x parameters x tokens for a model that trains on text");
   visitor.boolean("measure", measure,
                   "measure a mini-batch on this machine before the run, and "
-                  "use that time instead of step_time");
+                  "use that time instead of step_time. A launched program is "
+                  "measured throughout the run");
   visitor.time(
     "measured_step_time", measured_step_time,
     "the step time that measure has found. The run saves it here, so that a "

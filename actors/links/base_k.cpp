@@ -61,7 +61,7 @@ public:
                                           to.node))
             throw input_error(fmt::format(
               "base_k needs the edge from {} to {}; use topology.kind = "
-              "\"base_k\" with the same peers",
+              "\"base_k\" with the same max_degree",
               i, to.node));
     return std::make_shared<base_schedule>(std::move(graphs));
   }

@@ -25,7 +25,8 @@ void program_factory::describe(option_visitor& visitor) {
                "real time for which the program may run without a step or a "
                "communication call; \"0s\": no limit");
   visitor.boolean("emulate_cuda", emulates_cuda_,
-                  "show the program one GPU per node, and compute on the CPU");
+                  "show the program one GPU for each node of its host, and "
+                  "compute on the CPU");
 }
 
 used_settings program_factory::uses(const exchange_plan&) const {

@@ -19,15 +19,17 @@ public:
   void options(option_visitor& visitor) override {
     visitor.real(
       "mu", options_.mu, positive(),
-      "inverse of the learning rate at which eta applies unscaled; at the "
-      "learning rate lr, the dual variables have the weight eta / (mu lr)");
-    visitor.real("eta", options_.eta, positive(),
-                 "weight of the dual variables, which pull neighbors toward "
-                 "agreement, at the learning rate 1/mu");
+      "inverse of the learning rate for which eta is given; only the ratio "
+      "eta / mu matters");
+    visitor.real(
+      "eta", options_.eta, positive(),
+      "weight of the dual variables, which pull neighbors toward "
+      "agreement. The update uses s eta / (mu lr E), where s is the "
+      "square root of a layer's fan-in and E the number of neighbors");
     visitor.real("rho", options_.rho, non_negative(),
                  "strength of an additional pull toward the neighbors' last "
                  "parameters (the proximal term); 0 disables it and halves the "
-                 "messages, which then contain no parameters");
+                 "size of the messages, which then contain no parameters");
     describe_degree(visitor);
   }
 

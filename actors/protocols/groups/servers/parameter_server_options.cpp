@@ -23,7 +23,8 @@ void parameter_server_options::describe(option_visitor& visitor) {
       + none);
   visitor.integer("min_workers", min_workers, at_least(0),
                   "fewest live workers with which training continues; the run "
-                  "fails if fewer remain; 0 requires all workers");
+                  "fails if fewer remain; 0 requires all workers, or "
+                  "membership.min_nodes of them under elastic membership");
   std::vector<std::string_view> weightings{"samples", "uniform"};
   std::string by_count;
   // Counts compare the batches of one step.
