@@ -154,6 +154,12 @@ std::optional<int> command_line::parse(std::vector<std::string> arguments) {
   }
   join_position_words(arguments);
   try {
+    if (!arguments.empty()
+        && (arguments.front() == "run" || arguments.front().ends_with(".toml")))
+      throw input_error(
+        fmt::format("'{}' is not a command; to run a scenario, use "
+                    "caps_runtime --scenario FILE",
+                    arguments.front()));
     std::ranges::reverse(arguments); // CLI11 consumes them from the back
     app_.parse(std::move(arguments));
     reject_options_before_subcommand(app_);

@@ -47,14 +47,16 @@ constexpr size_t shards_shown_max = 16;
 
 void print_servers(const run_plan& plan) {
   const auto& servers = plan.training.servers;
-  print(
-    "# nodes: {} workers (0 to {}), {} parameter server{} ({} to {}) "
-    "of {} to {} parameters; [topology] and [communication] kind and mode are "
-    "not used\n",
-    plan.scenario.nodes, plan.scenario.nodes - 1, servers.size(),
-    servers.size() == 1 ? "" : "s", servers.front().server,
-    servers.back().server, servers.front().part.numel,
-    servers.back().part.numel);
+  auto described
+    = servers.size() == 1
+        ? fmt::format("1 parameter server (node {})", servers.front().server)
+        : fmt::format("{} parameter servers ({} to {}) of {} to {} parameters",
+                      servers.size(), servers.front().server,
+                      servers.back().server, servers.front().part.numel,
+                      servers.back().part.numel);
+  print("# nodes: {} workers (0 to {}), {}; [topology] and [communication] "
+        "kind and mode are not used\n",
+        plan.scenario.nodes, plan.scenario.nodes - 1, described);
 }
 
 void print_clients(const run_plan& plan, const federated_rounds& rounds) {

@@ -78,9 +78,10 @@ public:
     auto items = given->as_array();
     if (items == nullptr
         || !(items->empty() || items->is_homogeneous<toml::table>()))
-      throw input_error(fmt::format("{}: {}: expected tables [[{}]], found {}",
-                                    location_of(given->source()), name, name,
-                                    found(*given)));
+      throw input_error(fmt::format(
+        "{0}: {1}: expected tables [[{1}]], found {2}; on one line, write "
+        "{1}=[{{KEY=VALUE, ...}}]",
+        location_of(given->source()), name, found(*given)));
     resize(items->size());
     for (size_t i = 0; i < items->size(); ++i) {
       const auto& item = *(*items)[i].as_table();

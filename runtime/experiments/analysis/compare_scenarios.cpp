@@ -293,7 +293,9 @@ comparison_plan plan_comparison(const compare_options& options,
   setup_phase setup{{&watch_interrupts(), !options.quiet}};
   shared_kernels kernels;
   shared_measurements measurements;
-  std::set<std::string> names, directories, warnings;
+  std::set<std::string> names, directories;
+  // The directories of the rows that each warning applies to.
+  std::map<std::string, std::vector<std::string>> warnings;
   for (const auto& file : options.scenarios) {
     std::string name;
     for (const auto& [varied] : variants_of(options.varied)) {
@@ -321,14 +323,18 @@ comparison_plan plan_comparison(const compare_options& options,
         row.settings.push_back(measurements.setting_for(plan));
       result.rows.push_back(std::move(row));
       check_simulation_memory(plan);
-      warnings.insert(plan.warnings.begin(), plan.warnings.end());
+      for (const auto& warning : plan.warnings)
+        warnings[warning].push_back(result.rows.back().directory);
       check_selected_metrics(plan);
       result.reported.add(plan);
     }
   }
   setup.end();
-  for (const auto& warning : warnings)
-    print_diagnostic("warning: {}\n", warning);
+  for (const auto& [warning, rows] : warnings)
+    print_diagnostic("warning: {}{}\n", warning,
+                     rows.size() < result.rows.size()
+                       ? fmt::format(" (in {})", join(rows))
+                       : "");
   return result;
 }
 

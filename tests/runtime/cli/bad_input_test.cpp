@@ -303,6 +303,9 @@ TEST_CASE("an invalid command line is rejected", "[bad_input]") {
   cli_sandbox sandbox;
   auto hint = std::string{"; see caps_runtime --help"};
   check_rejected(sandbox, sandbox.caps({}), "--scenario is required" + hint);
+  check_rejected(sandbox, sandbox.caps({"run", "s.toml"}),
+                 "'run' is not a command; to run a scenario, use caps_runtime "
+                 "--scenario FILE");
   // The wording depends on the CLI11 version.
   auto bogus = sandbox.train({"--bogus"});
   std::string prefix
