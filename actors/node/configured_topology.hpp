@@ -7,8 +7,8 @@
 namespace caps {
 
 /// Implements `node_topology` by reading the node's configuration. Entering a
-/// membership view updates that configuration, so the neighbors returned here
-/// are always those of the current view.
+/// membership view (a new list of live nodes) updates that configuration, so
+/// the neighbors returned here are always those of the current view.
 class configured_topology final : public node_topology {
 public:
   /// The referenced objects must outlive this one.

@@ -7,11 +7,14 @@
 
 namespace caps {
 
-/// Maps a node's neighbors in a new membership view to their indices in the
-/// previous view. Indices refer to `in_neighbors` and `out_neighbors` of the
+/// Maps a node's neighbors in a new membership view (the list of live nodes) to
+/// their indices in the previous view, so that a protocol can keep its state
+/// per neighbor. Indices refer to `in_neighbors` and `out_neighbors` of the
 /// node context, which already reflects the new view.
 struct edge_changes {
-  /// The previous index of each neighbor; empty if the edge is new or reset.
+  /// The previous index of each neighbor; empty if the edge is new, or reset:
+  /// its state must start afresh, for example because the neighbor has
+  /// rejoined.
   using positions = std::vector<std::optional<size_t>>;
 
   positions in;

@@ -1,5 +1,9 @@
 // Suspends a node while the evaluator is behind, so that unscored models do not
-// pile up in memory.
+// pile up in memory. Only the real clock needs this. The gate is closed while
+// the evaluator tells all nodes to wait, or while this node has
+// `unscored_reports_max` unscored reports and evaluations are not scheduled by
+// time. After a suspension, the node's timers are postponed, so that it does
+// not time out on nodes that were suspended too.
 
 #include "actors/node/evaluation_gate.hpp"
 

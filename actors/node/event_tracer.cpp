@@ -1,4 +1,8 @@
-// Reports a node's events to an `event_sink`, such as the recorder.
+// Reports a node's events to an `event_sink`, such as the recorder. An event is
+// the handling of one message, timer or finished computation. The tracer
+// collects its digests of messages, gradient and parameters, which a replay
+// compares, and tags the messages and timers that it causes. Without a sink, no
+// event is traced and `event_` stays empty.
 
 #include "actors/node/event_tracer.hpp"
 
@@ -121,6 +125,8 @@ bool event_tracer::trace_timer(int64_t step, duration delay,
   return pass(id_, std::move(msg), content, delay);
 }
 
+/// Returns true if the sink takes over the delivery, as a replay does.
+/// Otherwise the caller must send `content`, which now includes its origin.
 bool event_tracer::pass(node_id to, observed_message&& msg,
                         caf::message& content, duration delay) {
   if (sink_->take(to, msg, delay))
@@ -156,7 +162,7 @@ event_origin event_tracer::local_origin(std::string_view kind, int64_t step,
   result.stamp = {id_, step, number, static_cast<uint64_t>(step)};
   result.cause = event_->ticket.sequence;
   result.sent = event_->ticket.time;
-  result.states = event_->ticket.states;
+  result.states = event_->ticket.states; // the number of run snapshots so far
   return result;
 }
 

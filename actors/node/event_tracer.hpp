@@ -88,7 +88,7 @@ public:
 
   // -- annotations of a traced event ------------------------------------------
 
-  /// Records a locally computed gradient. Without a loss, as in a private run,
+  /// Records a locally computed gradient. Without a loss, as under [privacy],
   /// it records only the digest.
   void add_gradient(std::optional<double> loss, const at::Tensor& values);
 

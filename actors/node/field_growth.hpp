@@ -2,7 +2,8 @@
 
 #include <string_view>
 
-// Constants for projecting message sizes to a target model; see
+// Constants for projecting message sizes to the large model of [target], whose
+// costs a run simulates while it trains a small proxy model; see
 // `message_projection`. The growth of a message field is its number of elements
 // for the target model, divided by its number for the proxy model.
 
@@ -13,8 +14,9 @@ namespace caps {
 inline constexpr double no_growth = -1;
 
 /// A scalar with this prefix gives the growth of the field whose name follows.
-/// Groups add it to a field whose content differs between operations. It is
-/// removed before the message is sent.
+/// Groups (a protocol's communication patterns, such as a ring) add it to a
+/// field whose content differs between operations. It is removed before the
+/// message is sent.
 inline constexpr std::string_view growth_prefix = "@growth of ";
 
 } // namespace caps

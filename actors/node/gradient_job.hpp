@@ -52,7 +52,7 @@ struct function_job {
 /// calls `commit`.
 struct gradient_job {
   std::shared_ptr<const node_environment> environment;
-  /// Includes a private copy of the buffers.
+  /// Includes the job's own copy of the buffers.
   gradient_tensors tensors;
   /// The node's averaged buffers and their version when the job started;
   /// undefined if the model has no buffers.
@@ -79,7 +79,8 @@ struct gradient_job {
   bool is_inner_step = false;
   /// The parameters at the start, if the model has changed `tensors.weights`.
   at::Tensor weights_before;
-  /// The part of the results that belongs to the personal parameters, [Q].
+  /// The part of the results that belongs to the Q personal parameters, which
+  /// the node trains for itself and never sends.
   at::Tensor personal_gradient;
   tensor_mask personal_missing;
   gradient_summary summary;
@@ -94,7 +95,8 @@ struct gradient_job {
   event_origin origin{.kind = event_kind::gradient_ready};
   /// The job still runs to completion, but its result is discarded.
   bool abandoned = false;
-  /// See `step_request::only_evaluates`. `tensors.gradient` is then undefined.
+  /// Whether the job computes only the loss. `tensors.gradient` is then
+  /// undefined.
   bool only_evaluates = false;
 
   /// Takes the node's current model as the input.
@@ -109,7 +111,8 @@ struct gradient_job {
   /// Computes, accumulates and clips the gradient, and applies `attack`.
   void run();
 
-  /// Returns `gradient_ready::count`.
+  /// Returns the gradient's weight in a mean over several batches: the number
+  /// of terms in its loss, or 1 if the loss is their sum.
   double count() const;
 
   /// Commits the computed gradient to `target` and releases `tensors`.

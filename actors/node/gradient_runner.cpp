@@ -1,5 +1,10 @@
 // Prepares a node's gradient computations and submits them to the compute
-// threads, one at a time, on behalf of `node_stepper`.
+// threads, one at a time, on behalf of `node_stepper`. It draws each job's
+// mini-batches, seeds and simulated time.
+//
+// `environment_->shared` is set if the samples of absent nodes are
+// redistributed. The node then inherits some of them with each membership view
+// (the list of live nodes), starting with its next pass over its data.
 
 #include "actors/node/gradient_runner.hpp"
 
@@ -20,8 +25,9 @@ namespace caps {
 
 namespace {
 
-/// Detects that a node's private data has changed since a snapshot. The head
-/// cannot read that data, so the digest is part of the node's own state.
+/// Detects that data which exists only on the node's own host has changed since
+/// a snapshot. The head cannot read that data, so the digest is part of the
+/// node's own state.
 /// @throws data_error if the restored digest is not that of the data
 void visit_data_digest(state_visitor& visitor, const dataset& data,
                        node_id id) {
@@ -177,6 +183,8 @@ const std::vector<upcoming_batch>& gradient_runner::look_ahead(int64_t count) {
   return drawn;
 }
 
+/// Keeps a restarted process from repeating the samples of its predecessor. It
+/// applies only if the batches come from a data stream or the task's sampler.
 void gradient_runner::skip_steps(int64_t steps) {
   if (begun_ > 0 || !sampler_ || !sampler_->has_source())
     return;
@@ -231,10 +239,11 @@ gradient_job& gradient_runner::draw(const model_work& work,
   if (privacy_ != nullptr)
     job.private_batch.emplace(*privacy_, sampler_->samples(), id_);
   if (work.function)
-    job.function = std::make_unique<function_job>(function_job{
-      training.copy_optimizers(), *work.function, training.rate_after(0), id_,
-      derive_seed(environment_->seed, id_,
-                  fmt::format("function {}", begun_))});
+    job.function = std::make_unique<function_job>(
+      function_job{training.copy_optimizers(), *work.function,
+                   training.rate_after(/*ahead=*/0), id_,
+                   derive_seed(environment_->seed, id_,
+                               fmt::format("function {}", begun_))});
   draw_cost(work, speed, backlog);
   return job;
 }
@@ -244,8 +253,8 @@ void gradient_runner::draw_cost(const model_work& work,
                                 compute_model::duration backlog) {
   auto& job = *pending_;
   // The last step of a pass may have fewer mini-batches. That is a property of
-  // the proxy model's data, so a different target model is always charged for a
-  // full step.
+  // the small model that is trained, so the large model that [target] simulates
+  // in its place is always charged for a full step.
   const auto& target = environment_->target;
   auto has_own_steps
     = target != nullptr && !work.function

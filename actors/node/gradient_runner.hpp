@@ -25,21 +25,23 @@ public:
                   node_id id, bool has_data, std::vector<int64_t> shard,
                   privacy_budget* privacy);
 
-  /// Redistributes the samples of absent nodes for a new view
-  /// (`training_config::shared`). A changed assignment takes effect after the
-  /// current pass over the data.
+  /// Redistributes the samples of absent nodes for a new membership view (the
+  /// list of live nodes), if the scenario asks for it. A changed assignment
+  /// takes effect after the current pass over the data.
   /// @returns the number of samples inherited from other nodes; empty if the
   ///   assignment is unchanged
   std::optional<size_t> inherit(int64_t view,
                                 const std::vector<node_id>& live_nodes);
 
-  /// Implements `node_context::shard_weights`.
+  /// Returns the weights of the nodes' gradients under which all samples count
+  /// equally, including redistributed ones.
   std::vector<int64_t> shard_weights() const;
 
-  /// Implements `node_context::steps_per_pass`; 0 without data.
+  /// Returns the optimizer steps in one pass over the node's samples; 0 without
+  /// data.
   int64_t steps_per_pass() const;
 
-  /// Moves a stream or a task's sampler to the position that it has after
+  /// Moves a data stream or a task's sampler to the position that it has after
   /// `steps` steps, unless the node has already drawn a batch. A restarted
   /// process thus does not repeat the samples of its predecessor.
   void skip_steps(int64_t steps);

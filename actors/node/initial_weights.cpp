@@ -1,4 +1,6 @@
-// Provides the initial parameters and buffers of each node.
+// Provides the initial parameters and buffers of each node. If all nodes start
+// alike, the tensors are drawn once and shared read-only, to save memory.
+// `release` drops this copy, which `of` draws again if needed.
 
 #include "actors/node/initial_weights.hpp"
 

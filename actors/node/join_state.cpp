@@ -1,5 +1,9 @@
 // Serializes and loads the state that a node needs to join a run in progress:
-// step, parameters, buffers, optimizer state and shared protocol state.
+// step, parameters, buffers, optimizer state and shared protocol state. The
+// state comes either in a transfer from a donor, which is a live node, or from
+// the checkpoint that the node has saved for itself. Here, private state is
+// that which only the checkpoint has: personal parameters, the buffers that a
+// node keeps to itself, and an optimizer with state for personal parameters.
 
 #include "actors/node/join_state.hpp"
 
@@ -58,6 +62,7 @@ state_transfer join_state::make_transfer(int64_t view) {
   state_transfer transfer;
   transfer.view = view;
   transfer.weights = to_payload(training_.vectors().weights().read());
+  // Counters are buffers that nodes do not average. A joining node copies them.
   transfer.buffers = to_payload(at::cat(
     {training_.vectors().buffers().read(), training_.vectors().counters()}));
   state_writer rest;

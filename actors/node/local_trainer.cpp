@@ -1,4 +1,12 @@
-// Speeds up the local steps of a Python task.
+// Speeds up the local steps of a Python task. Copying the model to the Python
+// executor (the process that runs the task) and back for each step is slow, so
+// the executor takes several steps ahead of time, as one `step_sequence`. The
+// node still handles one event per step, but gets only a record of it, without
+// tensors.
+//
+// If anything accesses the model in between, the sequence ends, and the steps
+// that the node has taken so far are computed again. Both ways give the same
+// bits. An inner step is one that more local steps follow.
 
 #include "actors/node/local_trainer.hpp"
 
@@ -71,7 +79,7 @@ std::vector<step_sequence::planned_step> local_trainer::plan_steps() {
   if (count == 1)
     return {};
   std::vector<step_sequence::planned_step> result{
-    {job.step, job.batches, training.rate_after(0)}};
+    {job.step, job.batches, training.rate_after(/*ahead=*/0)}};
   for (auto& batches : gradients_.peek(count - 1)) {
     auto ahead = std::ssize(result);
     result.push_back(
@@ -119,9 +127,10 @@ std::optional<step_record> local_trainer::take_record() {
   auto& training = parts_.training;
   // The executor took the step speculatively. It is valid only if the node
   // still wants to train, and at the planned learning rate.
-  auto is_wanted = !gradients_.in_progress()->abandoned
-                   && parts_.protocol->trains_on_gradient()
-                   && sequence_->plan()[taken_].rate == training.rate_after(0);
+  auto is_wanted
+    = !gradients_.in_progress()->abandoned
+      && parts_.protocol->trains_on_gradient()
+      && sequence_->plan()[taken_].rate == training.rate_after(/*ahead=*/0);
   if (is_wanted && !sequence_->record(taken_))
     parts_.environment->compute->pool().finish(ticket_);
   auto record = is_wanted ? sequence_->record(taken_) : std::nullopt;
@@ -178,7 +187,8 @@ void local_trainer::end_sequence() noexcept {
     if (taken_ > 0)
       sequence->commit(taken_, parts_.training);
   } catch (const std::exception& problem) {
-    parts_.training.set_reset(true); // its model is not that of its step
+    // The model is not that of the node's step, so it must not be reported.
+    parts_.training.set_reset(true);
     parts_.status.fail_in_report(
       fmt::format("node {} cannot repeat its last {} local steps: {}",
                   parts_.id(), taken_, message_of(problem)));

@@ -1,5 +1,8 @@
 // Computes XXH3 digests of one node's messages and tensors, which recordings
-// store so that a replay can detect divergence.
+// store so that a replay can detect divergence. The class is a CAF serializer
+// that collects a message's fields in `bytes_` and hashes them. A tensor
+// contributes its own digest instead of its bytes. That digest is cached by
+// address, because a node often sends one vector to several neighbors.
 
 #include "actors/node/message_digest.hpp"
 

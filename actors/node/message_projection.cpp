@@ -1,5 +1,10 @@
 // Computes the sizes that messages would have if the nodes trained the large
-// target model instead of the small proxy model.
+// target model instead of the small proxy model. A run with [target] uses them
+// for its traffic counters and its simulated network.
+//
+// A field's growth is its number of elements for the target, divided by that
+// for the proxy. A `part` is the whole model or one server's slice, with its
+// layout in both models. An archive is a node's state as a safetensors file.
 
 #include "actors/node/message_projection.hpp"
 
@@ -442,6 +447,7 @@ double message_projection::external_bytes(const compressed_payload& vector,
   part flat; // such a compressor sees only a vector
   flat.proxy.add("value", {vector.numel}, parameter_role::other);
   flat.target.add("value", {target_numel}, parameter_role::other);
+  // For an external compressor, `seed` identifies the format.
   auto format = external_format_of(vector.seed);
   const auto& sizes = format.field_sizes;
   auto length = static_cast<int64_t>(vector.values.numel());
@@ -494,7 +500,8 @@ message_projection::archive_bytes(const std::vector<tensor_payload>& pieces,
     auto growth = growths.contains(name) ? growths.at(name)
                                          : declared_growth(path, field, model);
     if (!growth)
-      growth = evident_growth(field, shape, model, false);
+      growth = evident_growth(field, shape, model,
+                              /*is_among_all_parameters=*/false);
     if (!growth)
       refuse_unknown_size("a value of the protocol that another node copies",
                           shape, field.empty() ? path : field);

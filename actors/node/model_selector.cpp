@@ -1,4 +1,11 @@
 // Selects the model that `node_reporter` sends for evaluation and saving.
+// Usually that is the node's current model. But the model of the last complete
+// round (`kept_`) is reported if the node trains a replica of an outer model,
+// as in DiLoCo, if a server is in the middle of an update, or if a synchronous
+// node is evaluated or stopped by time.
+//
+// A node that `idles` is a federated client. `reset` only treats the current
+// model as complete, and changes no weights.
 
 #include "actors/node/model_selector.hpp"
 

@@ -12,7 +12,8 @@ namespace caps {
 struct reported_model {
   /// [P]; undefined at a worker or client without `reported_weights`.
   at::Tensor weights{};
-  /// `parameter_vector::buffers` and `parameter_vector::local`.
+  /// The buffers that nodes average, and the tensors that protocols never send:
+  /// local buffers and personal parameters.
   at::Tensor buffers{};
   at::Tensor local{};
   /// The node's count of steps when the model was complete.

@@ -1,4 +1,11 @@
 // The actor for one training participant: a peer, worker or parameter server.
+// It starts and ends the node and routes its messages; the protocol and the
+// components in `parts_` do the training. Each message is handled as one event
+// (`run_event`), the unit of recording and replay.
+//
+// A node is paused by an injected fault or until a restored run resumes, and
+// suspended while the evaluator is behind. Under elastic membership it may go
+// offline, and rejoin when a view (a numbered list of live nodes) includes it.
 
 #include "actors/node/node.hpp"
 
@@ -309,8 +316,9 @@ void node::handle(const start_training& signal) {
     }
     // A late or restarted node stays offline until a membership view admits it.
     if (parts_.config.absent || parts_.config.is_restarted) {
-      // Only in a federated run does a node inherit its whole model from its
-      // previous incarnation.
+      // A reset model is partly untrained, and is not reported. Only in a
+      // federated run does a node inherit its whole model from its previous
+      // incarnation.
       parts_.training.set_reset(!has_inherited_
                                 || !parts_.environment->has_idle_nodes);
       // A reset server goes back to version 0, so that any worker's copy of the
@@ -520,11 +528,11 @@ void node::handle(const node_view& view) {
 }
 
 void node::handle(const partition_links& fault) {
-  parts_.messenger.links().adjust_partitions(fault.peers, 1);
+  parts_.messenger.links().adjust_partitions(fault.peers, /*by=*/1);
 }
 
 void node::handle(const heal_links& fault) {
-  parts_.messenger.links().adjust_partitions(fault.peers, -1);
+  parts_.messenger.links().adjust_partitions(fault.peers, /*by=*/-1);
 }
 
 // -- termination --------------------------------------------------------------
@@ -551,6 +559,8 @@ void node::handle(abandon_training) {
     });
 }
 
+/// Ends a node whose process is cut off from the run. Returns the state that
+/// its next incarnation gets through `inherit`.
 std::string node::withdraw() {
   auto has_state = parts_.status.is_training() || parts_.status.is_offline();
   parts_.status.enter(node_status::phase::finished);

@@ -30,8 +30,9 @@ namespace caps {
 /// 4. The protocol calls `finish_step`, and `node_reporter` sends any report.
 ///
 /// This class only starts and ends the node and routes its messages, which
-/// `node_actor` lists. `node_membership` handles membership views and joining,
-/// `node_snapshotter` saves the node, and `node_parts` holds the shared state.
+/// `node_actor` lists. `node_membership` handles membership views (numbered
+/// lists of live nodes) and joining, `node_snapshotter` saves the node, and
+/// `node_parts` holds the shared state.
 class node final : public node_actor::base {
 public:
   using duration = node_context::duration;
@@ -97,7 +98,8 @@ public:
   void mark_restarted() noexcept { parts_.config.is_restarted = true; }
 
   /// Ends the node without an event, because its process is cut off from the
-  /// run. Returns its serialized `protocol::visit_retained_state`, or an empty
+  /// run. Returns the state that it keeps for its next incarnation (the
+  /// protocol's retained state and the node's local tensors), or an empty
   /// string if there is none.
   std::string withdraw();
 
@@ -187,7 +189,7 @@ private:
   template <class F>
   void run_event(const event_origin& origin, const caf::message& content,
                  F work);
-  /// Applies `node_environment::updated_config`.
+  /// Applies the settings that a fork has changed in the middle of the run.
   void apply_config_change();
   /// Handles, defers or drops a message depending on the view it was sent in.
   void receive_in_view(const observed_message& message);

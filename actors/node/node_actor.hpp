@@ -48,7 +48,8 @@ using node_actor = caf::typed_actor<
   caf::reacts_to<start_training>,
   // Ends training early, keeping the results so far.
   caf::reacts_to<stop_training>,
-  // Reports the current model, for a cut by time.
+  // Reports the model, for an evaluation at a multiple of
+  // `evaluation.interval`.
   caf::reacts_to<evaluation_due>,
   // Suspends training while the evaluator is behind, or continues it.
   caf::reacts_to<evaluator_status>,
@@ -62,7 +63,9 @@ using node_actor = caf::typed_actor<
   caf::reacts_to<crash_due>,
   // Handles the messages that were held during a pause.
   caf::reacts_to<resume_node>,
-  // The rest requires elastic membership.
+  // The rest requires elastic membership. A view is a numbered list of the live
+  // nodes.
+
   // Announces a view; the node sends back a `view_bound`.
   caf::reacts_to<view_proposal>,
   // Queues a view, which may admit or evict the node.

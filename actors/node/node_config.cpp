@@ -1,4 +1,6 @@
-// The settings of one node: its role, neighbors, data, speed and faults.
+// Helpers for the configuration that all nodes share (`training_config`) and
+// for that of one node (`node_config`), and the weights of the nodes' gradients
+// under which all training samples count equally.
 
 #include "actors/node/node_config.hpp"
 
@@ -21,6 +23,7 @@ node_config::attack_at(std::chrono::nanoseconds time) const {
   return std::prev(next)->second;
 }
 
+/// Copies the settings that a fork may change in the middle of a run.
 void node_config::copy_changeable_settings(const node_config& from) {
   compute = from.compute;
   links = from.links;
@@ -55,7 +58,7 @@ std::vector<int64_t> shard_weights(const training_config& training,
     return (batches + n - 1) / n;
   };
   for (auto& size : sizes) {
-    if (batch_size == 0) {
+    if (batch_size == 0) { // the whole shard is one batch
       size = 1;
     } else if (training.sampling.drop_last) {
       size = std::max(size, batch_size); // In units of 1 / batch_size.

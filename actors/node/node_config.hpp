@@ -90,7 +90,8 @@ struct training_config {
   /// Nodes report to the evaluator at the multiples of each of these numbers,
   /// counted in `unit`; empty if evaluations are scheduled by time.
   std::vector<int64_t> evaluation_intervals{1};
-  /// Whether nodes also report their initial models, as position 0.
+  /// Whether nodes also report their initial models, as position 0. A report's
+  /// position is the number of `report_unit`s that it completes.
   bool evaluates_at_start = false;
   exchange_plan communication;
   /// The simulated network; ideal without [network]. A fork replaces it while
@@ -102,7 +103,8 @@ struct training_config {
   std::shared_ptr<const optimizer_factory> optimizer;
   /// The learning rate schedule.
   std::optional<schedule> rates;
-  /// The task's outer optimizer, and the steps per position of its schedule.
+  /// The task's outer optimizer, and the steps per round, after which its
+  /// learning rate schedule advances.
   std::optional<scheduled_optimizer> outer_optimizer;
   int64_t outer_period = 1;
   std::shared_ptr<const protocol_factory> protocol;
@@ -192,7 +194,8 @@ struct node_duties {
   /// Whether it reports its parameters. A worker holds only a stale copy of
   /// those of the servers.
   bool reports_model = true;
-  /// Whether a worker or client holds one of the `result_models`.
+  /// Whether a worker or client has a personal model that counts as a result of
+  /// the run.
   bool reports_own_model = false;
   /// Whether a client also reports it between evaluations, because the run may
   /// stop early before the client is sampled again.
@@ -200,7 +203,8 @@ struct node_duties {
   /// Whether the node works only in the rounds for which it is sampled, and
   /// holds no model in between, as a federated client does.
   bool idles = false;
-  /// Whether an idling node keeps its buffers, for its `reported_weights`.
+  /// Whether an idling node keeps its buffers between rounds, because its
+  /// protocol reports a personal model that needs them.
   bool has_personal_model = false;
   /// Number of nodes that share its step budget, itself included.
   int64_t budget_workers = 1;

@@ -1,4 +1,11 @@
-// A node's side of elastic membership, which lets nodes leave and join a run.
+// A node's side of elastic membership, which lets nodes leave and join a run. A
+// view is a numbered list of the live nodes, which the membership actor
+// (`service_`) first proposes and then sends. The node enters each view at the
+// agreed step, and defers or drops messages from other views.
+//
+// An offline node joins when a view `begins` it, usually with the state of a
+// donor, a live node. A view that `ends` the node makes it leave. The retained
+// state is what outlasts an eviction, but not a crash.
 
 #include "actors/node/node_membership.hpp"
 
@@ -159,7 +166,7 @@ void node_membership::enter(const node_view& view) {
   parts_.status.guarded([&] {
     parts_.protocol->neighbors_changed(changes);
     stop_waiting();
-    // Act as the donor for joining nodes, unless the model is private.
+    // Act as the donor for joining nodes, unless [privacy] withholds the model.
     if (!parts_.disclosures.allows(disclosure::model))
       return;
     for (auto to : view.receivers)
@@ -290,7 +297,8 @@ void node_membership::join(
   // over, and only if the node has not crashed.
   auto retained = save_retained_state();
   // After a crash, peers and workers are sent a model. A server instead starts
-  // from its initial state and then requests the parameters.
+  // from its initial state and then requests the parameters. A model that is
+  // partly untrained is marked as reset, so that it is not reported.
   if (std::exchange(lost_state_, false)) {
     auto is_server = parts_.config.role == node_role::parameter_server;
     if (is_server)
@@ -302,6 +310,7 @@ void node_membership::join(
   load_retained_state(retained);
   if (load_state && !load_state(view))
     return;
+  // Without tensors that nodes keep to themselves, the loaded model is whole.
   if (load_state && parts_.environment->layout().private_numel() == 0)
     parts_.training.set_reset(false);
   parts_.training.follow_time(messenger.now());

@@ -120,8 +120,7 @@ private:
   /// Joins the next view.
   /// @param origin describes the source of the state, for the log
   /// @param load_state loads the state and returns false on failure; null if no
-  /// state
-  ///   is needed
+  ///   state is needed
   void join(const std::string& origin,
             const std::function<bool(const node_view&)>& load_state);
 

@@ -24,8 +24,9 @@ public:
   /// @throws error if it exceeds a limit in message_limits.hpp
   virtual void send(node_id to, protocol_message content) = 0;
 
-  /// See `message_projection::growth_of_average`. Unset without a target model.
-  /// Fails the run if the growth is unknown.
+  /// Returns the factor by which a vector of `numel` elements, averaged for
+  /// `handler`, would be larger with the large model that [target] simulates.
+  /// Unset without such a model. Fails the run if the growth is unknown.
   virtual std::optional<double>
   growth_of_average(const std::string& /*handler*/, int64_t /*numel*/) {
     return std::nullopt;

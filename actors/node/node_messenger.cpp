@@ -1,4 +1,8 @@
-// Sends a node's messages and sets its timers.
+// Sends a node's messages and sets its timers. Each message gets a stamp
+// (sender, step and sequence number), is checked against the size limits,
+// counted and recorded, and then goes to the `outbox`. While the simulated
+// device is busy with earlier work, such as an optimizer step, a protocol's
+// messages wait in a queue. The file also validates received parameter vectors.
 
 #include "actors/node/node_messenger.hpp"
 
@@ -29,6 +33,7 @@ node_messenger::node_messenger(caf::scheduled_actor& self,
   : self_(self), environment_(environment), config_(config),
     training_(training), events_(events), status_(status), device_(device),
     outbox_(self, config.id, environment.seed) {
+  // A launched program's messages stay in the process, and have no size limit.
   if (environment.protocol->program())
     return;
   const auto& layout = environment.model->layout();
@@ -50,6 +55,8 @@ void node_messenger::add_links(const std::vector<node_id>& receivers) {
   outbox_.extend(receivers, resolve_peer_, config_.links, config_.new_link);
 }
 
+/// Skips to the sequence numbers of a membership view (a numbered list of live
+/// nodes), from which a receiver can tell the view that a message was sent in.
 void node_messenger::enter_view(int64_t number) {
   sequence_ = std::max(sequence_, static_cast<uint64_t>(number)
                                     * view_tracker::sequences_per_view);
@@ -89,8 +96,9 @@ void node_messenger::transmit(node_id to, Message content) {
         && !(body.tensors.empty() && body.compressed.empty()))
       round = environment_.protocol->synchronization_at(content.stamp.step);
   }
-  // With a target model, count the bytes that its message would have. If they
-  // are unknown, fail the node here: the protocol might catch an exception.
+  // With [target], count the bytes that the message would have for the large
+  // model that the run simulates. If they are unknown, fail the node here: the
+  // protocol might catch an exception.
   payload_sizes payload;
   if (environment_.projection)
     status_.guarded([&] {
@@ -117,6 +125,7 @@ void node_messenger::transmit(node_id to, Message content) {
   outbox_.count(*link, bytes);
   auto repeated
     = std::min(bytes, outbox_.repeated_bytes(to, message, payload.factors));
+  // The event sink may take over the delivery, as it does in a replay.
   if (events_.pass(to, stamp, is_versioned, bytes, message))
     return;
   // The receiver needs to know the view in which the message was sent.

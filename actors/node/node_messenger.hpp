@@ -20,8 +20,8 @@
 namespace caps {
 
 /// Sends a node's messages and sets its timers. Each message gets a stamp
-/// (sender, step and sequence number), is counted and traced, and then goes to
-/// the `outbox`.
+/// (sender, step and sequence number), is counted and traced for the recording,
+/// and then goes to the `outbox`.
 ///
 /// If the simulated device is still busy with earlier work, such as an
 /// optimizer step, a protocol's message waits in a queue until that work is
@@ -49,7 +49,9 @@ public:
   /// Sets the time of the current event, as `now` returns it.
   void set_time(duration elapsed) { started_ = events_.time() - elapsed; }
 
-  /// Skips to the sequence numbers of a view; see `view_tracker`.
+  /// Skips to the sequence numbers of a membership view (a numbered list of
+  /// live nodes), from which a receiver can tell the view that a message was
+  /// sent in.
   void enter_view(int64_t number);
 
   /// The sequence number of the last stamp.

@@ -1,5 +1,10 @@
 // Creates a node's optimizers, and copies them for steps that run on a compute
-// thread.
+// thread. The node's own optimizers then stay unchanged, so such steps can be
+// repeated or discarded.
+//
+// Personal parameters, which a node never sends, have an optimizer of their
+// own. A custom step is a task's own training step, which applies the optimizer
+// itself.
 
 #include "actors/node/node_optimizers.hpp"
 
@@ -78,6 +83,7 @@ optimizer_copies::optimizer_copies(const node_environment& environment,
   start_ = writer.contents();
 }
 
+/// Returns the copies, with the state that they had at construction.
 std::vector<optimizer_part> optimizer_copies::reset() {
   auto state = start_;
   // `start_` shares its tensors with the node's optimizers.

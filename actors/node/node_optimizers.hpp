@@ -15,7 +15,8 @@ std::unique_ptr<optimizer>
 make_node_optimizer(const node_environment& environment,
                     const parameter_vector& vectors);
 
-/// Returns null if the model has no personal parameters.
+/// Creates the optimizer of the personal parameters, which a node trains for
+/// itself and never sends; null if the model has none.
 std::unique_ptr<optimizer>
 make_personal_optimizer(const node_environment& environment,
                         const parameter_vector& vectors);

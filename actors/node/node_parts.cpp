@@ -14,6 +14,7 @@ node_parts::node_parts(caf::scheduled_actor& self,
     config(complete(std::move(own), *environment)),
     disclosures(environment->disclosures.of_node(config.duties.has_data)),
     training(environment, config),
+    // If [privacy] withholds the node's events, they are not recorded.
     events(disclosures.allows(disclosure::trace) ? environment->events
                                                  : nullptr,
            config.id, config.role),

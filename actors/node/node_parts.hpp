@@ -43,15 +43,19 @@ struct node_parts {
 
   std::shared_ptr<const node_environment> environment;
   node_config config;
+  /// Decides which information may leave the node in reports and recordings.
   release_policy disclosures;
   training_state training;
   event_tracer events;
   node_status status;
+  /// The simulated time for which optimizer steps and compression keep it busy.
   device_timeline device;
   node_messenger messenger;
   running_protocol protocol;
   node_reporter reporter;
+  /// Saves and loads the state with which a node joins a run in progress.
   join_state joining;
+  /// The current and pending membership views, the lists of live nodes.
   view_tracker views;
   stall_tracker stalls;
 };

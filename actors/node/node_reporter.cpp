@@ -1,5 +1,10 @@
 // Sends a node's results and status to the evaluator and the coordinator, and
-// adds its weights to the recording.
+// adds its weights to the recording. `disclosures_.release` removes from each
+// what [privacy] withholds.
+//
+// A report's position is the number of the epoch, step, round or time interval
+// that it ends. The evaluator combines the reports of one position into a cut.
+// A node that `idles` is a federated client.
 
 #include "actors/node/node_reporter.hpp"
 
@@ -66,7 +71,8 @@ bool node_reporter::is_byzantine() const {
   return config_.attack_at(messenger_.now()).has_value();
 }
 
-/// The model of a Byzantine or reset node is not a result of the run.
+/// The model of a Byzantine node is not a result of the run. Nor is a reset
+/// model, which is partly untrained after a restart or join.
 bool node_reporter::reports_model() const {
   return config_.duties.reports_model && !is_byzantine()
          && !training_.is_reset();
@@ -80,8 +86,9 @@ bool node_reporter::reports_own_model() const {
 }
 
 void node_reporter::add_model(trigger when, evaluation_report& report) {
-  // A worker or client may report only its private tensors. In final and timed
-  // reports, the evaluator combines those with the servers' parameters.
+  // A worker or client may report only its private tensors, which it never
+  // shares. In final and timed reports, the evaluator combines those with the
+  // servers' parameters.
   auto uses_server_model = report.final || when == trigger::interval;
   auto is_due = uses_server_model || config_.duties.reports_every_round
                 || training_.is_evaluation_due(training_.step());
@@ -216,6 +223,8 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
     report.position = environment_.length();
   // Filter the finished report, so that no field bypasses the release policy.
   report = disclosures_.release(std::move(report));
+  // The two are the same only on the real clock, where the queue confirms each
+  // scored report.
   if (evaluator_ == evaluation_queue_ && report.needs_confirmation())
     gate_.count_report();
   has_reported_spent_budget_ = report.is_budget_spent;
@@ -294,7 +303,7 @@ void node_reporter::log(event_severity severity, const std::string& text) {
   if (!line)
     return;
   if (events_.is_traced())
-    events_.note(false, *line);
+    events_.note(/*failure=*/false, *line);
   caf::anon_send(
     coordinator_,
     node_event{next_stamp(), messenger_.now().count(), *line, severity});

@@ -1,4 +1,11 @@
-// Saves and restores the complete state of a node.
+// Saves and restores the complete state of a node, for run snapshots. A node
+// can be saved only if it is settled: no membership change, pause or network
+// partition involves it.
+//
+// On the real clock, the run cannot be halted for a snapshot. Each node saves
+// itself between two events and sends a marker, which tells the receiver that
+// all its earlier messages precede the snapshot. `has_idle_nodes` marks a
+// federated run.
 
 #include "actors/node/node_snapshotter.hpp"
 
@@ -13,7 +20,9 @@
 namespace caps {
 
 bool node_snapshotter::is_settled() const noexcept {
-  if (parts_.environment->protocol->program()) // a stack cannot be saved
+  // A launched program keeps its state on its call stack, which cannot be
+  // saved.
+  if (parts_.environment->protocol->program())
     return false;
   return parts_.status.is_finished()
          || (membership_.is_settled() && stepper_.is_settled()

@@ -1,4 +1,7 @@
-// A node's lifecycle phase, and the failure that ended it, if any.
+// A node's lifecycle phase, and the failure that ended it, if any. `conclude`
+// ends training, but leaves the final reports to the end of the current event.
+// `disclosures_.release` replaces an error text that must not leave the node,
+// as under [privacy].
 
 #include "actors/node/node_status.hpp"
 
@@ -34,7 +37,7 @@ void node_status::set_failure(error_code code, const std::string& text) {
   failure_ = node_failed{
     {}, static_cast<uint8_t>(code), disclosures_.release(id_, code, text)};
   if (events_.is_traced())
-    events_.note(true, failure_->text);
+    events_.note(/*failure=*/true, failure_->text);
 }
 
 void node_status::fail(error_code code, const std::string& text) {
@@ -60,6 +63,8 @@ std::string node_status::failure_text(const std::string& cause) const {
                      cause, origin.view());
 }
 
+/// Unlike `fail`, this also applies to a node that has ended without an error,
+/// because its last report is built after `conclude`.
 void node_status::fail_in_report(const std::string& text) {
   conclude();
   if (!failure_)

@@ -25,7 +25,8 @@ namespace caps {
 /// A node that is offline or finished handles no messages from other nodes.
 class node_status {
 public:
-  /// The values are part of the snapshot format.
+  /// `idle` means not yet started, and `offline` that the node is out of an
+  /// elastic run but may join it. The values are part of the snapshot format.
   enum class phase : uint8_t { idle, training, offline, finished };
 
   /// The referenced objects must outlive this one.

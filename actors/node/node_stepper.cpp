@@ -1,4 +1,11 @@
-// Takes a node through its training steps.
+// Takes a node through its training steps, as its protocol asks: `compute`
+// starts a gradient computation, `complete_computation` checks the result and
+// passes it to the protocol, and `finish_step` counts the update and sends the
+// reports that are due.
+//
+// A node that `idles` is a federated client. A view is a numbered list of the
+// live nodes. A cut is one evaluation of all nodes, and its position here is
+// the number of a time interval.
 
 #include "actors/node/node_stepper.hpp"
 
@@ -172,7 +179,7 @@ std::optional<std::string> node_stepper::complete_computation() {
       && virtual_scheduler::of(parts_.messenger.system()) != nullptr)
     elapsed = std::min(elapsed, job->modeled_time);
   if (std::exchange(program_work_, std::nullopt)) {
-    batch_metrics_.add_computation(elapsed, 0);
+    batch_metrics_.add_computation(elapsed, /*batches=*/0);
     parts_.protocol->process_gradient({});
     return std::nullopt;
   }
@@ -289,7 +296,9 @@ void node_stepper::count_gradient(double loss, int64_t correct,
 
 void node_stepper::recover(int64_t step, const at::Tensor& weights) {
   parts_.training.resume_from(step, weights, parameters().buffers().read());
-  if (parameters().layout().averaged_numel() == 0) // these are not recovered
+  // A reset model is partly untrained, and is not reported. Averaged buffers
+  // are not recovered, so a model that has some stays reset.
+  if (parameters().layout().averaged_numel() == 0)
     parts_.training.set_reset(false);
   parts_.reporter.models().reset();
 }

@@ -69,7 +69,8 @@ public:
   /// Discards a pending or deferred computation.
   void abandon() noexcept;
 
-  /// Takes over a share of the samples of the nodes that `view` lacks.
+  /// Takes over a share of the samples of the nodes that are not among the live
+  /// nodes of `view`.
   void inherit_samples(const node_view& view);
 
   // -- reports and snapshots --------------------------------------------------
@@ -77,8 +78,9 @@ public:
   /// Reports the model and the training, traffic and protocol metrics.
   void report_results(node_reporter::trigger when);
 
-  /// Reports the results for the time interval at `position`. Fails the node
-  /// instead if its model is not finite.
+  /// Reports the results for an evaluation by time (a cut), after `position`
+  /// periods of `evaluation.interval`. Fails the node instead if its model is
+  /// not finite.
   void report_cut(int64_t position);
 
   /// Ends training between any two events.
@@ -168,7 +170,7 @@ public:
   const compute_model& speed() const override { return parts_.config.compute; }
   void compute(program_work work) override;
   void count_metrics(const named_metrics& values) override {
-    batch_metrics_.add_metrics(values, 1);
+    batch_metrics_.add_metrics(values, /*weight=*/1);
   }
 
 private:
@@ -192,7 +194,8 @@ private:
   }
 
   /// Returns whether weights and buffers are finite; fails the node otherwise.
-  /// A Byzantine node always passes, and so does one whose model is secret.
+  /// A Byzantine node always passes, and so does one whose model [privacy]
+  /// withholds.
   bool ensure_finite(const std::string& when);
 
   caf::scheduled_actor& self_;

@@ -66,7 +66,8 @@ public:
   /// Weight of the node's own parameters in an average over its edges.
   virtual double self_weight() const noexcept = 0;
 
-  /// Number of the current membership view; unset if membership is fixed.
+  /// Number of the current membership view, which increases whenever the live
+  /// nodes or their edges change; unset if membership is fixed.
   virtual std::optional<int64_t> view() const noexcept = 0;
 
   /// The exchange schedule and timeout policy.

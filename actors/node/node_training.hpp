@@ -83,8 +83,8 @@ public:
     return optimizer();
   }
 
-  /// Whether the optimizer has state of personal parameters, which must not
-  /// reach another node.
+  /// Whether the optimizer has state of personal parameters, which each node
+  /// trains for itself. That state must not reach another node.
   virtual bool has_private_optimizer() const noexcept { return false; }
 
   /// Creates the task's outer optimizer for this node's parameters; null if it
@@ -196,12 +196,12 @@ public:
   virtual std::optional<early_gradient> pending_gradient() const { return {}; }
 
   /// Counts one local update and handles epoch boundaries. After the last
-  /// update, or when the run is stopping, sends the final snapshot and returns
+  /// update, or when the run is stopping, sends the final report and returns
   /// false; the protocol must then stop computing.
   [[nodiscard]] virtual bool finish_step() = 0;
 
-  /// Ends training at this node early and sends its final snapshot. The
-  /// protocol must then stop computing.
+  /// Ends training at this node early and sends its final report. The protocol
+  /// must then stop computing.
   virtual void finish() = 0;
 
   /// Adds a batch whose gradient was received to this node's training metrics.

@@ -1,5 +1,7 @@
 // Manages a node's outgoing links: neighbor handles, delay injectors for
-// non-ideal links, and per-edge counters of sent and missed messages.
+// non-ideal links, and per-edge counters of sent and missed messages. It passes
+// each message to its link's delay injector, to the simulated network or
+// straight to the receiver, and drops it during a network partition.
 
 #include "actors/node/outbox.hpp"
 
@@ -94,6 +96,8 @@ void outbox::deliver(const link& target, caf::message&& content, size_t bytes,
   }
 }
 
+/// Sends an uncounted message that must arrive after all earlier ones. A delay
+/// injector could reorder or lose it, so links with one are skipped.
 void outbox::broadcast_control(const caf::message& content) const {
   for (const auto& outgoing : links_) {
     if (outgoing.injector)

@@ -80,8 +80,9 @@ public:
     ++target.messages_sent;
   }
 
-  /// See `network_port::repeated_bytes`; 0 if the network does not carry the
-  /// message.
+  /// Returns the bytes of the tensors in `content` that the current event has
+  /// already sent to the host of `to`, and that need not cross the simulated
+  /// network again; 0 if the network does not carry the message.
   size_t
   repeated_bytes(node_id to, const caf::message& content,
                  const std::map<const payload_storage*, double>& factors);
@@ -90,9 +91,10 @@ public:
   void end_event() noexcept { network_.end_event(); }
 
   /// Sends an already counted message. Its stamp identifies the sender.
-  /// @param repeated the result of `repeated_bytes`
+  /// @param repeated how many of the `bytes` the receiving host already has
   /// @param may_be_lost whether the link's `message_loss` applies
-  /// @param round see `transfer_request::round`
+  /// @param round the sender's round of synchronization, whose first message
+  ///   pays a host cost; `no_round` for none
   void deliver(const link& target, caf::message&& content, size_t bytes,
                size_t repeated, bool may_be_lost, int64_t round);
 

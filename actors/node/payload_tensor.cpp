@@ -1,4 +1,7 @@
 // Conversions between LibTorch tensors and the `tensor_payload` of messages.
+// They share memory instead of copying it. While a `shared_payloads` guard
+// exists, one tensor always yields the same storage, by which the transport
+// recognizes a payload that it need send to a host only once.
 
 #include "actors/node/payload_tensor.hpp"
 

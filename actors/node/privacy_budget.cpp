@@ -1,4 +1,10 @@
-// Enforces a node's differential privacy budget.
+// Enforces a node's differential privacy budget. Before each noised gradient,
+// aggregate or upload, the node calls `spend`.
+//
+// A real run enters the step in ledger files: that of the run, and that of the
+// host if it has a budget of its own. Its randomness is secret. A simulation
+// only counts the steps, and derives the randomness from the seed. An event is
+// a number of steps with one noise multiplier and sampling rate.
 
 #include "actors/node/privacy_budget.hpp"
 
@@ -27,7 +33,7 @@ privacy_budget::events_in(const privacy_scope& scope) const {
 }
 
 std::vector<privacy_event> privacy_budget::events() const {
-  std::vector result{config_->event_of(id_, 0)};
+  std::vector result{config_->event_of(id_, /*steps=*/0)};
   for (const auto& event : events_in(config_->run))
     add_steps(result, event);
   return result;
@@ -35,10 +41,11 @@ std::vector<privacy_event> privacy_budget::events() const {
 
 bool privacy_budget::affords_step(account& own,
                                   std::vector<privacy_event> events) const {
-  add_steps(events, config_->event_of(id_, 1));
+  add_steps(events, config_->event_of(id_, /*steps=*/1));
   auto is_covered = [&](const privacy_event& event) {
     return event.steps <= steps_of(own.affordable, event);
   };
+  // Without `spare_steps`, the account has no limit.
   if (!own.scope->spare_steps || std::ranges::all_of(events, is_covered))
     return true;
   // The cached allowance is used up. Ask the accountant how many more steps
@@ -70,7 +77,7 @@ bool privacy_budget::enter_step(account& own) const {
                                    own.scope->ledger.string(), id_));
     is_entered = affords_step(own, ledger.events_of(name));
     if (is_entered)
-      add_steps(ledger.accounts[name], config_->event_of(id_, 1));
+      add_steps(ledger.accounts[name], config_->event_of(id_, /*steps=*/1));
   });
   return is_entered;
 }

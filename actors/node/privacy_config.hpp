@@ -50,9 +50,11 @@ using epsilon_limit
 
 /// A ledger in which nodes count their steps, and the limit on them.
 struct privacy_scope {
-  /// Empty in a simulation, which draws its noise from the seed.
+  /// The file that counts the steps. Empty in a simulation, which draws its
+  /// noise from the seed.
   std::filesystem::path ledger{};
-  /// See `ledger_account`. If empty, all nodes may have the same data.
+  /// Identifies how the run divides the data among its nodes. If empty, all
+  /// nodes may have the same data.
   std::string partition{};
   /// Null without a limit.
   epsilon_limit spare_steps{};

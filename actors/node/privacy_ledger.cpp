@@ -1,5 +1,10 @@
-// The privacy steps that have been taken on a dataset, by any mechanism and in
-// any run.
+// Reads and updates the privacy ledger: the file that counts the noised steps
+// of differential privacy that any run has taken on a dataset. A step is on
+// disk before it is taken, so no restart or resume can undo it.
+//
+// An account is one node of one data partition (a way of dividing the data
+// among nodes). An event is a number of steps with one mechanism: a noise
+// multiplier and a sampling rate.
 
 #include "actors/node/privacy_ledger.hpp"
 

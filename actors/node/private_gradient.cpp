@@ -1,6 +1,7 @@
 // One gradient of DP-SGD (Abadi et al. 2016, algorithm 1): the sum of the
 // clipped gradients of a Poisson batch, plus noise, over the expected batch
-// size.
+// size. If the privacy budget is spent, `random_` is empty and the gradient is
+// zero.
 
 #include "actors/node/private_gradient.hpp"
 
@@ -95,7 +96,9 @@ void private_gradient::compute_for(std::span<const int64_t> samples,
         + e.what());
   }
   if (!tensors.weights.is_same(weights)
-      || (has_personal && !tensors.buffers.allclose(personal, 0, 0, true)))
+      || (has_personal
+          && !tensors.buffers.allclose(personal, /*rtol=*/0, /*atol=*/0,
+                                       /*equal_nan=*/true)))
     throw input_error("the forward pass modified the parameters (as Embedding "
                       "does with max_norm), which would reveal the batch; "
                       "change the model, or remove [privacy]");

@@ -1,4 +1,6 @@
-// The interface through which a node drives its distributed algorithm.
+// The default estimate of a node's memory use under a protocol, for `check` and
+// for refusing runs that cannot fit. All sizes are in multiples of the
+// parameter vector's size.
 
 #include "actors/node/protocol.hpp"
 

@@ -83,8 +83,9 @@ public:
   virtual void stop_waiting_for(node_id gone) = 0;
 
   /// Called between two updates when the node has entered a new membership
-  /// view. The context already has the new neighbors and weights. In
-  /// synchronous runs, all nodes enter a view at the same step.
+  /// view, the numbered list of live nodes. The context already has the new
+  /// neighbors and weights. In synchronous runs, all nodes enter a view at the
+  /// same step.
   virtual void neighbors_changed(const edge_changes& changes) = 0;
 
   /// Whether the gradient being computed is for training. Otherwise, the node
@@ -162,7 +163,8 @@ struct node_setting {
   node_id nodes = 0;
   /// Steps per training node, or rounds of a federated run.
   int64_t steps = 0;
-  /// The parameters of the model, or of the target in an estimate for it.
+  /// The parameters of the model, or of the large model of [target] in an
+  /// estimate for that one.
   const parameter_layout* layout = nullptr;
 };
 
@@ -384,8 +386,7 @@ public:
   /// Declares how the tensors in messages grow with the model; the first match
   /// applies. A run that simulates the costs of a larger model ([target]) fails
   /// at an undeclared tensor, unless it is evidently the model or a part of it.
-  /// Declares how the fields of messages grow with the model, for runs that
-  /// simulate a larger one. See scenarios/cost_rules.md.
+  /// See scenarios/cost_rules.md.
   virtual std::vector<field_size> field_sizes() const { return {}; }
 
   /// @throws input_error if the protocol does not support the node's topology
@@ -411,7 +412,7 @@ public:
   }
 
   /// Whether the protocol tolerates dropped messages. If false, edges that
-  /// dropped messages are reset in the next view.
+  /// dropped messages lose their protocol state in the next membership view.
   virtual bool tolerates_drops() const { return !forms_ring(); }
 
   /// Whether the servers' slices must end at tensor boundaries. Only a protocol

@@ -1,4 +1,11 @@
 // Decides which information may leave a node in reports, logs and recordings.
+// `release` returns what may leave in place of its argument. Two things
+// restrict a node: differential privacy ([privacy], which sets `mode_`), and a
+// guarded host, which has joined without --trust. Withheld text goes to the
+// standard error of the node's process.
+//
+// `disclosure::trace` stands for recorded events and snapshots, and
+// `participation` for counters that show in which rounds a client trained.
 
 #include "actors/node/release_policy.hpp"
 

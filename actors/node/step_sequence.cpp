@@ -1,5 +1,8 @@
 // Consecutive local steps that the Python executor takes without returning the
-// model in between.
+// model in between. The executor is the process that runs the task. A compute
+// thread calls `run`, which takes the steps ahead of the node and publishes a
+// record (loss, norm and time) of each. If the node needs the model after fewer
+// steps than have run, `commit` repeats those from the start.
 
 #include "actors/node/step_sequence.hpp"
 
@@ -74,6 +77,7 @@ std::vector<step_record> step_sequence::take_some(training_session& session,
     samples += batches.size() * batches.front().samples.size();
   }
   auto result = session.steps(offered, first + offered.size() == end);
+  // Remove the statistics that [privacy] withholds.
   for (auto index = first; auto& taken : result)
     taken.summary = environment_->disclosures.release(
       std::move(taken.summary),
@@ -114,7 +118,7 @@ void step_sequence::run() {
   ++running_sequences;
   try {
     if (!is_canceled_)
-      train(true,
+      train(/*is_speculative=*/true,
             [&](training_session& session) { last = take_steps(session); });
   } catch (const std::exception&) {
     last.reset();
@@ -171,7 +175,7 @@ void step_sequence::commit(size_t count, training_state& training) {
                         start_.weights.device()};
     optimizers_.visit_state(reader);
   });
-  train(false, [&](training_session& session) {
+  train(/*is_speculative=*/false, [&](training_session& session) {
     for (size_t index = 0; index < count;)
       index += take_some(session, index, count).size();
   });

@@ -1,4 +1,12 @@
-// A node's parameters, optimizer and step counter.
+// A node's parameters, optimizers and step counters. It applies the learning
+// rate schedule, and saves and restores all of these for snapshots.
+//
+// While a Python executor takes local steps, the node's copy of the model is
+// stale. `catch_up` then fetches it, so it precedes each access.
+//
+// A node that `idles_` is a federated client, which holds no model between its
+// rounds. The local vector has the tensors that protocols never send: the
+// buffers that are not averaged, and the personal parameters.
 
 #include "actors/node/training_state.hpp"
 
@@ -181,12 +189,16 @@ void training_state::count_step() {
   // `custom_step` would interrupt its local steps.
   if (auto custom = update_ ? nullptr : custom_step())
     custom->require_applied();
+  // A protocol may go back to an earlier step (`repeat_from`). The steps that
+  // it repeats are not counted again.
   if (steps_to_repeat_ > 0)
     --steps_to_repeat_;
   else
     ++step_;
   ++global_step_;
   last_percent_ = percent_;
+  // After a restart or join, the model is partly untrained (reset) and is not
+  // reported. The first update ends that.
   is_reset_ = false;
   set_learning_rate();
 }
@@ -211,6 +223,8 @@ training_state::percent_at(std::chrono::nanoseconds time) const noexcept {
 
 void training_state::follow_time(std::chrono::nanoseconds time) {
   // Track the time even without a schedule by time, because a fork may add one.
+  // The replicas on a ring must agree on the percentage, so there the ring sets
+  // it.
   if (environment_->times.has_duration()
       && !environment_->protocol->forms_ring())
     set_percent(percent_at(time));
@@ -264,6 +278,9 @@ void training_state::resume_from(int64_t step, const at::Tensor& weights,
   set_learning_rate();
 }
 
+/// Copies another node's counters, which are buffers that nodes do not average,
+/// unless this node has changed its own. A task's own training step always
+/// takes them, because they belong with its optimizer.
 void training_state::initialize_counters(const at::Tensor& values) {
   catch_up();
   if (values.numel() == 0)
@@ -293,6 +310,8 @@ void training_state::apply_schedule(caps::optimizer& rule) const {
   rule.learning_rate(environment_->rates->rate(base_rate_, position));
 }
 
+/// Returns the epochs, steps, rounds or percent of `training.duration` that the
+/// learning rate schedule has completed after `step` updates.
 int64_t training_state::position_after(int64_t step) const {
   const auto& rates = *environment_->rates;
   if (rates.unit() == schedule_unit::percent)
@@ -356,6 +375,7 @@ void training_state::visit_state(state_visitor& visitor) {
     visit_value(visitor, "is_reset", is_reset_);
     visit_value(visitor, "steps_to_repeat", steps_to_repeat_);
   }
+  // Workers that share one step budget follow the run's step, not their own.
   if (budget_workers_ > 1)
     visit_value(visitor, "run step", global_step_);
   if (idles_)

@@ -121,7 +121,7 @@ public:
   /// Updates made so far.
   int64_t step() const noexcept { return step_; }
 
-  /// Number of completed progress units (`training_config::unit`).
+  /// Number of completed progress units: epochs, steps or rounds.
   int64_t position() const noexcept {
     return idles_ ? rounds_begun_ : step_ / steps_per_unit_;
   }
@@ -211,14 +211,16 @@ public:
   void resume_from(int64_t step, const at::Tensor& weights,
                    const at::Tensor& buffers);
 
-  /// Copies another node's `parameter_vector::counters`, unless this node has
-  /// changed its own. Those of a custom step always follow its optimizer.
+  /// Copies another node's counters, which are buffers that nodes do not
+  /// average, unless this node has changed its own. Those of a custom step
+  /// always follow its optimizer.
   void initialize_counters(const at::Tensor& values);
 
   /// Sets the step counter and learning rate, leaving the parameters unchanged.
   void set_step(int64_t step);
 
-  /// See `node_training::repeat_from`. It leaves `step` unchanged.
+  /// Takes the learning rate back to an earlier `step`. The steps from there
+  /// are not counted again, so `step()` stays unchanged.
   void repeat_from(int64_t step);
 
   int64_t steps_to_repeat() const noexcept { return steps_to_repeat_; }

@@ -1,4 +1,12 @@
-// Tracks a node's current and pending membership views for `node_membership`.
+// Tracks a node's current and pending membership views for `node_membership`. A
+// view is a numbered list of the live nodes. Nodes enter it at different times,
+// so `classify` decides whether a message from another view is delivered,
+// deferred or dropped.
+//
+// An edge is reset if its protocol state must start afresh, for example because
+// the neighbor has rejoined. `since_` has the view in which each incoming edge
+// was created or reset. `bound_` is the step at which the node has promised to
+// wait for the view `promised_`.
 
 #include "actors/node/view_tracker.hpp"
 
