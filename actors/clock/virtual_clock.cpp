@@ -1,5 +1,7 @@
 // A discrete-event clock for CAF actors: simulated time advances only when the
-// owner delivers the next scheduled message.
+// owner delivers the next scheduled message. Messages wait in a heap. Timeouts,
+// which can be canceled, are few and wait in an unordered list. Deliveries that
+// are due at the same time keep the order in which they were scheduled.
 
 #include "actors/clock/virtual_clock.hpp"
 

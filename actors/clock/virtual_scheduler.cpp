@@ -1,4 +1,5 @@
-// The CAF scheduler of simulations.
+// The CAF scheduler of simulations. It runs all actors on the calling thread,
+// one message at a time, so the order of events is the same in every execution.
 
 #include "actors/clock/virtual_scheduler.hpp"
 
@@ -25,7 +26,8 @@ bool virtual_scheduler::run_one() {
   auto next = ready_.front();
   ready_.pop_front();
   // An actor with more messages stays at the front of the queue.
-  if (next->resume(&thread_, 1) == caf::resumable::resume_later)
+  if (next->resume(&thread_, /*max_throughput=*/1)
+      == caf::resumable::resume_later)
     ready_.push_front(next);
   else
     caf::intrusive_ptr_release(next);
@@ -41,6 +43,7 @@ void virtual_scheduler::start() {
   // After an exception, some actors may still be alive. No other thread would
   // run them, so the actor system must not wait for them at shutdown.
   system().await_actors_before_shutdown(false);
+  // CAF needs a printer actor. This one discards all output.
   utility_actors_[printer_id] = system().spawn<caf::hidden + caf::lazy_init>(
     [](caf::event_based_actor* self) -> caf::behavior {
       self->set_default_handler(caf::drop);

@@ -28,8 +28,8 @@ struct compute_model {
   duration delay{0};
   /// Standard deviation of the delay (normal, clamped at 0).
   duration delay_std{0};
-  /// Path of a step time trace that replaces `step_time` and `step_time_std`;
-  /// empty for none.
+  /// Path of a file of step times (seconds, one per line) that replaces
+  /// `step_time` and `step_time_std`; empty for none.
   std::string trace{};
   /// The step times loaded by `read_trace`.
   std::shared_ptr<const std::vector<duration>> trace_times{};
@@ -40,7 +40,8 @@ struct compute_model {
   double peak_tflops = 0;
   /// Model FLOPs utilization (Chowdhery et al., "PaLM", 2022, section 4.1).
   double mfu = 0.4;
-  /// FLOPs per mini-batch; 0 for those of the target or of a model on text.
+  /// FLOPs per mini-batch; with 0, planning derives them from the large model
+  /// of [target], or from a model that trains on text.
   double flops = 0;
   /// Whether to measure the step time before the run, and the measured time,
   /// which is 0 until then.

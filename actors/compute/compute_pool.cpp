@@ -1,4 +1,6 @@
-// A thread pool for gradient and evaluation jobs.
+// A thread pool for gradient and evaluation jobs. A thread that waits for a job
+// runs it itself if no other thread has begun it, so a pool also works without
+// threads.
 
 #include "actors/compute/compute_pool.hpp"
 
@@ -27,6 +29,7 @@ compute_pool::ticket compute_pool::submit(compute_work work, callback done) {
   auto result = std::make_shared<job>();
   result->work = std::move(work);
   result->done = std::move(done);
+  // Let a crash report from the compute thread name the submitting node.
   result->site = {.node = current_call_site().node,
                   .step = current_call_site().step,
                   .function = "a computation"};

@@ -1,4 +1,6 @@
-// Runs computations for nodes, independently of the clock type.
+// The shared parts of `compute_service`, which runs the nodes' computations on
+// either clock: the message that tells a node that its computation has ended,
+// and the `submit` of the virtual clock.
 
 #include "actors/compute/compute_service.hpp"
 
@@ -11,6 +13,8 @@ const caf::message& computed_message() {
   return result;
 }
 
+// The virtual clock schedules the end of a computation in advance, so it needs
+// no completion callback. The real clock overrides this function.
 compute_pool::ticket compute_service::submit(compute_work work, completion) {
   return pool().submit(std::move(work));
 }

@@ -1,4 +1,14 @@
-// The actor that controls a run's lifecycle.
+// The actor that controls a run's lifecycle. It starts the nodes, passes their
+// reports to the observer, requests evaluations by time, stops all nodes if one
+// fails, and reports how the run has ended.
+//
+// It also takes part in run snapshots on the real clock. A node sends a marker
+// once it has saved itself, and `state.gate` holds back that node's later
+// reports until all markers have arrived. `state.states` is the highest
+// snapshot number so far.
+//
+// `has_idle_nodes` marks a federated run, whose clients idle until the server
+// sends them a request.
 
 #include "actors/coordination/coordinator.hpp"
 

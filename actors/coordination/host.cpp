@@ -1,4 +1,8 @@
-// The actor that represents a node process to the head's `hub`.
+// The actor that represents a node process to the head's `hub`. Once all
+// processes have joined, it gives the local nodes their peer tables (the
+// handles of the actors that they send to), restores them from a snapshot if
+// the run resumes, and tells the hub that they are ready. It also ends the
+// process when the run is over.
 
 #include "actors/coordination/host.hpp"
 

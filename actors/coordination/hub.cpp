@@ -1,5 +1,10 @@
-// The actor in the head process that waits for all node processes to join and
-// then starts the run.
+// The actor in the head, the process that coordinates a run on several
+// processes. It waits for all node processes to join, checks that they match
+// the head, and starts the run. Afterward it handles processes that are lost,
+// rejoin or ask to leave, and collects their shares of run snapshots.
+//
+// A process is `wired` once its nodes can reach their peers. It is `late` if it
+// was lost before the start; a run with elastic membership starts without it.
 
 #include "actors/coordination/hub.hpp"
 
@@ -152,8 +157,8 @@ void lose(hub_pointer self, const process_lost& loss) {
     // only this warning tells the user.
     if (state.joined.erase(loss.process) == 0 && state.started
         && state.join_failures.insert(text).second)
-      state.config.observer->notify(
-        node_event{{}, 0, "cannot join: " + text, event_severity::warning});
+      state.config.observer->notify(node_event{
+        {}, /*time=*/0, "cannot join: " + text, event_severity::warning});
     self->send(state.config.membership, nodes_lost{ids, text, loss.silent});
     if (!state.started) {
       state.late.insert(loss.process);
@@ -214,8 +219,9 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
       if (request.released)
         caf::anon_send(process.host, run_over{});
       else if (state.config.membership)
-        self->send(state.config.membership,
-                   drain_request{request.process, process.nodes, false});
+        self->send(
+          state.config.membership,
+          drain_request{request.process, process.nodes, /*released=*/false});
     },
     [self](stop_training) {
       auto& state = self->state;

@@ -26,7 +26,8 @@ struct process_entry {
 struct hub_config {
   /// Indexed by process number.
   std::vector<process_entry> processes;
-  /// Must match in all processes.
+  /// The head's version, plugins, data and model, which every process must
+  /// match.
   run_identity identity;
   /// The coordinator, which starts training.
   caf::actor coordinator;

@@ -1,6 +1,6 @@
-// Decides after each cut (one evaluation of all result models) whether the run
-// ends early: by [stopping], because a privacy budget is spent, or at the
-// request of a callback.
+// Decides after each cut (one evaluation of all result models, at a position
+// such as epoch 3) whether the run ends early: by [stopping], because a privacy
+// budget is spent, or at the request of a callback.
 
 #include "actors/evaluation/early_stopping.hpp"
 
@@ -41,6 +41,7 @@ bool early_stopping::stops_after(const std::vector<metrics_row>& rows,
   if (report.reason.empty() && config_->finish_requested != nullptr
       && *config_->finish_requested)
     report.reason = "callback";
+  // If training ends with this cut anyway, that is no early stop.
   if (report.reason.empty() || is_last)
     return false;
   stopped_at_ = report.position;

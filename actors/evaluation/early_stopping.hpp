@@ -18,7 +18,8 @@ public:
   /// @param config must outlive this object
   void attach(const evaluator_config& config) { config_ = &config; }
 
-  /// Notes that a node had spent its privacy budget by `position`.
+  /// Notes that a node had spent its privacy budget by `position`, the number
+  /// of an epoch, step, round or time interval.
   void note_spent_budget(int64_t position);
 
   bool is_budget_spent() const noexcept { return budget_spent_at_.has_value(); }

@@ -1,4 +1,10 @@
-// The actor that queues the nodes' reports for the evaluator.
+// The actor in front of the evaluator, which blocks while it scores a model.
+// This actor stays responsive: it forwards the nodes' reports in order, and has
+// final models saved as soon as they arrive.
+//
+// On the real clock it also limits the unscored models. Once one node has
+// `unscored_reports_max` of them, all nodes wait. With `evaluation.interval`,
+// the next cut (one evaluation of all nodes) is skipped instead.
 
 #include "actors/evaluation/evaluation_queue.hpp"
 
@@ -103,7 +109,7 @@ void evaluation_queue::add(const evaluation_report& report) {
       --nodes_at_limit_;
     update_status();
     caf::anon_send(nodes_.at(static_cast<size_t>(source)).handle,
-                   evaluator_status{true, must_wait_});
+                   evaluator_status{/*confirms_report=*/true, must_wait_});
   });
 }
 
@@ -124,7 +130,7 @@ void evaluation_queue::update_status() {
   // Steps after an early stop would only spend time and privacy budget.
   auto next = is_full || has_stopped_early_;
   if (std::exchange(must_wait_, next) != next)
-    send_to_all(nodes_, evaluator_status{false, next});
+    send_to_all(nodes_, evaluator_status{/*confirms_report=*/false, next});
 }
 
 void evaluation_queue::time_wait(bool is_waiting) {
@@ -147,6 +153,9 @@ void evaluation_queue::request_cut(evaluation_due cut) {
       event_severity::warning});
 }
 
+/// Has a final model saved once it is whole. A server reports only its slice of
+/// the parameters. A worker may report only its private tensors, which it never
+/// shares, and then needs the servers' parameters.
 void evaluation_queue::save(const evaluation_report& report) {
   if (!report.has_model())
     return;

@@ -50,7 +50,8 @@ private:
   void update_status();
   /// Starts or stops the measurement of the time that the nodes wait.
   void time_wait(bool is_waiting);
-  /// Asks all nodes for a cut by time, unless the evaluator is behind.
+  /// Asks all nodes to report for a cut by time (one evaluation at a multiple
+  /// of `evaluation.interval`), unless the evaluator is behind.
   void request_cut(evaluation_due cut);
   /// Reports a `last_model` for each model that `report` completes.
   void save(const evaluation_report& report);
@@ -71,7 +72,8 @@ private:
   bool has_stopped_early_ = false;
   bool is_flushed_ = false;
   /// Final reports that are only part of a model, and wait for the other parts:
-  /// the servers' parameter slices and the workers' private tensors.
+  /// the servers' parameter slices and the workers' private tensors, which they
+  /// never share.
   std::map<node_id, evaluation_report> slices_;
   std::vector<evaluation_report> private_parts_;
   std::optional<evaluation_report> server_model_;

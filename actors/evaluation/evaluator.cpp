@@ -1,4 +1,10 @@
-// The actor that turns the nodes' reports into the results of a run.
+// The actor that turns the nodes' reports into the results of a run. It groups
+// the reports into cuts (the models that one evaluation scores, such as all
+// peers' after epoch 3), with `peer_cuts` or `server_cuts`.
+//
+// For a run snapshot on the real clock, each node sends a marker once it has
+// saved itself. `gate` buffers its later reports until all markers have
+// arrived.
 
 #include "actors/evaluation/evaluator.hpp"
 
@@ -48,6 +54,8 @@ void evaluator_state::take(evaluation_report report) {
       privacy_spent{report.stamp.source, report.privacy_events, report.final});
   if (report.is_budget_spent)
     parts.stopping.note_spent_budget(report.position);
+  // Under elastic membership, a restarted node counts its traffic from 0, and
+  // may report an epoch or step that it has reported before.
   if (parts.config.tracks_counter_resets) {
     parts.restarts.add_earlier_traffic(report);
     if (!parts.restarts.claim_position(report))

@@ -40,9 +40,11 @@ struct evaluator_state {
 };
 
 /// The actor that turns the nodes' reports into the results of a run. A
-/// `cut_collector` groups them, the `model_scorer` evaluates their models, and
-/// `early_stopping` decides whether the run continues. The actor blocks while
-/// it scores a model; `evaluation_queue` bounds what arrives meanwhile.
+/// `cut_collector` groups them into cuts (the models that one evaluation
+/// scores, such as all peers' after epoch 3), the `model_scorer` evaluates
+/// their models, and `early_stopping` decides whether the run continues. The
+/// actor blocks while it scores a model; `evaluation_queue` bounds what arrives
+/// meanwhile.
 evaluator_actor::behavior_type
 evaluator(evaluator_actor::stateful_pointer<evaluator_state> self,
           evaluator_config config);

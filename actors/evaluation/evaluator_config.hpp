@@ -24,6 +24,7 @@ struct evaluator_state;
 /// Configuration of the evaluator actor and its parts.
 struct evaluator_config {
   std::shared_ptr<const task> model;
+  /// The dtype and device of the models that are scored.
   at::TensorOptions options;
   result_models result;
   /// Samples per job of the pool.
@@ -32,21 +33,23 @@ struct evaluator_config {
   int64_t top = 1;
   /// Whether to also evaluate the average of all nodes' models.
   bool mean_model = true;
-  /// Whether the nodes also report position 0.
+  /// Whether the nodes also report their initial models, before the first step.
   bool at_start = false;
   time_plan times;
   stopping_config stopping;
-  /// See `run_settings::finish_requested`; may be null.
+  /// Set by an observer, such as a callback, to end the run with the current or
+  /// next evaluation; may be null.
   const std::atomic<bool>* finish_requested = nullptr;
   /// Number of nodes in the run.
   node_id nodes = 0;
   /// The servers and their parameter slices, sorted by id; empty in a
   /// decentralized run.
   std::vector<server_slice> servers;
-  /// Whether the workers idle between requests. Only workers and edges with
-  /// activity then get rows.
+  /// Whether the workers idle between requests, as federated clients do. Only
+  /// workers and edges with activity then get rows.
   bool has_idle_nodes = false;
-  /// Whether nodes may restart with their traffic counters reset.
+  /// Whether nodes may restart with their traffic counters at 0, which is so
+  /// whenever membership is elastic.
   bool tracks_counter_resets = false;
   /// Outlive the evaluator.
   compute_pool* pool = nullptr;
@@ -54,7 +57,8 @@ struct evaluator_config {
   /// Receives `node_failed` if an evaluation throws. It is spawned later than
   /// the evaluator.
   std::shared_future<caf::actor_addr> coordinator{};
-  /// Called with the evaluator's state at the cut of a run snapshot.
+  /// Saves the evaluator for a run snapshot, once the markers of all nodes have
+  /// arrived.
   std::function<void(evaluator_state&)> save_state{};
   /// State to resume from; null for a new run.
   std::shared_ptr<const evaluator_state> from{};

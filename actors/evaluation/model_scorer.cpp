@@ -1,5 +1,7 @@
 // Scores models on validation and test data, using the whole compute pool and
-// no simulated time.
+// no simulated time. The evaluator calls it for each reported model. The first
+// exception fails the run, and later models get no scores. Reporting continues,
+// so that the final weights are saved.
 
 #include "actors/evaluation/model_scorer.hpp"
 

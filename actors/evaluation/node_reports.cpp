@@ -66,6 +66,7 @@ edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
   row.bytes_sent = edge.bytes_sent;
   row.messages_sent = edge.messages_sent;
   auto back = receiver != nullptr ? record_of(*receiver, from) : nullptr;
+  // Only the receiver knows how many messages have timed out.
   row.missed = back != nullptr ? back->missed : 0;
   return row;
 }
@@ -84,6 +85,9 @@ join_slices(const std::map<node_id, evaluation_report>& reports) {
   return whole;
 }
 
+/// Completes the model of a worker that has reported only its private tensors,
+/// which it never shares. They follow the averaged buffers in its buffer
+/// vector.
 void add_server_model(evaluation_report& worker,
                       const evaluation_report& server,
                       const parameter_layout& layout) {

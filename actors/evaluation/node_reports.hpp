@@ -23,8 +23,9 @@ edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
 evaluation_report
 join_slices(const std::map<node_id, evaluation_report>& reports);
 
-/// Gives a worker that has reported only its private tensors the parameters
-/// and averaged buffers of the servers.
+/// Gives a worker that has reported only its private tensors (personal
+/// parameters and local buffers, which it never shares) the parameters and
+/// averaged buffers of the servers.
 void add_server_model(evaluation_report& worker,
                       const evaluation_report& server,
                       const parameter_layout& layout);

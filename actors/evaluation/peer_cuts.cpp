@@ -1,5 +1,11 @@
-// Collects the cuts of a decentralized run. A cut is one model from each peer,
-// evaluated together.
+// Collects the cuts of a decentralized run, for the evaluator. A cut is one
+// model from each peer at the same position, such as the end of epoch 3.
+//
+// Each model is scored on arrival. The cut is closed once all live nodes have
+// reached its position, because the consensus distance and the mean model need
+// all models. Closing reports its rows of metrics and may stop the run early.
+// The file also computes the consensus distance of single communication rounds,
+// for rounds.csv.
 
 #include "actors/evaluation/peer_cuts.hpp"
 
@@ -41,6 +47,8 @@ void peer_cuts::expect_all_nodes() {
   live_count_by_position_[closed_position_] = config().nodes;
 }
 
+/// Returns the copy of `model` to store. A fast node may be far ahead of a slow
+/// one, so only the two oldest records keep their models in memory.
 template <class Record>
 peer_cuts::vectors peer_cuts::keep(const std::map<int64_t, Record>& records,
                                    int64_t key, const vectors& model) {
@@ -74,6 +82,8 @@ void peer_cuts::add(evaluation_report report) {
     auto& record = open_[report.position];
     record.rows[id] = row;
     record.edges[id] = report.edges;
+    // The stamp's version is the step that produced the model. It is older than
+    // the row if the node reports the model of its last complete round.
     if (auto step = static_cast<int64_t>(report.stamp.version);
         has_model && step != row.step)
       record.model_steps[id] = step;

@@ -1,4 +1,7 @@
-// Lets the evaluator present a restarted node as one continuous node.
+// Lets the evaluator present a restarted node as one continuous node. After its
+// process is lost, a node counts its traffic from 0 again (a reset), and does
+// not know which positions (epochs, steps, rounds or time intervals) it has
+// already reported. This file corrects both.
 
 #include "actors/evaluation/restart_history.hpp"
 
@@ -34,6 +37,8 @@ void restart_history::add_earlier_traffic(evaluation_report& report) {
 bool restart_history::claim_position(evaluation_report& report) {
   auto node = report.stamp.source;
   auto& last = last_positions_.try_emplace(node, -1).first->second;
+  // Drop a report that repeats a position. The final report must not be lost,
+  // so it moves to the next one.
   if (report.position <= last && sent_before_reset_.contains(node)) {
     if (!report.final)
       return false;

@@ -35,8 +35,9 @@ struct scoring_samples {
 /// samples these are scored. `plan_result` decides that. Only their rows have
 /// validation and test metrics, so outputs can simply average over all rows.
 struct result_models {
-  /// Whether each training node trains a model that is meant to differ from
-  /// the others: one with private tensors, or a protocol's personal model.
+  /// Whether each training node trains a model that is meant to differ from the
+  /// others: one with private tensors, which it never shares, or a protocol's
+  /// personal model.
   bool are_personal = false;
   /// The first server, which reports the slices of all; unset among peers.
   std::optional<node_id> server;

@@ -1,5 +1,14 @@
-// Collects the cuts of a run with parameter servers. A cut is a set of models
-// that are evaluated together.
+// Collects the cuts of a run with parameter servers, for the evaluator. A cut
+// is the models that are evaluated together at one position, such as epoch 3.
+//
+// Usually the servers hold the result: their slices of the parameters are
+// joined and scored as one model. With personal models, the workers hold the
+// result, and the server's row waits for theirs before it closes the cut. A
+// worker may report only its private tensors, which it never shares, and then
+// needs the servers' parameters.
+//
+// `has_idle_nodes` marks a federated run. `result.server` is the id of the
+// first server, and so also the number of workers.
 
 #include "actors/evaluation/server_cuts.hpp"
 

@@ -9,7 +9,8 @@
 namespace caps {
 
 /// Collects the cuts of a run with parameter servers. A cut is the set of
-/// models that are evaluated together at one position. There are two cases:
+/// models that are evaluated together at one position, such as the end of epoch
+/// 3. There are two cases:
 ///
 /// - Usually the servers hold the result. Their parameter slices are joined and
 ///   scored as the first server's model. Workers and the other servers get

@@ -1,5 +1,6 @@
 // Moves flat vectors to an unnamed temporary file, so that models that wait in
-// the evaluator do not fill the memory.
+// the evaluator do not fill the memory. If the file cannot be created or
+// written, a vector stays in memory.
 
 #include "actors/evaluation/spill_file.hpp"
 

@@ -1,4 +1,6 @@
-// Tracks the best value of a metric and decides when training ends.
+// Early stopping by the scenario's [stopping] table: tracks the best value of a
+// metric over the evaluations, and ends training once the metric reaches
+// `stopping.target` or has not improved for `stopping.patience` evaluations.
 
 #include "actors/evaluation/stopping_rule.hpp"
 
@@ -42,6 +44,7 @@ std::string stopping_rule::add(const stopping_config& config,
   if (!value)
     return {};
   const auto& options = config.options;
+  // A higher score is better, whichever direction the metric has.
   auto score = objective.score(*value);
   // Any improvement sets a new best value, but only one larger than `min_delta`
   // resets the patience.
@@ -50,7 +53,7 @@ std::string stopping_rule::add(const stopping_config& config,
   if (score - options.min_delta > reference_) {
     reference_ = score;
     waited_ = 0;
-  } else if (!is_repeated) {
+  } else if (!is_repeated) { // unchanged models cost no patience
     ++waited_;
   }
   if (options.has_target() && score >= objective.score(options.target))

@@ -1,4 +1,7 @@
-// The Base-(k+1) exchange schedule: step s uses graph s of `base_graphs`.
+// The Base-(k+1) exchange schedule, which tells peers with whom to average
+// after each step. It cycles through the graphs of `base_graphs`, each of
+// maximum degree k. One cycle (a round) reaches exact consensus if no node is
+// missing. A `share` is a mixing weight.
 
 #include "actors/links/base_k.hpp"
 

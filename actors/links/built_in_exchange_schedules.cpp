@@ -1,5 +1,7 @@
 // The built-in exchange schedules, which decide after which steps a node
-// communicates with which neighbors.
+// communicates with which neighbors. A scenario selects one in [communication].
+// An edge is `due` if it carries a message after a step, and `initiates` says
+// which end starts the exchange in `async` mode.
 
 #include "actors/links/base_k.hpp"
 #include "actors/links/exchange_schedule.hpp"

@@ -1,4 +1,7 @@
-// The actor that delays, drops and duplicates the messages of one link.
+// The actor that delays, drops and duplicates the messages of one link. A node
+// spawns one for each outgoing link that is not ideal. If a message also
+// crosses the simulated network, it arrives as a `transfer`: this actor then
+// only draws its delays and faults, and the network's actor applies them.
 
 #include "actors/links/delay_injector.hpp"
 
@@ -30,6 +33,7 @@ void deliver(injector_pointer self, const envelope& message,
 
 delay_injector_actor::behavior_type
 delay_injector(injector_pointer self, const link_traffic& traffic) {
+  // A snapshot may have been restored into the state before the actor starts.
   if (!self->state.traffic)
     self->state.traffic = traffic;
   return {

@@ -104,7 +104,8 @@ struct exchange_plan {
   bool loses_messages = false;
   /// For a protocol that forms a ring.
   ring_layout ring{};
-  /// Mean number of out-neighbors with all nodes present. Views leave it as is.
+  /// Mean number of out-neighbors with all nodes present. It does not change
+  /// when nodes leave or join.
   double mean_degree = 0;
   /// Whether all nodes give their neighbors the same total mixing weight in a
   /// round, until the view changes. Planned only if buffers are averaged.

@@ -1,5 +1,6 @@
 // Latency, bandwidth and fault rates of one direction of an edge, from the
-// scenario's [link] table.
+// scenario's [link] table. This file declares and checks the options;
+// `link_traffic` applies them to messages.
 
 #include "actors/links/link_model.hpp"
 

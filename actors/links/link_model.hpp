@@ -32,8 +32,8 @@ struct link_model {
   /// Probability that a message is held back by `reorder_delay`.
   double reorder = 0;
   duration reorder_delay{0};
-  /// Path of a latency trace that replaces `latency` and `jitter`; empty for
-  /// none.
+  /// Path of a file of latencies (seconds, one per line) that replaces
+  /// `latency` and `jitter`; empty for none.
   std::string trace{};
   /// The latencies loaded by `read_trace`.
   std::shared_ptr<const std::vector<duration>> trace_latencies{};

@@ -1,4 +1,6 @@
-// Computes the delay, loss and duplication of each message on one link.
+// Computes the delay, loss and duplication of each message on one link. The
+// link's `delay_injector` calls it. A trace is a file of latencies, which the
+// messages use in turn.
 
 #include "actors/links/link_traffic.hpp"
 
@@ -50,6 +52,9 @@ void link_traffic::visit_state(state_visitor& visitor) {
   visit_value(visitor, "next_in_trace", next_in_trace_);
 }
 
+/// Queues a message behind the earlier ones at the link's bandwidth, and
+/// returns the time until its last byte has left. Lost messages use bandwidth
+/// too.
 link_traffic::duration link_traffic::leave(duration now, size_t bytes) {
   if (link_.bandwidth == 0)
     return duration{0};

@@ -1,4 +1,7 @@
 // The Moshpit exchange schedule (Ryabinin et al., "Moshpit SGD", NeurIPS 2021).
+// The nodes form a grid with d axes. After step k, each averages with the nodes
+// on its line along axis k mod d. A round of d steps reaches exact consensus if
+// no node is missing.
 
 #include "actors/links/moshpit.hpp"
 

@@ -1,4 +1,5 @@
-// Maps node ids to the cells of an n-dimensional grid in row-major order.
+// Maps node ids to the cells of an n-dimensional grid in row-major order. Grid
+// topologies and the Moshpit schedule use it. Axes of length 1 are left out.
 
 #include "actors/links/node_grid.hpp"
 

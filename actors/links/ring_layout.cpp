@@ -1,4 +1,7 @@
-// The order of the nodes in a ring, and their sites.
+// Orders the nodes of a ring, and derives the routes of a hierarchical
+// all-reduce: a reduce-scatter within each site (a group of nearby hosts), an
+// all-reduce of each slice across the sites, and an all-gather within each
+// site. The smallest site determines the number of slices.
 
 #include "actors/links/ring_layout.hpp"
 

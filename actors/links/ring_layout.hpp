@@ -30,8 +30,9 @@ struct allreduce_route {
   int64_t slices = 1;
 };
 
-/// The order of the nodes in a ring, and their sites. When nodes leave or join,
-/// the others keep their relative order and their sites.
+/// The order of the nodes in a ring, and their sites (groups of nearby hosts,
+/// such as a data center). When nodes leave or join, the others keep their
+/// relative order and their sites.
 struct ring_layout {
   /// Position by node id; empty for ascending ids.
   std::vector<int64_t> positions{};

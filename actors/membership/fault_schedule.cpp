@@ -1,4 +1,7 @@
-// Yields a run's injected faults in time order.
+// Yields a run's injected faults in time order. The membership actor applies
+// them. A fault with a `gap` recurs as a Poisson process with that mean
+// interval, and each occurrence hits one of its nodes at random. `due_` holds
+// the one-time faults, and `drawn_` the next occurrence of each recurring one.
 
 #include "actors/membership/fault_schedule.hpp"
 

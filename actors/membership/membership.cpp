@@ -1,5 +1,15 @@
 // The actor that manages elastic membership, which lets nodes leave and join a
-// run.
+// run. It injects the scenario's faults, handles lost and returning processes,
+// and maintains the view: the numbered list of live nodes, with their edges.
+//
+// Synchronous nodes must all enter a view at the same step. The actor therefore
+// proposes it, each node answers with a bound (the last step that it may
+// start), and the view is committed for the step after the largest bound.
+//
+// An `offline` node may return, whereas a `gone` node never does. A returning
+// node is `rejoining` until a view admits it. A peer is then `joining` until it
+// has the state of its donor, a live node. `unreachable` lists the nodes whose
+// process is down.
 
 #include "actors/membership/membership.hpp"
 
@@ -202,10 +212,10 @@ void membership_state::inject_fault(const fault& fault, node_id id) {
     return;
   switch (fault.kind) {
     case fault_kind::crash:
-      crash(id, false);
+      crash(id, /*returns=*/false);
       return;
     case fault_kind::restart:
-      crash(id, true);
+      crash(id, /*returns=*/true);
       schedule({membership_timer::action::restart, id, 0, *fault.lasts});
       return;
     case fault_kind::pause:
@@ -250,7 +260,7 @@ void membership_state::begin_absence(const fault& fault, node_id id) {
   auto was_evicted = suspected.erase(id) > 0;
   if (was_evicted || status == member_status::member
       || status == member_status::joining || status == member_status::rejoining)
-    crash(id, true);
+    crash(id, /*returns=*/true);
   if (fault.lasts)
     schedule({membership_timer::action::restart, id, 0,
               fault.at + *fault.lasts - time});
@@ -395,7 +405,8 @@ void membership_state::lose(const nodes_lost& message) {
       = {message.text, lost_node.returns || status != member_status::offline};
     paused.erase(id);
     suspected.erase(id);
-    caf::anon_send(config.evaluator, node_offline{{id, 0, 0, 0}, true});
+    caf::anon_send(config.evaluator,
+                   node_offline{{id, 0, 0, 0}, /*counters_reset=*/true});
     if (status == member_status::leaving)
       declare_dead(id, message.text);
     else if (status != member_status::offline)
@@ -631,7 +642,7 @@ void membership_state::broadcast_partition(const network_partition& partition,
 void membership_state::start_partition(const fault& fault) {
   network_partition added{fault.nodes, fault.edge};
   auto id = partitions.add(added);
-  broadcast_partition(added, true);
+  broadcast_partition(added, /*cut=*/true);
   schedule({membership_timer::action::detect_partition, no_node, id,
             config.rules->deadline});
   if (fault.lasts)
@@ -644,7 +655,7 @@ void membership_state::heal_partition(int64_t id) {
   if (!healed)
     return;
   const auto& ended = *healed;
-  broadcast_partition(ended, false);
+  broadcast_partition(ended, /*cut=*/false);
   // The partition may have dropped a state transfer to a joining node.
   std::vector<node_id> waiting;
   for (const auto& [to, from] : donors)

@@ -1,5 +1,7 @@
-// The state of the membership actor between two view changes, as stored in run
-// snapshots.
+// Saves and restores the state of the membership actor for run snapshots, and
+// rejects a state that belongs to another set of nodes. A snapshot is taken
+// only between two changes of the view (the numbered list of live nodes), and
+// without a network partition, so only the next partition id is stored.
 
 #include "actors/membership/membership_record.hpp"
 

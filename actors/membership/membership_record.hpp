@@ -62,7 +62,8 @@ struct membership_timer {
 };
 
 /// The state of the membership actor between two view changes, as stored in run
-/// snapshots. Times count from the start of the run.
+/// snapshots. A view is a numbered list of the live nodes. Times count from the
+/// start of the run.
 struct membership_record {
   /// A node whose process has exited or is lost.
   struct unreachable_node {
@@ -104,7 +105,7 @@ struct membership_record {
   int64_t injected_faults = 0;
 
   std::multimap<std::chrono::nanoseconds, membership_timer> timers;
-  /// When the earliest requested tick arrives.
+  /// When the actor's earliest pending wake-up message (`tick_atom`) arrives.
   std::optional<std::chrono::nanoseconds> armed;
 };
 

@@ -1,4 +1,8 @@
-// Tracks injected network partitions for the membership actor.
+// Tracks injected network partitions for the membership actor. A partition
+// drops messages from its start, but changes the list of live nodes and their
+// edges only once it is `detected`. `undetected_` remembers partitions that
+// healed before that, because nodes may still wait for the messages that they
+// dropped.
 
 #include "actors/membership/partition_set.hpp"
 

@@ -16,7 +16,8 @@ namespace caps {
 struct network_partition {
   std::vector<node_id> nodes;
   std::optional<std::pair<node_id, node_id>> edge;
-  /// Whether it has been detected and is reflected in views.
+  /// Whether it has been detected and is reflected in the edges of the
+  /// membership views.
   bool detected = false;
 
   bool separates(node_id a, node_id b) const;

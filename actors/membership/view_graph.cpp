@@ -1,4 +1,8 @@
 // Derives the communication graph of the live nodes after a membership change.
+// It removes the edges of absent nodes and those that a network partition
+// blocks, may add edges to reconnect the graph (healing), and recomputes the
+// mixing weights. For a protocol on a ring, it builds a new ring instead. A
+// view is one such list of live nodes.
 
 #include "actors/membership/view_graph.hpp"
 

@@ -14,7 +14,7 @@
 namespace caps {
 
 /// The topology with all nodes present, and the rules for deriving the topology
-/// of a membership view from it.
+/// of a membership view (a list of live nodes) from it.
 struct full_graph {
   /// Out-neighbors and in-neighbors of each node.
   adjacency out;

@@ -1,5 +1,12 @@
 // Makes messages that share a link finish one after another, as they do on a
-// real network.
+// real network. With fair sharing alone, equal messages would all finish
+// together.
+//
+// Each message is therefore split in two. Its stream is the first part, which
+// shares the links with other flows. Its burst is the last part, which queues
+// at the first limited link of the route, first in, first out. A message has up
+// to three flows: `front` (the stream, and then the burst on the first link),
+// `rest` (the burst on the other links) and its acknowledgments.
 
 #include "actors/network/burst_scheduler.hpp"
 

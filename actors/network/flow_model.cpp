@@ -1,6 +1,10 @@
 // Shares links among concurrent flows by weighted max-min fairness (Bertsekas
 // and Gallager, "Data Networks", section 6.5), as SimGrid's flow model does
 // (Velho et al. 2013).
+//
+// When a flow starts or ends, only the flows that it affects get new rates. A
+// flow's bytes and rates are stored divided by its weight, so fair rates are
+// equal.
 
 #include "actors/network/flow_model.hpp"
 

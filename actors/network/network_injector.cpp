@@ -1,4 +1,7 @@
 // The actor that delivers messages over the simulated network; a run has one.
+// It holds each message between hosts until `network_model` has computed its
+// arrival, and wakes itself with a tick for the model's next event. A message
+// has 0 copies if its link has lost it, and 2 if it is duplicated.
 
 #include "actors/network/network_injector.hpp"
 
@@ -52,6 +55,8 @@ void network_injector::visit_state(state_visitor& visitor) {
   model_.visit_state(visitor, now());
 }
 
+/// CAF cannot cancel a tick, so this adds one only if no pending tick is early
+/// enough.
 void network_injector::arm() {
   auto next = model_.next_event();
   if (next && (ticks_.empty() || *next < *ticks_.begin()))

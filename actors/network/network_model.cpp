@@ -1,5 +1,11 @@
 // Computes when messages arrive on the simulated network, for
-// `network_injector`.
+// `network_injector`. The sending host prepares a message, which then waits for
+// the earlier ones on its connection, is transmitted at the rate that TCP and
+// the shared links allow, and arrives after the route's latency.
+//
+// Each ordered pair of hosts has one connection, with one or more parallel TCP
+// streams. In a `transmission_plan`, however, the stream is the part of a
+// message before its final burst.
 
 #include "actors/network/network_model.hpp"
 

@@ -1,4 +1,7 @@
-// A node's access to the simulated network.
+// A node's access to the simulated network. It decides whether a message
+// crosses that network, and finds the bytes that need not cross it again: like
+// the real transport, it carries a tensor only once if one event sends it to
+// several nodes of a host.
 
 #include "actors/network/network_port.hpp"
 
@@ -46,6 +49,8 @@ bool network_port::carries(node_id to) const {
   return !network.is_ideal() && network.host_of(own_) != network.host_of(to);
 }
 
+/// @param factors scale the bytes of payloads to those of the large model that
+///   the run simulates with [target]
 size_t network_port::repeated_bytes(
   caf::actor_system& system, node_id to, const caf::message& content,
   const std::map<const payload_storage*, double>& factors) {

@@ -32,9 +32,11 @@ public:
   const caf::actor& injector() const noexcept { return injector_; }
 
   /// Returns the bytes of the payloads in `content` that have been sent to the
-  /// host of `to` during this event. Like the real transport, the network
-  /// carries a payload only once per host.
-  /// @param factors multiply the bytes of these payloads
+  /// host of `to` during this event (one message, timer or gradient that the
+  /// node handles). Like the real transport, the network carries a payload only
+  /// once per host.
+  /// @param factors scale the bytes of payloads to those of the large model
+  ///   that the run simulates with [target]
   /// @pre `carries(to)`
   size_t
   repeated_bytes(caf::actor_system& system, node_id to,

@@ -1,4 +1,6 @@
-// The hosts, links and routes of a simulated network.
+// The hosts, links and routes of a simulated network. A site is a group of
+// hosts that share a link to all others. A place is a row and column of the
+// scenario's matrix file; without one, all hosts are in one place.
 
 #include "actors/network/network_topology.hpp"
 
@@ -86,6 +88,7 @@ network_route network_topology::route(size_t from_host, size_t to_host) const {
   auto cross = [&](link_id id) {
     const auto& link = links_[id];
     auto& total = result.total;
+    // Flows compete only for limited links, so a route lists only those.
     if (link.capacity != unlimited)
       result.links.push_back(id);
     total.capacity = std::min(total.capacity, link.capacity);

@@ -85,7 +85,8 @@ struct network_description {
   std::vector<network_site> sites;
   /// Index into `hosts`, by node id.
   std::vector<size_t> host_of_node;
-  /// The hosts or sites of the matrix file, or one unnamed place for all hosts.
+  /// The hosts or sites between which the scenario's matrix file gives the
+  /// links, or one unnamed place for all hosts.
   std::vector<std::string> places{""};
   /// The links between places, row-major with shape [places, places].
   std::vector<link_properties> paths{{}};

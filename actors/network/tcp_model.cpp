@@ -1,4 +1,7 @@
-// Models how TCP limits the rate of a connection on the simulated network.
+// Models how TCP limits the rate of a connection on the simulated network. It
+// simulates the congestion window one round trip at a time, with slow start,
+// CUBIC and random packet loss. Competition for links is left to `flow_model`.
+// Times are in seconds, and windows in segments.
 
 #include "actors/network/tcp_model.hpp"
 

@@ -24,7 +24,8 @@ struct transfer_request {
   /// Time until the message has passed the edge's own limit (`link.bandwidth`).
   /// It overlaps with the transmission, and holds up no other edge.
   std::chrono::nanoseconds edge_time{0};
-  /// The sender's round, if it is a training node and sends tensors; see
+  /// The sender's round of synchronization, if it is a training node and sends
+  /// tensors. Its first such message of a round is delayed by
   /// `host_costs::per_synchronization`.
   int64_t round = no_round;
 };

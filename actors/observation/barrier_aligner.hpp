@@ -12,9 +12,10 @@
 namespace caps {
 
 /// Aligns snapshot markers for the coordinator and the evaluator, which all
-/// nodes report to. Reports that follow a node's marker are buffered until all
-/// markers have arrived, so the snapshot contains exactly the reports before
-/// the markers. No marker is expected from finished or offline nodes.
+/// nodes report to. On the real clock, a node sends a marker once it has saved
+/// itself for a run snapshot. Reports that follow a node's marker are buffered
+/// until all markers have arrived, so the snapshot contains exactly the reports
+/// before the markers. No marker is expected from finished or offline nodes.
 class barrier_aligner {
 public:
   /// Sets the node count of a new or resumed run. Finished nodes stay finished.

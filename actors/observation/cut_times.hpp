@@ -6,14 +6,14 @@
 
 namespace caps {
 
-/// Assigns a time to each cut (the models evaluated at one position), so that
-/// all outputs agree on it. It is the latest time of any report at that or an
-/// earlier position. Times thus never decrease, even if a slow node ends early.
+/// Assigns a time to each cut (the models evaluated at one position, such as
+/// epoch 3), so that all outputs agree on it. It is the latest time of any
+/// report at that or an earlier position. Times thus never decrease, even if a
+/// slow node ends early.
 template <class Time>
 class cut_times {
 public:
-  /// Adds the time of one node's report.
-  /// Members may be added in any order.
+  /// Adds the time of one node's report. Reports may be added in any order.
   void add(int64_t position, Time time) {
     if (time <= at(position))
       return;
@@ -22,7 +22,7 @@ public:
       next = rises_.erase(next);
   }
 
-  /// Returns 0 for a cut without members.
+  /// Returns the time of a cut; 0 if there is no report up to `position`.
   Time at(int64_t position) const {
     auto after = rises_.upper_bound(position);
     return after == rises_.begin() ? Time{} : std::prev(after)->second;

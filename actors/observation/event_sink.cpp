@@ -1,4 +1,6 @@
-// The tracing interface between nodes and the recorder or replay driver.
+// Names messages for recordings and error reports, and checks the names that
+// protocols give their messages. These must differ from the kinds of the
+// runtime's own events.
 
 #include "actors/observation/event_sink.hpp"
 

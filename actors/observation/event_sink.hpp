@@ -83,7 +83,8 @@ struct event_ticket {
 /// How often nodes record their parameters and buffers between the start and
 /// end of a run.
 struct snapshot_frequency {
-  /// Progress units between snapshots; 0 for none.
+  /// Epochs, steps or rounds (the run's `progress_unit`) between snapshots; 0
+  /// for none.
   int64_t every = 1;
   /// Snapshots per epoch; overrides `every` unless 0.
   int64_t per_epoch = 0;
@@ -98,6 +99,7 @@ enum class snapshot_reason : uint8_t { start, epoch, end };
 /// A node's parameters and buffers, for the recording.
 struct parameter_snapshot {
   snapshot_reason reason = snapshot_reason::epoch;
+  /// The epochs, steps or rounds that the node has completed.
   int64_t position = 0;
   /// Index of a periodic snapshot, from 1; 0 at the start and end.
   int64_t round = 0;
@@ -195,7 +197,7 @@ public:
   virtual void end_edge(node_id /*from*/, node_id /*to*/) {}
 
   /// Called when `to` receives the marker of run snapshot `number` from `from`,
-  /// after all messages on that edge from before the cut.
+  /// after all messages on that edge from before that snapshot.
   virtual void drain_edge(node_id /*from*/, node_id /*to*/,
                           int64_t /*number*/) {}
 

@@ -1,4 +1,6 @@
-// The column name and value of each metric in `row`.
+// Converts between the metrics of a row and the names of their columns, such as
+// "test_acc", in metrics.csv, recordings and snapshots. Also tells whether a
+// protocol's metric is a histogram.
 
 #include "actors/observation/metric_columns.hpp"
 
@@ -20,6 +22,7 @@ constexpr std::array column_prefixes{
 } // namespace
 
 std::optional<metric_column> parse_metric_column(const std::string& name) {
+  // This column is a count, and not the training metric "samples".
   if (name == "train_samples")
     return std::nullopt;
   if (name == epsilon_metric || name == privacy_steps_metric)

@@ -30,8 +30,9 @@ struct metric_column {
 /// Parses a name such as "test_acc"; `nullopt` for other columns, such as "lr".
 std::optional<metric_column> parse_metric_column(const std::string& name);
 
-/// Whether a column combines the models of all nodes at a position. Every row
-/// repeats its value, which exists only at the time of the latest of them.
+/// Whether a column combines the models of all nodes at one evaluation (a cut).
+/// Every row repeats its value, which exists only at the time of the latest of
+/// them.
 inline bool is_column_of_cut(const std::string& name) {
   return name == "consensus_distance" || name.starts_with("mean_model_test_");
 }

@@ -15,8 +15,8 @@ inline constexpr auto accuracy_metric = "acc";
 /// The exponential of the mean loss.
 inline constexpr auto perplexity_metric = "perplexity";
 
-/// The columns of a private run, which belong to no split. A privacy step is
-/// one use of a node's Gaussian mechanism.
+/// The columns of a run with differential privacy, which belong to no split. A
+/// privacy step is one use of a node's Gaussian mechanism.
 inline constexpr auto epsilon_metric = "epsilon";
 inline constexpr auto privacy_steps_metric = "privacy_steps";
 

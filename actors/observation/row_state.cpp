@@ -1,4 +1,6 @@
-// Saves and restores rows of metrics, for snapshots.
+// Saves and restores, for run snapshots, the rows of metrics.csv, edges.csv,
+// rounds.csv and views.csv. Each function does both: it packs the row, lets the
+// visitor save or replace the values, and unpacks them.
 
 #include "actors/observation/row_state.hpp"
 

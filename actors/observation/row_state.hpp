@@ -7,7 +7,9 @@
 
 namespace caps {
 
-// Saves and restores metrics rows bit-exactly through a `state_visitor`.
+// Saves and restores the rows of metrics.csv, edges.csv, rounds.csv and
+// views.csv bit-exactly, for run snapshots. The visitor determines the
+// direction.
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  metrics_row& value);

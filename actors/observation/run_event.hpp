@@ -24,8 +24,9 @@ namespace caps {
 /// metrics.csv.
 struct metrics_row {
   node_id node = no_node;
-  /// In the run's `progress_unit`. Starts at 1, or at 0 with
-  /// `evaluation.at_start`; unique among a node's rows.
+  /// The number of the epoch, step, round or time interval (the run's
+  /// `progress_unit`). Starts at 1, or at 0 with `evaluation.at_start`; unique
+  /// among a node's rows.
   int64_t position = 0;
   int64_t step = 0;
   /// Simulated or elapsed time in seconds.
@@ -47,10 +48,12 @@ struct metrics_row {
   /// Number of samples that `train` averages over; 0 in results of versions
   /// that did not record it.
   int64_t train_samples = 0;
-  /// See `evaluation_report`. These two are not in metrics.csv.
+  /// The time of the gradient computations and the mini-batches since the
+  /// node's last row. These two are not in metrics.csv.
   std::chrono::nanoseconds compute_time{0};
   int64_t batches = 0;
-  /// `epsilon_metric` and `privacy_steps_metric`, in a private run.
+  /// `epsilon_metric` and `privacy_steps_metric`, in a run with differential
+  /// privacy.
   metric_set privacy{};
   /// The time of a worker's report in seconds, if `time` is that of a later
   /// server model that completes it. Not in metrics.csv.
@@ -90,7 +93,7 @@ struct round_row {
   double consensus_distance = 0;
 };
 
-/// A membership view: a line of views.csv.
+/// A membership view, the numbered list of live nodes: a line of views.csv.
 struct view_row {
   int64_t number = 0;
   /// When the view was committed and when its first cause was detected, since
@@ -128,7 +131,8 @@ struct run_end {
   /// The nodes that were lost or have left, ascending. No final metric of the
   /// run includes them.
   std::vector<node_id> excluded_nodes{};
-  /// Whether the cause is `error_code::refused_change`.
+  /// Whether the cause is that a protocol's state does not fit the options that
+  /// a fork has set.
   bool has_refused_change = false;
 };
 
@@ -210,8 +214,9 @@ struct best_evaluation {
 /// The outcome of [stopping] or of a callback's request to stop; at most one
 /// per run.
 struct stopping_report {
-  /// "patience", "target", "epsilon" or "callback"; empty if the run went on to
-  /// its end.
+  /// "patience", "target" (the metric has reached `stopping.target`), "epsilon"
+  /// (a privacy budget is spent) or "callback"; empty if the run went on to its
+  /// end.
   std::string reason;
   /// With a reason: the evaluation whose models are the results of the run.
   /// Its driver must now stop the nodes.

@@ -49,10 +49,10 @@ struct run_snapshot {
   /// and the head's elapsed time in nanoseconds.
   std::vector<process_state> processes{};
   int64_t elapsed = 0;
-  /// The membership view of each node, by id; set only in one process's share.
-  /// A node process gives the `saved_node::view` of its nodes. The head gives
-  /// the values that its membership state implies, or none if membership is
-  /// fixed.
+  /// The number of each node's membership view (its list of live nodes), by id;
+  /// set only in one process's share. A node process gives the
+  /// `saved_node::view` of its nodes. The head gives the values that its
+  /// membership state implies, or none if membership is fixed.
   std::vector<int64_t> views{};
 
   size_t size_bytes() const noexcept {

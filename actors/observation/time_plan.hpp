@@ -26,8 +26,9 @@ struct time_plan {
     return has_duration() && time >= duration;
   }
 
-  /// Returns the position of the first evaluation at or after `time`. The last
-  /// interval ends with the run, and may be shorter than the others.
+  /// Returns the position of the first evaluation at or after `time`, where
+  /// evaluation n ends the n-th interval. The last interval ends with the run,
+  /// and may be shorter than the others.
   /// @pre `has_interval()`
   int64_t intervals_begun(nanoseconds time) const noexcept {
     return ((is_over(time) ? duration : time) + interval - nanoseconds{1})
