@@ -96,7 +96,8 @@ using membership_actor = caf::typed_actor<
 
 /// Represents one process of a multi-process run.
 using host_actor = caf::typed_actor<
-  // Sends the local nodes their peer tables.
+  // Sends the local nodes their peer tables: the handles of the actors that
+  // they send to.
   caf::reacts_to<all_joined>,
   // Receives the snapshot to resume from, before `all_joined`.
   caf::reacts_to<snapshot_chunk>,

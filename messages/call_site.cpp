@@ -1,5 +1,7 @@
 // Describes the work of a thread, so that a signal handler can say where a
-// plugin crashed.
+// plugin crashed. A `call_scope` notes the node, event and function while it
+// exists. The handler then formats them with `fixed_text`, which needs no heap,
+// and runs on an alternate stack in case the thread's own has overflowed.
 
 #include "messages/call_site.hpp"
 
@@ -88,6 +90,8 @@ void append_event_name(fixed_text& text, const call_site& site) noexcept {
     (text << " from node ").number(site.sender);
 }
 
+/// A node process calls this, because its events get new numbers when the
+/// recordings of all processes are merged.
 void omit_event_numbers() noexcept {
   omits_event_numbers = true;
 }

@@ -38,7 +38,8 @@ struct node_view {
   std::vector<weighted_peer> in;
   std::vector<node_id> out;
   double self_weight = 1;
-  /// Neighbors whose edge state must be reset, such as new or rejoined ones.
+  /// Neighbors for which the protocol's state must start afresh, such as new or
+  /// rejoined ones.
   std::vector<node_id> reset_peers;
   /// Whether this node joins or rejoins in this view.
   bool begins = false;

@@ -1,4 +1,8 @@
-// The limits of a message between nodes.
+// The limits of a message between nodes. They bound the memory that another
+// host can claim. Senders check them on both clocks, so a protocol that works
+// in a simulation also works across processes. `vector_bytes` is an upper bound
+// on the size of the model's flat parameter or buffer vector, and text is the
+// serialized message without its tensors.
 
 #include "messages/message_limits.hpp"
 

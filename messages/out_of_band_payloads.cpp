@@ -1,4 +1,7 @@
-// A scope guard for zero-copy serialization on the current thread.
+// A scope guard for zero-copy serialization on the current thread. While it
+// exists, serializing a tensor payload calls `leave`, which appends its storage
+// to a list instead of copying the bytes. Deserializing calls `take`, which
+// returns the list's entries in order.
 
 #include "messages/out_of_band_payloads.hpp"
 

@@ -1,4 +1,6 @@
-// Splits a long byte string into payloads that fit into messages.
+// Splits a long byte string into payloads that fit into messages. Also sends
+// and reassembles run snapshots in such chunks, between the head and a node
+// process.
 
 #include "messages/payload_chunks.hpp"
 

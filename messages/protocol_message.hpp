@@ -77,7 +77,7 @@ struct protocol_message {
   static constexpr uint8_t store_reply = 2;
   /// The sender has chosen `stamp.version`.
   static constexpr uint8_t versioned = 4;
-  /// The message is delivered even if a view has removed its edge.
+  /// The message is delivered even if a membership change has removed its edge.
   static constexpr uint8_t outlives_edge = 8;
   /// A post that is never retransmitted.
   static constexpr uint8_t best_effort = 16;

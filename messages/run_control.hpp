@@ -23,7 +23,8 @@ struct run_identity {
   std::string version;
   /// Digest of the parameter layout.
   uint64_t layout = 0;
-  /// Digest of the training and test data.
+  /// Digest of the training and test data, or of the part that all hosts have
+  /// in common; 0 if [privacy] withholds it.
   uint64_t data = 0;
   /// Names and digests of the plugins, in load order.
   std::vector<std::string> plugins;
@@ -40,7 +41,8 @@ struct process_joined {
   run_identity identity;
 };
 
-/// All processes have joined; each host now sends its nodes their peer tables.
+/// All processes have joined; each now sends its nodes their peer tables, the
+/// handles of the actors that they send to.
 struct all_joined {};
 
 /// The nodes of a process have been sent their peer tables.

@@ -1,4 +1,6 @@
 // An immutable tensor in a message: element type, shape and shared storage.
+// This file also has its wire format, whose header is validated before any
+// memory is allocated.
 
 #include "messages/tensor_payload.hpp"
 

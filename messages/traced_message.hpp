@@ -12,8 +12,9 @@
 
 namespace caps {
 
-/// Wraps an inter-process message of a recorded run with the sender's trace
-/// metadata, because each process records only the events of its own nodes.
+/// Wraps an inter-process message of a recorded run with what the receiver's
+/// recording needs to know about its origin, because each process records only
+/// the events of its own nodes.
 struct traced_message {
   message_stamp stamp;
   /// Whether the sender set the parameter version explicitly.
@@ -24,7 +25,8 @@ struct traced_message {
   uint64_t digest = 0;
   /// Sequence number of the causing event in the sender's process.
   int64_t cause = 0;
-  /// The last run snapshot for which the sender had saved its state.
+  /// The number of the last run snapshot for which the sender had saved its
+  /// state.
   int64_t states = 0;
   caf::message content;
 };

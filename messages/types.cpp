@@ -1,5 +1,5 @@
-// The core actor messages: a node's reports to the evaluator and coordinator,
-// and the commands that start and stop a node.
+// Registers the project's message types and error codes with CAF, so that they
+// can cross process boundaries. Call it before the actor system is created.
 
 #include "messages/types.hpp"
 

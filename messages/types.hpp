@@ -116,7 +116,8 @@ struct evaluation_report {
   /// Whether its privacy budget allows no further step.
   bool is_budget_spent = false;
 
-  /// Whether it has a model, or at least a worker's private tensors.
+  /// Whether it has a model, or at least a worker's private tensors: those that
+  /// it never shares with other nodes.
   bool has_model() const noexcept {
     return !weights.empty() || !buffers.empty();
   }
@@ -133,7 +134,8 @@ struct evaluation_due {
   int64_t position = 0;
 };
 
-/// The number of evaluations by which a node may lead the evaluator.
+/// The number of unscored reports at which a node on the real clock waits for
+/// the evaluator, or skips evaluations by time.
 inline constexpr int64_t unscored_reports_max = 2;
 
 /// Tells a node on the real clock whether the evaluator keeps up.
@@ -228,8 +230,8 @@ struct start_training {
   int64_t step = 0;
 };
 
-/// Requests that a node stop after the current update and send its final
-/// snapshot.
+/// Ends a node's training, even in the middle of a step. The node then sends
+/// its final report.
 struct stop_training {};
 
 /// A timer that prompts a protocol to check its deadline. Node-local, but

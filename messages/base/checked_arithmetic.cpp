@@ -1,4 +1,6 @@
-// Overflow-safe arithmetic on scenario options.
+// Overflow-safe arithmetic on scenario options. A product of counts that is too
+// large is refused, whereas a time is clamped to [0, `duration_max`]. NaN gives
+// the maximum.
 
 #include "messages/base/checked_arithmetic.hpp"
 

@@ -1,4 +1,5 @@
-// Splits CSV text (RFC 4180) into records, with libcsv.
+// Splits CSV text (RFC 4180) into records, with libcsv. A space as the
+// delimiter stands for any run of spaces and tabs.
 
 #include "messages/base/csv_records.hpp"
 

@@ -1,4 +1,6 @@
-// A rectangular CSV file in memory, as text.
+// A rectangular CSV file in memory, as text. It is the first step in loading a
+// CSV dataset. Columns are named as in pandas: "0", "1", ... without a header,
+// and "Unnamed: 3" for an empty header field.
 
 #include "messages/base/csv_table.hpp"
 

@@ -1,4 +1,5 @@
-// The project's exception types.
+// Extracts an exception's message for the user, without the stack trace that
+// LibTorch appends.
 
 #include "messages/base/errors.hpp"
 

@@ -1,4 +1,7 @@
-// Pins a file that a scenario references by its SHA-256.
+// Pins a file that a scenario references by its SHA-256. A scenario without a
+// digest gets that of the file's current content. The run saves it with the
+// resolved scenario, so a replay or another host either reads the same content
+// or fails.
 
 #include "messages/base/file_digest.hpp"
 

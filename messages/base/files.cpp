@@ -1,4 +1,5 @@
-// Helpers for reading files and locating directories.
+// Lists a directory, and locates the user's cache and state directories by the
+// XDG conventions.
 
 #include "messages/base/files.hpp"
 

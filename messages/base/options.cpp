@@ -1,5 +1,5 @@
-// Declaration of scenario options, and `factory`, the base class through which
-// a scenario configures and creates a component.
+// Converts the values of scenario options to and from text: numbers, and
+// durations such as "30ms".
 
 #include "messages/base/options.hpp"
 

@@ -1,5 +1,7 @@
 // A small random number generator (xoshiro256**, Blackman and Vigna 2021) for
-// non-tensor randomness: shuffles, partitions, delays and drops.
+// non-tensor randomness: shuffles, partitions, delays and drops. Its results do
+// not depend on the standard library. Each consumer has its own stream, derived
+// from the seed, a node and a purpose, so draws from one never affect another.
 
 #include "messages/base/random_stream.hpp"
 
@@ -68,6 +70,7 @@ uint64_t random_stream::below(uint64_t bound) {
   }
 }
 
+// Marsaglia's polar method.
 double random_stream::normal() {
   for (;;) {
     auto u = 2 * uniform() - 1;
@@ -78,6 +81,7 @@ double random_stream::normal() {
   }
 }
 
+// The method of Marsaglia and Tsang (2000).
 double random_stream::gamma(double shape) {
   // The method needs shape >= 1. Gamma(a) equals Gamma(a + 1) * U^(1/a).
   if (shape < 1) {

@@ -1,5 +1,5 @@
-// Maps names to factories for one kind of component, such as models, datasets
-// or protocols.
+// Helpers for errors about unknown names, such as that of a model or protocol:
+// finds the closest valid name for "did you mean", and joins lists of names.
 
 #include "messages/base/registry.hpp"
 

@@ -1,5 +1,7 @@
 // Checks untrusted file names and paths, so that they cannot lead out of a
-// directory.
+// directory. A run directory may come from someone else, so a name in it may be
+// a link to any of the user's files. `create_file` therefore unlinks an
+// existing entry instead of opening it.
 
 #include "messages/base/safe_paths.hpp"
 

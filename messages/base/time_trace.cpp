@@ -1,4 +1,5 @@
-// Reads a trace file with one duration in seconds per line.
+// Reads a trace file with one duration in seconds per line. A scenario gives
+// such a file for the step times of a node or the latencies of a link.
 
 #include "messages/base/time_trace.hpp"
 

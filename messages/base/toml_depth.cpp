@@ -1,4 +1,6 @@
 // Detects TOML keys that are nested too deeply, before the document is parsed.
+// Each component of a dotted key nests a table, and recursion over too many
+// could overflow the stack. This scan does not check the syntax.
 
 #include "messages/base/toml_depth.hpp"
 
