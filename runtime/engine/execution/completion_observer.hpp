@@ -137,7 +137,8 @@ private:
   std::condition_variable ended_;
   std::optional<run_end> end_;
   std::atomic<bool> has_ended_ = false;
-  /// Position of the evaluation that ended the run early; -1 for none.
+  /// The epoch, step or other position of the evaluation that ended the run
+  /// early; -1 for none.
   std::atomic<int64_t> stopped_at_ = -1;
   /// The first observer error.
   std::string failure_;

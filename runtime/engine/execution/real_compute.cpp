@@ -1,4 +1,6 @@
-// Runs gradient computations on a thread pool under the real clock.
+// Runs gradient computations on a thread pool under the real clock. When one
+// finishes, its node gets a message, which is delayed to imitate a configured
+// slowdown or delay.
 
 #include "runtime/engine/execution/real_compute.hpp"
 

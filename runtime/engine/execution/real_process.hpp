@@ -25,7 +25,8 @@ public:
   /// @param threads number of compute threads
   /// @param recording receives the events of the local nodes; may be null
   /// @param from the snapshot to resume from; may be null
-  /// @param states see `make_node_environment`
+  /// @param states where the nodes save their state, if rejoining nodes restore
+  ///   their own
   /// @throws input_error if `from` is corrupt or belongs to another run
   real_process(const run_plan& plan, caf::actor_system_config& config,
                size_t threads, local_actors local, event_sink* recording,

@@ -1,4 +1,4 @@
-// Executes a run on the real clock.
+// Executes a run on the real clock, with all actors in this process.
 
 #include "runtime/engine/execution/completion_observer.hpp"
 #include "runtime/engine/execution/real_process.hpp"

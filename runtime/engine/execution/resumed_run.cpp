@@ -1,4 +1,5 @@
-// Restores a run snapshot, on either clock and in any process.
+// Restores a run snapshot (the saved state of all actors, and the messages in
+// flight) for `resume`, a fork or a replay, on either clock and in any process.
 
 #include "runtime/engine/execution/resumed_run.hpp"
 
@@ -81,6 +82,8 @@ resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
     membership_ = std::make_shared<membership_record>();
   visit_head(run, system, *coordinator_, *evaluator_, membership_.get(),
              plan.nodes.size());
+  // Keep the rest, the simulated network, for `continue_simulation`. `unread_`
+  // is thus set only on the virtual clock.
   if (virtual_scheduler::of(system) != nullptr)
     unread_.emplace(std::move(run));
   // The membership actor requests no new tick while it believes that one is

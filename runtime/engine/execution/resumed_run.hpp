@@ -20,8 +20,9 @@ class event_sequencer;
 struct actor_handles;
 
 /// Restores a run snapshot, on either clock and in any process. The head's
-/// actors are spawned with their saved state. Nodes restore theirs by message,
-/// and then wait until the coordinator receives `start_training`.
+/// actors (the coordinator, evaluator and membership actor) are spawned with
+/// their saved state. Nodes restore theirs by message, and then wait until the
+/// coordinator receives `start_training`.
 class resumed_run {
 public:
   /// `state` and `system` must outlive this object, and it must outlive the

@@ -18,7 +18,8 @@ namespace caps {
 class event_sequencer;
 class setup_phase;
 
-/// Locations of the per-process recording parts.
+/// Where a multi-process run records. Each process writes its own file, a part,
+/// and the head merges the parts into run.caps.
 struct recording_part_paths {
   /// The output directory; empty if recording is off.
   std::filesystem::path folder = {};

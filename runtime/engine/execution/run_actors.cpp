@@ -1,5 +1,6 @@
 // Spawns and connects the actors of a `run_plan`, on either clock and in any
-// process.
+// process. The head's actors are those that are not nodes, such as the
+// coordinator and the evaluator. A run of one process is its own head.
 
 #include "runtime/engine/execution/run_actors.hpp"
 

@@ -54,11 +54,15 @@ struct remote_actors {
   std::function<caf::actor(node_id from, node_id to)> node_proxy{};
   /// In a node process: stand-ins for the head's actors; `nodes` is unused.
   actor_handles head{};
-  /// At the head: extends `coordinator_config::stop_timeout`.
+  /// At the head: extra time for the nodes to stop, because their replies may
+  /// be queued behind a model.
   std::chrono::nanoseconds transfer_allowance{0};
-  /// At the head: see `membership_config`.
+  /// At the head: how long the nodes have to answer a proposed change of
+  /// membership.
   std::optional<std::chrono::nanoseconds> proposal_timeout{};
+  /// At the head: called once a process that asked to leave may exit.
   std::function<void(uint32_t process)> released{};
+  /// At the head: whether a restarted process is alive and still loading.
   std::function<bool()> is_process_loading{};
 };
 

@@ -1,4 +1,5 @@
-// Reports the unfinished nodes when a real-clock run makes no progress.
+// Reports the unfinished nodes when a real-clock run makes no progress. It only
+// composes the notice, at doubling intervals, and never ends the run.
 
 #include "runtime/engine/execution/stall_notice.hpp"
 

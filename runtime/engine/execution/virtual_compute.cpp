@@ -1,4 +1,6 @@
-// Runs gradient computations under the virtual clock.
+// Tells a node when its gradient computation ends on the virtual clock. That
+// time is modeled, and does not depend on how long the thread pool really
+// takes.
 
 #include "runtime/engine/execution/virtual_compute.hpp"
 

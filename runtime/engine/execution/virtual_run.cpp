@@ -1,4 +1,6 @@
-// Executes a run as a simulation, on the virtual clock.
+// Executes a run as a simulation: the event loop of the virtual clock. New
+// runs, resumed runs, replays and forks all use it. A fork's plan has
+// `changes`, new settings that take effect after a given event.
 
 #include "actors/clock/virtual_clock.hpp"
 #include "actors/clock/virtual_scheduler.hpp"
@@ -61,8 +63,9 @@ changed_network(const run_plan& plan, const node_environment& environment) {
   return plan.changes ? plan.changes->network_in(environment) : nullptr;
 }
 
-/// Applies all configuration changes up to the resume point to `environment`.
-/// Returns the plan to spawn the actors from, or nothing if `plan` still holds.
+/// Applies all configuration changes up to event number `position`, where the
+/// run resumes, to `environment`. Returns the plan to spawn the actors from, or
+/// nothing if `plan` still holds.
 std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
                                       node_environment& environment) {
   if (plan.changes)
@@ -96,9 +99,10 @@ bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
   }
 }
 
-/// Sends the coordinator a tick at each time of a `time_plan`, after all other
-/// events of that instant. No tick is scheduled on the clock, so run snapshots
-/// and the detection of deadlocks need not know of them.
+/// Sends the coordinator a tick whenever `evaluation.interval` or
+/// `training.duration` has elapsed, after all other events of that instant. No
+/// tick is scheduled on the clock, so run snapshots and the detection of
+/// deadlocks need not know of them.
 class tick_source {
 public:
   /// If a tick is due at the very time at which a run resumes, it is sent

@@ -1,5 +1,6 @@
 // Computes the epsilon of differential privacy, for planning and for a run's
-// reports.
+// reports. It asks the Python library dp-accounting in a subprocess, and caches
+// the answers.
 
 #include "runtime/engine/planning/accountant.hpp"
 
@@ -72,6 +73,8 @@ double accountant::noise_multiplier(double target, double sampling_rate,
 }
 
 epsilon_limit accountant::limit(double max_epsilon) const {
+  // The function returns how many more steps fit within `max_epsilon`, or
+  // nothing if the events already exceed it.
   return [*this, max_epsilon](const std::vector<privacy_event>& events) {
     auto spare = ask_accountant(
       *this, "spare_steps",

@@ -23,12 +23,12 @@ struct accountant {
   double epsilon(const std::vector<privacy_event>& events) const;
 
   /// Returns the smallest noise multiplier, to four decimals, for which `steps`
-  /// steps spend at most `target`.
+  /// steps spend an epsilon of at most `target`.
   /// @throws input_error if there is none
   double noise_multiplier(double target, double sampling_rate,
                           int64_t steps) const;
 
-  /// Returns a function that enforces `max_epsilon`.
+  /// Returns a function that says how many more steps fit within `max_epsilon`.
   epsilon_limit limit(double max_epsilon) const;
 };
 

@@ -1,5 +1,6 @@
-// Registries with only the built-in components, and the loader of Python
-// protocols.
+// Builds the registries in which a scenario's names of protocols, models,
+// datasets and so on are looked up, before any plugin adds to them. Also
+// enables protocols and compressors that are written in Python.
 
 #include "runtime/engine/planning/built_in_components.hpp"
 

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// Returns registries with only the built-in components, and the loader of
-/// Python protocols.
+/// Returns the registries in which a scenario's names of protocols, models,
+/// datasets and so on are looked up. They hold only the built-in components,
+/// and the loader of Python protocols.
 components built_in_components();
 
 } // namespace caps

@@ -39,6 +39,7 @@ void plan_client_test_sets(run_plan& plan, const source_map& locations) {
 
 void load_client_test_sets(const run_plan& plan) {
   const auto& data = plan.client_tests.data;
+  // Only data that each node stores on its own host is not loaded yet.
   if (data == nullptr || !data->is_private())
     return;
   try {

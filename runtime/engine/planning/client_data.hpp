@@ -13,7 +13,8 @@ namespace caps {
 /// @throws input_error if no client would have test samples
 void plan_client_test_sets(run_plan& plan, const source_map& locations);
 
-/// Loads the private data that per-client evaluation reads in this process.
+/// Loads the nodes' own data files into this process, if per-client evaluation
+/// reads held-out samples from them.
 /// @throws error if it is on another host
 void load_client_test_sets(const run_plan& plan);
 

@@ -1,4 +1,6 @@
 // Checks how a scenario's compressor combines with its protocol and optimizer.
+// It warns of combinations that are known to lose accuracy, and decides whether
+// the compressor may hold back small updates.
 
 #include "runtime/engine/planning/compression_checks.hpp"
 
@@ -46,6 +48,8 @@ std::string_view compression_hazard(const run_plan& plan,
 bool may_defer_small_updates(const run_plan& plan) {
   const auto& rounds = plan.facts.rounds;
   auto clients = plan.scenario.nodes;
+  // An outer optimizer such as Adam can magnify a small update, and a sampled
+  // client might never take part again. Neither allows deferring.
   if (plan.optimizers.outer
       || (rounds && rounds->concurrency_of(clients) < clients))
     return false;

@@ -1,5 +1,7 @@
 // Derives how long each node's computations take on the virtual clock, from
-// [compute], [[node]] and [target].
+// [compute], [[node]] and [target]. With [target], the nodes train a small
+// proxy model, but are charged the time of a large target model. Also estimates
+// stragglers for the default timeout, and counts tokens for reports.
 
 #include "runtime/engine/planning/compute_plan.hpp"
 
@@ -248,7 +250,8 @@ std::vector<compute_model> compute_models(const run_plan& plan,
     result[static_cast<size_t>(override.id)] = make_compute(
       override.compute, fmt::format("node[{}]", i), plan, locations);
   }
-  // Stagger the start offsets of nodes that share a trace.
+  // Stagger the start offsets of nodes that share a trace, a file of step
+  // times.
   for (size_t i = 0; i < result.size(); ++i)
     if (result[i].trace_times && result[i].trace == scenario.compute.trace)
       result[i].trace_start = i * result[i].trace_times->size() / result.size();

@@ -6,7 +6,8 @@
 #include <string_view>
 
 // Derives how long each node's computations take on the virtual clock, from
-// [compute], [[node]] and [target].
+// [compute], [[node]] and [target]. The target is a large model whose costs are
+// simulated while a small one is trained.
 
 namespace caps {
 
@@ -15,8 +16,8 @@ namespace caps {
 bool measures_step_time(const scenario& scenario);
 
 /// Sets the compute model of each node: derives step times from FLOPs, loads
-/// traces, and measures the step time if requested. A measurement becomes part
-/// of `plan.scenario`, so that recordings repeat it.
+/// files of step times (traces), and measures the step time if requested. A
+/// measurement becomes part of `plan.scenario`, so that recordings repeat it.
 /// @throws input_error with the source location of an invalid key
 void plan_compute(run_plan& plan, const source_map& locations);
 

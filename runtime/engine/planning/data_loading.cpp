@@ -1,5 +1,7 @@
 // Derives the length of an epoch from the way a task loads its data: by index,
-// through its own sampler, or as a stream.
+// through its own sampler, or as a stream. Refuses or warns of keys that need a
+// length that is unknown or varies. Private data stays on its node's host, so
+// planning cannot run its sampler.
 
 #include "runtime/engine/planning/data_loading.hpp"
 

@@ -15,8 +15,8 @@ namespace caps {
 inline constexpr int64_t default_interval_steps = 1000;
 
 /// Whether planning knows the length of an epoch. It does not for a stream
-/// without a length, or for a sampler of private data. For a program, see
-/// `plan_open_ended_training`.
+/// without a length, or for a sampler of private data, which only its node's
+/// host can read. For a launched program, see `plan_open_ended_training`.
 bool has_known_epochs(const run_plan& plan);
 
 /// The size of a node's pass over its data.

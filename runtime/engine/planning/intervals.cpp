@@ -1,4 +1,6 @@
-// Resolves a scenario's intervals, which may be given in epochs or in steps.
+// Resolves how often a run evaluates, writes checkpoints and takes snapshots. A
+// scenario gives these intervals in epochs or steps, and the results count the
+// run's own unit: epochs, steps or rounds.
 
 #include "runtime/engine/planning/intervals.hpp"
 

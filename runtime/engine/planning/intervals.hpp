@@ -10,8 +10,9 @@ namespace caps {
 
 struct run_plan;
 
-/// How often a run evaluates, writes checkpoints and takes snapshots. Snapshots
-/// count `training_config::unit`, and the other two count its `report_unit`.
+/// How often a run evaluates, writes checkpoints and takes snapshots. All count
+/// the run's unit: epochs, steps or rounds. With `evaluation.interval`,
+/// evaluations and checkpoints count those intervals instead.
 struct run_intervals {
   int64_t evaluation = 1;
   /// 0 if there are no periodic checkpoints.

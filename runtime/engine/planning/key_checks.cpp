@@ -1,4 +1,8 @@
 // Validation across scenario keys: finds keys that conflict or have no effect.
+// A key that the protocol does not use is refused or reset to its default; a
+// key that merely changes nothing in this run gets a warning. Also has the
+// helpers with which other planning steps read [protocol] and word their
+// errors.
 
 #include "runtime/engine/planning/key_checks.hpp"
 
@@ -253,6 +257,8 @@ void warn_of_lossy_links(const run_plan& plan, source_map& locations) {
       locations.warn(fmt::format("edge[{}].message_loss", i), text);
 }
 
+/// Warns if `availability.file`, the trace of when each node is online, takes
+/// no node offline, or never brings some online.
 void warn_of_idle_trace(const run_plan& plan, source_map& locations) {
   if (plan.scenario.availability.file.empty())
     return;

@@ -15,8 +15,9 @@ namespace caps {
 struct run_plan;
 
 /// Refuses or resets the non-default keys that the protocol does not use. A key
-/// is reset if the protocol was chosen with higher precedence than the key, so
-/// `--set protocol.name=fedavg` works on a file that has a [topology].
+/// is reset to its default if the protocol was chosen with higher precedence
+/// than the key, so `--set protocol.name=fedavg` works on a file that has a
+/// [topology].
 /// @throws input_error for any other unused key
 void reset_unused_keys(scenario& scenario, const used_settings& used,
                        const source_map& locations);

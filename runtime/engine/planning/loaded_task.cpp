@@ -1,4 +1,6 @@
 // Loads the task of a scenario: a built-in model and dataset, or a Python task.
+// Then applies `model.tensors`, which can freeze tensors or keep them on their
+// node.
 
 #include "runtime/engine/planning/loaded_task.hpp"
 
@@ -73,6 +75,8 @@ bool has_image_files(const std::string& folder) {
 
 dataset_pair read_scenario_data(const scenario& scenario,
                                 const data_source& source) {
+  // With `data.node_path`, each node has its own files, which are loaded later
+  // by the process that runs it.
   if (!scenario.node_path.empty())
     return load_private_data(scenario.data.factory(),
                              {scenario.node_path, scenario.nodes,

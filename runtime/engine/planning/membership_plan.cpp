@@ -1,4 +1,8 @@
-// Plans which nodes take part in a run and when they fail.
+// Plans which nodes take part in a run and when they fail, from [[fault]],
+// [membership] and [availability]. With fixed (static) membership, a crashed
+// node is gone for good. With elastic membership, nodes may also leave, join
+// and restart, and each change makes a new view, a numbered list of the live
+// nodes.
 
 #include "runtime/engine/planning/membership_plan.hpp"
 

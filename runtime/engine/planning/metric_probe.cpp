@@ -1,4 +1,7 @@
-// Determines before training which metrics a run will report.
+// Determines before training which metrics a run will report, if necessary by
+// evaluating the initial weights. Checks that the metrics that [evaluation] and
+// [stopping] select are among them, and decides whether higher or lower is
+// better.
 
 #include "runtime/engine/planning/metric_probe.hpp"
 
@@ -38,7 +41,7 @@ metric_names probe_metrics(const run_plan& plan) {
   if (samples.indices.empty() || samples.data->shape().classes > 0)
     return declared_metrics(plan);
   const auto& training = plan.training;
-  auto initial = initial_weights{}.of(training, 0);
+  auto initial = initial_weights{}.of(training, /*id=*/0);
   auto batch_size = plan.scenario.evaluation_batch_size;
   // One batch is enough to learn the names, unless the task has a metric such
   // as AUROC, which may be undefined for one batch.
@@ -55,7 +58,7 @@ bool has_training_accuracy(const run_plan& plan) {
   const auto& data = *probe;
   if (data.shape().classes > 0)
     return true;
-  auto initial = initial_weights{}.of(plan.training, 0);
+  auto initial = initial_weights{}.of(plan.training, /*id=*/0);
   gradient_tensors tensors{.weights = initial.weights,
                            .gradient = initial.weights.clone(),
                            .buffers = initial.buffers.clone()};

@@ -4,7 +4,8 @@
 #include "actors/observation/metric_set.hpp"
 #include "runtime/engine/planning/plan.hpp"
 
-// Determines before training which metrics a run will report.
+// Determines before training which metrics a run will report, and the direction
+// of each: whether higher or lower is better.
 
 namespace caps {
 

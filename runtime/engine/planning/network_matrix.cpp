@@ -1,5 +1,5 @@
-// Reads `network.matrix`, a CSV file that describes the network paths between
-// places.
+// Reads `network.matrix`, a CSV file with the latency, bandwidth and packet
+// loss between pairs of simulated hosts or sites.
 
 #include "runtime/engine/planning/network_matrix.hpp"
 

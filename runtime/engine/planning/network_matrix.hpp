@@ -1,5 +1,5 @@
 // Reads `network.matrix`, a CSV file that describes the network paths between
-// places.
+// places. A place is a host or site that has a row and column in the matrix.
 
 #pragma once
 

@@ -1,4 +1,5 @@
-// Builds the simulated network of a scenario.
+// Builds the simulated network of a scenario from [network], [[host]] and
+// [[site]]. A site is a group of hosts that share one link to all others.
 
 #include "runtime/engine/planning/network_plan.hpp"
 

@@ -1,5 +1,6 @@
-// Handles training data that each node stores privately, and that planning
-// therefore cannot read.
+// Handles private data: training data that each node stores on its own host
+// (`data.node_path`), and that planning therefore cannot read. This is
+// independent of [privacy], which adds differential privacy.
 
 #include "runtime/engine/planning/node_data.hpp"
 
@@ -17,10 +18,10 @@ namespace caps {
 
 namespace {
 
-/// Refuses a private run in which two nodes, or a node and the test set, have
-/// the same data. Epsilon would not cover that, because each node accounts only
-/// for its own steps and test metrics have no noise. A Python executor checks
-/// the datasets of its task itself.
+/// Refuses a run with [privacy] in which two nodes, or a node and the test set,
+/// have the same data. Epsilon would not cover that, because each node accounts
+/// only for its own steps and test metrics have no noise. A Python executor
+/// checks the datasets of its task itself.
 void check_distinct_files(const run_plan& plan,
                           std::span<const node_id> nodes) {
   std::map<uint64_t, node_id> owners;
@@ -110,6 +111,8 @@ std::vector<std::string> load_all_node_data(const run_plan& plan) {
 
 run_plan with_data_schema(run_plan plan) {
   if (reads_node_files(plan.scenario)) {
+    // With the format and sizes of the data in the scenario, other hosts can
+    // build the same plan without the head's files.
     plan.scenario.data_schema = data_schema::of(plan.data).json();
     plan.scenario.node_sizes = plan.data.node_sizes;
   }
@@ -119,6 +122,7 @@ run_plan with_data_schema(run_plan plan) {
 void omit_test_set(scenario& scenario) {
   if (!reads_node_files(scenario) || scenario.data_schema.empty())
     return;
+  // Only the head evaluates, so a node process does not need the test set.
   scenario.data_path.clear();
   // A holdout changes the shards, so it must be planned in every process.
   scenario.evaluation_per_client = scenario.client_holdout > 0;

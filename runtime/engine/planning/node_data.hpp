@@ -6,9 +6,10 @@
 #include <string>
 #include <vector>
 
-// A plan with private data (see `dataset::is_private`) is built without the
-// nodes' samples. Each process then loads those of its own nodes. The functions
-// below do nothing for other data.
+// Private data is training data that each node stores on its own host, with or
+// without [privacy]. A plan with such data is built without the nodes' samples.
+// Each process then loads those of its own nodes. The functions below do
+// nothing for other data.
 
 namespace caps {
 

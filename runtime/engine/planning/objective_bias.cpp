@@ -11,7 +11,9 @@
 #include <cmath>
 #include <set>
 
-// Warns if a run would minimize another loss than its protocol declares.
+// Warns if a run would minimize another loss than its protocol declares,
+// because the data of some nodes counts more than that of others. The causes
+// are the graph, the nodes' speeds and some options.
 //
 // The functions named `..._bias` return the cause of a bias and its remedy, or
 // an empty string.
@@ -213,7 +215,7 @@ bool mixes_equally(const run_plan& plan, const training_graph& peers) {
 bool self_weights_cancel(const run_plan& plan, training_graph peers) {
   if (plan.training.communication.schedule->averages_in_groups())
     return mixes_equally(plan, peers)
-           && each_exchange_preserves_mean(plan, peers, false);
+           && each_exchange_preserves_mean(plan, peers, /*splits_mass=*/false);
   node_numbers self_weight{plan, 1};
   for (const auto& edge : peers.edges)
     self_weight[edge.to] -= edge.weight;
@@ -227,7 +229,7 @@ std::string graph_bias(const run_plan& plan, graph_factor factor,
   auto is_one_way = plan.topology.directed
                     || !plan.training.communication.schedule->symmetric();
   if (factor == graph_factor::mixing
-      && !each_exchange_preserves_mean(plan, peers, false))
+      && !each_exchange_preserves_mean(plan, peers, /*splits_mass=*/false))
     return fmt::format(
       "the mixing weights are not doubly stochastic, so some nodes count more "
       "than others; use {}topology.mixing = \"metropolis_hastings\"",
@@ -239,7 +241,7 @@ std::string graph_bias(const run_plan& plan, graph_factor factor,
     return "nodes are weighted by their degrees, which differ; set "
            "protocol.degree = \"mean\"";
   if (factor == graph_factor::push_sum_weight
-      && !each_exchange_preserves_mean(plan, peers, true))
+      && !each_exchange_preserves_mean(plan, peers, /*splits_mass=*/true))
     return "each node counts in proportion to its push-sum weight; set "
            "protocol.step_on = \"sum\", or use a regular graph";
   return {};
@@ -407,7 +409,7 @@ void warn_of_biased_objective(run_plan& plan) {
     return !bias.empty();
   };
   auto declared = plan.training.protocol->objective(
-    setting_of(plan, plan.nodes.front(), 0));
+    setting_of(plan, plan.nodes.front(), /*learning_rate=*/0));
   if (!declared) {
     if (plan.facts.uses_mixing)
       warn("", graph_bias(plan, graph_factor::mixing));

@@ -1,4 +1,8 @@
 // Combines the optimizers and schedulers of a Python task with the scenario.
+// The inner optimizer takes the nodes' local steps, and the outer one takes a
+// step per round, as in DiLoCo. An optimizer's `unit` is set only if it has a
+// scheduler. Also checks the schedule's unit and gradient clipping, for any
+// task.
 
 #include "runtime/engine/planning/optimizer_plan.hpp"
 

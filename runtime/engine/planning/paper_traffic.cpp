@@ -1,5 +1,6 @@
-// Warns if the traffic that a run projects for a built-in protocol differs from
-// that of its paper; see actors/protocols/traffic.md.
+// Warns if the traffic that a run projects for a large model ([target]) with a
+// built-in protocol differs from that of the protocol's paper; see
+// actors/protocols/traffic.md.
 
 #include "runtime/engine/planning/paper_traffic.hpp"
 

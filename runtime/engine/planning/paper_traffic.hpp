@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// Warns if the traffic that a run projects for a built-in protocol differs
-/// from that of its paper; see actors/protocols/traffic.md.
+/// Warns if the traffic that a run projects for a large model ([target]) with a
+/// built-in protocol differs from that of the protocol's paper; see
+/// actors/protocols/traffic.md.
 void warn_of_traffic_unlike_paper(run_plan& plan, const source_map& locations);
 
 } // namespace caps

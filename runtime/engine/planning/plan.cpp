@@ -1,5 +1,6 @@
 // Builds the plan of a run: everything that is derived from the scenario before
-// training starts.
+// training starts. `make_plan`, near the end, calls the steps in order. Every
+// process of a run builds the same plan.
 
 #include "runtime/engine/planning/plan.hpp"
 
@@ -203,7 +204,7 @@ std::vector<int64_t> evaluation_intervals(const run_plan& plan) {
   return {every.evaluation};
 }
 
-/// Validates a link model and loads its trace.
+/// Validates a link model and loads its trace, a file of latencies.
 link_model make_link(link_model link, const std::string& key,
                      const source_map& locations) {
   locations.locate(key, [&] { link.check(); });
@@ -471,7 +472,7 @@ bool trains_on_single_sample(training_config training, const dataset& data) {
   int64_t sample = 0;
   training.options = training.options.device(at::kCPU);
   const auto& model = *training.model;
-  auto start = initial_weights{}.of(training, 0);
+  auto start = initial_weights{}.of(training, /*id=*/0);
   gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
   try {
     model.gradient(tensors, {data, {&sample, 1}});

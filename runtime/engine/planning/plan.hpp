@@ -60,7 +60,7 @@ struct run_plan {
   std::vector<node_config> nodes;
   /// Membership rules and faults; null if membership is static.
   std::shared_ptr<const membership_rules> membership = nullptr;
-  /// Mid-run configuration changes; may be null.
+  /// The settings that a fork changes during the run; may be null.
   std::shared_ptr<const change_schedule> changes = nullptr;
   /// One line for each key without effect and each data warning.
   std::vector<std::string> warnings{};
@@ -72,11 +72,12 @@ struct run_plan {
   task_optimizers optimizers{};
   /// The primary metric and that of [stopping] always have a direction.
   metric_selection metrics{};
-  /// The `warnings` that do not depend on any sample. The results of a private
-  /// run have only these.
+  /// The `warnings` that do not depend on any sample. The results of a run with
+  /// [privacy] have only these.
   std::vector<std::string> scenario_warnings{};
 
-  /// Adds a warning that depends on no sample, so a private run may release it.
+  /// Adds a warning that depends on no sample, so that a run with [privacy] may
+  /// write it to its results.
   void warn_of_scenario(const std::string& text) {
     warnings.push_back(text);
     scenario_warnings.push_back(text);

@@ -1,6 +1,7 @@
 // A privacy ledger is a file that counts the noised steps of each node across
 // real-clock runs, so that resuming or repeating a run cannot reset its
-// epsilon.
+// epsilon. These functions choose a run's ledger, and check before training
+// that its differential-privacy budget is not spent.
 
 #include "runtime/engine/planning/privacy_ledgers.hpp"
 

@@ -11,7 +11,8 @@
 
 namespace caps {
 
-/// Returns the ledger and the limit that the scenario gives a private run.
+/// Returns the ledger and the limit that the scenario gives a run with
+/// [privacy].
 /// @pre the shards are planned
 /// @throws input_error if there is no directory for the ledger
 privacy_scope run_privacy_scope(const run_plan& plan);

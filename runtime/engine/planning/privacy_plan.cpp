@@ -1,5 +1,7 @@
-// Turns [privacy] into each node's mechanism and budget, and refuses whatever
-// would void the guarantee.
+// Plans differential privacy: turns [privacy] into each node's noise and
+// budget, and refuses whatever would void the guarantee. The level "sample"
+// protects each training sample (DP-SGD), and "client" a federated client's
+// whole data. To release a value is to let it leave its node.
 
 #include "runtime/engine/planning/privacy_plan.hpp"
 
@@ -215,6 +217,8 @@ adaptive_clipping plan_adaptive_clipping(const scenario& scenario,
 /// and it lets one sample change the gradients of all others.
 void check_fitted_preprocessing(run_plan& plan, const source_map& locations) {
   const auto& scenario = plan.scenario;
+  // Data in per-node files (`is_private`) is safe, because its preprocessing is
+  // not fitted on the training samples.
   if (plan.data.transform == nullptr || plan.data.train->is_private()
       || !scenario.data.factory()->reads_files()
       || published_datasets().contains(scenario.data.name()))

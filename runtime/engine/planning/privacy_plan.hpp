@@ -3,8 +3,8 @@
 #include "runtime/engine/planning/accountant.hpp"
 #include "runtime/engine/planning/plan.hpp"
 
-// Turns [privacy] into each node's mechanism and budget, and refuses whatever
-// would void the guarantee.
+// Plans differential privacy: turns [privacy] into each node's noise and
+// budget, and refuses whatever would void the guarantee.
 
 namespace caps {
 

@@ -1,5 +1,6 @@
-// Planning for nodes that run a user's program; see
-// `protocol_factory::program`.
+// Planning for `caps_runtime launch`, whose nodes run a user's unmodified
+// torch.distributed script or Flower app. Such a program has its own model,
+// data and length, so the scenario keys for those are refused.
 
 #include "runtime/engine/planning/program_plan.hpp"
 
@@ -33,6 +34,7 @@ public:
     for (size_t i = 0; i < scenario_.node_overrides.size(); ++i)
       check_compute(fmt::format("node[{}]", i),
                     scenario_.node_overrides[i].compute);
+    // Only Flower has federated rounds; torch.distributed has ranks.
     if (scenario_.protocol.factory()->servers().rounds)
       check_client_faults();
     else

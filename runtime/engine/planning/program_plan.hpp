@@ -3,8 +3,8 @@
 #include "actors/node/node_config.hpp"
 #include "runtime/scenario/reader.hpp"
 
-// Planning for nodes that run a user's program; see
-// `protocol_factory::program`.
+// Planning for `caps_runtime launch`, whose nodes run a user's unmodified
+// torch.distributed script or Flower app.
 
 namespace caps {
 

@@ -109,6 +109,8 @@ void warn_of_partial_checkpoints(run_plan& plan,
 void plan_result(run_plan& plan) {
   auto& result = plan.result;
   const auto& rounds = plan.facts.rounds;
+  // Private tensors never leave their node (`model.tensors`). Each node then
+  // has its own, personal model, and the server's model is incomplete.
   auto has_private_tensors = plan.training.layout().private_numel() > 0;
   result.are_personal
     = has_private_tensors || (rounds && rounds->personal_models);

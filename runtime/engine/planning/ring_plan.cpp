@@ -17,9 +17,9 @@ namespace caps {
 
 namespace {
 
-/// Returns the places of the matrix in a cycle of low total latency: a
-/// nearest-neighbor tour, improved by 2-opt (Croes 1958). The links of hosts
-/// and sites add the same latency to every tour.
+/// Returns the places (hosts or sites) of `network.matrix` in a cycle of low
+/// total latency: a nearest-neighbor tour, improved by 2-opt (Croes 1958). The
+/// links of hosts and sites add the same latency to every tour.
 std::vector<size_t> short_tour(const network_description& network) {
   auto places = network.places.size();
   auto round_trip = [&](size_t a, size_t b) {

@@ -1,4 +1,6 @@
 // The properties of a run that planning derives from its protocol and task.
+// Reports and commands read these instead of asking the protocol. A "program"
+// is a user's script that `launch` runs; it keeps its model to itself.
 
 #include "runtime/engine/planning/run_facts.hpp"
 

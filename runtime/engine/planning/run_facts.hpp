@@ -12,8 +12,8 @@ namespace caps {
 
 struct run_plan;
 
-/// The short runs from which a long one is extrapolated. Lengths are in the
-/// unit of `training_config::steps_total`.
+/// The short runs from which a long one is extrapolated. Lengths are steps per
+/// node, or rounds of a federated run.
 struct extrapolation_plan {
   int64_t full_length = 0;
   /// At least two, ascending and evenly spaced.
@@ -23,6 +23,7 @@ struct extrapolation_plan {
 /// The properties of a run that planning derives from its protocol and task.
 /// Code above the engine reads these instead of asking the protocol.
 struct run_facts {
+  /// A short description of the run, for reports.
   run_outline outline;
   /// Whether the runtime has the model and the data. A launched program keeps
   /// both to itself.
@@ -41,7 +42,8 @@ struct run_facts {
 
   /// Number of shared parameters; 0 without a model.
   int64_t parameters = 0;
-  /// In `training_config::report_unit`; unset if only the run will tell.
+  /// The run's length in the unit that numbers its evaluations: epochs, steps,
+  /// rounds or time intervals. Unset if only the run will tell.
   std::optional<int64_t> length;
   /// Steps of all nodes, or the rounds of a federated run; unset if a program
   /// or a duration ends the run.

@@ -1,4 +1,11 @@
-// Relates the length of a run to its time.
+// Estimates from a plan how a run's length (steps, or federated rounds) relates
+// to its time, for three purposes:
+// - to predict the steps and evaluations of a run whose duration or evaluation
+//   interval is a time;
+// - to warn of links on which messages pile up, before or after the run;
+// - to replace a long run with a few short ones and extrapolate its totals.
+//   That needs `target.timing_only`, which simulates only the time and traffic
+//   of a large model, the target.
 
 #include "runtime/engine/planning/run_length.hpp"
 
@@ -27,11 +34,13 @@ constexpr double full_run_events_max = 5e5;
 constexpr double extrapolation_events = 1e5;
 
 round_cost cost_of(const run_plan& plan, const node_config& node) {
-  return plan.training.protocol->cost(setting_of(plan, node, 0));
+  return plan.training.protocol->cost(
+    setting_of(plan, node, /*learning_rate=*/0));
 }
 
-/// Returns the periods that a run needs to reach its steady state.
-/// Communication that overlaps later steps takes some rounds to queue up.
+/// Returns the periods that a run needs to reach its steady state. A period is
+/// the length after which its pattern of messages repeats. Communication that
+/// overlaps later steps takes some rounds to queue up.
 int64_t warm_up_periods(const run_plan& plan) {
   auto overlaps
     = plan.training.protocol->timing().overlaps_steps
@@ -168,7 +177,7 @@ double predicted_link_queue(const run_plan& plan) {
   for (const auto& peer : plan.nodes) {
     if (!peer.duties.has_data || (peer.links.empty() && network.is_ideal()))
       continue;
-    auto setting = setting_of(plan, peer, 0);
+    auto setting = setting_of(plan, peer, /*learning_rate=*/0);
     auto cost = training.protocol->cost(setting);
     auto steps = static_cast<double>(unhindered_steps(plan, peer));
     auto seconds = steps / unhindered_rate(plan, peer);
@@ -229,6 +238,8 @@ int64_t estimated_steps(const run_plan& plan) {
   return nearest_length(*plan.facts.step_rate * to_seconds(times.duration));
 }
 
+/// Positions number the evaluations. They count epochs, steps or rounds, or
+/// time intervals with `evaluation.interval`.
 int64_t estimated_positions(const run_plan& plan) {
   const auto& times = plan.training.times;
   if (!times.has_interval())
@@ -324,7 +335,7 @@ double events_per_step(const run_plan& plan) {
   if (const auto& rounds = plan.facts.rounds) {
     // Each client of a round takes its local steps, plus one message in each
     // direction.
-    auto pass = (batches_per_pass(plan, training.sampling, 0) - 1)
+    auto pass = (batches_per_pass(plan, training.sampling, /*node=*/0) - 1)
                   / training.accumulation_steps
                 + 1;
     return static_cast<double>(rounds->uploads_of(nodes))

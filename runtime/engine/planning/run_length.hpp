@@ -6,8 +6,9 @@
 #include <optional>
 #include <string>
 
-// Relates the length of a run to its time. Lengths are in the unit of
-// `training_config::steps_total`: steps, or rounds of a federated run.
+// Estimates how the length of a run relates to its time: to predict its steps
+// and evaluations, to warn of overloaded links, and to extrapolate from short
+// runs. Lengths are steps per node, or rounds of a federated run.
 
 namespace caps {
 
@@ -25,7 +26,8 @@ double unhindered_seconds(const run_plan& plan, const node_config& node);
 /// memory, but must not be shown to the user.
 int64_t estimated_steps(const run_plan& plan);
 
-/// Like `estimated_steps`, in `training_config::report_unit`.
+/// Like `estimated_steps`, in the unit that numbers the evaluations: epochs,
+/// steps, rounds or time intervals.
 int64_t estimated_positions(const run_plan& plan);
 
 /// Returns the steps of the fastest peer if it never waits; `steps_total` if

@@ -1,4 +1,6 @@
-// A short description of a run, for reports and the viewer.
+// A short description of a run, for reports and the viewer: its model, data and
+// nodes. It is saved with the results as JSON, and validated when it is read,
+// because it may come from another user's run.
 
 #include "runtime/engine/planning/run_outline.hpp"
 

@@ -41,7 +41,8 @@ struct run_outline {
   node_roles roles;
   /// Local updates per round of communication.
   int64_t local_steps = 1;
-  /// Which results are projected to a target model; empty without one.
+  /// Says which results are projected to the large model of [target]; empty
+  /// without one.
   std::string target_note{};
   /// The name of the host costs that the simulated network charges.
   std::string host_profile{};

@@ -1,4 +1,6 @@
-// Scenario overrides that take effect after a given event.
+// The settings that a fork changes after a given event of its parent's
+// recording. Refuses those that running nodes cannot adopt, plans the others in
+// advance, and applies them when the simulation reaches that event.
 
 #include "runtime/engine/planning/scenario_change.hpp"
 

@@ -14,7 +14,8 @@ namespace caps {
 
 struct membership_rules;
 
-/// Scenario overrides that take effect after a given event.
+/// Scenario overrides that a fork applies after a given event of its parent's
+/// recording.
 struct scenario_change {
   /// One-based sequence number of the event.
   int64_t after = 0;

@@ -136,7 +136,8 @@ void warn_of_instability(run_plan& plan) {
   if (!plan.facts.has_model || plan.training.is_timing_only)
     return;
   const auto& method = *plan.training.protocol;
-  auto declared = method.objective(setting_of(plan, plan.nodes.front(), 0));
+  auto declared = method.objective(
+    setting_of(plan, plan.nodes.front(), /*learning_rate=*/0));
   if (!declared)
     return;
   if (auto cause = declared_instability(plan, *declared); !cause.empty())

@@ -42,13 +42,14 @@ double mean_seconds_of(const std::function<void()>& f) {
 }
 
 gradient_tensors probe_tensors(const run_plan& plan) {
-  auto start = initial_weights{}.of(plan.training, 0);
+  auto start = initial_weights{}.of(plan.training, /*id=*/0);
   return {start.weights, start.weights.clone(), start.buffers};
 }
 
 double gradient_seconds(const run_plan& plan, gradient_tensors& tensors) {
   auto indices = first_samples(plan.node_shards, plan.scenario.batch_size);
-  // Private data is replaced by a stand-in, which may have fewer samples.
+  // Data that only its node's host may read is replaced by a stand-in, which
+  // may have fewer samples.
   auto probe = probe_data(plan.data);
   for (auto& i : indices)
     i %= probe->size();

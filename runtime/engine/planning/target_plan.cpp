@@ -1,5 +1,6 @@
 // Plans [target]: the nodes train a small proxy model, while the simulation
-// charges the time and traffic of a large target model.
+// charges the time and traffic of a large target model. The projection scales
+// each message of the proxy up to the size that it would have for the target.
 
 #include "runtime/engine/planning/target_plan.hpp"
 

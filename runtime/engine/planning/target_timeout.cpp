@@ -10,8 +10,9 @@
 #include <map>
 #include <vector>
 
-// Derives the default communication timeout of a run with a target model, whose
-// transfers can take far longer than those of the proxy model.
+// Derives the default communication timeout of a run that simulates the costs
+// of a large model, the target. Its transfers can take far longer than those of
+// the small proxy model that the nodes train.
 //
 // A timeout that is too short makes nodes continue without their messages, or
 // give up their peers. One that is too long delays the recovery from a lost

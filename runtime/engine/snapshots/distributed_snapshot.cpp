@@ -1,5 +1,9 @@
 // Takes consistent run snapshots on the real clock without pausing the nodes
-// (Chandy and Lamport, "Distributed Snapshots", 1985).
+// (Chandy and Lamport, "Distributed Snapshots", 1985). A snapshot's cut is the
+// point in the order of events at which it is taken; messages that cross the
+// cut are saved as in flight. Snapshots are numbered, and `states` is always
+// the number of the latest one that a process or a message's sender has begun.
+// With several processes, each saves its own share.
 
 #include "runtime/engine/snapshots/distributed_snapshot.hpp"
 

@@ -7,8 +7,9 @@
 #include <string_view>
 #include <tuple>
 
-// Bookkeeping of undelivered items. `distributed_snapshot` saves them as
-// channel state, and `pending_deliveries` holds them back during a replay.
+// Bookkeeping of the messages, timers and computation results that are on their
+// way to a node. `distributed_snapshot` saves them in a run snapshot, and
+// `pending_deliveries` holds them back during a replay.
 
 namespace caps {
 

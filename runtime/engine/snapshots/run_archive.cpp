@@ -1,4 +1,7 @@
-// Serializes a run snapshot, the full state from which a run can resume.
+// Writes and reads the pieces of a run snapshot, the full state from which a
+// run can resume: the nodes, the head's actors, pending deliveries and earlier
+// results. Each `visit_...` function saves or restores, depending on its
+// visitor.
 
 #include "runtime/engine/snapshots/run_archive.hpp"
 

@@ -26,8 +26,8 @@ struct membership_record;
 // where a run starts at `virtual_start`.
 
 /// Converts a snapshot to the form in which it is sent to another process or
-/// stored as a file. Omits `observed`, which the recording holds. The tensors
-/// refer to the bytes of `snapshot` and must not outlive it.
+/// stored as a file. Omits `observed`, the results so far, which the recording
+/// holds. The tensors refer to the bytes of `snapshot` and must not outlive it.
 tensor_file to_tensor_file(const run_snapshot& snapshot);
 
 /// The inverse of `to_tensor_file`.
@@ -42,7 +42,7 @@ struct due_delivery {
     message,
     /// Completion of a gradient that is already part of the node's state.
     computation,
-    /// `crash_due`.
+    /// A scheduled crash of the node.
     crash,
     /// A tick of the membership actor; `to` is `no_node`.
     membership_tick,

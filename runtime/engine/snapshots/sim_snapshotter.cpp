@@ -1,4 +1,6 @@
-// Takes run snapshots on the virtual clock; `resumed_run` restores them.
+// Accesses the state of a simulation's actors directly, while all of them are
+// idle. That serves to take run snapshots, which `resumed_run` restores, to
+// start a replay, and to apply the new faults and network of a fork.
 
 #include "runtime/engine/snapshots/sim_snapshotter.hpp"
 

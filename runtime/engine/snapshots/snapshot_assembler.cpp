@@ -1,4 +1,6 @@
-// Splits and joins the run snapshots of a multi-process run.
+// Splits and joins the run snapshots of a multi-process run. Each process saves
+// a share of a snapshot, and the head joins the shares that have the same
+// number. To resume, it splits a snapshot again.
 
 #include "runtime/engine/snapshots/snapshot_assembler.hpp"
 
@@ -12,7 +14,8 @@ namespace caps {
 
 namespace {
 
-/// Negates the event numbers in a serialized state; see `share_to_resume`.
+/// Negates the event numbers in a serialized state, to tell them from those of
+/// the resumed process's new recording.
 std::string with_negated_causes(const std::string& bytes) {
   if (bytes == absent_node_state)
     return bytes;
