@@ -1,4 +1,7 @@
-// Lets a cluster run survive the loss of its head (--rendezvous).
+// Lets a cluster run survive the loss of its head (--rendezvous). Several
+// candidates elect a leader through etcd. Each leader has a numbered term and
+// writes to its own directory. It commits that directory by naming it in etcd,
+// and its successor resumes from a copy.
 
 #include "runtime/run/elected_run.hpp"
 
@@ -46,7 +49,7 @@ void check_candidate(const run_options& options, const components& registry) {
                       "that all head candidates share");
   if (options.force || options.viewer)
     throw input_error("--rendezvous cannot be used with --force or --viewer");
-  hosts_of(options, job_of(options, true));
+  hosts_of(options, job_of(options, /*has_explicit_hosts=*/true));
   auto scenario = load_run(options, registry).scenario;
   if (!release_policy_of(scenario).allows(disclosure::trace))
     throw input_error("--rendezvous: failover resumes from a snapshot, which "

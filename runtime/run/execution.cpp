@@ -1,5 +1,6 @@
-// The roles that a process takes in a new or resumed run: head, node process or
-// joined host.
+// Executes a new or resumed run in this process, in local node processes or on
+// hosts. Also has the entry points of the other roles: a node process, which
+// runs some of the nodes, and a host that joins the head of a scheduler job.
 
 #include "runtime/run/execution.hpp"
 
@@ -62,8 +63,9 @@ std::shared_ptr<fork_server> make_fork_server(const run_plan& plan) {
   }
 }
 
-/// Writes an empty recording part for a process that recorded nothing. Merging
-/// the processes' parts would otherwise report that part as missing.
+/// Writes an empty recording part (a process's own recording file) for a
+/// process that recorded nothing. Merging the processes' parts would otherwise
+/// report that part as missing.
 void write_empty_part(const run_plan& plan,
                       const recording_part_paths& part_paths,
                       launch_spec spec) {
@@ -96,8 +98,9 @@ execution::execution(const run_plan& plan, run_settings& settings,
     // Forking is safe only while this process has a single thread.
     settings.setup->without_thread(
       [&] { forkserver_ = make_fork_server(plan); });
-    // A private run must detect samples that two nodes have in common. A node
-    // process loads only the data of its own nodes, so the head checks all.
+    // A run with [privacy] must detect samples that two nodes have in common. A
+    // node process loads only the data of its own nodes, so the head checks
+    // all.
     if (plan.training.privacy != nullptr)
       load_all_node_data(plan);
   } else {
@@ -152,6 +155,8 @@ void write_exit_reason(const launch_spec& spec,
     = disclosures.allows(disclosure::text)
       || dynamic_cast<const policy_refusal*>(&reason) != nullptr
       || dynamic_cast<const missing_node_data*>(&reason) != nullptr;
+  // Only a run on several hosts needs the file, which the host forwards to the
+  // head.
   if (!spec.network)
     return;
   try {

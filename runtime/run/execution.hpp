@@ -13,8 +13,9 @@
 #include <string>
 #include <vector>
 
-// The roles that a process takes in a new or resumed run: head, node process
-// or joined host.
+// The roles that a process takes in a new or resumed run: the head, which
+// coordinates it; a node process, which runs some of its nodes; or a host that
+// joins the head of a Slurm, MPI or Kubernetes job.
 
 namespace caps {
 
@@ -22,9 +23,11 @@ namespace caps {
 class execution {
 public:
   /// Checks the placement and sets `settings.processes`. Call before starting
-  /// threads. Both references must outlive this object.
-  /// @param plan on hosts, a result of `with_data_schema`
-  /// @param hosts the result of `hosts_of`
+  /// threads, because it may fork. Both references must outlive this object.
+  /// @param plan the complete plan. On hosts, its scenario must also state the
+  ///   format and sizes of per-node data (`with_data_schema`), because the
+  ///   other hosts lack the files from which the head derived them.
+  /// @param hosts the hosts of a cluster run; `nullopt` for a local run
   /// @throws input_error if the nodes cannot be placed or exceed the memory
   execution(const run_plan& plan, run_settings& settings, size_t processes,
             std::optional<hosts_file> hosts);

@@ -1,5 +1,6 @@
 // Diagnoses a run that has just ended, spending at most a few seconds on
-// re-execution.
+// re-execution. The result is the text that is printed to explain why the run
+// diverged or looks unhealthy.
 
 #include "runtime/run/final_diagnosis.hpp"
 
@@ -22,6 +23,7 @@ std::string final_diagnosis(const run_plan& plan, const run_settings& settings,
              : "";
   // The diagnosis calls this only if it must re-execute a part of the run.
   auto own_plan = [&](recording_file&) {
+    // Private data is in each node's own files, which may be on other hosts.
     if (settings.processes > 1 && plan.data.train->is_private())
       throw error("the nodes' data is private");
     check_simulation_memory(plan);

@@ -1,4 +1,6 @@
 // The result that `caps_runtime fork` reports to the debugger that started it.
+// A fork is a new run that branches off a recording. Its outcome is passed as
+// JSON in a memory file that both processes have open.
 
 #include "runtime/run/fork_outcome.hpp"
 

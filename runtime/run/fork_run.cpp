@@ -1,5 +1,7 @@
-// Branches a recording at an event and continues it with new settings on the
-// virtual clock.
+// Implements `caps_runtime fork`: repeats a recorded run, the parent, up to an
+// event, and continues it with new settings on the virtual clock. If the parent
+// ran on the real clock, the fork simulates the step times and latencies that
+// were measured, from files called timing traces.
 
 #include "runtime/run/fork_run.hpp"
 

@@ -13,8 +13,10 @@ namespace caps {
 
 /// The options of the `fork` command.
 struct fork_options : common_options {
+  /// The recording of the run to branch from.
   std::filesystem::path recording;
-  /// The position from which `settings` apply; see `move_to_position`.
+  /// The point of the recording from which `settings` apply: "start", "end", an
+  /// event number, a time such as "1.5s", "step N", "round N" or "epoch N".
   std::string at = "start";
   /// Scenario overrides (key=value).
   std::vector<std::string> settings;

@@ -1,5 +1,6 @@
-// Implements `caps_runtime launch`, which runs a user's existing training
-// script on the simulator.
+// Implements `caps_runtime launch`, which simulates a user's unmodified
+// torch.distributed script or Flower app. It translates the command line into
+// keys of [protocol], and runs the scenario with them.
 
 #include "runtime/run/launch_program.hpp"
 

@@ -16,8 +16,10 @@ struct launch_options : run_options {
   /// Whether the script starts a Flower simulation. Otherwise each node runs
   /// the script as one rank.
   bool is_flower_script = false;
+  /// Whether the program sees emulated GPUs, while it computes on the CPU.
   bool emulates_cuda = false;
-  /// The directory of a Flower app, and overrides of its configuration.
+  /// The directory of a Flower app, and overrides of its configuration, such as
+  /// "lr=0.1 rounds=5".
   std::string flower;
   std::string run_config;
 };

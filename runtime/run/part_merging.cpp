@@ -1,4 +1,6 @@
-// Merges the recording parts of a run's processes after the run.
+// In a multi-process run, each process records to its own file, a part. These
+// functions merge the parts into one recording after the run. `processes`
+// counts the node processes; the head's part has the next number.
 
 #include "runtime/run/part_merging.hpp"
 

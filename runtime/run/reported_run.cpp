@@ -1,5 +1,6 @@
 // Connects a run to its outputs: the result files, the recording, the log and
-// the console.
+// the console. New, resumed and forked runs all go through `run_and_report`, at
+// the end of this file.
 
 #include "runtime/run/reported_run.hpp"
 
@@ -54,6 +55,7 @@ namespace caps {
 
 namespace {
 
+/// Describes the large model of [target], whose costs the run simulates.
 std::optional<target_description> describe_target(const run_plan& plan) {
   if (plan.training.target == nullptr)
     return {};
@@ -139,7 +141,7 @@ std::optional<double> predicted_contraction(const run_plan& plan) {
 }
 
 double initial_weight_norm(const training_config& training) {
-  auto weights = initial_weights{}.of(training, 0).weights;
+  auto weights = initial_weights{}.of(training, /*id=*/0).weights;
   return caps::norm(weights, {0, weights.numel()});
 }
 
@@ -156,10 +158,11 @@ void check_space_for_weights(const run_plan& plan,
                             human_bytes(needed), human_bytes(free)));
 }
 
-/// Returns the warnings that may appear in the result files. A private run
-/// withholds warnings that depend on its samples. The exception is warnings
-/// that start with "privacy: ", which a Python task also raises (overlap.py).
-/// They are fixed texts that say where the guarantee does not hold.
+/// Returns the warnings that may appear in the result files. A run with
+/// [privacy] withholds warnings that depend on its samples. The exception is
+/// warnings that start with "privacy: ", which a Python task also raises
+/// (overlap.py). They are fixed texts that say where the guarantee does not
+/// hold.
 std::vector<std::string> released_warnings(const run_plan& plan,
                                            const report_options& options) {
   auto result = all_warnings(plan, options);
@@ -171,9 +174,11 @@ std::vector<std::string> released_warnings(const run_plan& plan,
   return result;
 }
 
-/// Decides when the backup of the directory's earlier results is deleted. A new
-/// run deletes it once the nodes have started. A resumed run waits until it has
-/// caught up with the earlier results, so that stopping it loses no progress.
+/// Decides when to commit, that is, to delete the backup of the directory's
+/// earlier results. A new run deletes it once the nodes have started. A resumed
+/// run waits until it has caught up with the earlier results, so that stopping
+/// it loses no progress. `report_options::caught_up` is set only for a resumed
+/// run.
 class output_committer final : public run_observer {
 public:
   output_committer(output_directory& folder, const report_options& options,
@@ -646,7 +651,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     terminal.print(describe_directions(plan));
   }
 
-  // Train. In a private run, events first pass `privacy`, which adds epsilon.
+  // Train. With [privacy], events first pass `privacy`, which adds epsilon.
   run_services services{privacy ? static_cast<run_observer&>(*privacy) : all};
   // The head of a multi-process run has no nodes, but its coordinator and
   // evaluator are part of run snapshots.

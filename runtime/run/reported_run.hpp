@@ -27,6 +27,7 @@ struct external_observer;
 struct report_options {
   /// Output directory; created if missing.
   std::filesystem::path out;
+  /// Overwrite earlier results.
   bool force = false;
   /// Source of the scenario, for the log.
   std::string origin;
@@ -34,7 +35,8 @@ struct report_options {
   std::vector<std::string> warnings;
   /// Scenario changes applied during the run.
   std::vector<scenario_change> changes;
-  /// For a fork, the result of `describe_parent`.
+  /// For a fork: identifies the recording and the event that it branched from.
+  /// Stored in the new recording; see `describe_parent`.
   std::optional<std::string> parent;
   /// Last event replayed in recorded order before the clock takes over; 0 for
   /// none.
@@ -62,8 +64,9 @@ struct report_options {
 std::vector<std::string> all_warnings(const run_plan& plan,
                                       const report_options& options);
 
-/// Returns where the local processes of a run write their recording parts.
-/// Empty for a single process, or if events are not recorded.
+/// Returns where the local processes of a run write their own recordings, the
+/// parts that are merged afterward. Empty for a single process, or if events
+/// are not recorded.
 recording_part_paths plan_recording_parts(const run_plan& plan,
                                           size_t processes,
                                           const std::filesystem::path& out);

@@ -1,4 +1,8 @@
-// Predicts the traffic, memory, disk space and time of a run.
+// Predicts the traffic, memory, disk space and time of a run. `check` prints
+// the prediction. A run uses it to refuse a plan that cannot fit into memory,
+// and to skip run snapshots that are too large. A "vector" is one copy of the
+// model's parameters. A run snapshot is the full state for resuming, whereas a
+// parameter (or node) snapshot holds only one node's model.
 
 #include "runtime/run/resource_estimate.hpp"
 
@@ -189,7 +193,8 @@ memory_cost memory_of_nodes(const run_plan& plan,
             : 0;
   memory_cost result{.compression = 0};
   for (const auto& [node, count] : node_kinds(plan, nodes)) {
-    auto own = training.protocol->memory(setting_of(plan, *node, 0));
+    auto own
+      = training.protocol->memory(setting_of(plan, *node, /*learning_rate=*/0));
     own.resident += outer_change * outer_share(plan, *node);
     own.stored += outer_change * outer_share(plan, *node);
     // The model of the last complete round; see `model_selector`.
@@ -410,7 +415,7 @@ double output_memory(const run_plan& plan, const memory_cost& state) {
 /// parameter vectors.
 double distinct_vectors_sent(const run_plan& plan, const node_config& node) {
   const auto& protocol = *plan.training.protocol;
-  auto setting = setting_of(plan, node, 0);
+  auto setting = setting_of(plan, node, /*learning_rate=*/0);
   auto sent = protocol.cost(setting);
   if (sent.messages == 0)
     return 0;
@@ -625,7 +630,7 @@ traffic traffic_of(const run_plan& plan, const target_model* target) {
                  : 0;
   traffic result;
   for (const auto& node : plan.nodes) {
-    auto setting = setting_of(plan, node, 0);
+    auto setting = setting_of(plan, node, /*learning_rate=*/0);
     if (target != nullptr)
       setting.layout = &target->layout;
     auto cost = plan.scenario.protocol.factory()->cost(setting);

@@ -23,7 +23,8 @@ struct traffic {
   double bytes = 0;
 };
 
-/// @param target replaces the model, unless it is null
+/// @param target the large model of [target], whose size then replaces that of
+///   the trained model; may be null
 traffic traffic_of(const run_plan& plan, const target_model* target = nullptr);
 
 /// Size of one parameter vector in bytes.

@@ -1,4 +1,5 @@
-// Continues an interrupted, killed or failed run in its own directory.
+// Implements `caps_runtime resume`: continues an interrupted, killed or failed
+// run in its own directory, or extends a finished one.
 
 #include "runtime/run/resume_run.hpp"
 
@@ -40,8 +41,8 @@ namespace fs = std::filesystem;
 
 constexpr auto recording_name = "run.caps";
 
-/// Whether the file is named like a recording part: "part-1.caps" or
-/// "f6550007df0f2080-part-1.caps".
+/// Whether the file is named like a recording part, the recording of one
+/// process: "part-1.caps" or "f6550007df0f2080-part-1.caps".
 bool is_part_file(const fs::path& file) {
   auto name = file.stem().string();
   auto i = name.rfind("part-");

@@ -20,6 +20,7 @@ struct resume_options : placement_options {
   std::vector<std::string> settings;
   /// Re-execute from the first event instead of restoring a run snapshot.
   bool from_start = false;
+  /// Verbosity of log.txt, from "trace" to "off".
   std::string log_level = "info";
   /// Local port of the Prometheus endpoint, on the real clock.
   std::optional<uint16_t> metrics_port;

@@ -1,4 +1,5 @@
-// Selects a scenario, where it runs and where its results go.
+// Applies the command-line options of a run: loads the scenario with its
+// overrides, and determines the processes or hosts that it runs on.
 
 #include "runtime/run/run_options.hpp"
 

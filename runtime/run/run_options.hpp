@@ -45,6 +45,7 @@ struct run_options : placement_options {
   std::filesystem::path out;
   /// Overwrite earlier results.
   bool force = false;
+  /// Verbosity of log.txt, from "trace" to "off".
   std::string log_level = "info";
   /// Local port of the Prometheus endpoint.
   std::optional<uint16_t> metrics_port;
@@ -63,8 +64,8 @@ struct run_options : placement_options {
   std::vector<std::string> all_settings() const;
 };
 
-/// Loads a scenario and applies the overrides. May re-execute the
-/// program (see `select_kernels_for`).
+/// Loads a scenario and applies the overrides. May re-execute the program to
+/// select the scenario's CPU kernels.
 /// @throws input_error if the settings are invalid or conflict
 loaded_scenario load_run(const run_options& options,
                          const components& registry);
@@ -74,7 +75,7 @@ void check_process_count(const placement_options& options,
                          const scenario& scenario);
 
 /// Returns the hosts of a cluster run, or `nullopt` for a local run.
-/// @param job the result of `job_of`
+/// @param job the Slurm, MPI or Kubernetes job that this process is in, if any
 /// @throws input_error if options conflict
 std::optional<hosts_file> hosts_of(const placement_options& options,
                                    const std::optional<job>& job);

@@ -1,4 +1,6 @@
-// Trains a scenario and writes its results to the output directory.
+// Trains a scenario and writes its results to the output directory. The same
+// entry point serves the head, which the user starts, and the node processes,
+// which are started with an inherited `launch_spec`.
 
 #include "runtime/run/run_scenario.hpp"
 
@@ -163,7 +165,8 @@ components node_process_components(components registry, const launch_spec& spec,
   return with_kept_sources(std::move(registry), scenario_file, false);
 }
 
-/// Narrows the run's policy if this host does not trust the head.
+/// Returns what may leave this process. If its host does not trust the head,
+/// that is less than the run allows.
 release_policy on_host_of(const launch_spec& spec, release_policy run) {
   return spec.policy.is_enforced ? run.on_guarded_host() : run;
 }

@@ -1,5 +1,5 @@
-// Plans a run without starting it, and prints its resolved settings and
-// estimated cost.
+// Implements `caps_runtime check`: plans a run without starting it, and prints
+// its resolved settings and estimated cost.
 
 #include "runtime/run/validate_scenario.hpp"
 
@@ -155,7 +155,8 @@ std::string batch_text(const scenario& scenario) {
       : "");
 }
 
-/// Returns the estimated traffic, at the size of the target if there is one.
+/// Returns the estimated traffic, at the size of the large model of [target] if
+/// there is one.
 traffic charged_traffic(const run_plan& plan) {
   return traffic_of(plan, plan.training.target.get());
 }
@@ -163,7 +164,7 @@ traffic charged_traffic(const run_plan& plan) {
 /// Returns a remark for the traffic line if the protocol may send another
 /// amount than `charged_traffic`.
 std::string_view traffic_note(const run_plan& plan) {
-  auto first = setting_of(plan, plan.nodes.front(), 0);
+  auto first = setting_of(plan, plan.nodes.front(), /*learning_rate=*/0);
   auto compresses = plan.training.protocol->compression_traits()
                       .value_or(no_compression)
                       .compresses
@@ -269,8 +270,8 @@ sample_counts samples_of(const run_plan& plan) {
 using class_counts = std::vector<std::vector<int64_t>>;
 
 /// Counts the classes in each node's data. This loads, and so validates, the
-/// private data on this host. Missing data is only a warning, because its node
-/// may run on another host.
+/// nodes' own (private) data files on this host. Missing data is only a
+/// warning, because its node may run on another host.
 /// @param warnings receives the warnings about that data
 class_counts count_classes(const run_plan& plan,
                            std::vector<std::string>& warnings) {

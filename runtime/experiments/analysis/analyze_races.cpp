@@ -1,5 +1,6 @@
-// Prints the pairs of events that a node could have received in the opposite
-// order, and the effect of reordering them.
+// Implements `caps_runtime race`. A race is a pair of recorded events that a
+// node could have received in the opposite order. Prints the races, and
+// simulates the effect of reordering them.
 
 #include "runtime/experiments/analysis/analyze_races.hpp"
 

@@ -15,9 +15,10 @@ namespace caps {
 struct race_options : common_options {
   std::filesystem::path recording;
   int64_t node = 0;
-  /// The last position to examine; see `move_to_position`.
+  /// The last point of the recording to examine: "end", an event number, a time
+  /// such as "1.5s", "step N", "round N" or "epoch N".
   std::string at = "end";
-  /// Number of the node's events to examine.
+  /// How many of the node's events up to `at` to examine.
   int64_t window = 50;
   /// Number of races to simulate in the opposite order.
   int64_t simulations = 3;

@@ -1,5 +1,5 @@
-// Runs scenario files and prints their metrics side by side, as mean and
-// standard deviation over the seeds.
+// Implements `caps_runtime compare`: runs scenario files and prints their
+// metrics side by side, as mean and standard deviation over the seeds.
 
 #include "runtime/experiments/analysis/compare_scenarios.hpp"
 
@@ -81,6 +81,7 @@ struct reported_results {
   bool has_throughput = false;
   bool has_sites = false;
   bool has_tokens = false;
+  /// Whether a run simulates the costs of a large model ([target]).
   bool has_target = false;
   bool has_privacy = false;
 

@@ -1,4 +1,5 @@
-// Prints the edge count, degree, spectral gap and mixing time of topologies.
+// Implements `caps_runtime topology`: prints the edge count, degree, spectral
+// gap and mixing time of topologies, without training.
 
 #include "runtime/experiments/analysis/compare_topologies.hpp"
 

@@ -1,4 +1,6 @@
-// Prints the loss and accuracy of checkpoints on a dataset split.
+// Implements `caps_runtime evaluate`: prints the loss and other metrics of
+// saved weights on a dataset split. The model and the data come from the
+// scenario that was saved with the weights, or from `--scenario`.
 
 #include "runtime/experiments/analysis/evaluate_checkpoints.hpp"
 

@@ -1,5 +1,7 @@
 // Runs `caps_runtime fork` for the replay debugger, and relays its output to
-// standard error.
+// standard error. That command branches a new run off a recording. It gets a
+// child process, because a run takes over the signals and may exit on Ctrl-C,
+// whereas the debugger must go on.
 
 #include "runtime/experiments/analysis/fork_process.hpp"
 

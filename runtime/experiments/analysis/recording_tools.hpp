@@ -23,6 +23,7 @@ struct check_recording_options : common_options {
 exit_code check_recording_file(const check_recording_options& options);
 
 struct merge_options : common_options {
+  /// The recordings of the processes of one run, such as part-0.caps.
   std::vector<std::filesystem::path> parts;
   /// Output file; empty for run.caps.
   std::filesystem::path out;
@@ -44,7 +45,7 @@ exit_code diff_recordings(const diff_options& options);
 
 struct diagnose_options : common_options {
   std::filesystem::path recording;
-  /// Time limit of the re-execution.
+  /// Wall-clock time limit of the re-execution.
   std::string time_limit = "10min";
 };
 
@@ -54,11 +55,13 @@ exit_code diagnose_recording(const diagnose_options& options,
 
 struct replay_options : common_options {
   std::filesystem::path recording;
-  /// The position at which the debugger starts; see `move_to_position`.
+  /// The position at which the debugger starts: "start", "end", an event
+  /// number, a time such as "1.5s", "step N", "round N" or "epoch N".
   std::string at = "start";
   /// Debugger commands; empty to read them from standard input.
   std::vector<std::string> commands;
-  /// The socket of a Python cursor (see `serve_replay`); -1 for none.
+  /// The socket on which Python's `run.replay()` sends its commands; -1 for
+  /// none.
   int channel_fd = -1;
   /// Time limit per command, such as "30s"; empty for the default.
   std::string time_limit;

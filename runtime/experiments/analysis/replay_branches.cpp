@@ -1,4 +1,6 @@
-// Opens a recording in the replay debugger.
+// Opens a recording in the replay debugger, and manages its branches. A branch
+// is one open recording: the first is branch 1, and each `fork` command runs
+// another with new settings. A position is an event number.
 
 #include "runtime/experiments/analysis/replay_branches.hpp"
 
@@ -185,7 +187,7 @@ public:
     for (const auto& mark : parent.debugger.marks())
       if (mark.second <= after)
         branch.debugger.marks().insert(mark);
-    auto result = compare_branches(parent, branch, false);
+    auto result = compare_branches(parent, branch, /*with_curves=*/false);
     parent.debugger.place().to_position(request.after);
     result.json.update(switch_to(branch.id).json);
     result.text
@@ -237,6 +239,8 @@ public:
 private:
   open_branch& add(const std::filesystem::path& recording) {
     auto& branch = all_.emplace_back(std::ssize(all_) + 1, recording);
+    // Exact states of the nodes come from re-executing the run, which needs its
+    // plan. So the plan is built only when the user asks for them.
     branch.debugger.set_exact_provider([this, &branch] {
       if (kernel_warning_)
         print_diagnostic("warning: {}\n", *kernel_warning_);

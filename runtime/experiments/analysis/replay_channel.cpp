@@ -1,6 +1,6 @@
 // Answers the requests of a Python `Cursor` until it closes the channel. A
 // cursor, from `run.replay()`, steps through a recorded run and reads the
-// nodes' tensors.
+// nodes' tensors. A position is an event number.
 
 #include "runtime/experiments/analysis/replay_channel.hpp"
 
@@ -67,7 +67,7 @@ tensor_file state_dict_of(rerun_states& states, const run_plan& plan,
   }
   auto layout = layout_of(plan, id);
   auto weights = vectors.weights.cpu(), buffers = vectors.buffers.cpu();
-  if (layout.numel() != plan.model->layout().numel()) // a slice
+  if (layout.numel() != plan.model->layout().numel()) // a server's slice
     return export_weights(layout, weights, buffers);
   auto result = plan.model->state_dict(weights, buffers);
   if (is_idle)

@@ -5,8 +5,9 @@
 
 namespace caps {
 
-/// Answers the requests of a Python `Cursor` until it closes the channel. A
-/// request may first set the session's "position".
+/// Answers the requests of a Python `Cursor`, which steps through a recording,
+/// until it closes the channel. A request may first set the session's
+/// "position", an event number.
 ///
 /// - {"command": line} executes a debugger command. The reply is {"text",
 ///   "result", "place"}, with the new position and its event in `place`. A

@@ -1,4 +1,5 @@
-// Expands lists of values for scenario keys into all their combinations.
+// Expands the options `compare --vary key=a,b` into all combinations of their
+// values.
 
 #include "runtime/experiments/analysis/variants.hpp"
 

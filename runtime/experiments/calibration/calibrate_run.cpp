@@ -1,5 +1,7 @@
-// Fits [compute] and [network] to a recorded run, prints the values and writes
-// a scenario for the virtual clock.
+// Implements `caps_runtime calibrate`. Fits [compute] and [network] to a
+// recorded run, prints the values and writes a scenario for the virtual clock.
+// Given a CSV table of measured round times instead, it fits only the host
+// costs: the time that hosts spend on communication and compression.
 
 #include "runtime/experiments/calibration/calibrate_run.hpp"
 

@@ -12,7 +12,7 @@ namespace caps {
 
 /// The options of `caps_runtime calibrate`; see README.md in this directory.
 struct calibrate_options : common_options {
-  /// A recording, or a CSV file for `read_measured_rounds`.
+  /// A recording, or a CSV table of scenarios and their measured round times.
   std::filesystem::path recording;
   /// Scenario file to write; empty to print the fitted values only.
   std::filesystem::path out;
@@ -25,7 +25,8 @@ struct calibrate_options : common_options {
 };
 
 /// Fits [compute] and [network] to a recorded run, prints the values and writes
-/// a scenario for the virtual clock. From a table, fits only the host costs.
+/// a scenario for the virtual clock. From a table, fits only the host costs:
+/// the time that hosts spend on communication and compression.
 /// @throws input_error if `out` exists or does not end in .toml
 exit_code calibrate_run(const calibrate_options& options,
                         const components& registry);

@@ -193,6 +193,7 @@ std::vector<std::string> notes_on(recording_file& file, const scenario& run,
 
 calibration calibrate(recording_file& file, loaded_scenario run,
                       const std::vector<std::string>& settings, bool pooled) {
+  // With `pooled`, no node or host gets values of its own.
   calibration result{std::move(run.scenario)};
   auto& calibrated = result.scenario;
   auto nodes = count_all_nodes(calibrated);

@@ -1,4 +1,6 @@
-// The step times of a recorded run, as `calibrate` writes them to [compute].
+// Fits the mean and deviation of a recorded run's step times, which `calibrate`
+// writes to [compute]. A node that is significantly faster or slower than the
+// median node can get its own values.
 
 #include "runtime/experiments/calibration/compute_fit.hpp"
 

@@ -1,5 +1,7 @@
-// The host costs (the time that hosts spend on communication and compression)
-// that best explain a table of measured round times, for `calibrate TABLE.csv`.
+// Fits the host costs (the time that hosts spend on communication and
+// compression) to a table of measured round times, for `calibrate TABLE.csv`.
+// It minimizes the relative errors of simulated rounds by the Gauss-Newton
+// method.
 
 #include "runtime/experiments/calibration/host_cost_fit.hpp"
 
@@ -66,6 +68,7 @@ cost_list costs_to_fit(const std::vector<measured_round>& rows,
       result.push_back({key, scale});
   };
   for (const auto& [plan, seconds, line] : rows) {
+    // If the run simulates a large model ([target]), its size sets the costs.
     const auto& target = plan.training.target;
     auto bytes = 4
                  * static_cast<double>(target ? target->layout.numel()

@@ -1,4 +1,6 @@
-// Reads a table of measured round times, for `caps_runtime calibrate`.
+// Reads a table of measured round times, for `caps_runtime calibrate`. Each row
+// names a scenario and the time that one of its rounds took in reality, and
+// becomes a plan that can be simulated.
 
 #include "runtime/experiments/calibration/measured_rounds.hpp"
 

@@ -1,4 +1,6 @@
-// Fits the simulated network to the message delays of a recorded run.
+// Fits the simulated network to the message delays of a recorded run, for
+// `calibrate`. A parameter's value is in seconds, or in seconds per byte for a
+// rate, so 0 means no delay or an unlimited capacity.
 
 #include "runtime/experiments/calibration/network_fit.hpp"
 
@@ -27,6 +29,7 @@ enum shared_parameter : size_t {
   per_byte
 };
 
+/// The host costs: the time that a host itself spends on its messages.
 const std::vector<size_t> host_parameters{per_message, per_synchronization,
                                           per_byte};
 

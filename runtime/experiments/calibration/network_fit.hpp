@@ -54,7 +54,8 @@ struct network_parameter {
 struct network_fit {
   /// One for each `network_key` in that order, then those of single hosts.
   std::vector<network_parameter> parameters;
-  /// See `traffic_replay::error`; unset if no message can be compared.
+  /// Roughly the mean relative error of the predicted delays; unset if no
+  /// message can be compared.
   std::optional<double> error{};
   /// Whether the run cannot separate latency from capacity.
   bool is_confounded = false;

@@ -1,4 +1,6 @@
-// The messages between hosts at the beginning of a recorded run.
+// Reads the messages between hosts at the beginning of a recorded run, to which
+// `calibrate` fits the network. The delay of a scored message counts in the
+// error of the fit; the other messages only load the links.
 
 #include "runtime/experiments/calibration/recorded_traffic.hpp"
 

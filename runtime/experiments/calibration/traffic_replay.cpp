@@ -1,5 +1,8 @@
 // Measures how well a simulated network reproduces recorded message delays.
-// `fit_network` minimizes this error.
+// `fit_network` minimizes this error. It compares drain times: from sending a
+// message until it and all earlier messages with the same sending or receiving
+// host have arrived. Real TCP shares a link less evenly than the model, but
+// drains it at the same time.
 
 #include "runtime/experiments/calibration/traffic_replay.hpp"
 

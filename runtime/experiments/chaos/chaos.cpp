@@ -1,5 +1,7 @@
 // Tests a scenario's protocol and topology under random faults on the virtual
-// clock.
+// clock. Each seed draws faults and trains a tiny test problem. If a run
+// violates an invariant, its faults are reduced to fewer that still cause a
+// violation.
 
 #include "runtime/experiments/chaos/chaos.hpp"
 

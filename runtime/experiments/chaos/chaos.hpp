@@ -50,6 +50,7 @@ struct chaos_summary {
     uint64_t seed = 0;
     std::string text;
   } first_aborted;
+  /// Changes of membership (views) and handled events, summed over the runs.
   int64_t views = 0;
   int64_t events = 0;
   /// Number of injected faults by kind.

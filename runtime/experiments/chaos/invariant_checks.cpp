@@ -1,5 +1,6 @@
 // Checks that a run with injected faults behaves correctly, for `caps_runtime
-// chaos`.
+// chaos`. A view is a list of the live nodes; each change of membership makes a
+// new one.
 
 #include "runtime/experiments/chaos/invariant_checks.hpp"
 

@@ -1,4 +1,6 @@
-// The conformance suite, which tests a protocol in complete runs.
+// The conformance suite behind `caps_runtime test-protocol`. In complete runs,
+// it checks that a protocol copes with bad links and faults, converges, is
+// deterministic, sends what it declares, and can be resumed and forked.
 
 #include "runtime/experiments/conformance/conformance.hpp"
 #include "runtime/recording/format/query.hpp"
@@ -97,7 +99,8 @@ public:
     check_finishes("high-latency links", "late",
                    {"link.latency=\"35ms\"", "link.jitter=\"15ms\""});
     check_finishes("lossy links", "lossy",
-                   {"link.message_loss=0.2", "link.latency=\"2ms\""}, true);
+                   {"link.message_loss=0.2", "link.latency=\"2ms\""},
+                   /*may_abort=*/true);
     check_finishes(
       "duplicating links", "duplicating",
       {"link.duplicate=0.5", "link.latency=\"2ms\"", "link.jitter=\"1ms\""});
@@ -354,7 +357,7 @@ private:
   /// Returns the number of rounds needed to send every parameter if each
   /// message carries only a subset.
   static int64_t rounds_to_send_all(const run_plan& plan) {
-    auto setting = setting_of(plan, plan.nodes.front(), 0);
+    auto setting = setting_of(plan, plan.nodes.front(), /*learning_rate=*/0);
     auto cost = plan.scenario.protocol.factory()->cost(setting);
     if (cost.vectors <= 0 || cost.vectors >= cost.messages)
       return 1;
@@ -428,8 +431,8 @@ private:
     constexpr double vector_bytes = 512 * sizeof(double);
     double messages = 0, vectors = 0, round_messages = 0, round_vectors = 0;
     for (const auto& node : plan.nodes) {
-      auto cost
-        = plan.scenario.protocol.factory()->cost(setting_of(plan, node, 0));
+      auto cost = plan.scenario.protocol.factory()->cost(
+        setting_of(plan, node, /*learning_rate=*/0));
       auto count = static_cast<double>(steps / cost.steps);
       cost.vectors += cost.bytes / vector_bytes;
       messages += cost.messages * count;
@@ -472,7 +475,7 @@ private:
     setting_list settings{"clock.kind=real"};
     if (!has_own_scenario())
       settings.emplace_back("training.epochs=1");
-    auto outcome = run("processes", settings, 1, 2);
+    auto outcome = run("processes", settings, /*threads=*/1, /*processes=*/2);
     if (succeeded(check, outcome))
       pass(check, "runs on 2 processes");
   }

@@ -1,4 +1,6 @@
-// Isolates the runs of a protocol's conformance suite in child processes.
+// Isolates the runs of a protocol's conformance suite in child processes. A
+// protocol that crashes or hangs then fails one check instead of ending the
+// suite.
 
 #include "runtime/experiments/conformance/isolated_run.hpp"
 

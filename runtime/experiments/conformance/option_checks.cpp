@@ -1,4 +1,5 @@
-// Checks the declarations of a protocol's options, for the conformance suite.
+// Checks for the conformance suite that each option of a protocol is
+// documented, each numeric one is bounded, and each default is valid.
 
 #include "runtime/experiments/conformance/option_checks.hpp"
 

@@ -1,5 +1,5 @@
-// Runs `check_conformance` and prints each result, with a command that
-// reproduces each failure.
+// Implements `caps_runtime test-protocol`: runs the conformance suite on a
+// protocol and prints each result, with a command that reproduces each failure.
 
 #include "runtime/experiments/conformance/test_protocol.hpp"
 

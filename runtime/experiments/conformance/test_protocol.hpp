@@ -11,10 +11,15 @@
 
 namespace caps {
 
-/// The options of `caps_runtime test-protocol`.
+/// The options of `caps_runtime test-protocol`, which checks that a protocol
+/// copes with bad links and faults, converges, is deterministic, and can be
+/// resumed.
 struct protocol_test_options : common_options {
+  /// The name of a built-in or plugin protocol, or "file.py:Class" for one in
+  /// Python.
   std::string protocol;
-  /// The scenario that the checks vary; empty for the standard one.
+  /// The scenario that the checks vary; empty for a small least-squares
+  /// problem.
   std::filesystem::path scenario;
   /// Scenario overrides (key=value).
   std::vector<std::string> settings;

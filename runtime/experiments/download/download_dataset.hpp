@@ -18,7 +18,8 @@ std::string fetch_url(const std::string& url);
 struct download_options : common_options {
   /// A key of `published_datasets()`.
   std::string dataset;
-  /// URL of a directory with the files; empty for the official one.
+  /// URL or local path of a directory with the files; empty for the official
+  /// one.
   std::string mirror;
   /// SHA-256 checksums to accept besides the official ones.
   std::vector<std::string> checksums;

@@ -1,5 +1,6 @@
-// Writes a project with a working protocol, a scenario that runs it and a
-// baseline scenario, and prints the commands to build, run and test it.
+// Implements `caps_runtime new protocol`: writes a project with a working
+// protocol, a scenario that runs it and a baseline scenario, and prints the
+// commands to build, run and test it.
 
 #include "runtime/experiments/scaffold/new_protocol.hpp"
 

@@ -15,12 +15,14 @@ struct new_protocol_options : common_options {
   std::string kind;
   /// A lowercase identifier.
   std::string name;
+  /// Write the protocol in Python instead of C++.
   bool python = false;
   /// A client/server protocol instead of a peer-to-peer one.
   bool federated = false;
   /// The directory to create; empty for `name`.
   std::filesystem::path out;
-  /// A C++ role with its own messages instead of a preset.
+  /// Write a C++ role, which defines its own messages, instead of filling in
+  /// the update rule of a ready-made base class.
   bool is_role = false;
 };
 

@@ -1,4 +1,5 @@
-// The files that `new_protocol` writes.
+// The starter files that `caps_runtime new protocol` writes. It replaces @name@
+// with the protocol's name, and @Name@ with the same in camel case.
 
 #include "runtime/experiments/scaffold/templates.hpp"
 

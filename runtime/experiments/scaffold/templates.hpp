@@ -1,7 +1,7 @@
 #pragma once
 
-// The files that `new_protocol` writes. @name@ stands for the protocol's name,
-// and @Name@ for the same in camel case.
+// The starter files that `caps_runtime new protocol` writes. @name@ stands for
+// the protocol's name, and @Name@ for the same in camel case.
 
 namespace caps {
 

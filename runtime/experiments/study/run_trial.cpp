@@ -1,4 +1,6 @@
-// Executes one trial: a single run of a study.
+// Executes one trial: a single run of a study, such as a sweep. The study runs
+// in Python and starts this process. It can receive a metric after each
+// evaluation, and answer whether the trial continues.
 
 #include "runtime/experiments/study/run_trial.hpp"
 

@@ -25,9 +25,10 @@ struct trial_options : run_options {
 /// Executes one run of a study, replacing earlier results in `options.out`.
 ///
 /// After each evaluation, also those that a resumed run restores, sends
-/// `position` and `value` (as text, since it may not be finite) and waits for a
-/// line. Anything but `true` stops the run as if it were interrupted. If the
-/// run cannot start, sends `error` instead of throwing.
+/// `position` (its epoch, step or other unit) and `value` (as text, since it
+/// may not be finite) and waits for a line. Anything but `true` stops the run
+/// as if it were interrupted. If the run cannot start, sends `error` instead of
+/// throwing.
 exit_code run_trial(const trial_options& options, const components& registry);
 
 } // namespace caps

@@ -1,4 +1,6 @@
-// Answers the queries of a Python study about its scenarios and runs.
+// Answers the queries of a Python study, such as a sweep, about its scenarios
+// and runs. One helper process serves them all over a socket, because starting
+// the program for each would be too slow.
 
 #include "runtime/experiments/study/study_queries.hpp"
 

@@ -1,5 +1,6 @@
 // Gives a study the intermediate results that it needs to stop poor trials
-// early.
+// early. It aggregates the nodes' rows of each evaluation into one value. A
+// position is the epoch, step or other unit that identifies an evaluation.
 
 #include "runtime/experiments/study/trial_metric_observer.hpp"
 

@@ -14,6 +14,8 @@ namespace caps {
 /// the value that a field of summary.json would have if the run ended there.
 class trial_metric_observer final : public run_observer {
 public:
+  /// `position` is the epoch, step or other unit that identifies the
+  /// evaluation.
   using listener = std::function<void(int64_t position, double value)>;
 
   /// @param key a field that every evaluation measures, such as "mean_val_acc"
