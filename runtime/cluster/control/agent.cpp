@@ -1,5 +1,6 @@
 // The agent: the actor that starts, watches and stops the node processes of one
-// host.
+// host at the head's request. After the run, it serves the host's recording
+// file (its part) to the head. `head_timeout` is 0 only on the head's own host.
 
 #include "runtime/cluster/control/agent.hpp"
 

@@ -24,8 +24,8 @@ public:
   /// @throws error if the process cannot be started
   virtual std::filesystem::path prepare(launch_request& request) = 0;
 
-  /// Returns the path of the closed recording part that the request names;
-  /// empty if there is none.
+  /// Returns the path of the closed recording part (a process's own recording
+  /// file) that the request names; empty if there is none.
   virtual std::filesystem::path find_part(const stop_request&) { return {}; }
 
   virtual void on_process_exited(const process_exited&) {}

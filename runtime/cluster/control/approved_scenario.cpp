@@ -1,5 +1,8 @@
 // Enforces `join --scenario FILE`, with which a host's owner allows exactly one
-// scenario.
+// scenario. The host runs its own copy, and only compares the head's with it: a
+// head that could vary a setting could use it to probe the host's private data.
+// To pin a file is to record its SHA-256, so that a later change is refused.
+// Open keys are those that the head may choose.
 
 #include "runtime/cluster/control/approved_scenario.hpp"
 

@@ -1,4 +1,8 @@
-// Decides which messages each process of a run may send.
+// Decides which messages each process of a run may send, so that a faulty or
+// malicious host cannot pose as another host's nodes or as the head. Each check
+// returns the reason for a refusal, or an empty string. The hub is the head's
+// actor that tracks the node processes, and the host actor is its counterpart
+// in each of them.
 
 #include "runtime/cluster/control/authorization.hpp"
 
@@ -161,6 +165,7 @@ std::string authorization_error_at_process(const placement& placement,
                                            size_t process, node_id from,
                                            node_id to,
                                            const caf::message& content) {
+  // The head's index follows those of the node processes.
   auto from_head = process == placement.processes();
   if (to == to_network)
     return from_head && content.match_elements<transfer_due>()

@@ -1,4 +1,8 @@
-// Decides which messages each process of a run may send.
+// Decides which messages each process of a run may send, so that a faulty or
+// malicious host cannot pose as another host's nodes or as the head. The
+// `data_plane` calls these checks before it delivers a message.
+//
+// With n node processes, numbered from 0, the head has the process index n.
 
 #pragma once
 
@@ -9,12 +13,6 @@
 #include <string>
 
 namespace caps {
-
-// Decides which messages each process of a run may send, so that a faulty or
-// malicious host cannot pose as another host's nodes or as the head. The
-// `data_plane` calls these checks before it delivers a message.
-//
-// With n node processes, numbered from 0, the head has the process index n.
 
 /// Addresses of the actors that are not nodes.
 enum receiver : node_id {

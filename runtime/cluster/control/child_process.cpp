@@ -1,4 +1,6 @@
-// A child process that runs this executable, such as a node process.
+// A child process that runs this executable, such as a node process. Heartbeats
+// over its standard input reveal if it hangs, and it is killed when its owner
+// is destroyed or the parent dies.
 
 #include "runtime/cluster/control/child_process.hpp"
 

@@ -15,7 +15,8 @@
 // The messages of the control plane, between the head and the agent of each
 // host. The head sends heartbeats throughout a run, and otherwise these
 // requests in order: launch (again after each loss of a process), stop, a chunk
-// request per piece of the recording part, and release.
+// request per piece of the host's recording file (its part), and release, which
+// dismisses the host.
 
 namespace caps {
 
@@ -37,7 +38,8 @@ struct launch_request {
   uint64_t threads = 1;
   /// The process's heartbeat timeout; zero selects an adaptive one.
   caf::timespan failure_timeout{0};
-  /// The `shared_file_digests` of the scenario, in a run on several hosts.
+  /// In a run on several hosts: the SHA-256 of each file that the scenario
+  /// names, except for the dataset, by key.
   std::map<std::string, std::string> file_digests{};
 };
 

@@ -1,5 +1,7 @@
 // The actor system through which the head starts, watches and stops processes
-// on its hosts.
+// on its hosts. Between hosts it uses BASP, CAF's wire protocol, over
+// connections that TLS has already authenticated. BASP trusts its peers, so
+// each incoming frame is checked here first.
 
 #include "runtime/cluster/control/control_plane.hpp"
 

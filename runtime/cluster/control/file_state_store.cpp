@@ -1,5 +1,7 @@
 // Keeps each node's state in a file, so that the node can rejoin the run after
-// its process restarts.
+// its process restarts. The file holds the latest periodic `save`, or else the
+// state that the node handed over when it withdrew because its process lost the
+// head.
 
 #include "runtime/cluster/control/file_state_store.hpp"
 

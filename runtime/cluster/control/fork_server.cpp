@@ -1,5 +1,7 @@
 // Starts node processes in milliseconds by forking this process as it was at
-// construction, so they share its libraries and dataset copy-on-write.
+// construction, so they share its libraries and dataset copy-on-write. A
+// single-threaded helper process does the forking, because a multithreaded
+// process cannot fork safely.
 
 #include "runtime/cluster/control/fork_server.hpp"
 

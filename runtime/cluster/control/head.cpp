@@ -141,9 +141,9 @@ remote_actors node_processes_of(const run_plan& plan,
     return plane.make_proxy(to_coordinator, to, placement.process_of(to));
   };
   result.transfer_allowance = transfer_allowance(plan);
-  // Here, heartbeats detect lost processes. The timeout of a view change is
-  // only a fallback, so it is at least as long as theirs, plus the time for a
-  // reply that is queued behind a model.
+  // Here, heartbeats detect lost processes. The timeout of a change of
+  // membership is only a fallback, so it is at least as long as theirs, plus
+  // the time for a reply that is queued behind a model.
   if (plan.membership != nullptr)
     result.proposal_timeout
       = std::max<std::chrono::nanoseconds>(plan.membership->deadline,
@@ -169,7 +169,7 @@ caf::actor serve_network(caf::actor_system& system, const run_plan& plan,
 }
 
 /// Spawns the hub, the head's actor that keeps track of the node processes.
-/// @param config the result of `snapshot_exchange`
+/// @param config has only its callbacks for run snapshots set
 caf::actor spawn_hub(caf::actor_system& system, const run_plan& plan,
                      process_group& group, loading_processes& loading,
                      data_plane& plane, const actor_handles& actors,
@@ -238,7 +238,7 @@ void apply_events(process_group::events changes, bool is_elastic,
     hub.lose(loss);
   }
   for (auto process : changes.leaving)
-    caf::anon_send(hub.hub, drain_request{process, {}, false});
+    caf::anon_send(hub.hub, drain_request{process, {}, /*released=*/false});
 }
 
 /// Monitors the processes until the run ends.
@@ -256,7 +256,7 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
     // nodes no longer wait for them.
     for (auto process : released.take()) {
       group.dismiss(process);
-      caf::anon_send(hub.hub, drain_request{process, {}, true});
+      caf::anon_send(hub.hub, drain_request{process, {}, /*released=*/true});
     }
     if (watch.started()) {
       watch.report_stall();

@@ -1,5 +1,6 @@
 // Enforces `join --max-epsilon`, a differential-privacy budget for everything
-// that a host ever releases.
+// that ever leaves a host. A ledger file counts the noised steps of all its
+// runs and nodes together.
 
 #include "runtime/cluster/control/host_budget.hpp"
 

@@ -1,4 +1,7 @@
-// The actor with which the head controls and watches one host.
+// The actor with which the head controls and watches one host. It passes
+// requests to that host's agent, and detects its loss by heartbeats. At the
+// end, it downloads the host's recording file (its part) and releases the host
+// from the run.
 
 #include "runtime/cluster/control/host_monitor.hpp"
 

@@ -28,7 +28,7 @@ struct agent_session {
 
 /// A host monitor is the head's actor for one host. It passes requests to the
 /// host's agent, detects the loss of the host by heartbeats, and downloads the
-/// host's recording part. `process_group` spawns the monitors.
+/// host's own recording file, its part. `process_group` spawns the monitors.
 struct host_monitor_config {
   /// The agent on the head's own host, which needs no heartbeats; null to
   /// connect to the one at the other end of `session`.

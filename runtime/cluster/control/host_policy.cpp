@@ -1,4 +1,5 @@
-// Protects a host from the head: limits what a run may read and execute.
+// Protects a host that has joined without `--trust` from the head: limits what
+// a run may read and execute.
 
 #include "runtime/cluster/control/host_policy.hpp"
 

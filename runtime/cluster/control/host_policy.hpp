@@ -8,7 +8,8 @@
 #include <string>
 #include <vector>
 
-// Protects a host from the head: limits what a run may read and execute.
+// Protects a host that has joined without `--trust` from the head: limits what
+// a run may read and execute.
 
 namespace caps {
 
@@ -22,7 +23,8 @@ struct host_permissions {
   std::vector<std::string> code;
   /// The only scenario that may run; empty for any.
   std::filesystem::path scenario;
-  /// The privacy budget of all runs together; 0 for none. Requires `scenario`.
+  /// The differential-privacy budget of all runs together, at `delta`; 0 for
+  /// none. Requires `scenario`.
   double max_epsilon = 0;
   double delta = 1e-5;
   /// Where the host counts what it has spent. If empty, that is the user's

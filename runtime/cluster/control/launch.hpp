@@ -20,8 +20,7 @@ void ensure_files_for_launch(size_t processes);
 /// Runs a plan on `settings.processes` local node processes, with this
 /// process as the head.
 /// @param scenario_file the resolved scenario, loaded by node processes that
-/// are not
-///   forked
+///   are not forked
 /// @param forkserver a fork server that holds this plan; may be null
 run_end run_processes(const run_plan& plan, const run_settings& settings,
                       const std::filesystem::path& scenario_file,

@@ -1,5 +1,6 @@
-// The configuration that a launcher passes to a node process, in an inherited
-// anonymous file that other processes cannot read.
+// Writes and reads the configuration that a launcher passes to a node process,
+// in an inherited anonymous file that other processes cannot read. Also lists
+// and renumbers the sockets that it names.
 
 #include "runtime/cluster/control/launch_spec.hpp"
 

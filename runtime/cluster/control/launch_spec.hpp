@@ -33,7 +33,8 @@ struct network_spec {
   uint16_t head_port = 0;
 };
 
-/// How a host checks runs against its scenario; see approved_scenario.hpp.
+/// How a host checks runs against the only scenario that its owner allows
+/// (`join --scenario`); see approved_scenario.hpp.
 struct scenario_approval {
   /// Keys whose values the head chooses.
   std::vector<std::string> open_keys{};
@@ -83,7 +84,8 @@ struct launch_spec {
   /// Socket for receiving connections to restarted processes
   /// (`data_plane::take_streams_from`); -1 if there is none.
   int streams = -1;
-  /// Path of the process's recording part; empty if it does not record.
+  /// Path of the process's own recording file, which the head later merges;
+  /// empty if it does not record.
   std::string part = {};
   /// Unique ID shared by all parts of the recording.
   std::string run = {};

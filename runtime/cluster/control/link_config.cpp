@@ -1,5 +1,7 @@
-// Derives the size limits and timeouts of the connections between a run's
-// processes.
+// Derives from the plan the settings on which a run's processes must agree: the
+// size limits and timeouts of their connections, the identity (versions and
+// digests) that they compare before training, and the message types. The head's
+// process index follows those of the node processes.
 
 #include "runtime/cluster/control/link_config.hpp"
 
@@ -61,8 +63,9 @@ std::vector<size_t> edges_of(const run_plan& plan, const placement& placement,
 /// ends.
 wire_limits limits_for(size_t vector_bytes, size_t edges,
                        bool drop_superseded) {
-  // An edge can have one message being written, one in flight, one waiting for
-  // its step and one retained, each with up to two payloads.
+  // A slot is a shared-memory buffer for one payload. An edge can have one
+  // message being written, one in flight, one waiting for its step and one
+  // retained, each with up to two payloads.
   constexpr size_t slots_per_edge = 8;
   constexpr size_t slots_min = 8;
   constexpr size_t slot_bytes_max = size_t{1} << 30;
@@ -83,8 +86,8 @@ wire_limits limits_for(size_t vector_bytes, size_t edges,
 
 /// Returns a digest by which the processes check that they have the same data.
 /// It covers every sample of both splits, and their preprocessing. Hosts with
-/// private data have only its sizes and preprocessing in common, so it then
-/// covers only those.
+/// private data, which each node reads from its own files, have only its sizes
+/// and preprocessing in common, so it then covers only those.
 uint64_t digest_of(const dataset_pair& data) {
   auto shares_test = data.test && !data.train->is_private();
   std::array splits{data.train->digest(),
@@ -153,7 +156,8 @@ run_identity identity_of(const run_plan& plan) {
   result.version = fmt::format("{}, wire {}", version_text(), wire_version);
   result.pytorch = executor_pytorch_version();
   result.layout = plan.model->layout().digest();
-  // A digest of private data would let the head confirm a guess of that data.
+  // The digest is 0 only if the data is in per-node files and [privacy] is also
+  // enabled. It could then let the head confirm a guess of that data.
   result.data = !plan.training.disclosures.allows(disclosure::data_digests)
                     && plan.data.train->is_private()
                   ? 0

@@ -1,5 +1,7 @@
-// Derives the size limits and timeouts of the connections between a run's
-// processes.
+// Settings of the links between the processes of a run. Both ends derive them
+// from the run plan, so they agree without negotiating.
+//
+// With n node processes, numbered from 0, the head has the process index n.
 
 #pragma once
 
@@ -15,11 +17,6 @@
 #include <string>
 
 namespace caps {
-
-// Settings of the links between the processes of a run. Both ends derive them
-// from the run plan, so they agree without negotiating.
-//
-// With n node processes, numbered from 0, the head has the process index n.
 
 /// Returns the limits of each link of `process`, by peer index.
 std::vector<wire_limits> limits_of(const run_plan& plan,

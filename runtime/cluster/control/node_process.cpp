@@ -1,4 +1,7 @@
 // A node process, which runs some of the nodes of a run with several processes.
+// It connects to the head and its peers, spawns its nodes, and reports its
+// traffic until the head ends the run. The hub is the head's actor that tracks
+// these processes, and each restart of a process is a new incarnation.
 
 #include "actors/coordination/host.hpp"
 #include "messages/base/errors.hpp"

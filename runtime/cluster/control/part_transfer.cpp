@@ -1,5 +1,6 @@
-// Transfers each process's part of the recording to the head, the process that
-// coordinates the run.
+// Transfers a recording part, the SQLite file that a node process records on
+// its own host, to the head, which merges the parts. The head requests it in
+// chunks after the process has exited.
 
 #include "runtime/cluster/control/part_transfer.hpp"
 

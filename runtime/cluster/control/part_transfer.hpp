@@ -1,5 +1,8 @@
-// Transfers each process's part of the recording to the head, the process that
-// coordinates the run.
+// Transfers recording parts from hosts to the head. A part is the file that a
+// node process records to on its local disk; after the process exits, the head
+// requests the file in chunks. The host keeps the part until the transfer is
+// complete. A host that leaves a run keeps it even then, to append to it if it
+// rejoins.
 
 #pragma once
 
@@ -9,11 +12,6 @@
 #include <optional>
 
 namespace caps {
-
-// Transfers recording parts from hosts to the head. A node process records
-// to its local disk; after it exits, the head requests the file in chunks. The
-// host keeps the part until the transfer is complete. A host that leaves a run
-// keeps it even then, to append to it if it rejoins.
 
 /// Deletes a part and its SQLite write-ahead log, if any.
 void remove_part(const std::filesystem::path& file);

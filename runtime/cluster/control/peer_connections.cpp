@@ -1,4 +1,7 @@
-// Connects a node process to the processes on other hosts.
+// Connects a node process to the processes on other hosts. Each pair has a
+// session, a byte stream that survives reconnections. If the direct route is
+// cut, the head relays its bytes. Each restart of a process is a new
+// incarnation, with new sessions.
 
 #include "runtime/cluster/control/peer_connections.hpp"
 

@@ -1,5 +1,6 @@
-// Hashes the files that must be the same on the head and on a host that has
-// approved a scenario.
+// Hashes the files that must be the same on the head and on a host whose owner
+// has approved a scenario (`join --scenario`), and that must not change
+// afterward.
 
 #include "runtime/cluster/control/pinned_files.hpp"
 

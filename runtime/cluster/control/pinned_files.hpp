@@ -19,7 +19,7 @@ namespace caps {
 /// neither a regular file nor a directory.
 std::string content_digest(const std::filesystem::path& path);
 
-/// Whether `key` names the dataset, which is never pinned.
+/// Whether `key` names the dataset, whose files are never hashed.
 bool is_dataset_key(const std::string& key);
 
 /// Returns the `content_digest` of each file that must be the same on the head

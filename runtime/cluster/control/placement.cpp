@@ -1,4 +1,5 @@
-// The assignment of nodes to processes.
+// The assignment of a run's nodes to its node processes. The head is not among
+// those processes.
 
 #include "runtime/cluster/control/placement.hpp"
 

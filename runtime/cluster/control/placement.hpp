@@ -8,7 +8,8 @@
 
 namespace caps {
 
-/// The assignment of nodes to processes.
+/// The assignment of a run's nodes to its node processes. The head is not among
+/// those processes.
 class placement {
 public:
   /// @param process_of_node each node's process index, less than `processes`

@@ -1,5 +1,6 @@
-// Admits connections from the processes of a run: once per incarnation, and
-// only from the host that the process was placed on.
+// Admits the connections of node processes to the head: once per incarnation
+// (each restart is a new one), and only from the host that the process was
+// placed on.
 
 #include "runtime/cluster/control/process_admission.hpp"
 

@@ -1,4 +1,7 @@
-// The node processes of a run, as the head sees them.
+// The node processes of a run, as the head sees them. It launches them through
+// their hosts' agents, restarts lost ones if membership is elastic, and finally
+// collects each host's recording file (its part). Callbacks of other threads
+// are posted to `io_`, and run in `wait`.
 
 #include "runtime/cluster/control/process_group.hpp"
 
@@ -118,7 +121,7 @@ process_group::process_group(const run_plan& plan, const run_settings& run,
     delegate_(std::make_unique<local_delegate>(*this, plan.training.nodes)),
     plane_(settings_.network.has_value()) {
   request_.name = plan.scenario.name;
-  // Hosts with private data need no permission for the head's test set.
+  // Hosts with their own data files need no permission for the head's test set.
   auto for_hosts = plan.scenario;
   omit_test_set(for_hosts);
   request_.scenario = to_toml(for_hosts);
@@ -334,7 +337,7 @@ void process_group::stop(size_t process, stop_request request, bool leave) {
 }
 
 void process_group::dismiss(size_t process) {
-  stop(process, {leave_grace}, true);
+  stop(process, {leave_grace}, /*leave=*/true);
 }
 
 void process_group::finish(exit_code outcome, std::chrono::milliseconds grace,

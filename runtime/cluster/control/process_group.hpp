@@ -118,7 +118,8 @@ public:
   events poll(std::chrono::milliseconds timeout, bool may_restart);
 
   /// Releases the host of a process from the run, once the process has exited
-  /// and its recording part is downloaded. The host may join again.
+  /// and its own recording file (its part) is downloaded. The host may join
+  /// again.
   void dismiss(size_t process);
 
   /// Waits up to `grace` for the processes to exit, kills the rest, and

@@ -1,4 +1,6 @@
-// Starts the node processes of one host and kills them on destruction.
+// Starts the node processes of one host and kills them on destruction. If the
+// whole run is on this host, it also connects them with Unix sockets. A
+// process's incarnation counts its restarts.
 
 #include "runtime/cluster/control/process_launcher.hpp"
 

@@ -1,4 +1,7 @@
-// The simulated network of a run with several processes.
+// The simulated network of a run with several processes. The head runs the only
+// network model. A client in each node process holds every outgoing message,
+// reports its size to the head's server, and delivers it when the head says
+// that it is due.
 
 #include "runtime/cluster/control/remote_network.hpp"
 

@@ -1,5 +1,7 @@
-// Elects the leader of a run, and stores one value that only the leader can
-// change.
+// Elects the head of a run through etcd (`--rendezvous`), and stores one value
+// that only this leader can change. Each candidate creates a key that is
+// attached to its lease. The oldest key leads, and the revision that created it
+// is the leader's term.
 
 #include "runtime/cluster/election/leader_election.hpp"
 

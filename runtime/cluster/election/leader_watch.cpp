@@ -1,4 +1,5 @@
-// Tells a joined host which head to connect to under `--rendezvous`.
+// Tells a joined host which head to connect to under `--rendezvous`. A thread
+// polls the election in etcd, so that readers never wait for it.
 
 #include "runtime/cluster/election/leader_watch.hpp"
 

@@ -1,4 +1,6 @@
-// Implements the commands `cluster`, `join`, `leave` and `status`.
+// Implements the commands `cluster`, which manages the certificates of a
+// cluster, and `join`, `leave` and `status`, with which a host talks to the
+// head. An identity is the directory with a host's key and certificates.
 
 #include "runtime/cluster/hosts/cluster_admin.hpp"
 

@@ -12,8 +12,9 @@
 
 namespace caps {
 
-// An empty `identity` selects the default directory, ~/.config/caps/identity.
-// The address of a head has the form "HOST[:PORT]".
+// `identity` is the directory with this host's key and certificates. If it is
+// empty, it defaults to ~/.config/caps/identity. The address of a head has the
+// form "HOST[:PORT]".
 
 /// Creates a cluster's certificate authority in `folder`.
 /// @param host_name the head's name; empty for the system's host name
@@ -36,7 +37,7 @@ void renew_cluster_identity(const std::string& head,
 struct join_options : scheduler_options {
   /// Address of the head; empty under a scheduler or with `rendezvous`.
   std::string head;
-  /// The `etcd_url` of a run with an elected head; may be empty.
+  /// For a run with an elected head: "etcd://HOST:PORT,.../RUN"; may be empty.
   std::string rendezvous;
   std::filesystem::path identity;
   /// File with an enrollment token, or "-" for standard input; may be empty.
@@ -49,8 +50,9 @@ struct join_options : scheduler_options {
   bool once = false;
   /// Directory for recording parts until the head collects them.
   std::filesystem::path recordings = ".";
-  /// Apply unless `trust` is set. Under a scheduler, the head acts for the same
-  /// user and is trusted unless a permission is given.
+  /// What a run may read and execute on this host, unless `trust` is set. Under
+  /// a scheduler, the head acts for the same user and is trusted unless a
+  /// permission is given.
   host_permissions permissions;
 };
 

@@ -1,4 +1,6 @@
-// Coordinates a run on several hosts, with this process as the head.
+// Coordinates a run on several hosts, with this process as the head. It listens
+// for the hosts, starts them over SSH if asked to, waits until enough have
+// joined, and places the nodes on them.
 
 #include "runtime/cluster/hosts/cluster_head.hpp"
 

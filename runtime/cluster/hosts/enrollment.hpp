@@ -1,4 +1,5 @@
-// Enrolls a host in a cluster: exchanges a one-time token for a certificate.
+// Enrollment gives a new host its certificate, in exchange for a one-time token
+// from `caps_runtime cluster add`.
 
 #pragma once
 
@@ -8,9 +9,6 @@
 #include <filesystem>
 
 namespace caps {
-
-// Enrollment gives a new host its certificate, in exchange for a token from
-// `caps_runtime cluster add`.
 
 /// Reads an enrollment token from a file, or from standard input for "-".
 /// @throws input_error if it is unreadable or malformed

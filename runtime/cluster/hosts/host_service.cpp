@@ -1,5 +1,7 @@
 // The service behind `caps_runtime join`. It offers this host to a head, the
-// process that coordinates runs.
+// process that coordinates runs. A session is one connection to a head, during
+// which an agent runs this host's node process. That process records to a local
+// file, its part, which the head downloads.
 
 #include "runtime/cluster/hosts/host_service.hpp"
 
@@ -315,7 +317,7 @@ private:
   void run_agent(const dialed_connection& head, host_session& session) {
     // Each actor system has a new node ID, which tells the head's middleman
     // this session from earlier ones.
-    control_plane plane{true};
+    control_plane plane{/*spans_hosts=*/true};
     auto agent = spawn_agent(plane.system(), {&session, heartbeat::limit});
     auto stop = [agent, &session](const std::string& reason) {
       session.on_head_lost(reason);

@@ -22,12 +22,14 @@ struct host_service_settings {
   endpoint head;
   /// If not null, the service follows the elected head instead of `head`.
   const leader_watch* election = nullptr;
+  /// The directory with this host's key and certificates.
   std::filesystem::path identity;
   /// Address on which this host's processes accept peers; port 0 selects a free
   /// port.
   endpoint listen{"::", 0};
-  /// Directory for recording parts until the head collects them.
+  /// Directory for this host's recording files until the head collects them.
   std::filesystem::path recordings = ".";
+  /// What a run may read and execute; the default trusts the head.
   host_policy policy{};
   /// Compute threads per run.
   size_t threads = 1;

@@ -1,4 +1,5 @@
-// The configuration of a cluster run, as read from a hosts file.
+// Reads the hosts file of a cluster run (`--hosts`), and assigns the run's
+// nodes to its hosts.
 
 #include "runtime/cluster/hosts/hosts_file.hpp"
 

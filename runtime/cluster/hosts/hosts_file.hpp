@@ -37,7 +37,8 @@ struct host_entry {
   bool is_late = false;
 };
 
-/// The term of a head that was elected.
+/// The term of a head that was elected (`--rendezvous`). Each newly elected
+/// head has a higher number.
 struct head_term {
   /// 0 without an election.
   int64_t number = 0;
@@ -49,7 +50,7 @@ struct head_term {
 struct hosts_file {
   /// The head's listen address.
   endpoint listen;
-  /// The head's identity directory.
+  /// The directory with the head's key and certificates.
   std::filesystem::path identity;
   /// How long the head waits for the hosts.
   std::chrono::nanoseconds join_timeout = std::chrono::seconds{60};

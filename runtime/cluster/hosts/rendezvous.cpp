@@ -1,5 +1,7 @@
-// Answers the connection requests at the head: it enrolls hosts, assigns each
-// agent a process index, and admits only the process that belongs to that host.
+// Answers all connection requests at the head. It enrolls hosts and renews
+// their certificates, gives each joining host a process index (a slot), admits
+// that host's node process, and serves `leave` and `status`. It is unrelated to
+// the option `--rendezvous`, which elects a head.
 
 #include "runtime/cluster/hosts/rendezvous.hpp"
 

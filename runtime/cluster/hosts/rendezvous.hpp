@@ -21,8 +21,9 @@ namespace caps {
 identity load_head_identity(const std::filesystem::path& folder);
 
 /// Answers the connection requests at the head: it enrolls hosts, assigns each
-/// agent a process index, and admits only the process that belongs to that
-/// host. Thread-safe.
+/// joining host a process index, and admits only the process that belongs to
+/// that host. It is unrelated to the option `--rendezvous`, which elects a
+/// head. Thread-safe.
 class rendezvous {
 public:
   /// @param run the ID that processes must present

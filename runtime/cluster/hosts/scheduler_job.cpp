@@ -1,5 +1,6 @@
-// Detects the scheduler job, such as a Slurm or MPI job, in which this process
-// runs.
+// Detects the Slurm, MPI or Kubernetes job in which this process runs, and
+// derives the hosts of a cluster run from it. Each host runs one process, and
+// the first host is the head.
 
 #include "runtime/cluster/hosts/scheduler_job.hpp"
 

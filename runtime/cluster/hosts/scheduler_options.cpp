@@ -1,5 +1,7 @@
 // Selects the scheduler (Slurm, MPI or Kubernetes) that has started this
-// program on every host.
+// program on every host. Also lets a host of that job join the head, with a
+// temporary certificate that it issues itself from the shared cluster
+// directory.
 
 #include "runtime/cluster/hosts/scheduler_options.hpp"
 

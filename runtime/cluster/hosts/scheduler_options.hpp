@@ -24,7 +24,7 @@ struct scheduler_options : common_options {
   std::optional<size_t> kubernetes;
   /// The directory created by `cluster init`.
   std::filesystem::path cluster_folder = "cluster";
-  /// 0 for the default.
+  /// The port on which the head listens; 0 for the default.
   uint16_t head_port = 0;
   /// Replaces `job_join_timeout`.
   std::optional<std::chrono::nanoseconds> join_timeout{};
@@ -39,7 +39,7 @@ std::optional<job> job_of(const scheduler_options& options,
 
 /// Serves runs as a joined host of a job. Fills in the head's address, the
 /// thread count and a temporary identity in `service_settings`.
-/// @returns the result of `serve_runs`
+/// @returns the outcome of the run with `once`, and otherwise success
 exit_code join_job(const job& job, const scheduler_options& options,
                    host_service_settings service_settings);
 

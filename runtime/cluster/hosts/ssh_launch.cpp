@@ -1,4 +1,5 @@
-// The argument vector that starts `join` on a host over ssh.
+// Builds the ssh command with which the head starts `caps_runtime join` on a
+// host. The command expects an enrollment token on standard input.
 
 #include "runtime/cluster/hosts/ssh_launch.hpp"
 

@@ -1,5 +1,7 @@
 // Creates a cluster's certificate authority (CA), and issues, loads, renews and
-// revokes the certificates of its hosts.
+// revokes the certificates of its hosts. An identity is the directory with a
+// host's key and certificates. A new host gets its certificate in exchange for
+// a one-time token.
 
 #include "runtime/cluster/pki/identity.hpp"
 

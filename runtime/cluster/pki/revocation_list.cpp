@@ -1,4 +1,6 @@
-// The revoked host certificates of a cluster.
+// The revoked host certificates of a cluster. An entry revokes all certificates
+// that were issued to a host name up to a point in time, except those for its
+// current key. The list is a JSON file that every call reads anew.
 
 #include "runtime/cluster/pki/revocation_list.hpp"
 

@@ -1,4 +1,6 @@
-// A non-blocking, ordered byte stream to another process.
+// The unencrypted `byte_stream`: a non-blocking socket to another process on
+// this host. A read or write returns 0 if it would block, and `nullopt` if the
+// peer has disconnected.
 
 #include "runtime/cluster/transport/byte_stream.hpp"
 

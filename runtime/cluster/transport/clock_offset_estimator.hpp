@@ -5,9 +5,9 @@
 
 namespace caps {
 
-/// Estimates the peer's clock offset from the probe with the shortest
-/// round-trip time, as NTP does (RFC 5905). The error is at most half that
-/// time.
+/// Estimates the offset of another host's clock, to measure the latency of its
+/// messages. It uses the probe with the shortest round-trip time, as NTP does
+/// (RFC 5905). The error is at most half that time.
 class clock_offset_estimator {
 public:
   /// Records a probe reply. All times are in nanoseconds.

@@ -1,4 +1,8 @@
 // Routes messages between local actors and those in the run's other processes.
+// Route messages are handled here and reach no actor: with them, the head tells
+// the node processes how to reach each other, and relays bytes between those
+// whose direct connection is cut. `settings_.head` is the head's index, and is
+// unset in the head itself.
 
 #include "runtime/cluster/transport/data_plane.hpp"
 
@@ -243,7 +247,7 @@ std::function<void(const caf::message&)>
 data_plane::route_sender(size_t process) const {
   return [process, routes = routes_](const caf::message& content) {
     if (auto link = routes->get(process))
-      link->send(no_node, no_node, content, false);
+      link->send(no_node, no_node, content, /*may_block=*/false);
   };
 }
 

@@ -1,5 +1,6 @@
 // Collects traffic and latency statistics for each node-to-node edge between
-// processes.
+// processes. `take` counts a message into a link's send queue, and `leave` out
+// of it. `replace` counts one that was dropped for a newer one.
 
 #include "runtime/cluster/transport/link_meter.hpp"
 

@@ -1,4 +1,7 @@
-// Carries a message's recording metadata from one process to another.
+// Carries a message's recording metadata from one process to another. Within a
+// process, a message travels in an `observed_message` with its sender, size,
+// digest and the event that caused it. A `traced_message` is the serializable
+// form of that envelope.
 
 #include "runtime/cluster/transport/message_trace.hpp"
 

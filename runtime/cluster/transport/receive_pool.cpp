@@ -1,4 +1,5 @@
-// A pool of buffers for payloads received over a socket.
+// A pool of buffers for payloads received over a socket. Reusing them is
+// worthwhile, because faulting in fresh pages costs as much as filling them.
 
 #include "runtime/cluster/transport/receive_pool.hpp"
 

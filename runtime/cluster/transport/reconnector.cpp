@@ -1,4 +1,6 @@
-// Dials the listener of a session asynchronously, with exponential backoff.
+// Gets a new TLS connection for a session, a byte stream between hosts that
+// outlives its connections. It dials the peer's listener asynchronously, with
+// exponential backoff.
 
 #include "runtime/cluster/transport/reconnector.hpp"
 

@@ -11,7 +11,9 @@
 
 namespace caps {
 
-/// Dials the listener of a session asynchronously, with exponential backoff.
+/// Gets a new TLS connection for a session, a byte stream between hosts that
+/// outlives its connections. It dials the peer's listener asynchronously, with
+/// exponential backoff.
 class reconnector {
 public:
   struct events {

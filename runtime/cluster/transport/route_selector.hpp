@@ -5,8 +5,9 @@
 
 namespace caps {
 
-/// Decides whether one end of a session sends directly or through the relay.
-/// The two ends need not agree, because each receives on both routes.
+/// Decides whether one end of a session between two hosts sends directly or
+/// through the relay, which is the head. The two ends need not agree, because
+/// each receives on both routes.
 ///
 /// An end that finds the direct route failing probes the relay, and moves there
 /// once it hears the peer's probes. A peer that is dead or suspended therefore
@@ -52,7 +53,7 @@ public:
   /// Whether to send keepalives through the relay.
   bool probes() const noexcept { return probes_ || uses_relay_; }
 
-  /// Whether the direct route kept failing while the relay worked.
+  /// Whether the direct route is cut: it kept failing while the relay worked.
   bool is_cut() const noexcept { return is_cut_; }
 
 private:

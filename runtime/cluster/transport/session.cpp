@@ -1,5 +1,7 @@
 // A session: a byte stream between hosts that survives the loss of its TCP
-// connection.
+// connection. The application uses a Unix socket, and a thread copies between
+// that and the current connection. A session between node processes also has a
+// relay, a second route through the head, for when the direct one fails.
 
 #include "runtime/cluster/transport/session.hpp"
 
@@ -118,7 +120,8 @@ public:
         relay_ ? relayed_redial_interval_max : redial_interval_max,
         reconnector::events{
           .needed = [this] { return !connection_ || stalled(); },
-          .connected = [this](auto x) { use(std::move(x), true); },
+          .connected
+          = [this](auto x) { use(std::move(x), /*is_dialed_here=*/true); },
           .port_closed = [this] { suspect_peer_exit(); },
           .rejected =
             [this] {
@@ -145,7 +148,7 @@ public:
 
   void attach(std::unique_ptr<byte_stream> connection) {
     boost::asio::post(io_, [this, accepted = std::move(connection)]() mutable {
-      use(std::move(accepted), false);
+      use(std::move(accepted), /*is_dialed_here=*/false);
     });
   }
 

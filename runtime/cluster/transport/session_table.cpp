@@ -1,4 +1,6 @@
-// The sessions that a listener has accepted.
+// The sessions that a listener has accepted. A session is a byte stream that
+// outlives its TCP connection; the client that opened it can resume it on a new
+// one.
 
 #include "runtime/cluster/transport/session_table.hpp"
 

@@ -10,9 +10,10 @@
 
 namespace caps {
 
-/// The sessions that a listener has accepted. Only the certificate that opened
-/// a session can resume it. Its random ID exists only in the memory of the two
-/// processes, so another incarnation of either cannot. Not thread-safe.
+/// The sessions that a listener has accepted. A session is a byte stream that
+/// outlives its TCP connection. Only the certificate that opened a session can
+/// resume it. Its random ID exists only in the memory of the two processes, so
+/// another incarnation of either cannot. Not thread-safe.
 class session_table {
 public:
   using request_handler

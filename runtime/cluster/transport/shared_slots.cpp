@@ -1,5 +1,7 @@
 // Passes payloads between the processes of one host through slots of shared
-// memory.
+// memory. The sender copies a payload (the bytes of a tensor) into a slot once.
+// Its receivers read it in place, and each counts its references in a shared
+// table. A slot is free when all counts are 0.
 
 #include "runtime/cluster/transport/shared_slots.hpp"
 

@@ -1,5 +1,10 @@
-// Passes payloads between the processes of one host through slots of shared
-// memory.
+// Transfers payloads (the bytes of tensors) between local processes through
+// slots in shared memory. The sender copies a payload into a free slot of its
+// pool once, for all receivers. They use it in place, and the slot is free
+// again when the last reference is dropped. Untouched pages use no memory.
+//
+// Each direction of a link also has a table in shared memory: the receiver's
+// reference count per slot.
 
 #pragma once
 
@@ -17,14 +22,6 @@
 #include <vector>
 
 namespace caps {
-
-// Transfers payloads between local processes through slots in shared memory.
-// The sender copies a payload into a free slot of its pool once, for all
-// receivers. They use it in place, and the slot is free again when the last
-// reference is dropped. Untouched pages use no memory.
-//
-// Each direction of a link also has a table in shared memory: the receiver's
-// reference count per slot.
 
 /// A shared memory mapping that is unmapped on destruction.
 class mapped_memory {

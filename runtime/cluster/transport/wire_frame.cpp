@@ -1,4 +1,6 @@
-// A serialized outgoing message.
+// Serializes a message for another process. The bytes of each tensor, its
+// payload, go into a slot of shared memory, follow the message on the socket,
+// or are omitted if the receiver has cached them (`payload_reuse::kept`).
 
 #include "runtime/cluster/transport/wire_frame.hpp"
 

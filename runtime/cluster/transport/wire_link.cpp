@@ -1,5 +1,8 @@
 // A message connection between two processes: a byte stream plus, within one
-// host, shared-memory slots in each direction.
+// host, shared-memory slots in each direction. It queues and writes outgoing
+// frames, and validates incoming ones, because the peer may be faulty or
+// malicious. A payload is the bytes of a tensor, and a slot is a buffer for
+// one.
 
 #include "runtime/cluster/transport/wire_link.hpp"
 
@@ -169,7 +172,7 @@ void wire_link::send(node_id from, node_id to, const caf::message& content,
 
 void wire_link::forward(const std::shared_ptr<wire_link>& next,
                         const caf::message& content) {
-  next->send(no_node, no_node, content, false);
+  next->send(no_node, no_node, content, /*may_block=*/false);
   downstream_ = next;
 }
 

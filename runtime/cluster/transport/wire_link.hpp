@@ -27,11 +27,11 @@ namespace caps {
 
 /// The size limits and queueing policy of a link, identical at both ends.
 struct wire_limits {
-  /// The run's `vector_bytes_max`.
+  /// An upper bound on the bytes of the model's parameter or buffer vector.
   size_t vector_bytes = 0;
   /// The shared-memory slots that the receiver may hold; none between hosts.
   slot_shape slots;
-  /// Capacity of the send queue.
+  /// Capacity of the send queue, in bytes.
   size_t waiting_bytes = 0;
   /// Whether nodes need only each neighbor's latest message. If so, a full
   /// queue drops older messages instead of blocking the sender.
