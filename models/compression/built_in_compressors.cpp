@@ -1,4 +1,6 @@
-// The table of the built-in compressors of single vectors.
+// The registry of the stateless compressors, which compress one vector at a
+// time, and the two simplest of them, "none" and "half".
+// built_in_stream_compressors.cpp adds error feedback to each.
 
 #include "models/compression/low_bit.hpp"
 #include "models/compression/quantize8.hpp"

@@ -1,5 +1,6 @@
-// The table of the built-in stream compressors, which keep state from one
-// message to the next.
+// The registry of the built-in choices for `protocol.compressor`. A stream is
+// the successive gradients or parameters that a node sends, and its compressor
+// keeps state from one message to the next.
 
 #include "models/compression/caps_skipping.hpp"
 #include "models/compression/error_feedback.hpp"

@@ -1,5 +1,8 @@
 // CaPS, convergence-aware parameter skipping: a compressor that omits the
-// elements that have not changed.
+// elements that have not changed. By default, it sends an element only if that
+// changes the weight in bfloat16, and keeps the rest for later. Other options
+// give the rule of the published program CaPS-Learn, which skips whole layers
+// by an adaptive threshold. `caps_factory::describe` explains each option.
 
 #include "models/compression/caps_skipping.hpp"
 
@@ -165,6 +168,7 @@ private:
   std::vector<element_range> regions_;
   int64_t numel_;
   double threshold_;
+  /// The tested elements of each region; empty if all are tested.
   element_samples samples_;
   /// How often each element changed.
   at::Tensor changes_;

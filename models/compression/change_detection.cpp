@@ -1,5 +1,7 @@
-// Finds the parts of a vector that have changed, so that a compressor can skip
-// the rest.
+// Finds the regions (layers or blocks) of a vector that have changed, so that
+// the `caps` compressor can skip the rest. Values are compared after optional
+// rounding: to the precision in which they would be sent, and to a number of
+// decimal digits.
 
 #include "models/compression/change_detection.hpp"
 
@@ -181,6 +183,8 @@ std::vector<double> add_unsent(const at::Tensor& unsent,
                                const unsent_step& step,
                                std::span<const element_range> regions,
                                rounding_digits digits) {
+  // Add the gradient to the residual `unsent`, and count the weights that an
+  // SGD step along that sum would leave unchanged.
   auto add_and_count = [&, c = coefficient{-step.learning_rate}](auto equal) {
     return percents(regions, into(unsent),
                     from(unsent, step.gradient, step.weights),

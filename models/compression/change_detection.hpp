@@ -1,5 +1,11 @@
-// Finds the parts of a vector that have changed, so that a compressor can skip
-// the rest.
+// Change detection for the `caps` compressor (convergence-aware parameter
+// skipping, after the CaPS-Learn implementation), which skips regions of the
+// parameters that have nearly stopped changing. A region is scored by the
+// percentage of its elements that equal an older version.
+//
+// Comparing with the last sent version loses no updates: a region is sent in
+// full once it has drifted far enough, however slowly. CaPS-Learn instead
+// compares with the previous step and drops skipped updates.
 
 #pragma once
 
@@ -15,15 +21,6 @@
 #include <vector>
 
 namespace caps {
-
-// Change detection for convergence-aware parameter skipping (CaPS, after the
-// CaPS-Learn implementation), which skips regions of the parameters that have
-// nearly stopped changing. A region is scored by the percentage of its elements
-// that equal an older version.
-//
-// Comparing with the last sent version loses no updates: a region is sent in
-// full once it has drifted far enough, however slowly. CaPS-Learn instead
-// compares with the previous step and drops skipped updates.
 
 /// Returns the regions that are sent or skipped as a unit: whole layers, or
 /// blocks of up to `block_numel` elements within a layer if that is positive.

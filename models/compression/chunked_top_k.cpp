@@ -1,5 +1,8 @@
 // Keeps the elements of largest magnitude in each chunk of each parameter
-// tensor, as DeMo (Peng et al. 2024) and SparseLoCo (Sarfi et al. 2025) do.
+// tensor, as DeMo (Peng et al. 2024) and SparseLoCo (Sarfi et al. 2025) do. A
+// chunk is a rectangular tile of a matrix, optionally transformed by a DCT.
+// This file also packs the kept indices and values into bit fields, and
+// validates them at the receiver.
 
 #include "models/compression/chunked_top_k.hpp"
 
@@ -206,7 +209,8 @@ packed_chunks chunked_top_k::pack(const at::Tensor& vector) const {
   std::vector<at::Tensor> values;
   for (const auto& tensor : grids_) {
     auto chunks = to_chunks(vector, tensor);
-    auto largest = std::get<1>(chunks.abs().topk(tensor.top_k, 1, true, false));
+    auto largest = std::get<1>(chunks.abs().topk(
+      tensor.top_k, /*dim=*/1, /*largest=*/true, /*sorted=*/false));
     auto ascending = std::get<0>(largest.sort(1));
     indices.push_back(ascending.flatten());
     values.push_back(chunks.gather(1, ascending).flatten());

@@ -1,4 +1,6 @@
-// The format that all compressors produce, and its decoders.
+// Validates and decodes a `compressed_vector`, the format that all compressors
+// produce. Receivers use it on messages, and senders to learn their compression
+// error. In the decoders, `target` is the output vector.
 
 #include "models/compression/compressed_vector.hpp"
 
@@ -178,6 +180,8 @@ void check_matrices(const compressed_vector& compressed, at::ScalarType type) {
   check_length(compressed, "values", compressed.values, factors);
 }
 
+/// Validates the kind `parts`: ranges of elements, and a value for each element
+/// in them.
 void check_parts(const compressed_vector& compressed, at::ScalarType type) {
   check_elements(compressed, type);
   check_part(compressed, "indices", compressed.indices, at::kByte);
@@ -329,7 +333,7 @@ void decode(const compressed_vector& compressed, bool add, double weight,
   // memory and copy the result.
   auto on_host
     = at::empty({compressed.numel}, target.options().device(at::kCPU));
-  decode(compressed, false, weight, on_host);
+  decode(compressed, /*add=*/false, weight, on_host);
   if (add)
     target.add_(on_host.to(target.device()));
   else
@@ -358,13 +362,13 @@ void check(const compressed_vector& compressed, int64_t numel,
       check_selection(compressed, type);
       return;
     case compression_kind::quantize8:
-      check_levels(compressed, 8, type);
+      check_levels(compressed, /*bits=*/8, type);
       return;
     case compression_kind::quantize4:
-      check_levels(compressed, 4, type);
+      check_levels(compressed, /*bits=*/4, type);
       return;
     case compression_kind::sign:
-      check_levels(compressed, 1, type);
+      check_levels(compressed, /*bits=*/1, type);
       return;
     case compression_kind::low_rank:
       check_matrices(compressed, type);
@@ -389,7 +393,7 @@ std::vector<int32_t> indices_of(const compressed_vector& compressed) {
 }
 
 void decompress(const compressed_vector& compressed, const at::Tensor& target) {
-  decode(compressed, false, 1, target);
+  decode(compressed, /*add=*/false, /*weight=*/1, target);
 }
 
 void place_decompressed(const compressed_vector& compressed,
@@ -422,7 +426,7 @@ void place_decompressed(const compressed_vector& compressed,
 
 void add_decompressed(const compressed_vector& compressed, double factor,
                       const at::Tensor& target) {
-  decode(compressed, true, factor, target);
+  decode(compressed, /*add=*/true, factor, target);
 }
 
 } // namespace caps

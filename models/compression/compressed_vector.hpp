@@ -58,9 +58,12 @@ struct compressed_vector {
   /// Elements per block; the last block may be shorter. For `low_rank`, the
   /// requested rank.
   int64_t block = 0;
+  /// For `random_k`, the seed of the indices; for `external`, the number of the
+  /// format.
   uint64_t seed = 0;
 };
 
+/// Saves or restores `value`, for snapshots.
 void visit_value(state_visitor& visitor, std::string_view name,
                  compressed_vector& value);
 

@@ -1,5 +1,8 @@
 // Error feedback (Stich et al., NeurIPS 2018): adds the compression error of
-// each vector to the next vector.
+// each vector to the next vector. This file turns any stateless compressor into
+// a compressor for a stream of messages. Gradients get the residual, or EF21.
+// Parameters are sent as differences to the receiver's replica, its copy of the
+// sender's parameters.
 
 #include "models/compression/error_feedback.hpp"
 
@@ -92,6 +95,7 @@ private:
   std::shared_ptr<const compressor> inner_;
   error_feedback feedback_;
   feedback_options options_;
+  /// The sender's copy of the receiver's replica.
   at::Tensor copy_;
   /// Without error feedback: the parameters of the previous message.
   at::Tensor previous_;
@@ -151,6 +155,8 @@ public:
 
 private:
   std::shared_ptr<compressor_factory> inner_;
+  /// Whether `inner_` just quantizes each element. An all-reduce can then apply
+  /// it to its chunks and partial sums; `rounding_of` returns it for that.
   bool only_rounds_;
   feedback_options options_;
 };

@@ -1,5 +1,7 @@
 // Registers compressors that are not built in, but come from a plugin or from
-// Python.
+// Python. It also keeps the decoders of their byte formats, which a message
+// selects by the number in its `seed` field. The tables are global, because any
+// node of the process may receive such a message.
 
 #include "models/compression/external_compressor.hpp"
 
@@ -16,6 +18,7 @@ namespace {
 
 struct external_tables {
   std::mutex mutex;
+  /// Where compressors have already been added from, such as a plugin's path.
   std::set<std::string> origins;
   registry<compressor_factory> stateless = built_in_compressors();
   registry<stream_compressor_factory> streams = built_in_stream_compressors();

@@ -36,7 +36,8 @@ using external_decoder = std::function<at::Tensor(
 /// Tells a receiver how to decode an external compressor's bytes.
 struct external_format {
   external_decoder decode;
-  /// How the parts of the bytes grow with the length of the vector.
+  /// How the parts of the bytes grow with the length of the vector, for a run
+  /// that simulates the traffic of a larger model.
   std::vector<field_size> field_sizes{};
   /// Whether the bytes list named parts, as those of a Python compressor do.
   /// Otherwise they are one part, "values".

@@ -1,4 +1,6 @@
-// Compressors that send four bits or one bit per element.
+// Compressors that send four bits or one bit per element. Each block of
+// elements has one scale. `quantize4` rounds to 15 levels, of which 8 stands
+// for zero. `signs` keeps the signs and the mean magnitude.
 
 #include "models/compression/low_bit.hpp"
 

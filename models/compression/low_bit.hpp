@@ -1,4 +1,6 @@
-// Compressors that send four bits or one bit per element.
+// Compressors that send four bits or one bit per element, and the helpers that
+// decode them. Levels are packed into bytes starting at the least significant
+// bit. Block sizes are multiples of 8, so blocks are byte-aligned.
 
 #pragma once
 
@@ -7,9 +9,6 @@
 #include <cstdint>
 
 namespace caps {
-
-// Sub-byte quantization. Levels are packed into bytes starting at the least
-// significant bit. Block sizes are multiples of 8, so blocks are byte-aligned.
 
 /// The block size must be a multiple of this.
 constexpr int64_t low_bit_block_multiple = 8;

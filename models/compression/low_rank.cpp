@@ -1,4 +1,6 @@
-// The wire encoding of PowerSGD's low-rank factors (see powersgd.hpp).
+// The wire encoding of PowerSGD's low-rank factors (see powersgd.hpp). It packs
+// the shapes of a vector's matrices, and multiplies the factors out at the
+// receiver. A rank of 0 marks a range that is sent uncompressed.
 
 #include "models/compression/low_rank.hpp"
 

@@ -1,5 +1,8 @@
 // The inner loop of top-k selection (selection.hpp), with AVX2 and AVX-512
-// variants.
+// variants. It copies the elements whose magnitude lies in a range, with their
+// indices, and stops once it has more than `max_count`. A key is the bit
+// pattern of |x| as an integer, which sorts like |x|. Stores may run
+// `filter_padding` elements past the result.
 
 #include "models/compression/magnitude_filter.hpp"
 

@@ -1,4 +1,6 @@
-// A compact encoding of the ascending indices of a sparse vector.
+// A compact encoding of the ascending indices of a sparse vector. Top-k
+// messages use it. Each index is stored as its gap, the number of elements
+// skipped before it, in a LEB128 varint.
 
 #include "models/compression/packed_indices.hpp"
 

@@ -1,4 +1,6 @@
-// A compact encoding of the ascending indices of a sparse vector.
+// A compact encoding of the ascending indices of a sparse vector. Each index is
+// stored as a LEB128 varint of the number of elements skipped before it. At 1%
+// density, an index takes 1.3 bytes on average instead of 4.
 
 #pragma once
 
@@ -9,10 +11,6 @@
 #include <vector>
 
 namespace caps {
-
-// Delta encoding of ascending indices. Each index is stored as a LEB128 varint
-// of the number of elements skipped before it. At 1% density, an index takes
-// 1.3 bytes on average instead of 4.
 
 /// Encodes ascending indices incrementally.
 class index_packer {

@@ -1,4 +1,6 @@
-// A compact encoding of the ranges of elements that a message contains.
+// A compact encoding of the ranges of elements that a message contains. Each
+// range is two varints: the gap before it and its length. Adjacent ranges are
+// merged.
 
 #include "models/compression/packed_ranges.hpp"
 

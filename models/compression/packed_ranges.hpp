@@ -1,4 +1,6 @@
-// A compact encoding of the ranges of elements that a message contains.
+// A compact encoding of the ranges of elements that a message contains. Each
+// range is stored as two LEB128 varints: the gap before it and its length. A
+// range typically takes 2 to 8 bytes.
 
 #pragma once
 
@@ -11,10 +13,6 @@
 #include <vector>
 
 namespace caps {
-
-// Run-length encoding of an element mask. Each range is stored as two LEB128
-// varints: the gap before it and its length. A range typically takes 2 to 8
-// bytes.
 
 /// Encodes ascending, disjoint `ranges` into a Byte tensor, merging adjacent
 /// ones.

@@ -1,4 +1,6 @@
-// Builds compressed vectors that hold only some ranges of the elements.
+// Builds compressed vectors that hold only some ranges of the elements. These
+// are the changed ranges for the `caps` compressor, and the nonzero ones for
+// the partial sums of a ring all-reduce.
 
 #include "models/compression/parts.hpp"
 
@@ -60,7 +62,7 @@ compressed_vector omit_zero_runs(const at::Tensor& input) {
   auto ranges = on_host.scalar_type() == at::kFloat
                   ? nonzero_ranges<float>(on_host)
                   : nonzero_ranges<double>(on_host);
-  return pack_parts(on_host, ranges, {});
+  return pack_parts(on_host, ranges, /*format=*/{});
 }
 
 } // namespace caps

@@ -1,5 +1,8 @@
 // Low-rank compression with error feedback (PowerSGD: Vogels, Karimireddy and
-// Jaggi, NeurIPS 2019).
+// Jaggi, NeurIPS 2019). A weight matrix M is sent as P Q^T, where P is the
+// first factor and Q the second. There are two forms: `powersgd_compressor` for
+// one sender's messages, and `power_iteration` for averaging over two
+// all-reduces.
 
 #include "models/compression/powersgd.hpp"
 
@@ -201,7 +204,9 @@ private:
   int64_t values_numel_ = 0;
   /// Second factor of each matrix, for warm starts; initially undefined.
   std::vector<at::Tensor> second_;
+  /// The residual of error feedback.
   at::Tensor unsent_;
+  /// The parameters as the receiver has reconstructed them.
   at::Tensor copy_;
   at::Tensor difference_;
 };
@@ -279,6 +284,8 @@ power_iteration::power_iteration(const parameter_layout& layout, int64_t rank) {
       += matrix.rank > 0 ? matrix.rank * matrix.rows : matrix.numel();
     second_numel_ += matrix.rank * matrix.columns;
   }
+  // A run that simulates a larger model scales message sizes by a ratio of
+  // these lengths, so neither may be 0.
   first_numel_ = std::max<int64_t>(1, first_numel_);
   second_numel_ = std::max<int64_t>(1, second_numel_);
 }

@@ -30,9 +30,9 @@ std::optional<int64_t> powersgd_rank(const stream_compressor_factory& factory);
 ///
 /// An update has the shape of the layout's flat vector. `first` holds the P of
 /// all matrices and the tensors that are not compressed, and `second` all Q.
-/// Both have at least one element, so that a proxy model's message sizes can be
-/// scaled to any target model. Each result is on the device of the first
-/// argument.
+/// Both have at least one element, so that message sizes can be scaled up to
+/// the large model that [target] simulates. Each result is on the device of the
+/// first argument.
 class power_iteration {
 public:
   power_iteration(const parameter_layout& layout, int64_t rank);

@@ -1,4 +1,6 @@
 // A compressor that quantizes each element to 8 bits, with one scale per block.
+// The scale is the block's largest magnitude, and an element x becomes the
+// level 128 + round(127 x/scale).
 
 #include "models/compression/quantize8.hpp"
 

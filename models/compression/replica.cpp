@@ -1,4 +1,6 @@
-// A node's copy of one neighbor's parameters in compressed D-SGD.
+// A node's copy of one neighbor's parameters in compressed D-SGD. Updates of
+// kind `parts` overwrite ranges, so their order matters. All other kinds are
+// added as deltas.
 
 #include "models/compression/replica.hpp"
 

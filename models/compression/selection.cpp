@@ -1,4 +1,7 @@
-// Chooses the elements that the top-k and random-k compressors send.
+// Chooses the elements that the top-k and random-k compressors send. Top-k is
+// exact but avoids a sort: a sample gives a threshold, one pass collects the
+// candidates above it, and only these are ranked. A key is an integer that
+// sorts like an element's magnitude.
 
 #include "models/compression/selection.hpp"
 

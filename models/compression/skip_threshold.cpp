@@ -1,4 +1,7 @@
-// Adapts the threshold below which the `caps` compressor skips a change.
+// Adapts the skip threshold of the `caps` compressor, which skips a layer or
+// block if at least that percentage of its elements is unchanged. A lower
+// threshold therefore skips more. It falls while a training metric, such as the
+// loss, never increases.
 
 #include "models/compression/skip_threshold.hpp"
 

@@ -1,5 +1,6 @@
-// Samples, reads and writes the selected elements of a flat vector, for sparse
-// messages.
+// Samples, reads and writes selected elements of a flat vector, for the
+// protocol SPARTA, which averages only a random subset of the parameters at a
+// time.
 
 #include "models/compression/sparse_indexing.hpp"
 

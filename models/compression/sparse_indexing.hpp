@@ -1,5 +1,6 @@
-// Samples, reads and writes the selected elements of a flat vector, for sparse
-// messages.
+// Samples, reads and writes selected elements of a flat vector, for the
+// protocol SPARTA, which averages only a random subset of the parameters at a
+// time.
 
 #pragma once
 
@@ -8,8 +9,6 @@
 #include <cstdint>
 
 namespace caps {
-
-// Index sampling, gather and scatter for sparse parameter averaging (SPARTA).
 
 /// Samples `count` of `numel` indices from `seed`. Returns an ascending 1-D
 /// int64 tensor on `device`.

@@ -23,7 +23,8 @@ at::Tensor sparse_mean(std::span<const kept_elements> updates, int64_t numel,
     for (const auto& [positions, values] : updates)
       dense.push_back(zeros().index_add_(0, positions, values));
     auto count = static_cast<double>(dense.size());
-    rule.aggregate(dense, std::vector(dense.size(), 1 / count), sum, sum);
+    rule.aggregate(dense, std::vector(dense.size(), 1 / count), /*center=*/sum,
+                   /*next=*/sum);
     sum.mul_(count);
   }
   if (updates.size() == 1)

@@ -1,3 +1,5 @@
+// Unbiased rounding to 8-bit levels, for the compressor `quantize8`.
+
 #pragma once
 
 #include "messages/base/random_stream.hpp"

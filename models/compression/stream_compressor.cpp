@@ -1,6 +1,8 @@
 // The base class of compressors that keep state across a stream, the successive
 // gradients or parameters that a node sends. That state is typically the
-// compression error, or a replica: the receiver's copy of the parameters.
+// compression error, or a replica: the receiver's copy of the parameters. The
+// file also applies updates to a replica, and implements the option
+// `protocol.compressor`.
 
 #include "models/compression/stream_compressor.hpp"
 

@@ -133,14 +133,14 @@ void apply_to_replica(const compressed_vector& compressed,
 struct compressor_traits {
   /// False only for "none".
   bool compresses = true;
-  /// Whether the number of elements sent is independent of their values, as
-  /// `target.timing_only` requires.
+  /// Whether the number of elements sent is independent of their values, as a
+  /// run without real gradients (`target.timing_only`) requires.
   bool fixed_size = false;
   /// Whether the size of a message depends on the shapes of the tensors, which
-  /// [target] must then have.
+  /// [target], the large model that a run simulates, must then list.
   bool needs_shapes = false;
   /// Whether it uses `stream_compressor::observe` or
-  /// `gradient_to_send::weights`, which [privacy] rules out.
+  /// `gradient_to_send::weights`, which differential privacy rules out.
   bool needs_loss = false;
   /// Whether it treats `update_effect::unknown` as a step of SGD.
   bool assumes_sgd = false;

@@ -1,5 +1,7 @@
-// The memory that a compressed stream of gradients needs, in multiples of the
-// parameter vector's size.
+// Measures a compressor's state and the size of its message, in multiples of
+// the parameter vector's size, by compressing one small gradient. Protocols
+// estimate their memory from the result. A stream is the successive gradients
+// of one sender.
 
 #include "models/compression/stream_size.hpp"
 
@@ -14,7 +16,8 @@ stream_size size_of_stream(const compressor_choice& choice) {
   if (compressor == nullptr)
     return {};
   auto values = probe_vector(*layout);
-  auto message = compressor->encode_gradient({values, values, 1}, stream);
+  auto message = compressor->encode_gradient(
+    {values, /*weights=*/values, /*learning_rate=*/1}, stream);
   return {vectors_in(*compressor, values),
           static_cast<double>(size_bytes(message))
             / static_cast<double>(values.nbytes())};

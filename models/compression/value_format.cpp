@@ -1,4 +1,6 @@
-// The option that selects a `wire_precision`.
+// A compressor's `precision` option, and the conversion of the values that it
+// sends to float16 or bfloat16. A vector that would overflow float16 is sent
+// unconverted.
 
 #include "models/compression/value_format.hpp"
 

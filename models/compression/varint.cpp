@@ -1,4 +1,5 @@
-// Variable-length integers, in which small values take fewer bytes.
+// Reads the variable-length integers (LEB128) in which compressed messages
+// store ranges and shapes.
 
 #include "models/compression/varint.hpp"
 

@@ -1,4 +1,6 @@
-// Variable-length integers, in which small values take fewer bytes.
+// Variable-length integers for the indices, ranges and shapes in compressed
+// messages. The format is unsigned LEB128: seven bits per byte, least
+// significant group first, with the high bit as continuation flag.
 
 #pragma once
 
@@ -10,9 +12,6 @@
 #include <vector>
 
 namespace caps {
-
-// Unsigned LEB128 varints: seven bits per byte, least significant group first,
-// with the high bit as continuation flag.
 
 inline constexpr int varint_group_bits = 7;
 inline constexpr uint64_t varint_continuation = 1U << varint_group_bits;

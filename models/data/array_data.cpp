@@ -52,7 +52,7 @@ std::vector<std::string> read_client_array(const file_array& ids,
     throw data_error(fmt::format(
       "{}: has the dtype {} and shape {}, expected {} integer client ids",
       ids.origin, at::toString(ids.type), shape_text(ids.shape), samples));
-  return read_label_array(ids, false).labels;
+  return read_label_array(ids, /*regression=*/false).labels;
 }
 
 /// Loads the arrays x_train, y_train, x_test and y_test with a reader for one
@@ -90,13 +90,18 @@ public:
     auto arrays = read_(source.path);
     raw_data data;
     data.integer_labels = true;
-    data.train = read_split(arrays, source.path, "train", true);
+    data.train
+      = read_split(arrays, source.path, "train", /*needs_clients=*/true);
     if (arrays.contains("x_test") || arrays.contains("y_test"))
-      data.test = read_split(arrays, source.path, "test", false);
+      data.test
+        = read_split(arrays, source.path, "test", /*needs_clients=*/false);
     add_warnings(data, arrays, source.path);
     return make_file_datasets(std::move(data), options_, source);
   }
 
+  /// Reads one split alone, for data that is stored per node
+  /// (`data.node_path`). The samples go into `train` even if they are the test
+  /// set.
   dataset_pair make_split(const data_source& source,
                           const std::string& split) const override {
     auto arrays = read_(source.path);

@@ -1,5 +1,5 @@
 // The storage behind a `file_dataset`: raw, unnormalized samples in a single
-// array.
+// array. The constructor refuses NaN and infinity, and hashes the content.
 
 #include "models/data/array_samples.hpp"
 

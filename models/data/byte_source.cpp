@@ -1,4 +1,6 @@
-// Reads a data file sequentially.
+// Reads a data file sequentially. A gzip file is decompressed on the way. The
+// loaders of MNIST and CIFAR use it, so that errors name the file and the byte
+// offset.
 
 #include "models/data/byte_source.hpp"
 

@@ -1,5 +1,6 @@
 // Maps the labels in a user's data to class indices, the positions of the
-// model's logits.
+// model's logits. `source.saved` is the preprocessing that was stored with the
+// initial weights. Its class order is kept if it covers the data.
 
 #include "models/data/class_labels.hpp"
 
@@ -118,6 +119,7 @@ std::vector<std::string> fit_classes(raw_data& data, const split_rows& rows,
   return names;
 }
 
+/// Like `fit_classes`, for a single split such as the file of one node.
 std::vector<std::string> fit_split_classes(const raw_data& data,
                                            int64_t class_count,
                                            const data_source& source) {

@@ -1,4 +1,7 @@
-// Tabular datasets: one label column, and numeric or categorical features.
+// The `csv` dataset: one label column, and numeric or categorical features.
+// This file finds the CSV files and orders the loading steps, and `table_split`
+// interprets each file. If the initial weights were saved with a column
+// encoding that fits (`source.saved`), it is reused.
 
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
@@ -28,7 +31,7 @@ public:
     table_.check();
     raw_data data;
     auto files = find_files(source.path, data.warnings);
-    table_split train{files.front(), table_, nullptr, data.warnings};
+    table_split train{files.front(), table_, /*train=*/nullptr, data.warnings};
     train.require_clients();
     std::optional<table_split> test;
     if (files.size() > 1)
@@ -53,6 +56,9 @@ public:
     return make_file_datasets(std::move(data), options_, source);
   }
 
+  /// Reads one split alone, for data that is stored per node
+  /// (`data.node_path`). The samples go into `train` even if they are the test
+  /// set.
   dataset_pair make_split(const data_source& source,
                           const std::string& split) const override {
     table_.check();
@@ -60,7 +66,7 @@ public:
     if (std::error_code ignored; std::filesystem::is_directory(file, ignored))
       file /= split + ".csv";
     raw_data data;
-    table_split table{file.string(), table_, nullptr, data.warnings};
+    table_split table{file.string(), table_, /*train=*/nullptr, data.warnings};
     if (split == "test") // a node's own file needs no ids
       table.require_clients();
     data.integer_labels = !table_.regression && table.has_numeric_labels();

@@ -13,6 +13,8 @@ namespace caps {
 
 namespace {
 
+/// Returns the candidates in order of preference. `chosen` marks those that
+/// come from the user's `data.path`, whose files need not be the official ones.
 std::vector<data_directory> search_directories(const data_source& source,
                                                const dataset_search& search) {
   std::vector<data_directory> result;

@@ -1,4 +1,6 @@
-// An immutable set of labeled samples, shared by all nodes of a process.
+// The shared code of all datasets: gathering a batch on a GPU, from a cached
+// copy if possible, the default content hash, and the hook for datasets that
+// form their own batches.
 
 #include "models/data/dataset.hpp"
 
@@ -66,6 +68,8 @@ dataset_pair dataset_factory::make_split(const data_source&,
 }
 
 batch_source own_batches(std::shared_ptr<const dataset> data, int64_t node) {
+  // A Python task may have its own sampler, or a stream that can only be read
+  // in order. For all other data, the node shuffles its shard itself.
   if (!data->loading().has_sampler && !data->is_stream(node))
     return nullptr;
   return std::bind_front(&dataset::batches, std::move(data), node);

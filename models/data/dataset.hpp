@@ -1,3 +1,11 @@
+// The interface of datasets, and of the factories that load a training and a
+// test set for a scenario.
+//
+// Data is called private if each node has its own samples, as with
+// `data.node_path`, which may exist only on its host; this is unrelated to
+// differential privacy. A stream is data that can only be read in order, as a
+// Python task may supply it.
+
 #pragma once
 
 #include "messages/base/options.hpp"

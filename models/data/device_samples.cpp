@@ -1,4 +1,6 @@
-// A dataset cached on a device, with on-device gathering and augmentation.
+// Caches a whole dataset on a GPU, and gathers and augments batches there, so
+// that a step need not copy its samples from the host. The batches equal those
+// of the CPU path bit for bit.
 
 #include "models/data/device_samples.hpp"
 

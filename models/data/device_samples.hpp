@@ -41,7 +41,8 @@ private:
                            const at::Tensor& positions) const;
 
   batch all_;
-  /// Padding value of shape [channels, 1]; undefined for non-image data.
+  /// The normalized value of a black pixel, with which crops are padded. It has
+  /// shape [channels, 1], and is undefined for non-image data.
   at::Tensor black_;
 };
 

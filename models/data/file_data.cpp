@@ -1,5 +1,8 @@
 // The loading steps shared by datasets from user files: train/test splitting,
-// label encoding and standardization.
+// label encoding and standardization. They also warn of data that would give
+// misleading results. `source.saved` is preprocessing to reuse: that of the
+// initial weights, or the schema that all nodes share if each has its own
+// files.
 
 #include "models/data/file_data.hpp"
 
@@ -254,7 +257,8 @@ void file_data_options::describe(option_visitor& visitor) {
                   "- 1. With 0, the number is inferred from the data, and "
                   "labels that do not start at 0 are renumbered");
   visitor.real(
-    "test_fraction", test_fraction, {0, 1, true, true},
+    "test_fraction", test_fraction,
+    {0, 1, /*min_open=*/true, /*max_open=*/true},
     "fraction of samples held out for testing if the data has no test split");
   visitor.reals("mean", mean, {},
                 "mean that is subtracted from the inputs: one value, or one "
@@ -362,6 +366,8 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
           std::move(clients)};
 }
 
+/// Like `make_file_datasets`, for data that is a single split: one node's own
+/// file, or the common test set of such a run. It is returned as `train`.
 dataset_pair make_file_split(raw_data data, const file_data_options& options,
                              const data_source& source) {
   if (options.test_fraction != file_data_options{}.test_fraction)

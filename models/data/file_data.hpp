@@ -32,16 +32,22 @@ struct raw_data {
   std::optional<labeled_samples> test;
   /// All labels are the `std::to_string` of an integer, and sort by value.
   bool integer_labels = false;
+  /// How a table's columns became features; empty for arrays.
   std::vector<column_encoding> columns;
   std::vector<std::string> warnings;
 };
 
 /// The options that all file datasets share.
 struct file_data_options {
+  /// Number of classes; 0 to infer it from the labels.
   int64_t classes = 0;
+  /// Held out for testing if the data has no test split.
   double test_fraction = 0.1;
+  /// For standardization: one value, or one per channel or feature. If empty,
+  /// they are computed from the training set.
   std::vector<double> mean;
   std::vector<double> deviation;
+  /// Whether validation samples count when the preprocessing is fitted.
   bool fit_on_validation = false;
 
   void describe(option_visitor& visitor);
@@ -64,13 +70,15 @@ std::vector<int64_t> rows_to_fit(const split_rows& rows,
                                  const data_source& source);
 
 /// Validates, splits and standardizes raw data, and numbers its classes.
-/// Statistics come from the options, else from `source.saved`, else from
-/// `rows_to_fit`. Suspect differences between the splits become warnings.
+/// Statistics come from the options, else from the initial weights
+/// (`source.saved`), else from `rows_to_fit`. Suspect differences between the
+/// splits become warnings.
 /// @throws data_error for non-finite values and for incompatible splits
 dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
                                 const data_source& source);
 
-/// Implements `dataset_factory::make_split` for the samples in `data.train`.
+/// Like `make_file_datasets` for a single split in `data.train`, such as one
+/// node's own file. The result has no test set.
 dataset_pair make_file_split(raw_data data, const file_data_options& options,
                              const data_source& source);
 

@@ -1,6 +1,7 @@
-// A dataset that reads samples on demand from an array. uint8 images are
-// normalized as in `image_dataset`, and other data as (x - mean) / standard
-// deviation.
+// The dataset behind CSV, NumPy and safetensors files, and the per-channel
+// statistics with which it is standardized. It keeps the raw array and
+// normalizes each batch on demand, as (x - mean) / standard deviation. uint8
+// values are first divided by 255.
 
 #include "models/data/file_dataset.hpp"
 

@@ -1,4 +1,6 @@
-// An in-memory dataset of uint8 images.
+// An in-memory dataset of uint8 images. MNIST, CIFAR and the synthetic images
+// use it. The file also measures the mean and standard deviation of each
+// channel, with which batches are normalized through lookup tables.
 
 #include "models/data/image_dataset.hpp"
 

@@ -1,4 +1,6 @@
-// MNIST and the datasets that share its layout: four IDX files.
+// MNIST and the datasets that share its layout: four IDX files. A directory
+// that the user has named (`folder.chosen`) may hold any such data. Files that
+// the search has found must look like the official ones.
 
 #include "messages/base/errors.hpp"
 #include "models/data/data_search.hpp"
@@ -115,7 +117,7 @@ std::unique_ptr<dataset_factory> make_mnist_factory() {
   search.dataset = "MNIST";
   search.name = "mnist";
   search.subdirectories = {"MNIST"};
-  return std::make_unique<mnist_factory>(std::move(search), false);
+  return std::make_unique<mnist_factory>(std::move(search), /*fashion=*/false);
 }
 
 std::unique_ptr<dataset_factory> make_fashion_mnist_factory() {
@@ -124,7 +126,7 @@ std::unique_ptr<dataset_factory> make_fashion_mnist_factory() {
   search.name = "fashion_mnist";
   search.subdirectories = {"fashion-mnist", "FashionMNIST"};
   search.system_directory = std::string{system_data_folder} + "/fashion-mnist";
-  return std::make_unique<mnist_factory>(std::move(search), true);
+  return std::make_unique<mnist_factory>(std::move(search), /*fashion=*/true);
 }
 
 } // namespace caps

@@ -62,6 +62,8 @@ shards partition_by_node(std::span<const int64_t> samples,
                          std::span<const int64_t> node_sizes) {
   shards result;
   int64_t first = 0;
+  // The data is already partitioned: node i owns the next `node_sizes[i]`
+  // sample indices. `samples` is ascending, and lacks the held-out ones.
   for (auto size : node_sizes) {
     result.emplace_back(std::ranges::lower_bound(samples, first),
                         std::ranges::lower_bound(samples, first + size));

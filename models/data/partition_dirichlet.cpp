@@ -112,7 +112,7 @@ private:
 /// independently from Dirichlet(alpha) (Yurochkin et al. 2019).
 class dirichlet_partition : public skewed_partition {
 public:
-  dirichlet_partition() : skewed_partition("dirichlet", 0.5) {}
+  dirichlet_partition() : skewed_partition("dirichlet", /*alpha=*/0.5) {}
 
   void describe(option_visitor& visitor) override {
     skewed_partition::describe(visitor);
@@ -147,7 +147,7 @@ private:
 /// 2022).
 class quantity_skew_partition : public skewed_partition {
 public:
-  quantity_skew_partition() : skewed_partition("quantity_skew", 1) {}
+  quantity_skew_partition() : skewed_partition("quantity_skew", /*alpha=*/1) {}
 
   bool is_iid() const override { return true; }
 

@@ -1,4 +1,5 @@
-// Label-independent partitions with equal shard sizes.
+// The data partitions "iid", "contiguous" and "shared", which ignore the labels
+// and give all nodes about the same number of training samples.
 
 #include "models/data/partition_schemes.hpp"
 #include "models/tensor/memory.hpp"

@@ -131,11 +131,11 @@ private:
 } // namespace
 
 std::unique_ptr<partition_factory> make_labels_partition() {
-  return std::make_unique<labels_partition>(true);
+  return std::make_unique<labels_partition>(/*equal_sizes=*/true);
 }
 
 std::unique_ptr<partition_factory> make_labels_unscaled_partition() {
-  return std::make_unique<labels_partition>(false);
+  return std::make_unique<labels_partition>(/*equal_sizes=*/false);
 }
 
 std::unique_ptr<partition_factory> make_class_windows_partition() {

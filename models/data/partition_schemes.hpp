@@ -1,5 +1,5 @@
-// Building blocks of the data partitions, which divide the training samples
-// among the nodes.
+// The factories of the built-in data partitions, which divide the training
+// samples among the nodes, and the helpers that they share.
 
 #pragma once
 
@@ -9,8 +9,6 @@
 #include <string_view>
 
 namespace caps {
-
-// Factories and helpers for `built_in_partitions()`.
 
 std::unique_ptr<partition_factory> make_iid_partition();
 std::unique_ptr<partition_factory> make_contiguous_partition();

@@ -1,5 +1,5 @@
-// Sorts the samples by label, splits them into nodes x `shards_per_node`
-// shards, and assigns these at random (McMahan et al. 2017).
+// The non-IID data partition "shards", which gives each node only a few
+// classes.
 
 #include "models/data/partition_schemes.hpp"
 

@@ -1,4 +1,6 @@
-// Describes how raw data becomes model input.
+// Describes how raw data becomes model input. The description is saved as JSON
+// with the weights. A later run that loads them reuses it, or explains why its
+// own data does not fit them.
 
 #include "models/data/preprocessing.hpp"
 

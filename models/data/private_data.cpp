@@ -1,4 +1,8 @@
 // Training data that is stored per node, as in cross-silo federated learning.
+// Private means that a node's files (`data.node_path`) may exist only on its
+// host; it is unrelated to differential privacy. The files are loaded on first
+// use, and checked against one schema, so that all nodes encode their data
+// alike.
 
 #include "models/data/private_data.hpp"
 
@@ -82,7 +86,8 @@ node_files find_node_files(const private_data_options& options) {
 }
 
 /// Matches the client ids of the test set with those of the nodes.
-/// @param test the result of `make_split`
+/// @param test the clients of the test set. It was read as a single split, so
+///   `test.train` has the client of each test sample.
 client_table match_clients(std::vector<std::string> node_ids,
                            const client_table& test) {
   client_table result{std::move(node_ids), {}, {}};

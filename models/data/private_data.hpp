@@ -9,7 +9,8 @@
 #include <vector>
 
 // Training data that is stored per node, as in cross-silo federated learning.
-// No process needs to see another node's samples.
+// No process needs to see another node's samples. This is the meaning of
+// private here; it is unrelated to differential privacy.
 
 namespace caps {
 

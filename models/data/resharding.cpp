@@ -1,4 +1,5 @@
-// Redistributes the training samples of absent nodes in an elastic run.
+// Redistributes the training samples of absent nodes among the live ones, in a
+// run that nodes can leave and join (`membership.data = "redistribute"`).
 
 #include "models/data/resharding.hpp"
 

@@ -1,4 +1,7 @@
 // Chooses the samples of each training step from a node's shard, without end.
+// Normally it reshuffles the shard for each epoch. If the dataset forms its own
+// batches, as a Python task with a sampler does, `source_` supplies them
+// instead. `stream_` is the random generator.
 
 #include "models/data/sampler.hpp"
 

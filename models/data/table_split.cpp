@@ -1,4 +1,6 @@
-// One CSV file, interpreted as features and labels.
+// One CSV file, interpreted as features and labels. It is the training or the
+// test split of the `csv` dataset. This file selects the columns and rows, fits
+// and applies their encoding, and warns of common mistakes in the data.
 
 #include "models/data/table_split.hpp"
 
@@ -465,7 +467,8 @@ table_split::encode(const std::vector<column_encoding>& columns) const {
                    {std::ssize(rows_), static_cast<int64_t>(width)},
                    std::as_bytes(std::span{*matrix}),
                    matrix};
-  return std::make_shared<array_samples>(std::move(array), false);
+  return std::make_shared<array_samples>(std::move(array),
+                                         /*channels_last=*/false);
 }
 
 } // namespace caps

@@ -14,11 +14,14 @@ struct table_options {
   std::string delimiter = ",";
   std::string decimal = ".";
   bool header = true;
+  /// Name of the label column; empty for the last one in use.
   std::string label;
+  /// Name of the column that assigns rows to clients; empty for none.
   std::string client_id;
   bool regression = false;
   std::vector<std::string> drop_columns;
   std::vector<std::string> categorical;
+  /// "error", "drop", "mean" or "median".
   std::string missing = "error";
   std::vector<std::string> missing_values{"?",   "NA",  "N/A",  "n/a", "#N/A",
                                           "NaN", "nan", "NULL", "null"};

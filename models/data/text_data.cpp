@@ -1,4 +1,6 @@
-// The `text` dataset: finds its files, tokenizes them and splits the tokens.
+// The datasets `text` and `tiny_shakespeare`, for next-token prediction. Finds
+// their files, tokenizes them and splits the tokens into a training and a test
+// set.
 
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
@@ -152,7 +154,8 @@ public:
       {.min = 0, .max = vocabulary_size_max},
       "number of different ids in a token file. With 0, it is taken from "
       "model.init_from, or else is the largest id plus 1");
-    visitor.real("test_fraction", test_fraction_, {0, 1, true, true},
+    visitor.real("test_fraction", test_fraction_,
+                 {0, 1, /*min_open=*/true, /*max_open=*/true},
                  "fraction at the end of the text that is held out if there is "
                  "no test file");
   }
@@ -178,6 +181,8 @@ public:
       std::move(warnings)};
   }
 
+  /// Reads one split alone, for data that is stored per node
+  /// (`data.node_path`).
   dataset_pair make_split(const data_source& source,
                           const std::string& split) const override {
     if (test_fraction_ != text_test_fraction)

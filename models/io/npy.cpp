@@ -1,5 +1,6 @@
-// NumPy's .npy format: magic string, version, header length, a Python dict
-// literal as header, then the data.
+// Parses NumPy's .npy format for datasets: magic string, version, header
+// length, a Python dict literal as header, then the data. The bytes are used in
+// place unless their order or dtype must be converted.
 
 #include "messages/base/errors.hpp"
 #include "models/io/array.hpp"

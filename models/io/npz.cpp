@@ -1,4 +1,5 @@
-// An .npz file is a ZIP archive of .npy files.
+// Reads the arrays of a dataset from an .npz file, which is a ZIP archive of
+// .npy files, or from a directory of .npy files.
 
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
@@ -86,7 +87,8 @@ private:
     // An uncompressed member can be used straight from the mapped file. Open it
     // only to learn its position.
     int method = 0;
-    if (unzOpenCurrentFile2(archive_, &method, nullptr, 1) != UNZ_OK)
+    if (unzOpenCurrentFile2(archive_, &method, /*level=*/nullptr, /*raw=*/1)
+        != UNZ_OK)
       throw corrupt();
     auto begin = unzGetCurrentFileZStreamPos64(archive_);
     unzCloseCurrentFile(archive_);

@@ -1,5 +1,6 @@
 // Reads and writes safetensors files, the format of checkpoints and of saved
-// state.
+// state. As an extension of the format, the metadata holds a checksum of the
+// header and of each 64 KiB block of data.
 
 #include "models/io/safetensors.hpp"
 

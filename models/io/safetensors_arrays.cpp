@@ -1,4 +1,6 @@
-// Maps the tensors of a safetensors file into memory as arrays.
+// Maps the tensors of a safetensors file into memory, as the arrays of a
+// dataset. Unsigned dtypes that LibTorch lacks are widened when an array is
+// requested.
 
 #include "messages/base/mapped_file.hpp"
 #include "models/io/array.hpp"

@@ -1,4 +1,6 @@
-// The header of a safetensors file (Hugging Face, 2022).
+// Parses and writes the JSON header of a safetensors file (Hugging Face, 2022),
+// which gives each tensor's dtype, shape and byte range. The file may be
+// untrusted, so the parser validates everything and reports byte offsets.
 
 #include "models/io/safetensors_header.hpp"
 

@@ -1,5 +1,6 @@
 // Saves the state of a component as named tensors and restores it, for
-// snapshots.
+// snapshots. A component lists its fields once, to a visitor: `state_writer`
+// reads them, and `state_reader` overwrites them.
 
 #include "models/io/state_archive.hpp"
 

@@ -1,5 +1,7 @@
 // Saves the state of a component as named tensors and restores it, for
-// snapshots.
+// snapshots. The format is safetensors, so that standard tools can inspect it.
+// Integers and reals become scalar tensors (I64, F64), and lists and bytes
+// become vectors (I64, U8). Undefined tensors are listed in the metadata.
 
 #pragma once
 
@@ -14,10 +16,6 @@
 #include <vector>
 
 namespace caps {
-
-// Stores a component's state as safetensors, so that standard tools can inspect
-// it. Integers and reals become scalar tensors (I64, F64), and lists and bytes
-// become vectors (I64, U8). Undefined tensors are listed in the metadata.
 
 /// A state visitor that tracks the name prefix of nested components.
 class scoped_visitor : public state_visitor {

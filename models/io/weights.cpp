@@ -1,4 +1,6 @@
 // Converts between a node's flat vectors and a PyTorch state dictionary.
+// Checkpoints of C++ models are saved and loaded this way. An alias is a second
+// name of a tied parameter.
 
 #include "models/io/weights.hpp"
 

@@ -1,4 +1,7 @@
-// Applies an element-wise rule to several vectors in one pass over memory.
+// The non-template parts of fused passes, which apply an element-wise rule to
+// several vectors in one pass over memory. These are the checks of the
+// operands, and the storing of results when a rule runs as tensor operations,
+// as on a GPU.
 
 #include "models/kernels/fused_pass.hpp"
 

@@ -1,4 +1,8 @@
-// A single sequential stream underuses a core's memory bandwidth (measured: 12
+// Euclidean norms of ranges of a flat vector, as for LARS and gradient
+// clipping. On the CPU the summation order is fixed, so the bits do not depend
+// on the instruction set.
+//
+// A single sequential read underuses a core's memory bandwidth (measured: 12
 // versus 20 GB/s), so the four quarters of a range are read concurrently and
 // summed separately.
 

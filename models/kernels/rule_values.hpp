@@ -5,7 +5,9 @@
 #include <cmath>
 #include <type_traits>
 
-/// Operand types for the rules of a fused pass.
+/// Operand types for the rules of a fused pass (fused_pass.hpp). A rule is a
+/// generic lambda, such as w - rate * g. It runs on single elements on the CPU,
+/// and on `whole_tensor`s for other devices and dtypes.
 namespace caps {
 
 /// A scalar constant in a rule. It adopts the type of the other operand, so

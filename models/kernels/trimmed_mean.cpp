@@ -1,4 +1,6 @@
-// The coordinate-wise trimmed mean, for robust aggregation.
+// The coordinate-wise trimmed mean, for robust aggregation. For each
+// coordinate, it drops the non-finite values and then the `trim` smallest and
+// largest, which bounds the influence of Byzantine nodes.
 
 #include "models/kernels/trimmed_mean.hpp"
 

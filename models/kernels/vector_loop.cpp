@@ -1,4 +1,5 @@
-// Element-wise loops that select their SIMD instruction set at run time.
+// Detects once per process the widest SIMD instruction set of the CPU. The
+// element-wise loops of vector_loop.hpp dispatch on it.
 
 #include "models/kernels/vector_loop.hpp"
 

@@ -1,4 +1,5 @@
-// Assembles a flat vector from its slices.
+// Assembles a flat vector from the slices that the parameter servers hold. A
+// single slice is adopted without a copy.
 
 #include "models/kernels/vector_slices.hpp"
 

@@ -1,6 +1,8 @@
 // Approximates the symmetric, non-negative mixing matrix that minimizes the
 // second largest absolute eigenvalue, a convex problem (Boyd, Diaconis and
-// Xiao, "Fastest mixing Markov chain on a graph", SIAM Review 2004).
+// Xiao, "Fastest mixing Markov chain on a graph", SIAM Review 2004). This is
+// `topology.mixing = "fastest"`. The smaller that eigenvalue, the fewer
+// averaging steps the nodes need to agree.
 
 #include "models/mixing/fastest_mixing.hpp"
 

@@ -1,5 +1,6 @@
 // Mixing matrices: the weights with which each node averages its own and its
-// neighbors' models.
+// neighbors' models. This file builds and validates them. `graph[i]` lists the
+// nodes from which node i receives, and `neighbors[i]` their weights.
 
 #include "models/mixing/mixing.hpp"
 

@@ -1,4 +1,6 @@
-// Initializes one parameter in host memory.
+// Draws the initial parameters of a whole model into its flat vector, and fills
+// its buffers with their initial values. It is used when a model brings no
+// weights of its own.
 
 #include "messages/base/errors.hpp"
 #include "models/nets/net.hpp"
@@ -23,6 +25,8 @@ void draw(const parameter_entry& entry, initialization scheme,
     return;
   }
   auto fan_in = static_cast<double>(entry.fan_in);
+  // A scenario may override a parameter's role for optimizers and compressors,
+  // but that must not change its initial values.
   auto role = entry.default_role;
   auto is_he = scheme == initialization::he;
   if (role == parameter_role::norm_weight)

@@ -1,4 +1,6 @@
-// The layers from which the built-in C++ models are composed.
+// The layers from which the built-in C++ models are composed. A layer holds no
+// tensors. It registers its parameters in a layout and keeps their indices, by
+// which it finds their values in each `forward_pass`.
 
 #include "models/nets/layers.hpp"
 

@@ -26,6 +26,8 @@ public:
     if (intercept_)
       return at::mv(input, pass.parameters[0].reshape(-1))
         .add(pass.parameters[1]);
+    // Without an intercept, every parameter multiplies a feature, even one that
+    // is named fc.bias.
     std::vector<at::Tensor> pieces;
     pieces.reserve(pass.parameters.size());
     for (const auto& parameter : pass.parameters)
@@ -67,7 +69,8 @@ std::shared_ptr<const net>
 make_least_squares(const data_shape& data,
                    std::shared_ptr<const parameter_layout> layout) {
   expect_regression_rows(data, layout->numel());
-  return std::make_shared<least_squares_net>(std::move(layout), false);
+  return std::make_shared<least_squares_net>(std::move(layout),
+                                             /*intercept=*/false);
 }
 
 void least_squares_options::describe(option_visitor& visitor) {

@@ -33,7 +33,8 @@ public:
     if (options_.kind == "binary_cross_entropy")
       return at::binary_cross_entropy_with_logits(output,
                                                   one_hot(output, target));
-    return at::cross_entropy_loss(output, target, {}, at::Reduction::Mean, -100,
+    return at::cross_entropy_loss(output, target, /*weight=*/{},
+                                  at::Reduction::Mean, /*ignore_index=*/-100,
                                   options_.label_smoothing);
   }
 

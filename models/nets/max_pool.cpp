@@ -1,5 +1,7 @@
 // Max pooling on [n, c, h, w], bit-identical to `at::max_pool2d` in the forward
-// and backward pass.
+// and backward pass. The common 2 x 2 case on the CPU has its own vectorized
+// kernel, because LibTorch's is a slow scalar loop. All other cases go to
+// LibTorch.
 
 #include "models/nets/max_pool.hpp"
 

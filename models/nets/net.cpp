@@ -1,4 +1,5 @@
-// The interface of models written in C++.
+// The default loss of models written in C++, and the summary of a model's size
+// and cost.
 
 #include "models/nets/net.hpp"
 

@@ -1,4 +1,6 @@
-// Builds a model layer by layer with shape inference.
+// Builds a model layer by layer with shape inference. The built-in classifiers
+// are made with it. A layer's output is `fresh` if no other layer or backward
+// pass reads it, so that the next layer may overwrite it.
 
 #include "models/nets/net_builder.hpp"
 
@@ -78,12 +80,12 @@ net_builder& net_builder::conv(std::string_view name,
   conv2d added{*layout_, full, in(), options};
   shape_ = {added.out().channels, added.out().height, added.out().width};
   multiply_adds_ += added.multiply_adds();
-  return append(added, true);
+  return append(added, /*fresh=*/true);
 }
 
 net_builder& net_builder::batch_norm(std::string_view name) {
   return append(caps::batch_norm{*layout_, std::string{name}, channels()},
-                true);
+                /*fresh=*/true);
 }
 
 net_builder& net_builder::group_norm(std::string_view name,
@@ -96,17 +98,17 @@ net_builder& net_builder::group_norm(std::string_view name,
                   model_, name, group_channels, channels()));
   return append(caps::group_norm{*layout_, std::string{name}, channels(),
                                  channels() / size},
-                true);
+                /*fresh=*/true);
 }
 
 net_builder& net_builder::relu() {
   // Work in place if nothing else needs the previous layer's output.
   if (fresh_)
     append([](const forward_pass&, at::Tensor x) { return at::relu_(x); },
-           false);
+           /*fresh=*/false);
   else
     append([](const forward_pass&, const at::Tensor& x) { return at::relu(x); },
-           false);
+           /*fresh=*/false);
   after_relu_ = true;
   return *this;
 }
@@ -123,7 +125,7 @@ net_builder& net_builder::max_pool(const window& geometry) {
     [geometry](const forward_pass&, const at::Tensor& input) {
       return caps::max_pool(input, geometry);
     },
-    true);
+    /*fresh=*/true);
   return then_relu ? relu() : *this;
 }
 
@@ -131,7 +133,7 @@ net_builder& net_builder::global_average() {
   shape_ = {in().channels};
   return append([](const forward_pass&,
                    const at::Tensor& x) { return at::mean(x, {2, 3}); },
-                true);
+                /*fresh=*/true);
 }
 
 net_builder& net_builder::flatten() {
@@ -141,16 +143,17 @@ net_builder& net_builder::flatten() {
                             std::multiplies<>{})};
   return append(
     [](const forward_pass&, const at::Tensor& x) { return x.flatten(1); },
-    false);
+    /*fresh=*/false);
 }
 
 net_builder& net_builder::dropout(double rate) {
-  return rate > 0 ? append(caps::dropout{rate}, false) : *this;
+  return rate > 0 ? append(caps::dropout{rate}, /*fresh=*/false) : *this;
 }
 
 net_builder& net_builder::channel_dropout(double rate) {
   using unit = caps::dropout::unit;
-  return rate > 0 ? append(caps::dropout{rate, unit::channel}, false) : *this;
+  return rate > 0 ? append(caps::dropout{rate, unit::channel}, /*fresh=*/false)
+                  : *this;
 }
 
 net_builder& net_builder::linear(std::string_view name, int64_t outputs) {
@@ -158,7 +161,7 @@ net_builder& net_builder::linear(std::string_view name, int64_t outputs) {
   caps::linear added{*layout_, std::string{name}, shape_.front(), outputs};
   shape_ = {outputs};
   multiply_adds_ += added.multiply_adds();
-  return append(added, true);
+  return append(added, /*fresh=*/true);
 }
 
 net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
@@ -183,7 +186,7 @@ net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
     [left, right](const forward_pass& pass, const at::Tensor& input) {
       return at::add(apply(left, pass, input), apply(right, pass, input));
     },
-    true);
+    /*fresh=*/true);
 }
 
 std::shared_ptr<const net> net_builder::finish() {

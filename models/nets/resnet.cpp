@@ -1,4 +1,6 @@
-// The built-in ResNet models.
+// The built-in ResNet models. There are two families: one for CIFAR with batch
+// normalization, and one with group normalization and dropout, from the
+// published peer-to-peer experiments.
 
 #include "models/nets/resnet.hpp"
 

@@ -1,4 +1,8 @@
-// The optimizer of a node whose task has its own training step.
+// The optimizer of a node whose Python task has its own training step
+// (`Task.step`). That step applies the task's optimizer, `rule_`, during the
+// gradient computation, and returns the old minus the new parameters as a
+// pseudo-gradient. This class only subtracts it, and refuses a protocol that
+// has changed or dropped it.
 
 #include "models/optim/custom_step.hpp"
 

@@ -29,6 +29,7 @@ delayed_nesterov::delayed_nesterov(const delayed_nesterov_options& options,
 void delayed_nesterov::step(const at::Tensor& weights,
                             const at::Tensor& gradient,
                             const at::Tensor& next) {
+  // Charge simulated time for the vectors that the step reads and writes.
   count_passes(7, weights);
   if (numel_ == 0)
     numel_ = weights.numel();

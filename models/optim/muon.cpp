@@ -1,5 +1,6 @@
 // The Muon optimizer (Jordan et al. 2024), which orthogonalizes the update of
-// each matrix. The header gives the equations.
+// each matrix. The header gives the equations. Muon updates only a model's
+// hidden matrices; the factory gives all other parameters to AdamW.
 
 #include "models/optim/muon.hpp"
 

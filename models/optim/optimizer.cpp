@@ -1,4 +1,6 @@
-// Interface for optimizers on flat parameter vectors.
+// The base class of optimizers, which work on flat parameter vectors. It gives
+// access to their state vectors by name, such as "exp_avg", and finds the
+// tensors that a step must skip.
 
 #include "models/optim/optimizer.hpp"
 
@@ -27,6 +29,8 @@ void optimizer::write_state(const std::string& name, const at::Tensor& value) {
 
 tensor_mask optimizer::skipped_tensors(const parameter_layout& layout,
                                        const at::Tensor& gradient) const {
+  // `missing_` flags the tensors that got no gradient. Skip only those that are
+  // still all zero, because a protocol may have added to them.
   return zeros_among(missing_, layout, gradient);
 }
 

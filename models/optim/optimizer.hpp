@@ -38,12 +38,13 @@ public:
   /// checked.
   virtual std::optional<sgd_dynamics> dynamics() const { return {}; }
 
-  /// Whether the parameters may be split only between tensors. Only an
-  /// element-wise optimizer may return false.
+  /// Whether the parameters may be split, as among servers, only between
+  /// tensors. Only an element-wise optimizer may return false.
   virtual bool needs_whole_tensors() const noexcept { return true; }
 
-  /// Whether `step` honors `missing_gradients`. Otherwise, a node whose task is
-  /// dynamic wraps the optimizer in a `per_tensor_optimizer`.
+  /// Whether `step` honors `missing_gradients`. Otherwise, a node whose task
+  /// may leave tensors without a gradient wraps the optimizer in a
+  /// `per_tensor_optimizer`.
   virtual bool skips_tensors() const noexcept { return false; }
 
   /// Whether `step` overwrites its state tensors. If so, a caller that wants to
@@ -72,16 +73,18 @@ public:
   double learning_rate() const noexcept { return learning_rate_; }
   void learning_rate(double rate) noexcept { learning_rate_ = rate; }
 
-  /// Completed units of the learning rate schedule. A task's scheduler may also
-  /// set other hyperparameters by it. Not part of the state.
+  /// Completed units of the learning rate schedule, such as epochs or steps. A
+  /// task's scheduler may also set other hyperparameters by it. Not part of the
+  /// state.
   int64_t schedule_position() const noexcept { return schedule_position_; }
   void schedule_position(int64_t position) noexcept {
     schedule_position_ = position;
   }
 
   /// The tensors without a gradient (`grad is None`) in the next steps. The
-  /// node sets them with each gradient, and a group when it combines gradients.
-  /// They describe the gradient, so `visit_state` leaves them out.
+  /// node sets them with each gradient, and so does a communication group, such
+  /// as a ring, when it combines gradients. They describe the gradient, so
+  /// `visit_state` leaves them out.
   const tensor_mask& missing_gradients() const noexcept { return missing_; }
   void missing_gradients(tensor_mask mask) noexcept {
     missing_ = std::move(mask);

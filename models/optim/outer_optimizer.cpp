@@ -54,6 +54,8 @@ void outer_optimizer_choice::describe(option_visitor& visitor,
   factory_->describe(own);
 }
 
+// The next three functions build the optimizer for an empty model, only to
+// validate its options or to query it.
 void outer_optimizer_choice::check() const {
   make(std::make_shared<parameter_layout>(), at::kFloat);
 }
@@ -73,6 +75,8 @@ outer_optimizer_choice::make(std::shared_ptr<const parameter_layout> layout,
   return factory_->make(std::move(layout), tensor_options);
 }
 
+/// No node schedules the rate of an outer optimizer, so restoring its state
+/// keeps the configured rate.
 void visit_state_except_lr(state_visitor& visitor, optimizer& rule) {
   auto rate = rule.learning_rate();
   rule.visit_state(visitor);

@@ -27,10 +27,12 @@ public:
   /// Throws `input_error` if options conflict.
   void check() const;
 
-  /// See `optimizer::needs_whole_tensors`. Throws as `check` does.
+  /// Whether the optimizer cannot work on a part of a tensor. Throws as `check`
+  /// does.
   bool needs_whole_tensors() const;
 
-  /// See `optimizer::dynamics`. Throws as `check` does.
+  /// Returns the learning rate and momentum of a variant of SGD, for warnings
+  /// of instability. Throws as `check` does.
   std::optional<sgd_dynamics> dynamics() const;
 
   std::unique_ptr<optimizer>

@@ -1,4 +1,7 @@
-// Applies an outer optimizer at the end of a round of local steps.
+// Applies an outer optimizer at the end of a round of local steps. `anchor_`
+// (theta) holds the parameters from the start of the round, and `weights`
+// arrives as the mean of the nodes' parameters. Their difference is the
+// pseudo-gradient.
 
 #include "models/optim/outer_step.hpp"
 

@@ -1,4 +1,6 @@
-// Updates each parameter tensor with a separate optimizer.
+// Updates each parameter tensor with a separate optimizer. Muon and parameter
+// groups need this for their different rules. It also lets a step skip the
+// tensors that have no gradient, as torch.optim does.
 
 #include "models/optim/per_tensor_optimizer.hpp"
 

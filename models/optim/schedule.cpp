@@ -1,4 +1,7 @@
-// A learning rate schedule: a pure function of training progress.
+// The built-in learning rate schedules and their warm-up. A schedule is a pure
+// function of the position, the number of completed units (epochs, rounds,
+// steps or percent of the run). Its `goals` are the positions that a run must
+// reach for each option to take full effect.
 
 #include "models/optim/schedule.hpp"
 

@@ -1,3 +1,6 @@
+// Describes the optimizers and learning rate schedulers that a Python task
+// defines in place of the scenario's.
+
 #pragma once
 
 #include "models/optim/optimizer.hpp"

@@ -1,4 +1,7 @@
-// Helpers with which nodes and protocols apply an optimizer.
+// Helpers with which nodes and protocols apply an optimizer. They step a
+// copy-on-write weight vector and count the memory traffic, from which the
+// simulator derives the step's duration. `step_direction` turns a step w -> w'
+// into the gradient (w - w')/lr, for update rules that take their own steps.
 
 #include "models/optim/update.hpp"
 

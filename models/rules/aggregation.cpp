@@ -1,4 +1,7 @@
-// How a node combines the vectors of several nodes: `protocol.aggregation`.
+// How a node combines the vectors of several nodes: `protocol.aggregation`. The
+// rule is the weighted mean, or one that tolerates Byzantine nodes: median,
+// trimmed mean or centered clipping. `aggregate` serves a server, and `mix` a
+// peer, whose own vector is an input.
 
 #include "models/rules/aggregation.hpp"
 
@@ -68,6 +71,8 @@ void aggregation_rule::describe(option_visitor& visitor) {
 aggregation_rule aggregation_rule::for_buffers() const {
   auto result = *this;
   result.is_for_buffers_ = true;
+  // The clipping radius is chosen for the parameters, and does not suit buffers
+  // such as BatchNorm statistics.
   if (needs_center())
     result.name_ = "median";
   return result;
@@ -99,7 +104,9 @@ void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
                                  std::span<const double> weights,
                                  const at::Tensor& center,
                                  const at::Tensor& next) const {
-  // The median is a trimmed mean that trims as much as possible.
+  // The median is a trimmed mean that trims as much as possible. That of two
+  // vectors would be their mean, so buffers then get the previous result as a
+  // third.
   if (is_mean())
     average(vectors[0], weights[0], vectors.subspan(1), weights.subspan(1),
             next);

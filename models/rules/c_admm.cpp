@@ -1,5 +1,8 @@
-// The update rule of linearized consensus ADMM (Ling et al. 2015). The header
-// gives the equations.
+// The update rule of linearized consensus ADMM (Ling et al. 2015). With r_j the
+// parameters of the node's E neighbors and alpha its multiplier:
+//
+//     alpha = alpha + rho sum_j (w - r_j)
+//     w = (mu w - g - alpha + rho sum_j (w + r_j)) / (mu + 2 rho E)
 
 #include "models/rules/c_admm.hpp"
 

@@ -1,5 +1,11 @@
 // The consensus step of CHOCO-SGD, a decentralized SGD with compressed
-// messages. The header gives the equation.
+// messages:
+//
+//     next = half + gamma sum_j weights[j] (copies[j] - public_copy)
+//
+// `half` is the parameters after the optimizer's step. A node's public copy is
+// the version of its parameters that its neighbors have reconstructed from its
+// messages.
 
 #include "models/rules/choco.hpp"
 

@@ -1,5 +1,8 @@
 // Computes the half step of D^2 (Tang, Lian, Yan, Zhang and Liu, "D^2:
-// decentralized training over decentralized data", ICML 2018).
+// decentralized training over decentralized data", ICML 2018). The half step is
+// what a node sends and averages with its neighbors. `local` is the result of
+// the optimizer's step from `weights`, and `memory` that of the step before.
+// The file also checks the paper's conditions on the mixing matrix.
 
 #include "models/rules/d_squared.hpp"
 

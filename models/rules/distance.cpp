@@ -1,4 +1,6 @@
-// The Euclidean distance between two vectors of equal length and dtype.
+// Euclidean distances and means of flat vectors, summed in double precision.
+// The consensus distance is the mean distance of the nodes' parameters from
+// their average.
 
 #include "models/rules/distance.hpp"
 

@@ -1,5 +1,11 @@
-// State of the edge to neighbor j in the primal-dual methods (PDMM and ADMM,
-// with SGD or ISVR).
+// The step that the primal-dual methods share (PDMM and ADMM, with SGD or
+// ISVR). With z_j the dual variable last received from neighbor j, r_j its
+// parameters, and a_j the sign of the edge:
+//
+//     average_j = (average_j + z_j) / 2                    (ADMM only)
+//     next = f.weights w + f.gradient g
+//            + sum_j f.dual a_j (z_j or average_j) + sum_j f.parameters r_j
+//     prepared_j = z_j - 2 a_j next                        (to send to j)
 
 #include "models/rules/dual_edge.hpp"
 
@@ -39,8 +45,7 @@ struct fused_dual_rule {
   coefficient half = 0.5;
 
   /// @param per_edge the received dual of each edge, followed by the averages
-  /// and the
-  ///   parameters if they are used
+  ///   and the parameters if they are used
   template <class T, class... More>
   auto operator()(const T& w, const T& g, const More&... per_edge) const {
     std::array<T, sizeof...(More)> inputs{per_edge...};

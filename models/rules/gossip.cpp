@@ -1,5 +1,7 @@
 // Applies the averaging step of gossip SGD (reference implementation of Niwa et
 // al., KDD 2020): w = (w + received[j]) / 2 for each neighbor j in turn.
+// `sent[j]` receives w as it is after averaging with neighbor j, unless that
+// tensor is undefined.
 
 #include "models/rules/gossip.hpp"
 

@@ -1,5 +1,7 @@
 // The update rule of gradient tracking, in which each node estimates the mean
-// gradient of all nodes. The header gives the equations.
+// gradient of all nodes. `mixed` is the weighted average of the node's and its
+// neighbors' estimates. Adding the change of the local gradient gives the new
+// estimate, `tracker`.
 
 #include "models/rules/gradient_tracking.hpp"
 

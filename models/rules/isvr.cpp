@@ -1,5 +1,11 @@
 // The update rules of PDMM-ISVR and ADMM-ISVR (implicit stochastic variance
-// reduction).
+// reduction: Niwa et al., ICML 2021). With z_j the dual variable from each of
+// the node's E neighbors, and a_j the sign of that edge:
+//
+//     w = (w/lr - gamma g + eta sum_j a_j z_j) / (1/lr + E eta)
+//
+// The option `piw` is the weight of the duals, from which eta follows. `run` in
+// dual_edge.cpp applies the step.
 
 #include "models/rules/isvr.hpp"
 
@@ -25,7 +31,7 @@ void step_with(const isvr_options& options, double learning_rate,
   auto gamma = options.use_gcoef
                  ? 1 - learning_rate * eta * degree * (steps / options.piw - 1)
                  : 1.0;
-  // Divide the update of isvr.hpp through, which gives one factor per vector.
+  // Divide the update through, which gives one factor per vector.
   auto denominator = 1 / learning_rate + neighbors * eta;
   run(step, {0, step.next.numel()},
       {.weights = 1 / learning_rate / denominator,
@@ -61,13 +67,15 @@ double isvr_eta(const isvr_options& options, double learning_rate,
 void pdmm_isvr(const isvr_options& options, double learning_rate,
                const at::Tensor& weights, const at::Tensor& gradient,
                std::span<const dual_edge> edges, const at::Tensor& next) {
-  step_with(options, learning_rate, {weights, gradient, edges, next, false});
+  step_with(options, learning_rate,
+            {weights, gradient, edges, next, /*averaging=*/false});
 }
 
 void admm_isvr(const isvr_options& options, double learning_rate,
                const at::Tensor& weights, const at::Tensor& gradient,
                std::span<const dual_edge> edges, const at::Tensor& next) {
-  step_with(options, learning_rate, {weights, gradient, edges, next, true});
+  step_with(options, learning_rate,
+            {weights, gradient, edges, next, /*averaging=*/true});
 }
 
 } // namespace caps

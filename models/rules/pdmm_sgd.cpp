@@ -1,5 +1,6 @@
-// The update rule of PDMM-SGD (Niwa et al., KDD 2020). The header gives the
-// equations.
+// The update rules of PDMM-SGD and ADMM-SGD (Niwa et al., KDD 2020), in which
+// neighbors exchange dual variables. This file computes the coefficients of the
+// equations in the header, and `run` in dual_edge.cpp applies them.
 
 #include "models/rules/pdmm_sgd.hpp"
 
@@ -77,7 +78,7 @@ void pdmm_sgd(const pdmm_sgd_options& options, double learning_rate,
               const at::Tensor& gradient, std::span<const dual_edge> edges,
               const at::Tensor& next) {
   step_with(options, learning_rate, layout,
-            {weights, gradient, edges, next, false});
+            {weights, gradient, edges, next, /*averaging=*/false});
 }
 
 void admm_sgd(const pdmm_sgd_options& options, double learning_rate,
@@ -85,7 +86,7 @@ void admm_sgd(const pdmm_sgd_options& options, double learning_rate,
               const at::Tensor& gradient, std::span<const dual_edge> edges,
               const at::Tensor& next) {
   step_with(options, learning_rate, layout,
-            {weights, gradient, edges, next, true});
+            {weights, gradient, edges, next, /*averaging=*/true});
 }
 
 } // namespace caps

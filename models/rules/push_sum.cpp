@@ -1,5 +1,7 @@
 // The arithmetic of push-sum, which averages over a directed graph. A node's
-// mass is a weighted parameter vector x and its weight y.
+// mass is a weighted parameter vector x and its weight y. It splits the mass
+// equally among itself and its out-neighbors, and adds up what it receives. The
+// ratio z = x/y is its model, and converges to the mean.
 
 #include "models/rules/push_sum.hpp"
 

@@ -1,5 +1,7 @@
-// Stores a node's parameters, gradients and buffers (BatchNorm statistics) as
-// contiguous tensors.
+// Stores a node's parameters, gradients and buffers as contiguous tensors.
+// `buffers_` holds the buffers that nodes average, such as BatchNorm
+// statistics. `local_` holds the others: first the counters, then the tensors
+// that never leave the node, such as personal parameters.
 
 #include "models/tensor/parameter_vector.hpp"
 
@@ -77,6 +79,8 @@ at::Tensor parameter_vector::all_buffers() const {
                                    : buffers_.read();
 }
 
+/// Repairs the `mean` of several nodes' buffers: integers and counters must not
+/// be averaged, so they get the values of the `first` node.
 at::Tensor keep_counters(const parameter_layout& layout, at::Tensor mean,
                          const at::Tensor& first) {
   for (const auto& buffer : layout.buffers())

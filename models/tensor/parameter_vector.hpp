@@ -48,8 +48,8 @@ public:
   flat_buffer& buffers() noexcept { return buffers_; }
   const flat_buffer& buffers() const noexcept { return buffers_; }
 
-  /// The other buffers, with the personal parameters. Protocols must not send
-  /// them.
+  /// The other buffers, with the personal parameters, which each node trains
+  /// for itself. Protocols must not send them.
   flat_buffer& local() noexcept { return local_; }
   const flat_buffer& local() const noexcept { return local_; }
 

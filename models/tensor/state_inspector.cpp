@@ -30,7 +30,8 @@ void state_inspector::real(std::string_view name, double& value) {
 
 void state_inspector::bytes(std::string_view name, std::string& value) {
   std::vector<uint8_t> content(value.begin(), value.end());
-  add(name, at::tensor(at::ArrayRef<uint8_t>{content}, at::kByte), true);
+  add(name, at::tensor(at::ArrayRef<uint8_t>{content}, at::kByte),
+      /*is_opaque=*/true);
 }
 
 void state_inspector::integers(std::string_view name,

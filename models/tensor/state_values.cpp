@@ -1,5 +1,7 @@
 // Saves and restores values of common types through a `state_visitor`, for
-// snapshots.
+// snapshots. Each function serves both directions: the visitor either reads the
+// value or overwrites it. An inspector is a visitor that only displays state,
+// so it gets more readable forms.
 
 #include "models/tensor/state_values.hpp"
 

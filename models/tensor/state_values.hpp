@@ -1,5 +1,7 @@
-// Saves and restores values of common types through a `state_visitor`, for
-// snapshots.
+// Helpers for `visit_state` functions: they save or restore common types for
+// snapshots, through the few primitives of `state_visitor`. A
+// `state_inspector`, which only displays state, is shown the elements of a
+// container without extra fields for its size or keys.
 
 #pragma once
 
@@ -18,10 +20,6 @@
 #include <vector>
 
 namespace caps {
-
-// Helpers for `visit_state` functions: they save or restore common types
-// through the few primitives of `state_visitor`. A `state_inspector` is shown
-// only the elements of a container, without extra fields for its size or keys.
 
 void visit_value(state_visitor& visitor, std::string_view name, bool& value);
 

@@ -1,4 +1,5 @@
-// Selects a subset of a model's tensors, with one flag per tensor.
+// Selects a subset of a model's tensors, with one flag per tensor. Its main use
+// is to mark the tensors that got no gradient.
 
 #pragma once
 

@@ -17,6 +17,8 @@ double add_batch_summary(gradient_summary& total,
   auto weight = total.weight() + next.weight();
   total.samples += next.samples;
   total.correct += next.correct;
+  // A Python task may give a batch a fractional weight in place of its number
+  // of samples.
   if (total.fractional_count || next.fractional_count)
     total.fractional_count = weight;
   auto fraction = next.weight() / weight;
@@ -39,6 +41,7 @@ gradient_summary accumulate_gradient(gradient_tensors& tensors, size_t batches,
   auto missing = tensors.missing;
   for (size_t i = 1; i < batches; ++i) {
     auto fraction = add_batch_summary(total, compute(tensors, i));
+    // A tensor lacks a gradient only if no batch has given it one.
     intersect(missing, tensors.missing);
     // A running mean needs no total, which is known only after the last batch.
     if (!sums_loss)

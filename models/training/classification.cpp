@@ -23,8 +23,9 @@ model_prediction predict_batch(const net& model, const at::Tensor& weights,
   at::NoGradGuard no_grad;
   auto parameters = parameter_views(model.layout(), weights);
   auto statistics = buffer_views(model.layout(), buffers);
-  return {model.forward({parameters, statistics, false, {}},
-                        samples.input.to(weights.device())),
+  return {model.forward(
+            {parameters, statistics, /*training=*/false, /*generator=*/{}},
+            samples.input.to(weights.device())),
           samples.target.to(weights.device())};
 }
 

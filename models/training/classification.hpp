@@ -34,7 +34,7 @@ model_prediction predict_batch(const net& model, const at::Tensor& weights,
                                const at::Tensor& buffers, const batch& samples);
 
 /// Returns the confusion matrix of the argmax predictions.
-/// @pre `got.output` holds logits of shape [n, classes]
+/// @pre `prediction.output` holds logits of shape [n, classes]
 confusion_matrix confusion_of(const model_prediction& prediction);
 
 /// Returns the fraction of tokens [n, length] that have the largest of their

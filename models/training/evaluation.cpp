@@ -1,4 +1,6 @@
-// Computes a model's loss and accuracy.
+// Computes a model's loss and accuracy. The samples are split into chunks that
+// can run in parallel. Each chunk yields sums, which `combine` adds and
+// `to_evaluation` turns into means. `top` is the k of the top-k accuracy.
 
 #include "models/training/evaluation.hpp"
 

@@ -1,4 +1,4 @@
-// Detects NaN and infinity in a model.
+// Detects NaN and infinity in a model's buffers, such as BatchNorm statistics.
 
 #include "models/training/finite.hpp"
 

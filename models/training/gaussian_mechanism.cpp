@@ -1,6 +1,7 @@
 // The building blocks of the subsampled Gaussian mechanism, which DP-SGD (Abadi
 // et al. 2016) applies to gradients and DP-FedAvg (McMahan et al. 2018) to
-// updates.
+// updates. Private refers to differential privacy here. To release a sum means
+// to add noise to it, after which it may be shown to others.
 
 #include "models/training/gaussian_mechanism.hpp"
 

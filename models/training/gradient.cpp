@@ -40,7 +40,8 @@ gradient_summary by_autograd(const net& model, const gradient_tensors& tensors,
   }
   auto buffers = buffer_views(layout, tensors.buffers);
   at::AutoGradMode with_grad{true};
-  auto output = model.forward({leaves, buffers, true, generator}, data.input);
+  auto output = model.forward({leaves, buffers, /*training=*/true, generator},
+                              data.input);
   auto loss = model.loss(output, data.target);
   loss.backward();
   gradient_summary result;

@@ -21,8 +21,8 @@ struct gradient_tensors {
   at::Tensor buffers;
   /// Output: the tensors without a gradient, for which `gradient` holds zeros.
   tensor_mask missing{};
-  /// Output if `step_request::measures_norm`: the L2 norm of the shared
-  /// parameters' gradient.
+  /// Output if `step_request::measures_norm`: the L2 norm of the gradient,
+  /// without the parameters that are personal to the node.
   double norm = 0;
 };
 

@@ -1,4 +1,6 @@
-// A task that runs a C++ model on the calling thread.
+// Adapts a model written in C++ (`net`) to `task`, the interface through which
+// nodes train, evaluate and save any model. It computes on the calling thread,
+// unlike a Python task.
 
 #include "models/training/native_task.hpp"
 

@@ -8,7 +8,8 @@ namespace caps {
 
 /// Returns a task that runs a C++ model on the calling thread.
 /// @param start initial values; by default those supplied with the model
-/// @param layout the model's layout with other roles; by default its own
+/// @param layout the model's layout with the overrides of
+/// `model.parameter_roles`; by default its own
 std::shared_ptr<const task>
 make_native_task(std::shared_ptr<const net> model, preset_weights start = {},
                  std::shared_ptr<const parameter_layout> layout = nullptr);

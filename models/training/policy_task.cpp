@@ -1,5 +1,8 @@
 // Applies `model.tensors`, which makes each tensor shared, personal to a node,
-// or frozen.
+// or frozen. It wraps a task so that the parameter vector, which protocols
+// exchange, holds only the shared tensors. A node trains its personal tensors
+// for itself and stores them among its buffers. The frozen ones are stored
+// once, here. "Whole" refers to the wrapped model's vectors.
 
 #include "models/training/policy_task.hpp"
 
@@ -208,6 +211,8 @@ public:
 
   gradient_summary step_gradient(gradient_tensors& tensors,
                                  const step_request& request) const override {
+    // A Python model accumulates and clips in its executor process, so it gets
+    // the whole step. Otherwise the base class does that, through `gradient`.
     if (!describe().has_executors)
       return task::step_gradient(tensors, request);
     gradient_summary result;

@@ -1,5 +1,7 @@
-// The interface through which nodes train and evaluate a model, whether it is
-// written in C++ or in Python.
+// The default implementations of `task`, the interface through which nodes
+// train and evaluate a C++ or Python model. One optimizer step accumulates the
+// gradients of its mini-batches and clips the result. `train`, which takes
+// steps inside a Python process (an executor), exists only for Python tasks.
 
 #include "models/training/task.hpp"
 
@@ -16,7 +18,7 @@ gradient_summary evaluate_step(const task& model,
   gradient_summary total;
   for (const auto& next : request.batches) {
     auto sum = model.evaluate(tensors.weights, tensors.buffers, next.data,
-                              next.samples, 1);
+                              next.samples, /*top=*/1);
     for (auto& metric : sum.metrics)
       metric.second /= sum.count;
     add_batch_summary(total, {.loss = sum.loss / sum.count,

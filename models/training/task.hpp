@@ -1,6 +1,7 @@
 // The interface through which nodes train and evaluate a model, whether it is
 // written in C++ or in Python. In shapes, P counts the shared parameters, Q the
-// personal parameters and B the buffer elements.
+// personal ones, which each node trains for itself, and B the buffer elements.
+// An executor is a Python process that runs a Python task.
 
 #pragma once
 

@@ -1,5 +1,7 @@
 // The evaluation of one model on a set of samples, divided into jobs that may
-// run concurrently and in any order without changing the result.
+// run concurrently and in any order without changing the result. Job 0 computes
+// the metrics that need all samples at once, such as macro-F1. Each other job
+// evaluates one batch.
 
 #include "models/training/task_evaluation.hpp"
 

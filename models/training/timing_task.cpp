@@ -1,5 +1,6 @@
-// A task with the tensors of `model` that computes nothing, for runs that
-// predict only time and traffic.
+// Wraps a model in a task that skips its forward and backward passes, for runs
+// that predict only time and traffic. The loss is 0. The gradients are small
+// random numbers, so that compressors still get realistic input.
 
 #include "models/training/timing_task.hpp"
 

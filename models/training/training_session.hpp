@@ -1,3 +1,6 @@
+// The interface with which a node takes several optimizer steps inside an
+// executor, the Python process that runs its task; see `task::train`.
+
 #pragma once
 
 #include "models/optim/optimizer.hpp"
@@ -16,7 +19,8 @@ namespace caps {
 struct session_step;
 struct step_request;
 
-/// The parameters that a scenario's policies exclude from a node's weights.
+/// The parameters that `model.tensors` keeps out of the weights that nodes
+/// exchange: those that each node trains for itself, and those not trained.
 /// Null stands for none.
 struct unshared_parameters {
   const parameter_layout* personal = nullptr;
@@ -29,6 +33,7 @@ struct step_record {
   gradient_summary summary{};
   /// Marks the shared parameters that got no gradient; see `gradient_tensors`.
   tensor_mask missing{};
+  /// The L2 norm of the gradient, if the request `measures_norm`.
   double norm = 0;
   /// Bytes that the optimizers have read and written.
   double memory_traffic = 0;
@@ -82,8 +87,8 @@ struct training_request {
   std::function<void(training_session&)> work{};
   step_correction correction{};
   unshared_parameters unshared{};
-  /// Whether the node may not need the result. A failure then has no effect on
-  /// other kinds of requests.
+  /// Whether the steps are taken ahead of time, so that the node may not need
+  /// them. A failure then has no effect on other kinds of requests.
   bool is_speculative = false;
 };
 

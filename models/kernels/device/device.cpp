@@ -1,4 +1,6 @@
-// Selects the CPU or GPU on which a run computes.
+// Resolves a device name to the CPU or GPU on which a run computes, and turns
+// on deterministic kernels for a GPU. Also tells whether autograd survives a
+// fork, which it does only without such devices.
 
 #include "models/kernels/device/device.hpp"
 
@@ -52,11 +54,11 @@ std::string describe_gpus() {
 
 c10::Device with_deterministic_kernels(c10::Device device) {
   // cuBLAS reads this at startup and needs it for deterministic reductions.
-  ::setenv("CUBLAS_WORKSPACE_CONFIG", ":4096:8", 0);
+  ::setenv("CUBLAS_WORKSPACE_CONFIG", ":4096:8", /*overwrite=*/0);
   auto& settings = at::globalContext();
   settings.setBenchmarkCuDNN(false);
   settings.setDeterministicCuDNN(true);
-  settings.setDeterministicAlgorithms(true, true);
+  settings.setDeterministicAlgorithms(true, /*warn_only=*/true);
   return device;
 }
 

@@ -1,4 +1,5 @@
-// Evaluates a model's loss on a plane in parameter space.
+// Evaluates a model's loss on a plane in parameter space, one point (a, b) at a
+// time, for the plots of `caps_runtime landscape`.
 
 #include "models/training/landscape/plane_losses.hpp"
 
@@ -21,7 +22,8 @@ evaluation_sum plane_losses::at(double a, double b) const {
   auto weights = point_of(plane_, a, b);
   std::vector<evaluation_sum> sums;
   for (auto chunk : evaluation_chunks(indices_, batch_size_))
-    sums.push_back(model_->evaluate(weights, buffers_, *data_, chunk, 1));
+    sums.push_back(
+      model_->evaluate(weights, buffers_, *data_, chunk, /*top=*/1));
   return combine(sums);
 }
 
