@@ -1,5 +1,6 @@
 // Declares the commands that set up a cluster of hosts, join or leave it, and
-// show its status.
+// show its status. The head is the process that coordinates a run on several
+// hosts.
 
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"

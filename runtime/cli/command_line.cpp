@@ -104,9 +104,10 @@ bool is_python_command(const CLI::App& app, const std::string& name) {
   });
 }
 
-/// Joins "step" and "5" in `--at step 5` into one argument, so that users need
-/// no quotes. We cannot declare `--at` with one or two values instead: in `--at
-/// 5 runs/ring3`, it would take the recording as its second value.
+/// Joins "step" and "5" in `--at step 5`, a position in a recording, into one
+/// argument, so that users need no quotes. We cannot declare `--at` with one or
+/// two values instead: in `--at 5 runs/ring3`, it would take the recording as
+/// its second value.
 void join_position_words(std::vector<std::string>& arguments) {
   // The arguments of `launch` may belong to the user's script.
   if (arguments.empty() || arguments.front() == "launch")
@@ -189,6 +190,8 @@ exit_code command_line::execute() const {
   return actions_.at(selected.empty() ? &app_ : selected.front())();
 }
 
+/// Loads the plugins, and sets the policy that decides whether code named by a
+/// scenario may run.
 components command_line::load_components(const common_options& options) {
   auto result = built_in_components();
   for (const auto& file : options.plugins)

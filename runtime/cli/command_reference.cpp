@@ -1,4 +1,7 @@
-// Generates the reference and the shell completions of the command line.
+// Extracts plain descriptions of all commands and options from the CLI11
+// parser. The short help, the man page and the shell completions are generated
+// from them. CLI11 marks hidden entries by an empty group, and these are left
+// out.
 
 #include "runtime/cli/command_reference.hpp"
 

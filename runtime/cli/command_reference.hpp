@@ -1,4 +1,5 @@
-// Generates the reference and the shell completions of the command line.
+// Describes the commands and options of `caps_runtime`, and generates the man
+// page and the shell completions from that description.
 
 #pragma once
 

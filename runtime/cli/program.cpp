@@ -31,7 +31,7 @@ void run_program(int argc, char** argv) {
   install_terminate_handler();
   ignore_sigxfsz();
   exit_immediately(run_guarded_main([&cli] {
-    ensure_threads(0, available_cores());
+    ensure_threads(/*computing=*/0, /*others=*/available_cores());
     init_math_threads();
     use_batch_scheduling();
     return cli.execute();

@@ -1,4 +1,6 @@
-// Declares the commands that debug, compare, check or merge recordings.
+// Declares the commands that debug, compare, check or merge recordings. A
+// recording is the file run.caps with a run's events. A position is a point in
+// it, such as a step or a time, and a part is the recording of one process.
 
 #include "runtime/cli/command_line.hpp"
 #include "runtime/cli/shared_flags.hpp"

@@ -1,4 +1,7 @@
-// Identifies the CPU kernels that the math libraries use.
+// Identifies and selects the CPU kernels of the math libraries (OpenBLAS,
+// LibTorch, oneDNN). Kernels differ in their rounding, so a recording stores
+// them and a replay needs the same ones. The libraries choose at load time, so
+// switching re-executes the program with other environment variables.
 
 #include "runtime/os/cpu_kernels.hpp"
 

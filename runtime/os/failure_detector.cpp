@@ -1,4 +1,6 @@
-// Computes the heartbeat timeout after which a peer is considered failed.
+// Computes the heartbeat timeout after which a peer is considered failed. The
+// peer is another process. The timeout is fixed, or adapts to the median and
+// spread of the recent intervals between heartbeats.
 
 #include "runtime/os/failure_detector.hpp"
 

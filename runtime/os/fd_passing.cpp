@@ -1,4 +1,6 @@
-// Passes file descriptors between processes over Unix sockets.
+// Passes file descriptors between processes over Unix sockets. `send_fd` tags a
+// single descriptor with a `number`, such as that of the process that it leads
+// to.
 
 #include "runtime/os/fd_passing.hpp"
 

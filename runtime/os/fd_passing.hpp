@@ -1,4 +1,5 @@
-// Passes file descriptors between processes over Unix sockets.
+// Passes file descriptors between local processes over a Unix socket
+// (SCM_RIGHTS).
 
 #pragma once
 
@@ -10,9 +11,6 @@
 #include <vector>
 
 namespace caps {
-
-// Passes file descriptors between local processes over a Unix socket
-// (SCM_RIGHTS).
 
 /// A received descriptor, which the caller must close, and the sender's tag for
 /// it.

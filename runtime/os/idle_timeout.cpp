@@ -1,4 +1,6 @@
-// A timeout that counts only the time in which the awaited work is idle.
+// A timeout that counts only the time in which the awaited work is idle. It
+// therefore expires for a deadlocked process, but not for a slow one. The file
+// also reads from /proc whether processes are busy, and their CPU time.
 
 #include "runtime/os/idle_timeout.hpp"
 

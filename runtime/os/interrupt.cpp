@@ -1,4 +1,6 @@
-// Lets long operations stop when the user interrupts the command.
+// Lets long operations stop when the user interrupts the command. The first
+// SIGINT, SIGTERM or SIGHUP only sets a flag that they poll. A later SIGINT
+// exits at once.
 
 #include "runtime/os/interrupt.hpp"
 

@@ -1,5 +1,9 @@
 // Measures the memory of a run's processes through /proc, for its summary and
-// for the estimate of its resources.
+// for the estimate of its resources. Proportional set sizes (PSS) count shared
+// pages once but are slow to read, so cheap resident set sizes (RSS) fill the
+// time between them. The file also lists these processes. They include the
+// Python executors, which descend from a fork server that may belong to another
+// process.
 
 #include "runtime/os/memory_meter.hpp"
 

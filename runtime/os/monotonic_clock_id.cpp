@@ -1,4 +1,6 @@
-// Identifies this process's monotonic clock by boot ID and time namespace.
+// Identifies this process's monotonic clock by boot ID and time namespace. A
+// recording stores it, because timestamps are comparable only between processes
+// with the same ID.
 
 #include "runtime/os/monotonic_clock_id.hpp"
 

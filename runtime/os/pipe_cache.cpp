@@ -1,4 +1,7 @@
-// Keeps a copy in memory of a configuration file that was given as a pipe.
+// Keeps a copy in memory of a configuration file that was given as a pipe. A
+// pipe can be read only once, but the runtime may read the file again, even
+// after it re-executes itself. The copy is therefore found through the open
+// descriptors, not through a variable.
 
 #include "runtime/os/pipe_cache.hpp"
 

@@ -1,4 +1,7 @@
 // Finds a Python interpreter, and runs commands of the Python package with it.
+// These are commands such as reports and studies. One can replace this process,
+// run to its end with captured output, or keep running as a `python_service`
+// that answers line by line.
 
 #include "runtime/os/python_command.hpp"
 

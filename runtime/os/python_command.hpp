@@ -1,4 +1,9 @@
-// Finds a Python interpreter, and runs commands of the Python package with it.
+// Finds a Python interpreter, and runs the commands that the Python package
+// implements, such as reports, figures and studies (see
+// caps_runtime/_commands.py). A command runs on `python_interpreter()`. If that
+// is a plain `python3` without the needed libraries, it runs on the interpreter
+// for which ./bootstrap installed them. Commands find the runtime through
+// `CAPS_RUNTIME`, and import nothing from the current directory.
 
 #pragma once
 
@@ -10,13 +15,6 @@
 #include <vector>
 
 namespace caps {
-
-// Runs the commands that the Python package implements, such as reports,
-// figures and studies (see caps_runtime/_commands.py). A command runs on
-// `python_interpreter()`. If that is a plain `python3` without the needed
-// libraries, it runs on the interpreter for which ./bootstrap installed them.
-// Commands find the runtime through `CAPS_RUNTIME`, and import nothing from the
-// current directory.
 
 /// No interpreter can run a command. The message says what to install.
 class missing_python_error : public input_error {

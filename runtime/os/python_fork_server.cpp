@@ -1,5 +1,7 @@
-// A process that has imported PyTorch and forks Python executors on request;
-// see caps_runtime/_executor/process/fork_server.py.
+// Remembers how to reach the Python fork server, and tells child processes
+// through an environment variable. The server has imported PyTorch and forks
+// executors, the processes that run the user's Python code. It is started
+// elsewhere; see caps_runtime/_executor/process/fork_server.py for its code.
 
 #include "runtime/os/python_fork_server.hpp"
 

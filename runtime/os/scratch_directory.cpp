@@ -1,4 +1,6 @@
-// A private temporary directory that is deleted on destruction.
+// A temporary directory that is deleted on destruction. A lock file marks it as
+// in use, so that a later process can delete those that killed processes have
+// left.
 
 #include "runtime/os/scratch_directory.hpp"
 

@@ -1,5 +1,7 @@
 // Shows progress and handles interrupts while a run is being set up (loading
-// data, building the topology, creating nodes).
+// data, building the topology, creating nodes). A thread prints the stages that
+// take long. There are no results to save yet, so it also ends the process on
+// an interrupt, until `delegate_interrupts` leaves that to the run.
 
 #include "runtime/os/setup_phase.hpp"
 

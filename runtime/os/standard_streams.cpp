@@ -1,4 +1,5 @@
-// Console output for all commands.
+// Console output for all commands. A failed write does not abort a run: the
+// error is kept until `flush_standard_output`.
 
 #include "runtime/os/standard_streams.hpp"
 
@@ -17,7 +18,9 @@
 namespace caps {
 
 void ensure_standard_streams() {
-  // `open` returns the lowest free descriptor.
+  // Fill any closed standard stream with /dev/null, or else an output file
+  // would get its number and receive console output. `open` returns the lowest
+  // free descriptor.
   int descriptor = 0;
   do {
     descriptor = ::open("/dev/null", O_RDWR);

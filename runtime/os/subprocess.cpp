@@ -1,4 +1,7 @@
-// An external program, started without a shell and searched for in `PATH`.
+// Runs external programs without a shell: in the background, to their end with
+// captured output, or in place of this process. A child gets its own process
+// group, so that Ctrl-C reaches only the caller. The file also quotes words for
+// commands that are printed for the user.
 
 #include "runtime/os/subprocess.hpp"
 

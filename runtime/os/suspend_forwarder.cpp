@@ -1,4 +1,5 @@
-// Suspends and resumes a child together with this process on Ctrl-Z.
+// Suspends and resumes a child together with this process on Ctrl-Z. The
+// terminal does not signal children in other process groups.
 
 #include "runtime/os/suspend_forwarder.hpp"
 

@@ -1,4 +1,5 @@
-// The state of a TCP connection, as the kernel reports it (TCP_INFO).
+// Reads the state of a TCP connection from the kernel (TCP_INFO). The cluster's
+// transport uses it to count retransmissions and to judge a silent peer.
 
 #include "runtime/os/tcp_status.hpp"
 

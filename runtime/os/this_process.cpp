@@ -1,4 +1,6 @@
-// Attributes of the calling process for which POSIX has no interface.
+// Linux-specific queries and settings of the calling process: its name, its tie
+// to its parent, its memory limit, its cores and scheduling policy, and its
+// age.
 
 #include "runtime/os/this_process.hpp"
 

@@ -1,9 +1,10 @@
+// Linux-specific queries and settings of the calling process.
+
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
-/// Attributes of the calling process for which POSIX has no interface.
 namespace caps {
 
 /// Names this program even after its file has been replaced or deleted.

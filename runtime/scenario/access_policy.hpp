@@ -19,7 +19,7 @@ bool refuse_code(const resource& requested);
 
 /// Like `refuse_code`, but allows code that the user's own scenario names under
 /// the same key.
-/// @param resolved the result of `to_toml`
+/// @param resolved the user's own scenario as TOML text, with all keys explicit
 access_policy trust_code_in(std::string resolved);
 
 /// Returns a policy that asks on the terminal, once for each piece of code.

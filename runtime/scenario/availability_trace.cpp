@@ -1,4 +1,6 @@
-// Replays the comings and goings of real machines, such as spot instances.
+// Reads an availability trace: a CSV file of the times at which real machines,
+// such as spot instances, were added and removed. Planning turns each absence
+// of a node into a fault, so that the run replays the trace.
 
 #include "runtime/scenario/availability_trace.hpp"
 

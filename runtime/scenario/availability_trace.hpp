@@ -15,6 +15,7 @@ namespace caps {
 /// actors/membership/README.md for the format.
 struct availability_trace {
   std::string file;
+  /// The file's expected SHA-256.
   file_digest digest;
   /// Run time per unit of time in the file.
   std::chrono::nanoseconds unit = std::chrono::seconds{1};

@@ -12,8 +12,9 @@ namespace caps {
 
 namespace {
 
-/// The choices of `network.host_profile`. actors/network/host_costs.md tells
-/// how each was measured.
+/// The choices of `network.host_profile`, each as name, sync_overhead,
+/// message_overhead, host_rate and compression_rates.
+/// actors/network/host_costs.md tells how each was measured.
 const std::vector<host_cost_options>& host_profiles() {
   using namespace std::chrono_literals;
   static const std::vector<host_cost_options> all{

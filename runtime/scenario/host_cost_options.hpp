@@ -11,10 +11,14 @@ namespace caps {
 /// software spends on sending and compressing, apart from the transfer itself.
 /// Rates are text for `parse_bandwidth`, such as "1GB/s".
 struct host_cost_options {
-  /// Supplies the defaults of the other members.
+  /// Supplies the defaults of the other members: "ideal" (no costs), or the
+  /// measured costs of "caps", "gloo" or "hivemind".
   std::string profile = "ideal";
+  /// Delay per round, before a node sends its first tensors.
   std::chrono::nanoseconds sync_overhead{0};
+  /// Processing time per message at the sender.
   std::chrono::nanoseconds message_overhead{0};
+  /// How fast a host serializes, copies and sums the bytes that it sends.
   std::string rate = "unlimited";
   /// Rates by compressor, as an inline TOML table. A compressor that is not
   /// listed here has the profile's rate.

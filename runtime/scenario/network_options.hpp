@@ -45,15 +45,23 @@ struct network_options {
   std::string downlink = "unlimited";
   std::chrono::nanoseconds latency{0};
   double packet_loss = 0;
+  /// CSV file with the latency, bandwidth and packet loss between pairs of
+  /// hosts or sites; empty for none.
   std::string matrix;
+  /// The expected SHA-256 of that file.
   file_digest matrix_digest;
   double matrix_bandwidth_scale = 1;
   double matrix_latency_scale = 1;
   host_cost_options costs;
+  /// Throughput of one TCP connection.
   std::string connection_rate = "unlimited";
+  /// "cubic" or "bbr".
   std::string congestion_control = "cubic";
+  /// How connections share a link: "fifo" or "fair".
   std::string queueing = "fifo";
+  /// Bytes that a connection can send per round trip.
   int64_t max_window = int64_t{3} << 20;
+  /// Parallel TCP connections per pair of hosts.
   int64_t connections = 1;
   std::vector<host_options> hosts;
   std::vector<site_options> sites;

@@ -1,5 +1,7 @@
 // Parses, checks and generates the `key=value` settings that override a
-// scenario.
+// scenario. They come from `--set`. `settings_between` generates them from the
+// difference of two scenarios, so that the runtime can suggest a change as a
+// command line.
 
 #include "runtime/scenario/overrides.hpp"
 
@@ -33,7 +35,7 @@ std::string setting_text(const toml::node& value, bool is_nested = false) {
   if (const auto* items = value.as_array()) {
     std::vector<std::string> texts;
     for (const auto& item : *items)
-      texts.push_back(setting_text(item, true));
+      texts.push_back(setting_text(item, /*is_nested=*/true));
     return fmt::format("[{}]", fmt::join(texts, ","));
   }
   return value.is_floating_point() ? to_text(value.value_or(0.0))
@@ -64,8 +66,8 @@ std::string array_setting(const toml::table& scenario, std::string_view name) {
       for (const auto& [key, value] : *table.as_table())
         if (const auto* common = defaults.get(key);
             setting_text(value) != (common ? setting_text(*common) : ""))
-          keys.push_back(
-            fmt::format("{}={}", key.str(), setting_text(value, true)));
+          keys.push_back(fmt::format("{}={}", key.str(),
+                                     setting_text(value, /*is_nested=*/true)));
       entries.push_back(fmt::format("{{{}}}", fmt::join(keys, ",")));
     }
   return fmt::format("{}=[{}]", name, fmt::join(entries, ","));

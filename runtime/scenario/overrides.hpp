@@ -33,8 +33,9 @@ void reject_settings(const std::vector<std::string>& settings,
 /// Returns the settings that turn the scenario `before` into `after`. They have
 /// the same effect on the user's original files, from which `before` was
 /// resolved.
-/// @param before, after results of `to_toml` that have the same keys; only the
-///   entries of arrays of tables may be missing from `after`
+/// @param before, after scenarios as TOML text with all keys explicit. Both
+///   have the same keys; only the entries of arrays of tables may be missing
+///   from `after`.
 std::vector<std::string> settings_between(std::string_view before,
                                           std::string_view after);
 

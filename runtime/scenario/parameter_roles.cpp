@@ -1,5 +1,7 @@
-// A parameter role says what a tensor is for, such as "embedding" or "bias", so
-// that optimizers and compressors can treat it accordingly.
+// Applies `model.parameter_roles`, which overrides the roles of the parameters
+// that match glob patterns. A role says what a tensor is for, such as
+// "embedding" or "bias", so that optimizers and compressors can treat it
+// accordingly. `model.tensors` shares the parser of the pattern table.
 
 #include "runtime/scenario/parameter_roles.hpp"
 

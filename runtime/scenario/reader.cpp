@@ -1,4 +1,10 @@
-// Reads a scenario from TOML.
+// Reads a scenario from TOML; start at `read_layers`. The input is a stack of
+// layers: the included files, the file itself, and then each `--set`. A later
+// layer overrides the earlier ones. Plugins and Python code are loaded before
+// the tables are read, if the access policy allows it.
+//
+// A recorded scenario is one that a run has saved, and may be somebody else's.
+// [target] describes a large model whose costs the run simulates.
 
 #include "runtime/scenario/reader.hpp"
 

@@ -1,4 +1,7 @@
-// The configuration of one distributed training run.
+// The configuration of one distributed training run. `scenario::visit` declares
+// each table and key once, for the parser, the TOML writer and the generated
+// reference. A non-default value of a key that is marked as conflicting is an
+// error.
 
 #include "runtime/scenario/scenario.hpp"
 
@@ -42,6 +45,8 @@ progress_unit scenario::unit() const {
 }
 
 std::string scenario::model_name() const {
+  // `program` is set if the nodes run a user's own script (`caps_runtime
+  // launch`) in place of the scenario's model and data.
   if (auto program = protocol.factory()->program())
     return *program;
   return task.python.empty() ? model.name() : entry_point_name(task.python);
@@ -313,7 +318,9 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.tables(
     "edge", "Per-edge overrides of [link].", link_overrides.size(),
     [this](size_t entries) {
-      link_overrides.assign(entries, {0, 0, true, -1, link});
+      link_overrides.assign(
+        entries,
+        {/*from=*/0, /*to=*/0, /*bidirectional=*/true, /*weight=*/-1, link});
     },
     [this](size_t i, option_visitor& keys) {
       auto& edge = link_overrides[i];

@@ -65,7 +65,8 @@ struct node_fault {
   int64_t node = 0;
   /// Overrides `node` if not empty.
   std::vector<int64_t> nodes;
-  /// Endpoints of a single edge to cut, instead of `nodes`.
+  /// Endpoints of a single edge that a network partition cuts, instead of
+  /// `nodes`.
   std::vector<int64_t> link;
   std::string kind = "crash";
   std::chrono::nanoseconds at{0};
@@ -110,6 +111,8 @@ struct scenario {
 
   component<dataset_factory> data;
   std::string data_path;
+  /// Each node's own data files, with {node} for its id; empty to divide
+  /// `data_path` among the nodes.
   std::string node_path;
   std::vector<int64_t> node_sizes;
   std::string data_schema;
@@ -132,8 +135,10 @@ struct scenario {
   std::string tensors = "{}";
   std::string dtype = "float32";
   std::string device = "cpu";
+  /// The large model whose time and traffic are simulated, if any.
   target_options target;
 
+  /// The length of the run. The next three replace it if they are positive.
   int64_t epochs = 1;
   int64_t steps = 0;
   int64_t rounds = 0;
@@ -160,6 +165,7 @@ struct scenario {
   std::vector<node_fault> faults;
   bool elastic = false;
   std::string failure_timeout = "adaptive";
+  /// Whether edges are added if the live nodes become disconnected.
   bool heals = true;
   std::string departed_data = "keep";
   std::string state_from = "neighbor";
@@ -170,6 +176,7 @@ struct scenario {
   int64_t evaluation_every_steps = 0;
   std::chrono::nanoseconds evaluation_interval{0};
   bool evaluation_at_start = false;
+  /// Rounds between measurements of the consensus distance; 0 for none.
   int64_t rounds_every = 0;
   int64_t test_samples = 0;
   int64_t evaluation_batch_size = caps::evaluation_batch_size;
@@ -189,6 +196,7 @@ struct scenario {
   int64_t recording_every_steps = 0;
   int64_t recording_snapshots_per_epoch = 0;
   int64_t recording_steps = 10;
+  /// In bytes.
   int64_t recording_budget = int64_t{1} << 30;
 
   int64_t checkpoint_every = 0;

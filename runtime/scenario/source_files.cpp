@@ -1,4 +1,7 @@
-// A run keeps copies of the user's Python files in its directory.
+// A run keeps copies of the user's Python files in its directory. This file
+// collects them while they are loaded, and lists them in an index of checksums.
+// Commands that execute the run again, such as `replay`, read them back as the
+// `kept` files, so that later edits do not change the result.
 
 #include "runtime/scenario/source_files.hpp"
 

@@ -1,5 +1,7 @@
 // Turns the table [target] into the tensor shapes and FLOPs from which the
-// simulator predicts a large model's costs.
+// simulator predicts a large model's costs. That model, the target, is never
+// allocated; the run trains a small proxy model. A target given as a Hugging
+// Face config or a Python function is inspected once, in Python.
 
 #include "runtime/scenario/target_reader.hpp"
 

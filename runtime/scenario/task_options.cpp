@@ -1,5 +1,7 @@
 // The table [task], which names a Python function that supplies the model, data
-// and loss in place of [model] and [data].
+// and loss in place of [model] and [data]. The file also declares the keys that
+// select a Python protocol, and parses the entry points of both: "file.py:name"
+// or "module:name".
 
 #include "runtime/scenario/task_options.hpp"
 

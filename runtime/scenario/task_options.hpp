@@ -1,3 +1,6 @@
+// The scenario keys that name the user's Python code, a task or a protocol. An
+// entry point is "file.py:name" or "module:name".
+
 #pragma once
 
 #include "messages/base/file_digest.hpp"
@@ -17,9 +20,11 @@ constexpr auto task_data_name = "task data";
 struct task_options {
   /// "file.py:function" or "module:function"; empty without a Python task.
   std::string python;
+  /// The expected SHA-256 of that file.
   file_digest digest;
   /// Keyword arguments of the function, as an inline TOML table.
   std::string arguments = "{}";
+  /// Mixed precision: "none", "bfloat16" or "float16".
   std::string autocast = "none";
   /// Time limit of one request to a Python executor; zero for none.
   std::chrono::nanoseconds timeout = std::chrono::minutes{10};

@@ -1,5 +1,7 @@
 // Decides for each tensor of a model whether the nodes share it, keep it to
-// themselves or freeze it, from the patterns of `model.tensors`.
+// themselves or freeze it, from the patterns of `model.tensors`. A parameter is
+// shared, frozen, or personal: each node trains its own. A buffer is averaged
+// between nodes, or local to each.
 
 #include "runtime/scenario/tensor_policies.hpp"
 
@@ -203,6 +205,8 @@ tensor_policies resolve_tensor_policies(const parameter_layout& layout,
     auto policy = chosen_policy(rules, subjects[index], index);
     if (policy != tensor_policy::shared)
       buffer.policy = policy;
+    // A buffer that a pattern makes local never leaves its node. One that is
+    // local only by default, such as a counter, may still be copied.
     buffer.is_private = policy == tensor_policy::local;
     ++index;
   }

@@ -1,4 +1,6 @@
-// Writes a scenario back as TOML.
+// Writes a scenario back as TOML with every key explicit, as a run saves it in
+// scenario.toml. The same traversal also looks up the value of one key, and
+// lists the files that a scenario names.
 
 #include "runtime/scenario/writer.hpp"
 
@@ -155,6 +157,8 @@ public:
 
   /// Empty to write all tables.
   std::string_view only_table;
+  /// Whether the nodes run a user's own script (`caps_runtime launch`), to
+  /// which tables such as [model] and [data] do not apply.
   bool is_for_program = false;
   std::string out;
   std::map<std::string, std::string> paths;

@@ -12,8 +12,8 @@
 
 namespace caps {
 
-/// The tables that do not apply to a launched program, which has its own model,
-/// data and training loop.
+/// The tables that do not apply to a script that `caps_runtime launch` runs,
+/// which has its own model, data and training loop.
 inline constexpr std::array tables_replaced_by_program{
   "task",      "data",        "partition", "model",    "target",  "training",
   "optimizer", "lr_schedule", "topology",  "stopping", "privacy", "checkpoint"};

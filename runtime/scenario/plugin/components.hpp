@@ -1,3 +1,7 @@
+// What the scenario parser needs besides the text: the registries of selectable
+// components, and the policy that guards the files and code that a scenario
+// names.
+
 #pragma once
 
 #include "actors/node/protocol.hpp"

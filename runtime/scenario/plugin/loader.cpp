@@ -1,4 +1,7 @@
-// Loads a plugin and registers its components.
+// Loads a plugin and registers its components. A plugin is a shared library
+// with a user's protocols, models or other components. Its bytes are checked
+// before it is opened, including the ABI fingerprint: a text in the file that
+// lists the compiler and library versions.
 
 #include "runtime/scenario/plugin/loader.hpp"
 

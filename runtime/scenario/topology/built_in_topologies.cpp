@@ -199,8 +199,10 @@ registry<topology_factory> built_in_topologies() {
     {"chain", "path: a ring without the closing edge", maker<chain>()});
   result.add({"star", "connects node 0 to all others", maker<star>()});
   result.add({"full", "complete graph", maker<full>()});
-  result.add({"grid", "2-D grid in row-major order", maker<grid>(false)});
-  result.add({"torus", "2-D grid with wraparound", maker<grid>(true)});
+  result.add(
+    {"grid", "2-D grid in row-major order", maker<grid>(/*wraps=*/false)});
+  result.add(
+    {"torus", "2-D grid with wraparound", maker<grid>(/*wraps=*/true)});
   result.add({"erdos_renyi",
               "random graph with independent, equally likely edges",
               erdos_renyi});

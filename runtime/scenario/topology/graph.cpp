@@ -1,4 +1,6 @@
-// A communication topology, as sorted out-neighbor lists without self-loops.
+// A communication topology, as sorted out-neighbor lists without self-loops. It
+// says which nodes exchange messages. This file builds such a graph edge by
+// edge, and tests whether it is connected.
 
 #include "runtime/scenario/topology/graph.hpp"
 
