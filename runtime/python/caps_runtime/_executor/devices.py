@@ -1,4 +1,8 @@
-"""Places an executor on one of the host's accelerators."""
+"""Selects the accelerator of an executor, and reads scalars from it.
+
+An executor is one of the Python processes that run a task. Executor i takes device i modulo the
+number of devices, so the executors of a host spread over its GPUs.
+"""
 
 from __future__ import annotations
 

@@ -18,7 +18,12 @@ class ProtocolError(Exception):
 
 
 def format_error(error: BaseException, role: str = "task") -> str:
-    """Returns a summary line and the traceback without the executor's own frames."""
+    """Returns a summary line and the traceback without the executor's own frames.
+
+    `role` names the user's code in the summary, as in "the task raised ValueError". The executor's
+    own errors get no traceback: a `TaskError` is only its message, and a `ProtocolError` also names
+    the user's line.
+    """
     if isinstance(error, TaskError):
         return str(error)
     report = traceback.TracebackException.from_exception(error)

@@ -132,7 +132,7 @@ def prefault(memory: mmap.mmap, start: int, size: int) -> None:
 
 
 def has_copied_pages(addresses: range) -> bool:
-    """Whether this process has written to a part of a copy-on-write mapping of a file."""
+    """Whether this process has written to these addresses of a copy-on-write file mapping."""
     first, last = addresses[0] // mmap.PAGESIZE, addresses[-1] // mmap.PAGESIZE
     entries = os.pread(_page_map(os.getpid()), 8 * (last + 1 - first), 8 * first)
     return bool(entries[7::8].translate(None, _UNCOPIED_PAGES))

@@ -1,7 +1,10 @@
 """Opens a task's training and test sets, and reads their samples by index.
 
-Each of the two is a split. A `Split` is an ordinary map-style dataset, a `PrivateSplit` is built
-only where its node runs, and a `StreamSplit` is iterable.
+Each of the two is a split, and its parts are the user's datasets: one per node, or one for all. A
+`Split` is map-style, and a `StreamSplit` is iterable. A `PrivateSplit` is for data that only a
+node's own host has, whether or not the run uses differential privacy.
+
+The module also hashes the data, so that hosts and resumed runs detect a change, and builds batches.
 """
 
 from __future__ import annotations
@@ -54,6 +57,7 @@ def open_splits(
     splits: dict[str, Split | PrivateSplit | StreamSplit] = {}
     warnings: dict[str, list[str]] = {"train": [], "test": []}
     fixed_train = []
+    # `data.node_sizes` lists the nodes' sample counts, and so declares their data private.
     if settings.node_sizes:
         splits["train"] = PrivateSplit(task, settings, device)
     else:
@@ -226,7 +230,7 @@ class PrivateSplit:
         self._loaded: dict[int, tuple[Split, Generators]] = {}
         self._streams: dict[int, StreamReader] = {}
         self._digests: dict[int, tuple[int, list[str]]] = {}
-        #: Checks each dataset before its first use in a private run.
+        #: Checks each dataset before its first use in a run with differential privacy.
         self.overlap: OverlapCheck | None = None
         self._warnings: dict[int, list[str]] = {}
 

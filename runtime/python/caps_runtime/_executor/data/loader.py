@@ -59,10 +59,10 @@ class Loader:
         return np.split(epoch.samples, epoch.ends[:-1])[index % len(epoch.ends)].tolist()
 
     def epoch(self, node: int, shard: np.ndarray, number: int) -> Epoch:
-        """Returns a node's batches in one epoch.
+        """Returns a node's batches in one epoch. `shard` holds the indices of its samples.
 
-        A stream has no sample indices, so each of its batches is given by its position in the
-        stream.
+        A stream (an iterable dataset) has no sample indices, so each of its batches is given by
+        its number in the stream. `read` gets that number as the request's only sample.
         """
         if reader := self._split.reader(node):
             if self._samplers is not None:
@@ -84,7 +84,7 @@ class Loader:
     def read(
         self, request: Request, upcoming: Sequence[LaterBatch], generators: Generators
     ) -> tuple[Any, int]:
-        """Returns a batch and its size.
+        """Returns a batch and its size. `upcoming` lists the node's next batches, to prefetch.
 
         The generators end in the same state with and without prefetching, so the model's dropout
         does not depend on ``Task.prefetch``.

@@ -62,7 +62,7 @@ class OverlapCheck:
         """Checks more nodes' datasets against the earlier ones, and returns warnings.
 
         Raises TaskError for a repeated sample. It also does for any of `shard_warnings`, the
-        findings of `shard_checks`, because a private run cannot tolerate a possible overlap.
+        findings of `shard_checks`, because differential privacy tolerates no possible overlap.
         """
         if self._per_sample and any(map(is_stream, datasets.values())):
             raise TaskError(

@@ -59,7 +59,10 @@ class Prefetcher:
         atexit.register(self.close)
 
     def read(self, request: Request, upcoming: Sequence[Request], is_stream: bool) -> Any:
-        """Returns `read(request)`, and starts on the same node's `upcoming` requests."""
+        """Returns `read(request)`, and starts on the same node's `upcoming` requests.
+
+        `is_stream` says that the node's dataset is iterable, and so can be read only in order.
+        """
         node, wanted = request.node, [request, *upcoming]
         self._served += 1
         _, pending = self._pending.pop(node, (0, {}))

@@ -1,4 +1,8 @@
-"""Runs ``Task.sampler`` and ``Task.batch_sampler``."""
+"""Runs ``Task.sampler`` or ``Task.batch_sampler``, to list the batches of a node's epoch.
+
+The runtime asks for this list, and later names each batch by its sample indices. Any executor may
+get the request, so all must compute the same list.
+"""
 
 from __future__ import annotations
 

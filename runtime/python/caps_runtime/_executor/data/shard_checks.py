@@ -40,7 +40,7 @@ _SYNTHETIC_ADVICE = (
 
 
 def overlap_warnings(parts: Sequence[Any]) -> list[str]:
-    """Compares the nodes' training samples. Each part is a map-style dataset or a `Stream`."""
+    """Warns if the nodes share samples. `parts` has each node's dataset or `Stream`."""
     if len(parts := parts[:_MAX_NODES]) < 2:
         return []
     if not _share_samples([_probe(part, len(parts)) for part in parts]):
@@ -73,7 +73,7 @@ class NodeDataset:
 
         If the dataset is iterable, `stream` must be its `Stream`. A random selection is harmless if
         no other node uses the same source. To find that out, pass the other nodes' datasets as
-        `others`, or their sizes as `other_sizes` if the datasets are private.
+        `others`, or their sizes as `other_sizes` if only their own hosts can read them.
         """
         is_selected = False
         # Ignore exceptions, because the task's function may not work a second time.

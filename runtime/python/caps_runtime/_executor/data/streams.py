@@ -1,9 +1,9 @@
 """Reads training batches from iterable datasets, which are called streams here.
 
-A batch depends only on the node and on its position in the stream, so any executor can read it. A
-reader that is new, or already past that position, starts from the beginning and skips the earlier
-batches. Restoring the dataset's ``state_dict`` would be faster, but is not exact: Hugging Face's
-omits the shuffle buffer.
+A batch depends only on the node and on its position, the number of batches that the node has read
+before it. Any executor can thus read it. A reader that is new, or already past that position,
+starts from the beginning and skips the earlier batches. Restoring the dataset's ``state_dict``
+would be faster, but is not exact: Hugging Face's omits the shuffle buffer.
 """
 
 from __future__ import annotations
@@ -103,6 +103,7 @@ class Stream:
     def batches(self, size: int, drop_last: bool, part: int = 0, parts: int = 1) -> Iterator[list]:
         """Yields lists of every `parts`-th sample, pass after pass, as a DataLoader loop does.
 
+        Each pass starts at the sample `part`, which is the node's id if nodes share the stream.
         All readers see the same random numbers, whatever runs between two batches.
         """
         dataset = self._copy(self._pristine)
@@ -236,7 +237,8 @@ class StreamSplit:
 
     Either each node has its own stream, or the nodes take samples from one stream in turn.
 
-    Has the interface of `Split`, with one placeholder sample for each node.
+    It has the interface of `Split`. A stream's samples have no indices, so `size` and `node_sizes`
+    count one placeholder sample per node. The real sizes are in `stream_sizes`; 0 if unknown.
     """
 
     def __init__(self, parts: Sequence[Any], is_per_node: bool, settings: Settings) -> None:

@@ -42,7 +42,7 @@ class EvaluationDryRun:
         self._batch_size = min(batch_size, count)
 
     def directions(self) -> dict[str, bool]:
-        """See `WholeSetMetrics.directions`."""
+        """Returns ``higher_is_better`` for each whole-set metric that declares it."""
         return self._whole_set.directions(
             batch for batch, _ in self._batches(self._batch_size, seed=0)
         )
@@ -67,7 +67,10 @@ class EvaluationDryRun:
         ]
 
     def unsaved_state_warnings(self, unsaved: list[Slot]) -> list[str]:
-        """Warns if the scores depend on state that weight files omit. Modifies that state."""
+        """Warns if the scores depend on state that weight files omit. Modifies that state.
+
+        `unsaved` holds a node's buffers and attributes that are not in the model's ``state_dict``.
+        """
         if not unsaved:
             return []
         values = self._evaluate(self._batch_size)

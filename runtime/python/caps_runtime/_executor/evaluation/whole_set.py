@@ -1,4 +1,8 @@
-"""Metrics over all predictions for a set of samples, such as macro-F1."""
+"""Computes metrics that need all predictions for a set of samples at once, such as macro-F1.
+
+An evaluation cannot average these over batches, as it does the loss. `Task.metrics` gives them as
+torchmetrics objects, or as functions of (targets, predictions).
+"""
 
 from __future__ import annotations
 

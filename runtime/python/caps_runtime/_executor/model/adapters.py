@@ -1,4 +1,8 @@
-"""Loads and completes the ``adapter_model.safetensors`` that PEFT saves."""
+"""Exchanges weights with PEFT's file ``adapter_model.safetensors``, as for LoRA.
+
+A run can start from such a file. When a run's result is saved as one, this module adds the tensors
+that training changed outside the adapter, such as batch statistics, which PEFT omits.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Moves the state of a model, such as BatchNorm's statistics, to and from a node's vector [B]."""
+"""Moves the state of a model, such as BatchNorm's statistics, to and from a node's vector [B].
+
+An executor has one model for all nodes. Each node therefore keeps the B elements of its
+non-trainable values in one flat floating-point vector. A `Slot` is the buffer, frozen parameter or
+attribute of the model that holds one such value.
+"""
 
 from __future__ import annotations
 

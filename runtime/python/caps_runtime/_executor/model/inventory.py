@@ -76,7 +76,8 @@ def take_inventory(objective: Objective, dry_run_pass: DryRunPass, is_private: b
     """Classifies the values of a model by dry runs, and leaves them unchanged.
 
     A buffer that looks like a statistic counts as state even if no dry run changes it. With
-    `is_private` it counts as a constant instead, because differential privacy allows no state.
+    `is_private` (differential privacy) it counts as a constant instead: a statistic of the samples
+    would be released without noise.
     """
     model = objective.model
     parameters = parameter_slots(model)

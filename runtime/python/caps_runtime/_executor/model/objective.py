@@ -29,7 +29,10 @@ class Scores:
     metrics: dict[str, float] = field(default_factory=dict)
 
     def report(self, count: float) -> BatchScores:
-        """Returns the scores for the runtime. If `count` is 0, they are 0 instead of NaN."""
+        """Returns the scores for the runtime. If `count` is 0, they are 0 instead of NaN.
+
+        `count` is the denominator of the means, such as the number of samples or unmasked tokens.
+        """
         if not count:
             return BatchScores(0, 0, dict.fromkeys(self.metrics, 0))
         return BatchScores(count, self.loss.item(), self.metrics)
@@ -39,6 +42,7 @@ class Objective:
     """Computes a task's loss and metrics. Between calls, the model is in training mode."""
 
     def __init__(self, task: Task, autocast: str) -> None:
+        """`autocast` is the key ``task.autocast``: "none", "bfloat16" or "float16"."""
         self.task = task
         self.model = task.model if task.device is None else task.model.to(task.device)
         self.device = next(self.model.parameters(), torch.empty(0)).device
@@ -48,6 +52,7 @@ class Objective:
             task.metrics if callable(task.metrics) and not is_accumulator(task.metrics) else None
         )
         self._autocast = autocast
+        #: Whether ``Task.step`` has a parameter named ``step``, for the node's step count.
         self._takes_number = task.step and "step" in inspect.signature(task.step).parameters
         #: A dry run also sets this if the task turns out to use autocast itself.
         self.is_half_precision = autocast != "none" or any(

@@ -1,6 +1,7 @@
 """Classifies each parameter by its role, such as matrix, embedding, bias or output layer.
 
-See `parameter_role` in models/tensor/parameter_layout.hpp for the roles.
+The runtime needs the roles to treat kinds of tensors differently, as in parameter groups and
+compressors. `parameter_role` in models/tensor/parameter_layout.hpp lists them.
 
 The owning module decides if it is a standard layer. The autograd graph of a dry run shows how
 other modules use their parameters, and which layers compute the output.

@@ -1,4 +1,8 @@
-"""Uniform access to the parameters, buffers and attributes of a model."""
+"""Uniform access to the parameters, buffers and attributes of a model.
+
+An executor has one model for all nodes. It uses slots to swap each node's values in and out, and
+their fingerprints to detect writes to the values that all nodes share.
+"""
 
 from __future__ import annotations
 
@@ -24,6 +28,7 @@ class Slot:
     """
 
     def __init__(self, prefix: str, module: torch.nn.Module, table: Any, key: str | int) -> None:
+        """The value is ``table[key]``. `table` is, for example, the module's ``_buffers``."""
         self.name = f"{prefix}.{key}" if prefix else str(key)
         #: Other names of a tied parameter.
         self.aliases: list[str] = []

@@ -3,6 +3,8 @@
 An executor has one model, but serves many nodes. Where possible, it switches nodes without a copy,
 by making the parameters views of the node's weights in shared memory. P is the number of trainable
 elements, and B the number of elements of the buffers.
+
+The guards at the end detect writes to all other values of the model, which the nodes share.
 """
 
 from __future__ import annotations
@@ -82,7 +84,7 @@ class SharedVectors:
         self.load()
 
     def isolate(self, values: torch.Tensor | None = None) -> None:
-        """Points the model at a private copy of `values`, or of the current weights."""
+        """Points the model at a scratch copy of `values`, or of the current weights."""
         self.weights = (self.weights if values is None else values).clone()
         self._select(self._split_weights(self.weights))
         self.clear_gradients()
@@ -194,7 +196,7 @@ class SharedVectors:
 
 
 class SharedParameter:
-    """A parameter that is a view of the node's weights."""
+    """A parameter that is a view of the node's weights in shared memory; also the base class."""
 
     def __init__(self, slot: Slot, data: torch.Tensor) -> None:
         self._slot = slot
@@ -381,7 +383,10 @@ class ConstantGuard:
 
 
 class PrivacyGuard:
-    """A `ConstantGuard` that compares every bit, because any write could store a private sample."""
+    """A `ConstantGuard` for differential privacy.
+
+    It compares every bit, because any write could store a sample in the model without noise.
+    """
 
     def __init__(self, inventory: Inventory, model: torch.nn.Module) -> None:
         self._model = model

@@ -43,6 +43,10 @@ class LoadedState:
         ]
 
     def point_at(self, vectors: Mapping[str, torch.Tensor]) -> None:
+        """Gives the state a node's values. `vectors` has one flat vector per kind of tensor.
+
+        A kind is a name and a dtype, such as "exp_avg.F32".
+        """
         for kind, entries in self._parts.items():
             for (tensor, is_view), part in zip(entries, self._split(kind, vectors[kind])):
                 if is_view:

@@ -1,4 +1,8 @@
-"""Tries a task's optimizer before training, so that what cannot work is refused at once."""
+"""Tries a task's optimizer before training, so that what cannot work is refused at once.
+
+One optimizer serves many nodes, so its state must survive being saved and restored between steps.
+The dry run also measures the size of that state, and whether one tensor's update depends on others.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,6 @@
 """Converts the state of torch.optim optimizers to JSON and tensors, and back.
 
+The runtime keeps each node's state in this form, and passes it to the executor that steps the node.
 ``Optimizer.state_dict`` would not do: it omits attributes, ``load_state_dict`` copies and casts
 every tensor, and both need pickle for anything else. Restoring runs no code from the state.
 """
@@ -70,7 +71,8 @@ class OptimizerState:
         """`classes` is a shared registry of the classes of objects within the state.
 
         `save` adds the classes that it meets, and `load` refuses to create objects of any other.
-        With `keeps_gradients`, the parameters' ``grad`` is part of the state.
+        With `keeps_gradients`, the parameters' ``grad`` is part of the state, because ``Task.step``
+        may accumulate gradients over several calls.
         """
         self._keeps_gradients = keeps_gradients
         self._optimizers, self._parameters, self._classes = optimizers, parameters, classes

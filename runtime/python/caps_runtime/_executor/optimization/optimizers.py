@@ -1,4 +1,7 @@
-"""A task's torch.optim optimizers. shared_optimizers.py steps them with the state of a node."""
+"""Creates, checks and describes a task's torch.optim optimizers, and tabulates their schedules.
+
+shared_optimizers.py steps them with the state of a node.
+"""
 
 from __future__ import annotations
 
@@ -31,6 +34,7 @@ class OptimizerSet:
         classes: dict[str, type],
         keeps_gradients: bool,
     ) -> None:
+        """`value` is that result. `OptimizerState` describes the other arguments."""
         self.value = value
         if isinstance(value, Mapping):
             value = list(value.values())
@@ -127,7 +131,13 @@ class TaskOptimizer:
     def describe(
         self, state_vectors: float, state_names: list[str], couples_tensors: bool
     ) -> OptimizerDescription:
-        """Describes the optimizer for the runtime. The arguments come from `OptimizerDryRun`."""
+        """Describes the optimizer for the runtime, with the findings of `OptimizerDryRun`.
+
+        Args:
+            state_vectors: The size of the state in multiples of the weights; about 2 for Adam.
+            state_names: The entries of the state with one value per weight, such as "exp_avg".
+            couples_tensors: Whether one tensor's update depends on the gradient of another.
+        """
         sgd_momenta = [
             float(group.get("momentum", 0))
             for member in self._unused.members

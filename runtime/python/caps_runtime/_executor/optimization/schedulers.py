@@ -1,7 +1,8 @@
 """Runs a task's scheduler ahead of training and tabulates the hyperparameters that it sets.
 
-A node's position in the table is thus all the state of its scheduler, and the node can jump to
-any position, as it does when it joins a run or is sampled for a federated round.
+The table has one row per step of the scheduler. A node's row number is thus all the state of its
+scheduler, and the node can jump to any row, as it does when it joins a run or is sampled for a
+federated round. `overriding` applies a row to an optimizer.
 """
 
 from __future__ import annotations
@@ -66,7 +67,7 @@ def overriding(
         groups[index][key] = _like(before[index, key], value)
     try:
         yield
-    finally:  # a private client continues after a step that has raised
+    finally:  # a client with differential privacy continues after a step that has raised
         # Undo the overrides, so that they do not become part of the node's state. Values that the
         # optimizer itself has changed are kept.
         for (index, key), value in changes.items():

@@ -1,6 +1,7 @@
 """Steps a task's optimizers with the state that a node passes to the executor.
 
-The other side is runtime/bridge/python_optimizer.cpp.
+A state consists of one flat vector in shared memory per kind of tensor, such as "exp_avg.F32", and
+of its structure: all the rest, as JSON. The other side is runtime/bridge/python_optimizer.cpp.
 """
 
 from __future__ import annotations
@@ -43,6 +44,7 @@ class SharedOptimizer:
         untrained: Sequence[Slot],
         seed: Callable[[int], None],
     ) -> None:
+        """`untrained` lists the model's buffers and constants, which a step must not change."""
         self._source, self._vectors, self._untrained, self._seed = source, vectors, untrained, seed
         self._optimizers = source.create()
         self._is_on_device = not any(tensor.is_cpu for tensor in source.trainable)
@@ -126,6 +128,7 @@ class SharedOptimizer:
         }
 
     def write(self, name: str, values: Tensors) -> None:
+        """Sets one kind of state, such as "exp_avg", from `values` by parameter name."""
         if absent := [
             key for key, entry in self.read(name).items() if entry is None and values[key].any()
         ]:

@@ -1,4 +1,7 @@
-"""The runtime's request for a new executor, as runtime/bridge/forked_executor.cpp sends it.
+"""The runtime's request to the fork server for a new executor, and the start of that server.
+
+The fork server has imported PyTorch, so executors that are forked from it start quickly.
+runtime/bridge/forked_executor.cpp sends the request.
 
 `become_server` runs in a bare interpreter, so this module needs only the standard library.
 """
@@ -18,7 +21,10 @@ _MAX_DESCRIPTORS = 16
 
 
 class Launch(NamedTuple):
-    """Everything that determines the state of a fork server after its imports."""
+    """How to start a fork server; unrelated to the command `caps_runtime launch`.
+
+    These fields determine the state of the server after its imports.
+    """
 
     command: list[bytes]
     environment: dict[bytes, bytes]
@@ -56,8 +62,10 @@ class ForkRequest(NamedTuple):
 
     client: int
     role: str
+    #: The files that `Launch.read` takes.
     archive_fd: int
     launch_fd: int
+    #: The client's working directory.
     directory_fd: int
     #: The client's standard error.
     output_fd: int
@@ -66,7 +74,9 @@ class ForkRequest(NamedTuple):
     reports_fd: int
     #: A pipe whose other end the client holds for as long as it wants the executor.
     lifeline_fd: int
+    #: The executor's end of its socket to the runtime.
     socket_fd: int
+    #: The shared memory for tensors. For a launched program, its standard output instead.
     memory_fd: int
 
     @classmethod

@@ -1,4 +1,4 @@
-"""The main loop of an executor."""
+"""The main loop of an executor, a Python process that runs the user's code for the runtime."""
 
 from __future__ import annotations
 
@@ -29,6 +29,8 @@ def answer_requests(
         faulthandler.register(signal.SIGTERM, chain=True)
     channel = Channel(socket.socket(fileno=socket_fd))
     executor = reply = None
+    # The first message holds the source files that an earlier run saved, if any. A replay or a
+    # resumed run imports these instead of the files on disk.
     kept = channel.receive(KeptSources)
     SOURCES.install(kept.files, kept.run, report=channel.queue_source)
     while request := channel.next_message():
@@ -44,5 +46,6 @@ def answer_requests(
             if isinstance(error, SystemExit) and reply is not None:
                 print(format_error(error, role), file=sys.stderr)
                 raise
+            # A corrupt model is shared by all nodes, so the runtime must replace this executor.
             channel.send(Failure(format_error(error, role), isinstance(error, CorruptModelError)))
     faulthandler.unregister(signal.SIGTERM)  # a slow interpreter shutdown is not a hang

@@ -1,4 +1,8 @@
-"""Finds and checks the handlers and messages of a `Protocol`."""
+"""Finds and checks the handlers of a `Protocol`, and translates them to names for the runtime.
+
+A handler is a method that the runtime calls when a message arrives or an operation completes. The
+runtime refers to it by name, so that a snapshot can save the pending calls.
+"""
 
 from __future__ import annotations
 
@@ -64,6 +68,7 @@ class Handlers:
         self.group = traits.group
         self.steps_per_round: int = traits.steps_per_round
         self.optimizers = traits.optimizers
+        #: The kinds of messages that the protocol may send.
         self._kinds = list(traits.messages)
         self._names = {
             getattr(instance, handler.name): handler.name for handler in reversed(handlers)

@@ -1,4 +1,8 @@
-"""Gives a protocol's method access to its node; the other end is `method_call` in the runtime."""
+"""Gives a protocol's method access to its node; the other end is `method_call` in the runtime.
+
+A node's values live in the runtime. Requests travel over a socket, and tensors through the arena, a
+file of shared memory. A place is the dtype, shape and offset of a tensor in the arena.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The executor of a protocol or compressor, which runs its methods for any node."""
+"""The executor of a protocol or compressor, which runs its methods for any node.
+
+It is a Python process that answers the runtime's requests. It keeps no state of a node: a method
+gets proxies, which read and write that state in the runtime.
+"""
 
 from __future__ import annotations
 
@@ -113,6 +117,7 @@ class ProtocolInstance:
         self.protocol = cls.__new__(cls)
         vars(self.protocol).update(options)
         self.protocol.__init__()
+        # From now on, a protocol's ``__setattr__`` refuses all assignments.
         vars(self.protocol)["_frozen"] = True
         self.description = declarations.describe_instance(self.protocol)
         #: The object whose methods the runtime calls.

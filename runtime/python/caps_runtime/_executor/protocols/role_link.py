@@ -1,4 +1,8 @@
-"""Checks and converts the arguments that the operations of a role and of its groups share."""
+"""The connection from a `RoleNode` and its groups to the node in the runtime, for one handler.
+
+It checks and converts the arguments that their operations share, such as node ids and `then`. It
+also caches the node's progress: its step, round, learning rate, time and status.
+"""
 
 from __future__ import annotations
 
@@ -42,6 +46,7 @@ class RoleLink:
         return "" if method is None else self.handlers.name_of(method, argument)
 
     def then(self, method: Any, kept: Any) -> wire.Continuation:
+        """Names the handler to call after an operation, and the values to pass on to it."""
         return wire.Continuation(self.handler(method, "then"), self.values(kept, "kept"))
 
     def node(self, node: Any) -> int:

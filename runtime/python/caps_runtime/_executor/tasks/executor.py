@@ -1,4 +1,12 @@
-"""The executor of a task, which computes gradients, steps and evaluations for any node."""
+"""The executor of a task, which computes gradients, steps and evaluations for any node.
+
+An executor is a Python process with one copy of the user's model. Each request brings a node's
+weights, buffers and optimizer state in shared memory, so any executor can serve it.
+
+Two independent settings are about privacy. The privacy level ("none", "sample" or "client") selects
+differential privacy. ``data.node_sizes`` makes the datasets private: only a node's own host has its
+samples, so dry runs use the test set.
+"""
 
 from __future__ import annotations
 
@@ -126,6 +134,7 @@ class Executor(RequestHandler):
         dtype = "float64" if is_double else self._settings.dtype
         self._vectors = SharedVectors(self._heap, self._inventory, getattr(torch, dtype))
         self._reset_guard()
+        # If clients add the noise to their own uploads, a failed step must not end the run.
         self._trainer = (PrivateClientTrainer if self._settings.noises_uploads else Trainer)(
             self._objective,
             self._vectors,
@@ -140,25 +149,28 @@ class Executor(RequestHandler):
         }
         self._check_overlap()
         self._prepare_clipper()
-        # Accept the constants as the dry runs have left them, except in a private run.
+        # Accept the constants as the dry runs have left them, except with differential privacy.
         if self._privacy_level() == "none":
             self._reset_guard()
-        elif not self._inventory.state:  # the runtime refuses state
-            self._guard.check()  # these dry runs have used private samples too
+        elif not self._inventory.state:  # with state, the runtime refuses the run
+            self._guard.check()  # the dry runs may have read training samples too
         result = self._description(optimizers)
         linux.release_freed_memory()  # the dry runs have needed several copies of the model
         return result
 
     def store_model(self, request: wire.StoreModel) -> None:
+        """Copies the model, as the previous request has left it, to the runtime's vectors."""
         self._vectors.copy_to(request.model)
 
     def load_node(self, request: wire.LoadNode) -> wire.LoadedNode:
+        """Builds a node's private dataset, and returns its digest."""
         split = self._splits["train"]
         assert isinstance(split, PrivateSplit)
         content, warnings = split.node_digest(request.node, self._generators.seed)
         return wire.LoadedNode(content, split.reader(request.node) is not None, warnings)
 
     def batches(self, request: wire.Batches) -> wire.EpochBatches:
+        """Lists the batches that a node's sampler or iterable dataset forms in one epoch."""
         epoch = self._loader.epoch(request.node, np.array(request.shard, np.int64), request.epoch)
         return wire.EpochBatches(epoch.samples.tolist(), epoch.ends.tolist())
 
@@ -183,7 +195,10 @@ class Executor(RequestHandler):
         return wire.ComputedGradient(result.report(), vectors.input_weights.has_changed(), returned)
 
     def train(self, request: wire.Train) -> wire.TakenSteps:
-        """Takes local steps until the time is up. The next request continues the session."""
+        """Takes local steps until the time is up. The next request continues the session.
+
+        In a session, one node's model stays in this executor for several steps.
+        """
         deadline = time.monotonic() + request.seconds
         if request.start is not None:
             self._session = self._start_session(request.start)
@@ -258,6 +273,7 @@ class Executor(RequestHandler):
         return self._evaluation_scores(batch).report(count)
 
     def evaluate_step(self, request: wire.EvaluateStep) -> wire.StepReport:
+        """Scores a node's training batches in evaluation mode, without a gradient."""
         result = StepResult()
         for description in request.step.batches:
             self._vectors.read(request.model)
@@ -275,6 +291,7 @@ class Executor(RequestHandler):
         return wire.MetricValues(metrics)
 
     def try_evaluation(self, request: wire.TryEvaluation) -> wire.EvaluationFindings:
+        """Evaluates a few samples before training, to check the task's metrics."""
         source = self._splits[request.split]
         if isinstance(source, (StreamSplit, PrivateSplit)):  # these are never evaluated
             return wire.EvaluationFindings({}, [])
@@ -399,6 +416,7 @@ class Executor(RequestHandler):
         return task
 
     def _privacy_level(self) -> str:
+        """Returns the scenario's level, or "sample" if it has none but the task uses Opacus."""
         level = self._settings.privacy_level
         return "sample" if level == "none" and self._privacy is not None else level
 

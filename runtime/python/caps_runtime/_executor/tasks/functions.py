@@ -1,4 +1,8 @@
-"""Runs the functions of ``node.compute`` in an executor of the task."""
+"""Runs the functions of ``node.compute`` in an executor of the task.
+
+With ``node.compute``, a Python protocol runs one of its methods on a node's PyTorch module, as for
+its own loss. Only the task's executor has that module, so it loads the protocol's class too.
+"""
 
 from __future__ import annotations
 
@@ -138,7 +142,10 @@ def _attributes(model: torch.nn.Module) -> dict[str, str]:
 
 @functools.cache
 def _find(locator: bytes) -> tuple[ProtocolInstance, Callable[..., Any], bool]:
-    """Returns the protocol, the method, and whether it takes values."""
+    """Returns the protocol, the method, and whether it takes values.
+
+    `locator` is an encoded `FunctionLocator`: the protocol's file, class, options and method name.
+    """
     found = decode(locator, FunctionLocator)
     instance = _instantiate(found.entry_point, tuple(found.file_digests.items()), found.options)
     function = getattr(instance.protocol, found.name)

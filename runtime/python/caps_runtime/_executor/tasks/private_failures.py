@@ -1,4 +1,6 @@
-"""Keeps an exception of a task from ending a run in which the node adds the noise.
+"""Keeps a task's exception from ending a run with differential privacy, which would leak data.
+
+This applies if the node itself adds the noise: in DP-SGD, or as a client that noises its upload.
 
 Crafted weights can make a pass fail for exactly the samples with some property: ``BCELoss``, for
 example, raises an error for NaN. The end of the run would then reveal, without any noise, that such

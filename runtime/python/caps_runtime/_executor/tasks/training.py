@@ -89,7 +89,8 @@ class Trainer:
             with optimizers() as optimizer_set:
                 scores = self.objective.step_scores(batch, optimizer_set.value, step.number)
         except BaseException:
-            # A private client counts a failed step as zero, even if it has changed the weights.
+            # A client that adds noise for differential privacy counts a failed step as zero and
+            # continues, so undo the step's changes to the weights.
             self.vectors.absorb()
             for name, parameter in self.vectors.parameters.items():
                 parameter.restore(old[name])
@@ -132,10 +133,13 @@ class Session:
     ) -> None:
         self.trainer, self.optimizers, self._vectors = trainer, optimizers, trainer.vectors
         self._mu, self._gradient_offset = start.mu, start.gradient
+        #: FedProx's proximal center and SCAFFOLD's correction, by parameter; empty if unused.
         self._center, self._drift = self._split(heap, start.center), self._split(heap, start.drift)
+        #: The values of the parameters that ``model.tensors`` freezes, from the first step.
         self._frozen: dict[str, torch.Tensor] = {}
 
     def step(self, step: TrainingStep, is_last: bool) -> StepReport:
+        """Takes one local step. `is_last` says that it ends the session."""
         vectors, rates = self._vectors, step.rates
         has_custom_step = self.trainer.objective.task.step is not None
         # Start from the state that the model would have if it had just come from its node.
@@ -217,7 +221,11 @@ class Session:
 
 
 def clip(gradients: Gradients, step: TrainingStep) -> float:
-    """Clips in place as ``clip_grad_norm_`` does, and returns `StepResult.norm`."""
+    """Clips in place as ``clip_grad_norm_`` does.
+
+    Returns the norm after clipping, or 0 if the step neither clips nor measures the norm. Personal
+    tensors, which a node never sends, count for the clipping but not for this result.
+    """
     if not (step.max_grad_norm or step.measures_norm):
         return 0
     frozen, personal = set(step.frozen), set(step.personal)
@@ -236,7 +244,6 @@ def clip(gradients: Gradients, step: TrainingStep) -> float:
             gradient.mul_(scale)
     else:
         scale = 1
-    # Personal tensors count for the clipping, but not for the reported norm.
     return scale * sum(square for index, square in squares.items() if index not in personal) ** 0.5
 
 

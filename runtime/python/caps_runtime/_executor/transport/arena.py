@@ -1,4 +1,9 @@
-"""The shared memory through which the tensors of a protocol's method pass."""
+"""The shared memory through which the tensors of a protocol's method pass.
+
+The runtime and the executor of a Python protocol both map it, and send each other only a `Place`:
+the dtype, shape and byte offset of a tensor. Its users allocate the offsets; this module only maps
+the memory.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""An executor's end of the socket to the runtime; the other end is `executor_channel`."""
+"""An executor's end of the socket to the runtime, and the dispatch of requests to its methods.
+
+Each message is a record, a dataclass that `codec` encodes. The other end is `executor_channel`.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +52,10 @@ class Channel:
         self._stream.flush()
 
     def queue_source(self, path: str, content: bytes) -> None:
-        """Sends a source file ahead of the next message. Any thread may call this."""
+        """Sends a source file ahead of the next message. Any thread may call this.
+
+        The runtime saves these files with the run, so that a replay executes the same code.
+        """
         self._sources.append(LoadedSource(path, content))
 
     def _write(self, parts: Parts) -> None:

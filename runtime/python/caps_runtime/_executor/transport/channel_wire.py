@@ -1,26 +1,41 @@
-"""The records that all executors use; runtime/bridge/channel_wire.hpp documents them."""
+"""The messages that every kind of Python executor exchanges with the runtime.
+
+Each dataclass mirrors a struct of runtime/bridge/channel_wire.hpp, with the same order of fields.
+"""
 
 from dataclasses import dataclass
 
 
 @dataclass
 class KeptSources:
+    """The first message to an executor: the source files that an earlier run has saved.
+
+    A replay or a resumed run imports these instead of the files on disk.
+    """
+
+    #: The contents by path; empty for a new run.
     files: dict[str, bytes]
+    #: The directory of the earlier run.
     run: str
 
 
 @dataclass
 class LoadedSource:
+    """A source file that the executor has imported, which the runtime saves with the run."""
+
     path: str
     content: bytes
 
 
 @dataclass
 class Done:
-    pass
+    """The reply to a request without a result."""
 
 
 @dataclass
 class Failure:
+    """A Python exception, which the executor may send in place of any message."""
+
     text: str
+    #: Whether the executor has become unusable.
     is_fatal: bool

@@ -1,7 +1,8 @@
 """Lets a Python executor use the runtime's tensors without copying them.
 
 The runtime keeps flat vectors in a shared memory file, and its requests refer to them by offset.
-This module maps that file into memory. The C++ side is runtime/bridge/shared_heap.hpp.
+This module maps that file into memory, protects read-only vectors from the user's code, and splits
+vectors into views. The C++ side is runtime/bridge/shared_heap.hpp.
 """
 
 from __future__ import annotations

@@ -1,4 +1,12 @@
-"""The records of launched programs; runtime/bridge/program_wire.hpp documents them."""
+"""The messages between a launched program's process and its simulated node in the runtime.
+
+A launched program is an unmodified torch.distributed script or Flower app. It sends commands, from
+`StartOperation` to `EndNode`, which the node executes in order. Only `Wait` has an answer,
+`Resume`. Times are in seconds, except that `now` is in simulated nanoseconds since the start of the
+run.
+
+Each dataclass mirrors a struct of runtime/bridge/program_wire.hpp, which documents all fields.
+"""
 
 from dataclasses import dataclass
 from typing import Optional, Union
@@ -15,10 +23,13 @@ class Settings:
     nodes: int
     seed: UInt64
     directory: str
+    #: The real Unix time at which the run began.
     start_time: float
+    #: The nodes of each [[host]].
     hosts: list[list[int]]
     timeout: float
     emulate_cuda: bool
+    #: Whether compute times are measured CPU times, instead of modeled.
     measure: bool
     seconds_per_flop: float
     arguments: list[str]
@@ -30,12 +41,16 @@ class Settings:
 
 @dataclass
 class RunProgram:
+    """Asks the process to run a rank, or with `is_server`, Flower's server, to its end."""
+
     settings: Settings
     is_server: bool
 
 
 @dataclass
 class Ring:
+    """This rank's place in a ring all-reduce of the slot "sum"."""
+
     rank: int
     size: int
     predecessor: int
@@ -45,7 +60,10 @@ class Ring:
 
 @dataclass
 class Transfer:
+    """A send or a receive of the tensor named `slot`, or of no data if that is empty."""
+
     sends: bool
+    #: If None, it receives from any node, or sends to the last source.
     peer: Optional[int]
     slot: str
 
@@ -57,6 +75,8 @@ class Schedule:
 
 @dataclass
 class Collective:
+    """The properties of a collective call on which all its ranks must agree."""
+
     group: int
     size: int
     signature: str
@@ -64,13 +84,18 @@ class Collective:
 
 @dataclass
 class RankCall:
+    """One rank's part in a torch.distributed call."""
+
+    #: The same on all ranks that take part, so that the runtime can match their calls.
     key: int
     kind: str
     text: str
     call_site: str
     collective: Optional[Collective]
     algorithm: Union[Ring, Schedule]
+    #: The tensors to send, by name.
     slots: Tensors
+    #: The FLOPs that take `compute.step_time`; 0 if unknown.
     step_flops: float
 
 
@@ -102,6 +127,7 @@ class StartOperation:
 
 @dataclass
 class Workload:
+    #: In multiples of `compute.step_time`.
     steps: float
     flops: float
     cpu_seconds: float
@@ -109,7 +135,10 @@ class Workload:
 
 @dataclass
 class Compute:
+    """Advances the node's simulated time by the duration of `work`."""
+
     work: Workload
+    #: If set, the work runs as an operation with this id, and later commands do not wait for it.
     id: Optional[int]
 
 
@@ -141,17 +170,20 @@ class Wait:
 class Resume:
     now: int
     completed: dict[int, OperationResult]
+    #: The Flower clients that are currently unavailable.
     absent_clients: list[int]
 
 
 @dataclass
 class FileReport:
     written: list[str]
+    #: Maps each file to the source line that has read it.
     read: dict[str, str]
 
 
 @dataclass
 class EndNode:
+    #: The steps for which no `CountStep` was sent.
     uncounted_steps: int
     warnings: list[str]
     files: FileReport
@@ -171,6 +203,8 @@ class ClientResult:
 
 @dataclass
 class RunClientApp:
+    """Asks the process to handle one Flower message of one client, and return a `ClientResult`."""
+
     settings: Settings
     now: int
     step_time: float

@@ -1,4 +1,13 @@
-"""The records of protocols; runtime/bridge/protocol_wire.hpp documents them."""
+"""The messages between the runtime and the executor of a Python protocol or compressor.
+
+These are not the messages between nodes. The runtime sends `Load` and `Configure` to learn what the
+class declares, and `CallMethod` for each call of a method. The method sends any number of
+`Operation`s to its node, gets an `Answer` to each, and ends with `Returned`. Tensors pass through
+the arena, a file of shared memory, so a message holds only their `Place`.
+
+Each dataclass mirrors a struct of runtime/bridge/protocol_wire.hpp. The methods in nodes.py,
+role_node.py and groups.py document the operations.
+"""
 
 from dataclasses import dataclass
 from typing import Generic, Optional, TypeVar, Union
@@ -82,6 +91,7 @@ class StateField:
 @dataclass
 class MessageField:
     name: str
+    #: An extent of None stands for the number of parameters.
     shape: list[Optional[int]]
     dtype: Optional[DType]
     is_bounded: bool
@@ -90,6 +100,7 @@ class MessageField:
 
 @dataclass
 class Optimizer:
+    #: The class attribute that declares it, such as "server_state".
     attribute: str
     name: str
     key: str
@@ -197,6 +208,8 @@ class CountElements:
 
 @dataclass
 class FunctionLocator:
+    """Tells a task's executor where to find the method that ``node.compute`` got."""
+
     entry_point: str
     file_digests: dict[str, str]
     options: str
@@ -205,6 +218,8 @@ class FunctionLocator:
 
 @dataclass
 class Place:
+    """A contiguous tensor in the arena; `offset` is in bytes."""
+
     dtype: DType
     shape: list[int]
     offset: UInt64
@@ -244,6 +259,7 @@ class PeerNode:
 
 @dataclass
 class Message:
+    #: Its Python expression, such as "client.received", by which `GetValue` finds its fields.
     label: str
     names: list[str]
 
@@ -281,12 +297,14 @@ class Progress:
     learning_rate: float
     is_finished: bool
     is_computing: bool
+    #: In seconds; None if client-level differential privacy hides the time.
     now: Optional[float]
 
 
 @dataclass
 class RoleNode:
     common: CommonNode
+    #: The class attribute that declares this node's state, such as "server_state".
     attribute: str
     progress: Progress
     nodes: int
@@ -347,6 +365,8 @@ class Nothing:
 
 @dataclass
 class Refusal:
+    """The node has refused an operation, which raises `ProtocolError` in the method."""
+
     text: str
 
 
@@ -428,6 +448,7 @@ class RoundOptions:
 @dataclass
 class Returned:
     values: list[NamedPlace]
+    #: Entry i lists the labels that the method read after i operations, not counting `GetValue`.
     reads: list[list[str]]
 
 
@@ -450,7 +471,9 @@ class CallMethod:
     ]
     seed: UInt64
     returns: bool
+    #: The offset of the arena's unused part.
     free: UInt64
+    #: The values that the method will probably read before its next operation, by label.
     prefetched: dict[str, Place]
 
 
@@ -546,6 +569,8 @@ class MeanOfValues(Operation[Place]):
 
 @dataclass
 class Continuation:
+    """The handler to call once an operation has completed, and the values to pass on to it."""
+
     handler: str
     kept: list[NamedPlace]
 

@@ -1,4 +1,11 @@
-"""The requests to the executor of a task, and its replies; see runtime/bridge/task_wire.hpp."""
+"""The runtime's requests to the executor of a task, and its replies.
+
+An executor is a Python process with the user's model and data, which serves any node. The large
+vectors stay in shared memory: an integer field such as `weights`, `buffers`, `gradient` or `values`
+is the byte offset of one. A parameter is given by its index in `Description.parameters`.
+
+Each dataclass mirrors a struct of runtime/bridge/task_wire.hpp, which documents all fields.
+"""
 
 from dataclasses import dataclass, field
 from typing import Optional
@@ -19,11 +26,15 @@ class Settings:
     init_from: str
     entry_point: str = ""
     options: str = "{}"
+    #: Each node's sample count if only its own host has its data; else empty.
     node_sizes: list[int] = field(default_factory=list)
     drop_last: bool = False
     accumulation_steps: int = 1
+    #: The unit of differential privacy: "none", "sample" or "client".
     privacy_level: str = "none"
+    #: Whether clients add the noise of differential privacy themselves.
     noises_uploads: bool = False
+    #: Whether an optimizer may get only some of the tensors, as on one of several servers.
     splits_optimizer: bool = False
     is_federated: bool = False
     saves_frozen: bool = True
@@ -47,6 +58,7 @@ class Parameter:
 class Buffer:
     name: str
     shape: list[int]
+    #: Whether nodes keep it to themselves by default, instead of averaging it.
     is_local: bool
     is_averageable: bool
 
@@ -78,10 +90,13 @@ class LoaderDescription:
 class OptimizerDescription:
     name: str
     rate: float
+    #: Whether a step is exactly weights - lr * gradient.
     is_plain: bool
     interval: Optional[str]
+    #: The size of the state, in multiples of the weights.
     state_vectors: float
     state_names: list[str]
+    #: Whether one tensor's update depends on others, as through a global norm.
     couples_tensors: bool
     sgd_momentum: float
 
@@ -149,6 +164,8 @@ class ModelVectors:
 
 @dataclass
 class StoreModel:
+    """Asks for the model as the previous request has left it, in the given vectors."""
+
     model: ModelVectors
 
 
@@ -156,6 +173,7 @@ class StoreModel:
 class SavedTensor:
     name: str
     shape: list[int]
+    #: None if it is the range of the weights that begins at the element `start`.
     value: Optional[torch.Tensor]
     start: int
 
@@ -181,6 +199,8 @@ class LoadStateDict:
 
 @dataclass
 class Place:
+    """A vector in shared memory; `offset` is in bytes."""
+
     dtype: DType
     numel: int
     offset: int = 0
@@ -188,9 +208,13 @@ class Place:
 
 @dataclass
 class OptimizerInput:
+    """A node's optimizer state. `field` is "optimizer" or "outer_optimizer", as in `Task`."""
+
     field: str
     parameters: Optional[list[int]]
     steps: int
+    #: The state apart from its tensors' values, as JSON. It is empty before the first step, and
+    #: None if it equals the last one that this executor has received or returned.
     structure: Optional[bytes]
     vectors: dict[str, Place]
 
@@ -199,6 +223,7 @@ class OptimizerInput:
 class OptimizerOutput:
     steps: int
     structure: Optional[bytes] = None
+    #: Set if the state has outgrown its vectors. The runtime then sends `StoreOptimizerState`.
     needed_vectors: Optional[dict[str, Place]] = None
     applied_rate: Optional[float] = None
 
@@ -210,6 +235,7 @@ class StoreOptimizerState:
 
 @dataclass
 class StepRates:
+    #: The index into the learning rate schedule.
     position: int
     factor: float
     learning_rate: float
@@ -261,6 +287,7 @@ class LaterBatch:
 @dataclass
 class TrainingBatch:
     seed: UInt64
+    #: Negative for a dry run.
     node: int
     split: str
     samples: list[int]
@@ -290,6 +317,7 @@ class BatchScores:
 class StepReport:
     batches: list[BatchScores]
     norm: float
+    #: For each parameter, whether it got no gradient.
     missing: list[bool]
 
 
@@ -305,17 +333,22 @@ class Gradient:
     model: ModelVectors
     result: Place
     step: TrainingStep
+    #: If positive, the norm to which DP-SGD clips each sample's gradient.
     clip_norm: float = 0
     optimizer_state: Optional[OptimizerInput] = None
 
 
 @dataclass
 class SessionStart:
+    """Gives the executor a node's model for a session: several local steps in a row."""
+
     model: ModelVectors
     gradient: int
     optimizer_states: list[OptimizerInput]
+    #: The center and, in `mu`, the strength of FedProx's proximal term.
     center: Optional[Place]
     mu: float
+    #: SCAFFOLD's correction, which each step subtracts times the learning rate.
     drift: Optional[Place]
 
 
@@ -327,6 +360,8 @@ class TakenSteps:
 
 @dataclass
 class Train:
+    """Takes the first of `steps`, and as many others as begin within `seconds` of real time."""
+
     start: Optional[SessionStart]
     steps: list[TrainingStep]
     seconds: float
@@ -343,11 +378,15 @@ class FunctionValues:
 
 @dataclass
 class UpdateNeeded:
+    """Asks the runtime to step its built-in optimizer, in the middle of a `Compute`."""
+
     missing: list[bool]
 
 
 @dataclass
 class Compute:
+    """Runs the protocol's method that ``node.compute`` got, and that `locator` identifies."""
+
     start: SessionStart
     step: TrainingStep
     locator: bytes

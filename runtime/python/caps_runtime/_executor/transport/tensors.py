@@ -1,4 +1,7 @@
-"""The bytes of tensors, and their encoding in messages."""
+"""Access to the raw bytes of tensors, for comparisons, safetensors files and messages.
+
+Importing this module also registers the encodings of tensors and dtypes with `codec`.
+"""
 
 from __future__ import annotations
 
@@ -14,6 +17,7 @@ from .codec import CODECS, Codec, DType, Parts, codec_of
 
 Tensors = dict[str, torch.Tensor]
 
+#: The supported dtypes, by their names in safetensors.
 DTYPES = {
     "F64": torch.float64,
     "F32": torch.float32,

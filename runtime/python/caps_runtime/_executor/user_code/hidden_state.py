@@ -2,6 +2,8 @@
 
 An example is a counter in a closure or a global variable. All nodes of an executor would share it,
 so the results would depend on which executor serves which node.
+
+`reachable_values` serves the dry runs of a task. `ChangeWatch` checks a protocol after each call.
 """
 
 from __future__ import annotations

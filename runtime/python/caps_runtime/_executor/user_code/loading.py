@@ -1,4 +1,4 @@
-"""Imports the code that ``task.python`` or ``protocol.python`` names."""
+"""Imports the user's code that a scenario names, such as ``task.python``, and checks a `Task`."""
 
 from __future__ import annotations
 
@@ -56,6 +56,7 @@ def import_source(source: str) -> tuple[ModuleType, str]:
 
 
 def check_version(installed: int, embedded: int) -> None:
+    """Refuses code written against an installed package that does not match the runtime's copy."""
     if installed != embedded:
         raise TaskError(
             f"the Python package caps_runtime has protocol version {installed}, but the program "

@@ -1,4 +1,8 @@
-"""Seeds and digests, which make executors interchangeable."""
+"""Seeding, deterministic kernels, hashes and copies, which make executors interchangeable.
+
+Any of a task's Python processes (executors) may serve a node, so all must compute the same bits.
+`digest` compares their data, and also derives seeds from values such as a node and an epoch.
+"""
 
 from __future__ import annotations
 
