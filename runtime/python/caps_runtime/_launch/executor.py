@@ -1,4 +1,8 @@
-"""The entry point of a Python executor that runs a launched program."""
+"""The entry point of a Python executor that runs a launched program.
+
+The program is an unmodified torch.distributed script or Flower app, under `caps_runtime launch`.
+Each rank and the Flower server have a process of their own, whereas Flower's clients share some.
+"""
 
 from __future__ import annotations
 

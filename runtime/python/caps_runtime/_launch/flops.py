@@ -1,6 +1,8 @@
 """Formulas for the FLOPs of PyTorch's operators, for launched programs and target models.
 
-Only matrix products count, with two FLOPs per multiplication. We do not use the formulas of
+The counts determine the simulated compute time of a script under `caps_runtime launch`, or of the
+large model in `[target]`. Only matrix products count, including those of convolutions and
+attention, with two FLOPs per multiplication. We do not use the formulas of
 `torch.utils.flop_counter`: they ignore the groups of a convolution in its weight gradient, and
 differ between versions.
 """

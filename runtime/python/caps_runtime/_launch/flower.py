@@ -1,4 +1,7 @@
-"""Runs the server of a Flower app or script.
+"""Runs the server of an unmodified Flower app or script, for `caps_runtime launch`.
+
+An app is a directory with a pyproject.toml, and a script calls `start_simulation` or
+`run_simulation`. The clients run in other processes; see `flower_client`.
 
 The `flower_*` modules import Flower, so they are imported only after its version is checked.
 """
@@ -49,6 +52,7 @@ def run_server_app(node: Node) -> None:
     grid.check_replies()
     if not node.steps and not rounds.is_open:
         node.warn("the server ran no round")
+    # A round is counted as a step only when the next one begins, so the last is still open.
     node.exit(uncounted_steps=int(rounds.is_open))
 
 

@@ -86,6 +86,7 @@ def server_context(run_config: dict[str, Any]) -> Context:
 def client_context(
     settings: Settings, state: RecordDict, run_config: dict[str, Any], number: type
 ) -> Context:
+    """Returns a client's `Context`. `number` is int or str, the type of its partition numbers."""
     partition = {"partition-id": number(settings.node), "num-partitions": number(settings.nodes)}
     return Context(RUN_ID, FIRST_NODE_ID + settings.node, partition, state, dict(run_config))
 
@@ -122,6 +123,7 @@ def _bytes_to_tensor(content: bytes) -> torch.Tensor:
 def _read_project(directory: str) -> dict[str, Any]:
     file = Path(directory, "pyproject.toml")
     content = SOURCES.load(str(file))
+    # A replay gets the copy that the run saved, which may differ from the file on disk.
     if file.is_file() and file.read_bytes() == content:
         return config.get_project_config(directory)
     with tempfile.TemporaryDirectory() as other:  # Flower reads only from a directory
@@ -130,6 +132,7 @@ def _read_project(directory: str) -> dict[str, Any]:
 
 
 def _override(defaults: dict[str, Any], text: str) -> dict[str, Any]:
+    """Applies `text`, the argument of --run-config, to the app's default run config."""
     try:
         overrides = config.parse_config_args([text])
     except Exception as error:  # its type depends on the version

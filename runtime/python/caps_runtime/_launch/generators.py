@@ -46,7 +46,10 @@ GENERATORS = {
 
 
 def seed_generators(*context: int, names: Iterable[str] = GENERATORS) -> None:
-    """Seeds the generators in `names` with a hash of the non-negative numbers in `context`."""
+    """Seeds the generators in `names` with a hash of the non-negative numbers in `context`.
+
+    `context` is typically the run's seed and the node's id.
+    """
     seed = int(np.random.SeedSequence(context).generate_state(1)[0])
     for name in names:
         GENERATORS[name].seed(seed)

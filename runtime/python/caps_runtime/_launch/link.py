@@ -1,4 +1,8 @@
-"""The connection from a launched program's process to its node in the runtime."""
+"""The connection from a launched program's process to its node in the runtime.
+
+The program is a user's script or Flower server under `caps_runtime launch`. Its node keeps the
+simulated time, and carries out its operations, such as an all-reduce, on the simulated network.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""`Node`, through which a launched program communicates and waits in simulated time."""
+"""`Node`, through which a launched program communicates and waits in simulated time.
+
+The program is a user's unmodified script or Flower server. The launcher patches Python and PyTorch,
+so that their clocks, locks and collectives call this object.
+"""
 
 from __future__ import annotations
 

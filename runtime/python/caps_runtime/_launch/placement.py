@@ -107,7 +107,7 @@ class Placement:
             environment["CUDA_VISIBLE_DEVICES"] = ",".join(map(str, range(self.local_size)))
 
     def substitute(self, argument: str) -> str:
-        """Replaces placeholders such as {rank}, and keeps all other braces."""
+        """Replaces placeholders such as {rank} in a script's argument, and keeps other braces."""
         for field in ("rank", "local_rank", "node_rank", "world_size"):
             argument = argument.replace(f"{{{field}}}", str(getattr(self, field)))
         return argument

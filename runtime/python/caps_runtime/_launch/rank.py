@@ -1,4 +1,7 @@
-"""Runs a script as `torchrun` would, with the node as its backend."""
+"""Runs one rank of a script as `torchrun` would, but on the simulated network and clock.
+
+`caps_runtime launch` starts one process per rank. `node` is that rank's node in the simulation.
+"""
 
 from __future__ import annotations
 

@@ -30,6 +30,7 @@ class Wait:
     operations: Sequence[int] = ()
     #: In simulated nanoseconds.
     deadline: int | None = None
+    #: Whether one completed operation ends the wait, instead of all.
     is_for_any: bool = False
     thread: threading.Thread = field(default_factory=threading.current_thread)
     #: The thread blocks on this lock, which the scheduler releases to give it its turn.

@@ -1,4 +1,6 @@
-"""The sends and receives of one rank in each collective; see runtime/bridge/rank_operation.hpp.
+"""The algorithms of a launched script's collectives, as the sends and receives of one rank.
+
+The rank's simulated node executes such a schedule; see runtime/bridge/rank_operation.hpp.
 
 Ranks count within the group. A slot names a tensor, and "" a message without data. A receive
 blocks the rest of the schedule, and a send does not. Costs are for n ranks and tensors of B bytes.
@@ -9,7 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Optional
 
-#: "send" or "receive", the peer, and the slot.
+#: "send" or "receive", the peer, and the slot. With the peer None, a receive accepts any rank, and
+#: a send goes to the sender of the last received message.
 Action = tuple[str, Optional[int], str]
 
 

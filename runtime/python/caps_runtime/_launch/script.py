@@ -1,4 +1,7 @@
-"""Runs a script or a module as the interpreter would, and explains its errors."""
+"""Runs the script or module of `caps_runtime launch` as the interpreter would.
+
+It also imitates the interpreter's shutdown, and adds advice to the script's errors.
+"""
 
 from __future__ import annotations
 

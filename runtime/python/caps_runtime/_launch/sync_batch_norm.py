@@ -1,4 +1,7 @@
-"""`torch.nn.SyncBatchNorm` on the CPU, with one small collective per pass, as on GPUs."""
+"""`torch.nn.SyncBatchNorm` on the CPU, with one small collective per pass, as on GPUs.
+
+PyTorch has only GPU kernels for this layer, so `launch --emulate-cuda` replaces its `forward`.
+"""
 
 from __future__ import annotations
 

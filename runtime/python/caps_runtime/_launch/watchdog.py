@@ -1,4 +1,4 @@
-"""Ends the run if a child process has failed, or if a thread never yields."""
+"""Ends the run if a launched program's child process has failed, or if a thread never yields."""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""The pending operations of a rank, as `torch.distributed.Work`."""
+"""The pending operations of a rank, as `torch.distributed.Work`.
+
+Under `caps_runtime launch`, a collective, send or receive runs on the simulated network. No
+background thread completes it, so this module writes its outputs and runs its callbacks in the
+program's own threads.
+"""
 
 from __future__ import annotations
 

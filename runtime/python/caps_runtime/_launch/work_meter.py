@@ -1,4 +1,8 @@
-"""Converts a program's FLOPs to multiples of `compute.step_time`."""
+"""Measures a launched program's work in training steps and FLOPs, for its simulated time.
+
+The runtime charges `compute.step_time` per step. With `compute.peak_tflops`, it charges
+`seconds_per_flop` per FLOP instead, and with `compute.measure`, the real CPU time.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Refuses, or warns of, communication that would bypass the simulated network.
+"""Refuses, or warns of, communication of a launched program that bypasses the simulated network.
+
+Sockets, RPC, stores and shared memory would take no simulated time. This module also makes the
+program's child processes report their failures.
 
 For the versions that were tested, see `hooks.PYTHON` and `hooks.PYTORCH`.
 """

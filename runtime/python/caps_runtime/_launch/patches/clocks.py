@@ -1,4 +1,4 @@
-"""Makes the standard library's clocks follow simulated time.
+"""Makes the standard library's clocks and `sleep` follow simulated time in a launched program.
 
 For the versions that were tested, see `hooks.PYTHON`.
 """

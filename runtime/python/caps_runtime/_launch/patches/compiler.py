@@ -1,4 +1,4 @@
-"""Makes `torch.compile` fall back to eager execution.
+"""Makes `torch.compile` fall back to eager execution in a launched program.
 
 Generated kernels would hide their FLOPs, and the compiler would trace into the launcher.
 
@@ -25,6 +25,7 @@ def install(settings: Settings, warn: Callable[[str], None]) -> None:
     def compile(original: Function, model: Any = None, **options: Any) -> Any:
         if options.get("disable") or module_of(caller()).startswith(_TRACING_MODULES):
             return original(model, **options)
+        # With `compute.measure`, simulated time is real CPU time, which compiling would change.
         if settings.measure:
             warn("torch.compile fell back to eager execution, whose time was measured")
         # Like `compile`, this wraps a module, so checkpoints have the same keys.

@@ -1,4 +1,4 @@
-"""Gives tensors the dtypes that CUDA's autocast would give them.
+"""For `--emulate-cuda`: gives CPU tensors the dtypes that CUDA's autocast would give them.
 
 The dtype decides the bytes of an activation that a program sends. A CUDA region therefore becomes a
 CPU region, and the CPU's autocast gets CUDA's rule for each operator. The two devices share one

@@ -1,5 +1,8 @@
 """Gives the emulated GPU a random number generator of its own.
 
+With `--emulate-cuda`, a program's GPU tensors are really on the CPU. On real hardware, drawing on
+one device does not advance the other's generator, and each is seeded separately.
+
 For the versions that were tested, see `hooks.PYTORCH`.
 """
 
@@ -34,6 +37,8 @@ def install(locations: Locations) -> None:
     """Makes random operators use the GPU's generator if their result is on the emulated GPU."""
     process, generator = os.getpid(), torch.Generator
 
+    # A location is True for the GPU, False for the host, and None if it is unknown. `gpu_locations`
+    # lists those for which the operator uses the GPU's generator.
     def draw(gpu_locations: Any, original: Function, /, *arguments: Any, **options: Any) -> Any:
         device = options.get("device")
         location = locations.of_result(arguments) if device is None else is_gpu(device)

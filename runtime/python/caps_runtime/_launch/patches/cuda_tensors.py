@@ -1,5 +1,8 @@
 """Lets a program create and move tensors on an emulated GPU, while they stay in host memory.
 
+This is part of `--emulate-cuda`. `Locations` records on which device each tensor appears to be:
+True for the GPU, False for the host, and None if that is unknown.
+
 This module replaces PyTorch's functions one by one. A `TorchFunctionMode` would not do, because it
 is off in other threads and in backward hooks. For the versions that were tested, see
 `hooks.PYTORCH`.

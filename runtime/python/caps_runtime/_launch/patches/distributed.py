@@ -65,6 +65,7 @@ def _replace_backends(pending: PendingWork, on_init: Callable[[], None]) -> None
         **options: Any,
     ) -> Any:
         nonlocal requested
+        # A forked child of the script has no simulated node, and so cannot be a rank.
         if os.getpid() != process:
             node.fail(refusal())
         if not dist.is_initialized():

@@ -1,5 +1,8 @@
 """Seeds the program's unseeded generators, and warns of randomness that no seed determines.
 
+A program under `caps_runtime launch` must repeat exactly, so that its run can be replayed. A
+generator that it creates without a seed gets one from `SEEDS`, which the run's seed determines.
+
 For the versions that were tested, see `hooks.PYTHON`, `NUMPY` and `PYTORCH`.
 """
 

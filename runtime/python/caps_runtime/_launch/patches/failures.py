@@ -1,4 +1,4 @@
-"""Fails the run on errors that Python would only print or ignore.
+"""Fails the run on errors of a launched program that Python would only print or ignore.
 
 For the versions that were tested, see `hooks.PYTHON`.
 """

@@ -1,4 +1,6 @@
-"""Reports file accesses to `FileUse`.
+"""Reports a launched program's file accesses to `FileUse`.
+
+Ranks that exchange data through files bypass the simulated network, so the run warns of that.
 
 For the versions that were tested, see `hooks.PYTHON`, `PYTORCH` and `SAFETENSORS`.
 """

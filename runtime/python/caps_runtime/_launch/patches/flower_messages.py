@@ -1,4 +1,7 @@
-"""Lets a process create Flower's messages without a SuperLink.
+"""Lets a launched Flower app create messages without a SuperLink, Flower's central server.
+
+Newer versions of Flower take a new message's run and sender from `TaskIdentity`, which Flower's own
+processes set. The simulation starts none of those, so this module sets it.
 
 For the versions that were tested, see `hooks.FLOWER`.
 """

@@ -1,4 +1,6 @@
-"""Observes the metrics that a Flower server records.
+"""Observes the metrics that a launched Flower server records, so that they reach metrics.csv.
+
+It covers the `Result` of Flower's message API, and the `History` of its legacy API.
 
 For the versions that were tested, see `hooks.FLOWER`.
 """

@@ -1,4 +1,7 @@
-"""Runs the `Server` of Flower's legacy API without threads.
+"""Runs the `Server` of Flower's legacy API on the simulated network, without threads.
+
+Flower calls each client from a thread pool, and tracks the clients in another thread. The
+replacements send all messages of a round through the simulated `Grid` at once.
 
 For the versions that were tested, see `hooks.FLOWER`.
 """

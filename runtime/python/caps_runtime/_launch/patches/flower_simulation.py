@@ -1,4 +1,4 @@
-"""Replaces the functions with which a script starts Flower on Ray.
+"""Makes a launched script's Flower simulation run on the simulated network, instead of on Ray.
 
 For the versions that were tested, see `hooks.FLOWER`.
 """

@@ -1,4 +1,7 @@
-"""Makes PyTorch's futures wait in simulated time.
+"""Makes PyTorch's futures, as in DDP's hooks, wait in simulated time in a launched script.
+
+`pending` holds the rank's unfinished collectives. The launcher runs the script's threads one at a
+time, and only the thread that has the turn may advance simulated time.
 
 For the versions that were tested, see `hooks.PYTORCH`.
 """
@@ -44,6 +47,8 @@ def install(pending: PendingWork) -> None:
 
         return original(future, checked)
 
+    # In the first step of a static graph, DDP waits for each future at once, in C++, where no patch
+    # applies. The flag makes the future complete before DDP gets it.
     def delayed_all_reduce(original: Function, reducer: Any) -> None:
         pending.is_waiting_in_cpp = True
         try:

@@ -1,4 +1,7 @@
-"""Helpers that replace functions of other libraries, and the tested versions of each."""
+"""Helpers that replace functions of other libraries, and the tested versions of each.
+
+`caps_runtime launch` uses them to redirect an unmodified program to the simulation.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Counts the FLOPs of operators as they execute.
+"""Counts the FLOPs of a launched program's operators, from which its simulated time follows.
 
 Each operator with a formula gets a kernel for BackendSelect, the last dispatch key before the
 device's. Unlike a dispatch mode, this leaves all other operators at full speed, applies to every
@@ -33,6 +33,7 @@ class _Nesting(threading.local):
 
 
 def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
+    """Reports to `meter` the operators of the threads for which `is_simulated` holds."""
     nesting = _Nesting()
     later = PYTORCH.require(_C, "_dispatch_keyset_full_after")(_C.DispatchKey.BackendSelect)
 

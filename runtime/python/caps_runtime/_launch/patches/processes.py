@@ -1,4 +1,4 @@
-"""Lets a script start its ranks as processes.
+"""Lets a launched script start its ranks as processes, and see its simulated host's name.
 
 A script that calls `mp.spawn` expects one parent and n children. The launcher has instead started
 the whole script n times, once per rank. So in the copy for rank i, the n processes do not start.

@@ -1,4 +1,4 @@
-"""Refuses the first use of mpi4py and Horovod.
+"""Ends a launched program at its first use of mpi4py or Horovod, which bypass the simulation.
 
 Code that probes for them finds them missing, and so falls back to `torch.distributed`. Any other
 import succeeds, because scripts often keep one that they never use.

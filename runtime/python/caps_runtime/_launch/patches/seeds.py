@@ -1,4 +1,6 @@
-"""Seeds the generators that a script does not.
+"""Seeds the random generators that a launched script leaves unseeded, so that runs repeat.
+
+The launcher runs one copy of the script per rank, even if the script spawns its ranks itself.
 
 For the versions that were tested, see `hooks.PYTHON`, `NUMPY` and `PYTORCH`.
 """

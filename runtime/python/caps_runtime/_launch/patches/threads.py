@@ -1,4 +1,6 @@
-"""Hands the program's threads and locks to the scheduler.
+"""Hands a launched program's threads and locks to the scheduler, so that runs repeat.
+
+The scheduler runs one thread at a time, which then has the turn. Waiting takes simulated time.
 
 `threading` and `queue` build everything on one kind of lock, so replacing it covers events,
 conditions, semaphores, barriers, queues and executors. The threads and locks that a library creates

@@ -1,4 +1,7 @@
-"""Reports backward passes and optimizer steps to the meter.
+"""Reports a launched program's backward passes and optimizer steps to its `WorkMeter`.
+
+The meter infers from them where training steps end, which gives the simulated compute time and the
+rows of metrics.csv. The value on which `backward` is called is reported too, as a loss.
 
 For the versions that were tested, see `hooks.PYTORCH`.
 """

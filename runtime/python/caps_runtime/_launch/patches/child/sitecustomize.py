@@ -1,4 +1,6 @@
-"""Makes a child process of the program report its failure, and refuse to communicate.
+"""Makes a child process of a launched program report its failure, and refuse to be a rank.
+
+Such a child, as of a data loader, has no simulated node, so it cannot create a process group.
 
 A new interpreter imports this file through PYTHONPATH, so it needs only the standard library.
 A forked process inherits the same patches.
