@@ -1,6 +1,8 @@
 """Computes differential-privacy guarantees for the runtime, with the library dp-accounting.
 
-Requests and replies are lines of JSON on a socket; see runtime/engine/planning/accountant.hpp.
+The runtime starts this module as a subprocess. Each request is a line of JSON on a socket, and
+names a method of `Accountant`. The reply is a number, or null for None and infinity. See
+runtime/engine/planning/accountant.hpp.
 """
 
 from __future__ import annotations
@@ -69,7 +71,10 @@ class Accountant:
         return min(bound, float(total.get_epsilon_for_delta(self.delta)))
 
     def noise_multiplier(self, target: float, rate: float, steps: int) -> float | None:
-        """Returns the least noise that keeps epsilon within `target`; None if none is enough."""
+        """Returns the least noise that keeps epsilon within `target`; None if none is enough.
+
+        `rate` is the sampling rate of each of the `steps` steps.
+        """
 
         def suffices(units: int) -> bool:
             return units > 0 and self.epsilon([(units / _NOISE_RESOLUTION, rate, steps)]) <= target

@@ -10,6 +10,7 @@ from typing import Any
 
 Callback = Callable[[dict[str, float]], Any]
 
+#: A row has one of these columns. It holds the progress in the run's unit, such as epoch 3.
 _POSITION_COLUMNS = {"epoch", "round", "global_step", "interval"}
 _INTEGER_COLUMNS = {"node", *_POSITION_COLUMNS, "step", "bytes_sent", "train_samples"}
 _BUFFER_SIZE = 1 << 16

@@ -29,6 +29,7 @@ class Options(NamedTuple):
 
     #: None for the default group, which DDP could not pickle as part of a hook's state.
     group: Optional[dist.ProcessGroup]
+    #: Whether float32 gradients are sent unrounded, instead of as scaled float16.
     lossless: bool
 
 

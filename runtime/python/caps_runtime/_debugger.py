@@ -1,4 +1,8 @@
-"""The process behind a `Cursor`. The other side is experiments/analysis/replay_channel.hpp."""
+"""Starts and queries the replay debugger, the child process that serves a `Cursor`.
+
+A request is a line of JSON. Its reply is another one, followed by the bytes of any tensors. The
+other side is runtime/experiments/analysis/replay_channel.hpp.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +35,11 @@ class Debugger:
         self._lock = threading.Lock()
 
     def request(self, fields: dict[str, Any]) -> dict[str, Any]:
-        """Return the reply. Its "content" is a bytearray, which is empty without tensors."""
+        """Return the reply. Its "content" is a bytearray, which is empty without tensors.
+
+        `fields` holds the debugger's "command" or the kind of "tensors" to read, and usually the
+        "position": the number of the event at which to do so.
+        """
         with self._lock:
             if self.is_closed:
                 raise ValueError("the cursor is closed; call run.replay() for a new one")

@@ -1,4 +1,7 @@
-"""The package's errors. Each carries the exit code that `caps_runtime --help-all` documents."""
+"""The package's errors, and helpers for the text of their messages.
+
+Each error carries the exit code that `caps_runtime --help-all` documents.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +38,10 @@ class DataError(RunError):
 
 
 def with_trust_hint(message: str) -> str:
-    """Add the Python spelling of --trust to an error message that suggests it."""
+    """Add the Python spelling of --trust to an error message that suggests it.
+
+    That option allows the runtime to execute the Python code and plugins of a saved run.
+    """
     hint = "\nIn Python, open the run with load(folder, trust=True)."
     return message + hint if "--trust" in message else message
 

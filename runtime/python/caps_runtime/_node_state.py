@@ -1,4 +1,9 @@
-"""Converts the debugger's flat vectors into tensors by parameter name, for `Cursor`."""
+"""Converts the debugger's flat vectors into tensors by parameter name, for `Cursor`.
+
+The replay debugger sends a node's weights, optimizer state or protocol state at one event. Flat
+vectors have two layouts: "shared" for the parameters that nodes exchange, and "personal" for those
+that each node trains for itself.
+"""
 
 from __future__ import annotations
 

@@ -221,7 +221,10 @@ def _with_stable_id(name: str, arguments: tuple) -> tuple:
 
 
 def remove_unused(folder: Path, scenarios: Iterable[Path]) -> None:
-    """Delete the pickled tasks and classes in `folder` that none of the `scenarios` refers to."""
+    """Delete the pickled tasks and classes in `folder` that none of the `scenarios` refers to.
+
+    `scenarios` are the paths of the scenario files of the runs that may still need them.
+    """
     text = "".join(_files.read_text(file) for file in scenarios if file.is_file())
     for what in ("task", "protocol", "compressor"):
         for file in folder.glob(f"pickled_{what}_{'[0-9a-f]' * 8}.p[ty]"):

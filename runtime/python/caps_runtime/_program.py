@@ -1,4 +1,8 @@
-"""Finds and runs the `caps_runtime` executable."""
+"""Finds and runs the `caps_runtime` executable, and relays its output, errors and Ctrl-C.
+
+`call` runs a command that trains, `output` one that only prints a result, and `start` one that
+keeps running in the background.
+"""
 
 from __future__ import annotations
 

@@ -123,7 +123,7 @@ def _from_function(entry_point: str) -> torch.nn.Module:
 
 
 class _MetaByDefault(torch.overrides.TorchFunctionMode):
-    """Stands in for `with torch.device("meta")`, which PyTorch has since version 2."""
+    """Stands in for `with torch.device("meta")` in PyTorch 1, which lacks it."""
 
     _FACTORIES = (torch.empty, torch.zeros, torch.ones, torch.full, torch.rand, torch.randn)
 

@@ -1,4 +1,8 @@
-"""Counts the FLOPs of a target model, without allocating a tensor."""
+"""Counts the FLOPs per token of a target model, the large model whose costs a run simulates.
+
+The model runs on PyTorch's meta device, so no tensor is allocated. The count determines the
+simulated compute time, unless the scenario gives `target.flops_per_token` or `compute.flops`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Compares the final metrics of runs."""
+"""`compare`, which tabulates the final metrics of runs, after training them if necessary."""
 
 from __future__ import annotations
 

@@ -133,6 +133,7 @@ class Cursor(Generic[_Run]):
         reply = self._debugger.request({"command": "where"})
         # The position is kept here and sent with each request. It thus survives a restart of the
         # debugger's process.
+        # "place" holds the number of the last handled event ("position"), and its row ("event").
         self._place, self._event_count = reply["place"], reply["result"]["events"]
 
     @property

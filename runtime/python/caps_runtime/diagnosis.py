@@ -1,4 +1,7 @@
-"""The result of `Run.diagnose`. The runtime computes it (runtime/recording/debugger/diagnosis)."""
+"""The result of `Run.diagnose`: why a recorded run diverged or degraded.
+
+This module only holds the result. The runtime computes it (runtime/recording/debugger/diagnosis).
+"""
 
 from __future__ import annotations
 

@@ -288,7 +288,7 @@ class Clients(_Group):
 
     @property
     def members(self) -> list[int]:
-        """The clients in the membership view, by ascending id."""
+        """The clients in the membership view, the current list of live nodes, by ascending id."""
         return self._role.operate(wire.ListClients()).ids
 
     @property

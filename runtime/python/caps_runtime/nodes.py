@@ -1,7 +1,11 @@
 """Nodes, neighbors and messages as the methods of a protocol see them.
 
-They are proxies for data in the runtime, and are valid only until the method returns. Vectors of
-shape [P] hold all parameters of the model. Tensors are on the CPU, and scalars are floats.
+`PeerNode` is for a `PeerProtocol`, and `FederatedClient` and `FederatedServer` are for a
+`FederatedProtocol`. The node of a general `Protocol` is in role_node.py.
+
+These objects are proxies for data in the runtime, and are valid only until the method returns.
+Vectors of shape [P] hold all parameters of the model. Tensors are on the CPU, and scalars are
+floats.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Starts runs and reads their results."""
+"""The main Python interface: `run` trains a scenario, and `load` opens an earlier run.
+
+Both return a `Run`, which reads the results and can fork, resume, diagnose or replay the run. All
+training happens in the `caps_runtime` executable, which this module starts as a child process.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""The model, data and loss that a scenario's ``task.python`` returns."""
+"""`Task`, with which users define a run's model, data and loss in PyTorch.
+
+The function that a scenario's ``task.python`` names returns one, or you pass one to `run`.
+"""
 
 from __future__ import annotations
 

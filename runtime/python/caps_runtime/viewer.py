@@ -1,4 +1,4 @@
-"""The browser viewer as a background process."""
+"""Runs `caps_runtime viewer`, the web server that shows a run, as a background process."""
 
 from __future__ import annotations
 

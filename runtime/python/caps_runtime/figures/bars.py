@@ -1,4 +1,4 @@
-"""Bar charts: the staleness histogram and the time of each node."""
+"""The bar charts of a report: the staleness of messages, and how each node spent its time."""
 
 from __future__ import annotations
 
@@ -18,7 +18,8 @@ _BINS_MAX = 30
 #: The number of characters that fit below an axis.
 _LABEL_CHARACTERS = 70
 
-#: The parts of a node's time, and their colors.
+#: The parts of a node's time, and their colors. A node is "offline" after a crash or before it
+#: joins, and "unsampled" while it is a federated client that the round has not selected.
 TIME_PARTS = {
     "compute": style.PALETTE[0],
     "transfer": style.PALETTE[1],

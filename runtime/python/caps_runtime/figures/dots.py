@@ -1,4 +1,8 @@
-"""Dot plots of a table: one line per row and one dot per column, on a common axis."""
+"""Dot plots of a table: one line per row and one dot per column, on a common axis.
+
+The page of a study shows its tables this way: a dot is a mean over seeds, and a hollow dot is the
+published value.
+"""
 
 from __future__ import annotations
 

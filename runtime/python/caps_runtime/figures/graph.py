@@ -35,6 +35,7 @@ class Node:
 
     tooltip: str
     is_server: bool = False
+    #: False for a node that had left the run by its end.
     is_member: bool = True
     #: A site aggregator lies between the center and its clients.
     is_site: bool = False
@@ -146,7 +147,7 @@ def _circular_layout(nodes: Sequence[Node], weights: Weights) -> list[complex]:
 
 
 def _passes_through_nodes(source: int, target: int, columns: int) -> bool:
-    """Return whether other nodes of a grid lie between `a` and `b`, as in a torus."""
+    """Return whether other nodes of a grid lie between the two, as in a torus."""
     rows_apart = abs(source // columns - target // columns)
     columns_apart = abs(source % columns - target % columns)
     return min(rows_apart, columns_apart) == 0 and max(rows_apart, columns_apart) > 1

@@ -1,4 +1,8 @@
-"""Draws the loss surface that `caps_runtime landscape` has evaluated."""
+"""Draws the loss surface that `caps_runtime landscape` has evaluated.
+
+The runtime writes the loss on a grid in a plane of parameter space, and the paths that training
+took, projected onto that plane. This module reads those files, and draws a contour and a 3D plot.
+"""
 
 from __future__ import annotations
 

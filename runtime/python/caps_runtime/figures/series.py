@@ -1,4 +1,4 @@
-"""Draws the series of the replay debugger's `plot` command."""
+"""Draws a recorded metric as one line per node, for the replay debugger's `plot` command."""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The command `render-report`, with which a run writes its report if `report.html` is set."""
+"""The command `render-report`, with which the runtime writes a report at the end of a run.
+
+It runs if the scenario sets the key `report.html`. Besides the page, it writes confusion.csv if the
+run has a confusion matrix.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The command `caps_runtime report`."""
+"""The command `caps_runtime report`, which writes an HTML page on one run or compares several.
+
+The runtime analyzes each run in a child process. This module renders the results, exports figures
+and tables on request, and prints a summary.
+"""
 
 from __future__ import annotations
 

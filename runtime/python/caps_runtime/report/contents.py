@@ -30,6 +30,7 @@ class Report:
     """The report on one run, or the comparison of several. All runs need their `analysis`."""
 
     def __init__(self, runs: Sequence[RunData]) -> None:
+        #: The sections on each run.
         self.parts = [RunReport(run, name) for run, name in zip(runs, display_names(runs))]
         self.is_comparison = len(runs) > 1
         self.final = tables.final_table(runs)
@@ -261,6 +262,8 @@ def _graph_node(run: RunData, node: int) -> graph.Node:
         metric = Metric(run.primary_metric)
         if (value := row.get(f"test_{metric.name}")) is not None:
             facts.append(f"test {metric.label} {metric.text(value)}{metric.unit}")
+    # A view is the list of live nodes after a membership change. Servers are always drawn as
+    # members.
     is_member = node >= run.nodes or not run.views or node in run.views[-1]["members"]
     if not is_member:
         facts.append("not in the final view")

@@ -1,4 +1,8 @@
-"""The learning curves of one run, per node and averaged, and the overlays of several runs."""
+"""The learning curves of one run, per node and averaged, and the overlays of several runs.
+
+A position is a point of progress in the run's unit, such as epoch 3. Servers and site aggregators
+have the node ids from `run.nodes` on.
+"""
 
 from __future__ import annotations
 
@@ -28,6 +32,7 @@ _DEVIATION_MIN = 0.01
 #: Indices into the palette, after those of the outliers.
 _ROLE_COLORS = {"site": 5, "server": 6}
 
+#: The x axes that show what training has cost so far, instead of its progress.
 COSTS = ("time", "bytes")
 TIME_AXIS = Axis("training time (s)")
 _CONSENSUS_AXIS = Axis("mean distance to the averaged model", "log")

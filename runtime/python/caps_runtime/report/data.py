@@ -51,7 +51,9 @@ class Analysis:
         staleness_by_time: Records of a time, and the mean, min and max of the messages' staleness.
         idle_times: Records of node, position and value. The value is the node's time so far without
             a gradient computation.
-        time_breakdown, speedups: As in the output of `report --json`.
+        time_breakdown: How each node spent its time, and the traffic of each link.
+        speedups: The time that each improved resource would save. Both have the format of
+            `report --json`.
         link_capacities: The capacity of each link of the time breakdown, as text.
         graph: The topology, as nodes (a count), columns (of a grid, else 0), drawable (whether it
             is small enough), facts (sentences) and edges. An edge has from, to, weight, and its
@@ -100,7 +102,7 @@ class RunData:
     roles: dict[str, int]
     #: Such as "6 clients, 2 sites, 1 server".
     nodes_text: str
-    #: "epoch", "step", "round" or "interval".
+    #: "epoch", "step", "round", or "interval" for a run that is evaluated at fixed times.
     unit: str
     #: The planned length of the run in `unit`; 0 if the scenario gives it in another unit.
     planned_length: int
@@ -128,11 +130,11 @@ class RunData:
     #: The fields compute_utilization, tokens_per_second and bytes_between_sites of summary.json,
     #: where present.
     throughput: Record
-    #: Which results are projected to a target model; empty without one.
+    #: A sentence on which results are projected to the large model of [target]; empty without one.
     target_note: str
-    #: The name of the simulated host costs.
+    #: `network.host_profile`: the framework whose measured communication overheads are simulated.
     host_profile: str
-    #: The guarantee of a private run, if it was computed.
+    #: The guarantee of a run with differential privacy, if it was computed.
     epsilon: float | None
     #: The rows of metrics.csv: node, position, step, time, bytes_sent, total_bytes (of all nodes),
     #: lr, consensus_distance, and the columns that were measured, such as test_acc.
@@ -145,7 +147,8 @@ class RunData:
     rounds: list[Record]
     #: The protocol's metrics: node, position, name, subject (such as a layer; may be empty), value.
     protocol_metrics: list[Record]
-    #: The membership views: view, time, from_step (negative for immediately), members, cause.
+    #: The successive lists of live nodes: view (its number), time, from_step (negative for
+    #: immediately), members, cause.
     views: list[Record]
     #: The cost of membership changes, as a sentence; may be empty.
     availability: str

@@ -1,4 +1,4 @@
-"""Formats numbers as the runtime's console does."""
+"""Formats the numbers, sizes, durations and metrics of reports, as the runtime's console does."""
 
 from __future__ import annotations
 

@@ -15,6 +15,12 @@ from .protocol_curves import metric_chart
 def plot(
     run: RunData, metric: str | None, x: str | None, label: str | None, axes: Axes | None
 ) -> Axes:
+    """Draw a column of metrics.csv or a protocol's metric; by default the primary test metric.
+
+    `x` is "time", "bytes", "step" or the run's unit, which is the usual default. With a `label`,
+    only the mean and range over the nodes are drawn, so that runs can be overlaid in the same
+    `axes`.
+    """
     chart = _chart(run, metric or f"test_{run.primary_metric}", x, label)
     if axes is not None and label is not None:  # give each overlaid run another color
         chart.lines[0].color = len(axes.lines)

@@ -1,4 +1,8 @@
-"""Charts of a run's waiting time, its staleness, and the metrics of its protocol."""
+"""Charts of a run's waiting time, its staleness, and the metrics of its protocol.
+
+A protocol logs its own metrics by node and position, the progress in the run's unit, such as epoch
+3. A value may also have a subject, such as a layer.
+"""
 
 from __future__ import annotations
 
@@ -18,6 +22,7 @@ _LINES_MAX = 12
 def protocol_charts(run: RunData, analysis: Analysis) -> list[LineChart]:
     """Return the charts for which the run has data."""
     names = {row["name"] for row in run.protocol_metrics}
+    # The waiting time has a chart of its own, and a launched script's calls have a table.
     names -= {"waiting_seconds", "server_version", *CALL_METRICS}
     charts = [
         _waiting_chart(run, analysis.idle_times),

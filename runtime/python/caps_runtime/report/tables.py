@@ -1,4 +1,4 @@
-"""The tables of a report."""
+"""Builds the tables of a report from the data of runs, for the HTML page and for export."""
 
 from __future__ import annotations
 
@@ -168,6 +168,7 @@ def node_table(run: RunData) -> Table:
 
 
 def view_table(run: RunData) -> Table:
+    """Tabulate the membership views: the list of live nodes after each change, with its cause."""
     columns = [
         _count("view"),
         Column("at", "time", duration),
@@ -249,6 +250,7 @@ def link_table(analysis: Analysis) -> Table:
 
 
 def edge_table(analysis: Analysis) -> Table:
+    """Tabulate each edge of the topology, with its mixing weight and its traffic."""
     columns = [
         _count("from"),
         _count("to"),

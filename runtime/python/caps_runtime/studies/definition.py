@@ -1,4 +1,8 @@
-"""What a study consists of: tables whose rows and columns override a base scenario."""
+"""What a study consists of: tables whose rows and columns override a base scenario.
+
+A study is a set of runs, such as a sweep over learning rates. `study_file` parses its file into
+these classes. Each cell of a table is a scenario, which runs once per seed and fold.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +16,7 @@ from .._files import is_plain_name
 _EVALUATED_PREFIXES = ("mean_val_", "mean_test_", "worst_test_", "mean_model_test_")
 #: With the name of a metric of the model, these form fields of summary.json.
 FIELD_PREFIXES = ("mean_train_", *_EVALUATED_PREFIXES)
+#: The cost of first reaching `Study.target`, a test score; unrelated to a scenario's [target].
 TARGET_FIELDS = ("seconds_to_target", "bytes_to_target")
 
 

@@ -1,4 +1,8 @@
-"""Executes trials in processes of the runtime, several at a time."""
+"""Executes trials in processes of the runtime, several at a time.
+
+A trial is one run of a study. A `Schedule` says which trials are due, and may stop poor ones early.
+A position is a trial's progress in its unit, such as epoch 3.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Refuses, before any training, a metric that the runs of a study will not report."""
+"""Refuses, before any training, a metric that the runs of a study will not report.
+
+A study's metric is a field of each run's summary.json, such as "mean_test_acc". Without this check,
+a misspelled one would show only after the first run.
+"""
 
 from __future__ import annotations
 
@@ -43,6 +47,7 @@ def check_metric(
 ) -> None:
     """Raise InputError if no cell reports the field in `entry`. This may load data and models."""
     name = entry.scalar(str)
+    # The study itself derives `TARGET_FIELDS`, the time and bytes until a given test score.
     if name in RUN_FIELDS + TARGET_FIELDS:
         return
     fields: dict[str, None] = {}

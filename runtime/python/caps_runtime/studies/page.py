@@ -1,4 +1,4 @@
-"""Writes the figures of a study, and study.html."""
+"""Writes study.html, with the tables, dot plots and learning curves of a study (a sweep)."""
 
 from __future__ import annotations
 
@@ -68,6 +68,8 @@ def dot_charts(study: Study, result: TableResult) -> list[DotChart]:
             axis = Axis(metric.name + (" (%)" if metric.scale == 100 else ""))
         else:
             title, dot = f"{table.title}: {metric.title}", _secondary_dot
+            # "missed" means that a run never reached the test score that the study sets as its
+            # target.
             axis, missing = Axis(metric.title, "log"), "missed" if metric.needs_target else "-"
         dots = {row[0].cell.row: [dot(cell, metric) for cell in row] for row in result.ranked}
         name = quote(metric.name, safe="")
@@ -76,6 +78,7 @@ def dot_charts(study: Study, result: TableResult) -> list[DotChart]:
 
 
 def _primary_dot(result: CellResult, metric: Metric) -> Dot | None:
+    """Return a cell's mean and its published value. A diverged run puts it off the axis."""
     if result.diverged:
         return Dot(math.inf, reference=result.published.mean())
     values = result.scaled(metric)
@@ -83,6 +86,7 @@ def _primary_dot(result: CellResult, metric: Metric) -> Dot | None:
 
 
 def _secondary_dot(result: CellResult, metric: Metric) -> Dot | None:
+    """Return a cell's mean. It is off the axis if a completed run lacks the metric."""
     values = result.scaled(metric)
     if len(values) < result.completed:
         return Dot(math.inf)

@@ -1,4 +1,7 @@
-"""Expands a study into trials, and validates all of them before the first one runs."""
+"""Expands a study into trials, and validates all of them before the first one runs.
+
+A trial is one run: a cell of a table, with one seed and one cross-validation fold.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,9 @@ class Options:
     base_settings: tuple[str, ...] = ()
     settings: tuple[str, ...] = ()
     out: Path | None = None
+    #: Texts of which a cell's name, "table/row/column", must contain one; empty for all cells.
     only: tuple[str, ...] = ()
+    #: How many of the study's seeds to use.
     seeds: int | None = None
     jobs: int | None = None
     threads: int | None = None
@@ -130,7 +135,10 @@ def _require_same_unit(trial: Trial, first: Trial) -> None:
 def _set_compared_range(
     trial: Trial, scenario: dict[str, Any], base: Path, queries: Queries
 ) -> None:
-    """Set the trial's `first_compared` and `length`, between which it can be stopped early."""
+    """Set the trial's `first_compared` and `length`, between which it can be stopped early.
+
+    Both are in the trial's unit: epochs, steps, rounds, or evaluation intervals.
+    """
     rule = trial.table.stopping
     assert rule is not None
     # This query loads the dataset, so it is made only if the scenario's keys do not suffice.

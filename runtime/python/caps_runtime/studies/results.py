@@ -1,4 +1,8 @@
-"""Aggregates trials by cell, and compares the cells with published values."""
+"""Aggregates trials by cell, and compares the cells with published values.
+
+A trial is one run of a study, and a cell of a table has one per seed and fold. A scaled value is
+multiplied for display, as for percent. A position is a trial's progress, such as epoch 3.
+"""
 
 from __future__ import annotations
 
@@ -198,7 +202,7 @@ class TableResult:
         return pd.DataFrame(records, columns=columns.split())
 
     def warnings(self) -> list[str]:
-        """Return the notes on a target model, each cell's warnings, and the `edge_warnings`."""
+        """Return the notes on projections to [target], each cell's warnings and `edge_warnings`."""
         lines = sorted({note for row in self.ranked for cell in row for note in cell.target_notes})
         for result in (cell for row in self.ranked for cell in row if cell.warnings):
             first, *others = result.warnings

@@ -1,4 +1,7 @@
-"""Runs a study from its file to its output files."""
+"""Runs a study, a sweep over scenario keys, from its file to its tables and figures.
+
+Each run is called a trial. Trials that the output directory already holds are not repeated.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Generates the rows of a grid search and of a random search."""
+"""Generates the rows of a study's table from its keys `grid` and `random`.
+
+Each row is one configuration of a hyperparameter search: a label, and `key=value` overrides.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""The learning curves of a study's cells, as the mean and standard deviation over their runs."""
+"""The learning curves of a study's cells, as the mean and standard deviation over their runs.
+
+A cell of a study's table is one scenario, which runs once per seed and cross-validation fold.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Reads the keys of a study file, and reports mistakes with file and line."""
+"""Reads the keys of a study file, and reports mistakes with file and line.
+
+It also normalizes the `key=value` overrides of a study, so that they can be compared.
+"""
 
 from __future__ import annotations
 

@@ -5,7 +5,9 @@ fixed set of other trials (the rivals) instead, so that its results depend neith
 on interruptions.
 
 A search is one table of a study. Its rows are the candidate settings, which compete within each
-column. A cell has one trial (a run) per seed and cross-validation fold.
+column. A cell has one trial (a run) per seed and cross-validation fold. A position is a trial's
+progress at an evaluation, such as epoch 3. Under the median rule, a trial `awaits_verdict` until
+its rivals have reached its position or ended.
 """
 
 from __future__ import annotations

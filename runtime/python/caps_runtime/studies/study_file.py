@@ -1,4 +1,7 @@
-"""Parses study files. runtime/experiments/study/README.md lists their keys."""
+"""Parses and validates the TOML file of a study, a sweep whose tables vary a base scenario.
+
+runtime/experiments/study/README.md lists the keys.
+"""
 
 from __future__ import annotations
 
@@ -124,6 +127,7 @@ def _read_digits(keys: Keys, default: int = 2) -> int:
 
 
 def _read_target(entry: Entry | None, objective: Objective) -> float | None:
+    """Return the test score at which `seconds_to_target` and `bytes_to_target` are measured."""
     if entry is None:
         return None
     target = entry.finite()

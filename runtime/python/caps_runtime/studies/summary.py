@@ -1,4 +1,7 @@
-"""What a study prints: progress lines, the tables as Markdown, and JSON."""
+"""What a study prints: progress lines, the tables as Markdown, and JSON.
+
+A study is a sweep whose runs are called trials. In its tables, "NC" marks a run that diverged.
+"""
 
 from __future__ import annotations
 

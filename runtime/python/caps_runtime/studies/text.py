@@ -1,4 +1,4 @@
-"""Formats numbers as the runtime does."""
+"""Formats the numbers in a study's tables and files, as the runtime does."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ def shortest(number: float) -> str:
 
 
 def mean_and_deviation(values: Sequence[float], metric: Metric) -> str:
-    """Return "81.20" for one unscaled value, "81.20 ± 0.31" for several, and "-" for none."""
+    """Return "81.20" for one unscaled value, "81.20 ± 0.31" for several, and "-" for none.
+
+    The values are multiplied by `metric.scale` first, such as 100 for percent.
+    """
     if not values:
         return "-"
     with np.errstate(all="ignore"):

@@ -1,4 +1,7 @@
-"""One run of a study, and what its directory holds."""
+"""One run of a study (a trial), and reading its results from its directory.
+
+A study that is started again uses those files to reuse finished trials and resume unfinished ones.
+"""
 
 from __future__ import annotations
 
@@ -38,13 +41,14 @@ class Outcome:
     value: float | None = None
     secondary: dict[str, float] = field(default_factory=dict)
     diverged: bool = False
+    #: Whether the run reported a problem that it survived, such as the loss of a node.
     degraded: bool = False
     error: str = ""
     warnings: list[str] = field(default_factory=list)
     wall_seconds: float = 0.0
-    #: The position at which the scenario's [stopping] ended the run; 0 if it did not.
+    #: The epoch, step, round or interval at which the scenario's [stopping] ended the run; else 0.
     ended_at: int = 0
-    #: Which results are projected to a target model; empty without one.
+    #: A sentence on which results are projected to the large model of [target]; empty without one.
     target_note: str = ""
 
     @property
