@@ -5,7 +5,7 @@ A launched program is an unmodified torch.distributed script or Flower app. It s
 `Resume`. Times are in seconds, except that `now` is in simulated nanoseconds since the start of the
 run.
 
-Each dataclass mirrors a struct of runtime/bridge/program_wire.hpp, which documents all fields.
+Each dataclass mirrors a struct of runtime/bridge/program_wire.hpp, which has further details.
 """
 
 from dataclasses import dataclass
