@@ -1,4 +1,6 @@
-// Attributes an error in a user's protocol to the function that raised it.
+// Prefixes an exception from a protocol's code with the protocol's name and the
+// function that raised it, so that the user can find the fault. If such calls
+// nest, only the innermost function is named.
 
 #include "actors/protocols/core/attributed.hpp"
 

@@ -1,4 +1,9 @@
-// The messaging layer beneath every protocol.
+// The messaging layer beneath every protocol. It delivers plain messages,
+// requests with their replies, and posts, which are queued at the receiver
+// until it collects their round. It drops duplicates and tracks each wait: an
+// operation that ends when its members, the awaited nodes, have answered. A
+// view is a numbered list of the live nodes. Timeouts and probes are in
+// channel_timers.cpp.
 
 #include "actors/protocols/core/channel.hpp"
 
@@ -29,7 +34,8 @@ std::optional<size_t> position_of(const std::vector<neighbor>& all,
   return static_cast<size_t>(i - all.begin());
 }
 
-/// Whether a view has kept the edge with `id`, without a reset.
+/// Whether a new view has kept the edge with `id`. A view may also reset an
+/// edge, which both ends then treat as a new one.
 bool keeps_edge(const node_context& node, const edge_changes& changes,
                 node_id id) {
   if (auto i = position_of(node.in_neighbors(), id))
@@ -229,8 +235,8 @@ void channel::take_posts(pending_wait& wait) {
       auto& last = *std::prev(end);
       queue.collected = last.number;
       if (last.has(protocol_message::stored))
-        send_control(id, message_purpose::acknowledge_post, last.number, 0,
-                     wait.kind);
+        send_control(id, message_purpose::acknowledge_post, last.number,
+                     /*detail=*/0, wait.kind);
       if (last.number == wait.round)
         wait.received.push_back(std::move(last));
     }
@@ -312,6 +318,8 @@ void channel::abandon(const request_id& request) {
   }
 }
 
+/// Copies the waits for a node that takes over this node's pending operations.
+/// The awaited nodes will not send to that node, so they all count as missing.
 std::vector<pending_wait> channel::copy_waits() const {
   std::vector<pending_wait> copies;
   for (const auto& [id, wait] : waits_) {
@@ -402,7 +410,7 @@ bool channel::give_up(node_id id, const std::string& reason, error_code code) {
     revivable_.insert(id);
     next_revival_ = std::max(next_revival_, node_.now());
   }
-  drop_everywhere(id, reason, false);
+  drop_everywhere(id, reason, /*keeps_persistent=*/false);
   if (!is_fatal)
     listener_.handle_loss(id, reason, code);
   return true;
@@ -412,18 +420,21 @@ void channel::stop_waiting_for(node_id peer) {
   if (!is_reachable(peer))
     return;
   peers_[peer].is_gone = true;
-  drop_everywhere(peer, "it has left the membership view", true);
+  drop_everywhere(peer, "it has left the membership view",
+                  /*keeps_persistent=*/true);
 }
 
 void channel::enter_view(const edge_changes& changes) {
   for (auto& [id, peer] : peers_) {
     auto was_gone = std::exchange(peer.is_gone, false);
-    // A removed or reset edge ends all waits on it, except persistent ones.
+    // A removed or reset edge ends all waits on it, except persistent ones,
+    // which wait for the peer's return.
     auto is_kept = keeps_edge(node_, changes, id);
     if (!is_kept) {
       peer.reset_edge();
       revivable_.erase(id);
-      drop_everywhere(id, "its edge was removed or reset", true);
+      drop_everywhere(id, "its edge was removed or reset",
+                      /*keeps_persistent=*/true);
     }
     if ((is_kept && !was_gone) || !is_reachable(id))
       continue;
@@ -489,7 +500,7 @@ void channel::receive_close(node_id from, int64_t data_sent) {
     return;
   }
   peer.is_closed = true;
-  drop_everywhere(from, "it has finished", false);
+  drop_everywhere(from, "it has finished", /*keeps_persistent=*/false);
   listener_.handle_close(from);
 }
 
@@ -545,8 +556,8 @@ void channel::receive_post(peer_record& peer, const protocol_message& content) {
   if (content.has(protocol_message::best_effort)) {
     sample_lateness(peer, content);
   } else if (content.number <= queue.collected) {
-    send_control(from, message_purpose::acknowledge_post, queue.collected, 0,
-                 content.kind);
+    send_control(from, message_purpose::acknowledge_post, queue.collected,
+                 /*detail=*/0, content.kind);
     return;
   } else if (later != queue.arrived.begin()
              && std::prev(later)->number == content.number) {

@@ -14,7 +14,8 @@
 namespace caps {
 
 /// The callbacks through which a `channel` reports messages and failures to its
-/// `role_base`. They run while the channel handles an event.
+/// `role_base`, the protocol's code on this node. They run while the channel
+/// handles an event.
 class channel_listener {
 public:
   /// A plain message or a new request has arrived.
@@ -108,9 +109,9 @@ public:
   void abandon(const request_id& request);
 
   /// Returns the pending waits for another node that takes over this node's
-  /// `role_base::phase`. Timers are copied unchanged. In a wait for messages,
-  /// all members count as missing, because they will not send to the other
-  /// node.
+  /// pending operations (`role_base::phase`). Timers are copied unchanged. In a
+  /// wait for messages, all members count as missing, because they will not
+  /// send to the other node.
   std::vector<pending_wait> copy_waits() const;
 
   /// Replaces all waits by those of another node's `copy_waits`. They keep
@@ -131,7 +132,7 @@ public:
 
   // -- peers ------------------------------------------------------------------
 
-  /// Whether the current view has an edge to or from `peer`.
+  /// Whether the current membership view has an edge to or from `peer`.
   bool is_reachable(node_id peer) const;
 
   /// Whether `peer` is reachable and neither lost, finished nor about to be

@@ -1,3 +1,8 @@
+// The part of `channel`, a node's messaging layer, that only faults and long
+// waits reach. A best-effort wait just times out. A reliable wait probes the
+// nodes that it still awaits (its members), and their answers reveal lost
+// messages, failed peers and deadlocks.
+
 #include "actors/protocols/core/channel.hpp"
 
 #include "messages/base/options.hpp"
@@ -7,9 +12,6 @@
 #include <algorithm>
 #include <limits>
 #include <utility>
-
-// The part of `channel` that only faults and long waits reach: timeouts, probes
-// and their answers.
 
 namespace caps {
 
@@ -221,6 +223,8 @@ void channel::send_probe(const pending_wait& wait, node_id id) {
     send_control(id, message_purpose::probe, wait.id, member.distance);
 }
 
+/// Probes the peers that were given up while they owed a reply. Nothing else
+/// would reveal their return.
 void channel::probe_lost_peers() {
   if (revivable_.empty() || node_.now() < next_revival_)
     return;
@@ -285,13 +289,14 @@ void channel::answer_probe(peer_record& peer, const protocol_message& probe) {
   } else {
     // The message may still be in transit. This answer travels behind it, so
     // the prober can tell.
-    send_control(from, message_purpose::was_sent, probe.number, 0, probe.kind,
-                 stored->flags & odd_copy);
+    send_control(from, message_purpose::was_sent, probe.number, /*detail=*/0,
+                 probe.kind, stored->flags & odd_copy);
   }
 }
 
 /// Returns 0 if this node can make progress by itself, and otherwise one more
-/// than the smallest distance among the nodes that it waits for.
+/// than the smallest distance among the nodes that it waits for. In a deadlock,
+/// no node has 0, so the distances grow with each probe.
 int64_t channel::distance_to_work(int64_t of_prober) const {
   if (listener_.is_computing() || closing_since_
       || node_.now() - last_activity_ < plan().timeout)

@@ -8,8 +8,9 @@
 
 namespace caps {
 
-/// Compresses the messages of one kind. Each message is encoded once, however
-/// often it is transmitted, and decoded once, just before a handler gets it.
+/// The interface through which a role compresses its messages of one kind. Each
+/// message is encoded once, however often it is transmitted, and decoded once,
+/// just before a handler gets it.
 class codec {
 public:
   virtual ~codec() = default;
@@ -26,6 +27,7 @@ public:
   /// `no_node`.
   virtual bool is_per_edge() const { return false; }
 
+  /// Called when the membership changes, to update any state per neighbor.
   virtual void enter_view(const edge_changes&) {}
 
   /// Called for each gradient, for adaptive compressors.
@@ -33,6 +35,7 @@ public:
 
   virtual void add_metrics(std::vector<metric_value>&) const {}
 
+  /// Saves or restores the codec's state for a snapshot.
   virtual void visit_state(state_visitor& visitor) = 0;
 };
 

@@ -4,12 +4,16 @@
 
 #include <utility>
 
+// The operations that `neighbor_group` and `ring_group` have in common, so that
+// a protocol can average or gather values without knowing which of them it has.
+
 namespace caps {
 
 /// The result of an average.
 struct averaged {
   at::Tensor mean{};
-  /// Only after `ring_group::average_fragment`, if buffers are averaged.
+  /// The mean of the model's buffers, such as BatchNorm statistics. Set only by
+  /// `ring_group::average_fragment`; other operations write it to the model.
   at::Tensor buffers{};
 };
 
@@ -25,11 +29,12 @@ struct typed::result_reader<averaged> {
 /// steps: the neighbors of a graph, or a ring of all nodes. The continuation
 /// must name the same handler on all of them; see `collective_id`.
 ///
-/// The model's buffers are averaged along with each operation if
-/// their policy says so. One operation may be pending at a time.
+/// The model's buffers are averaged along with each operation unless the
+/// scenario keeps them local. One operation may be pending at a time.
 class collective : public role_part {
 public:
-  /// Averages a vector of shape [P] with those of the group.
+  /// Averages a vector of shape [P] (one element per parameter) with those of
+  /// the group.
   void average(at::Tensor own, continuation_for<averaged> then) {
     average(std::move(own), owning_role().resolve(std::move(then)));
   }

@@ -1,5 +1,8 @@
-// Identifies an operation of a `collective`, so that its members can check that
-// they all run the same one.
+// Identifies a collective operation, such as an average, so that its nodes can
+// check that they all run the same one and fail instead of hanging. The id
+// travels as one integer, the tag of a message. It names the handler that gets
+// the result by a hash. Its number counts operations modulo 4, to tell
+// consecutive ones apart.
 
 #include "actors/protocols/core/collective_id.hpp"
 

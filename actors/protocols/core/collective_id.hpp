@@ -10,14 +10,15 @@
 namespace caps {
 
 /// Identifies an operation of a `collective`, so that its members can check
-/// that they all run the same one. It is packed into the tag of each post, so
-/// it adds no bytes.
+/// that they all run the same one. It is packed into the tag of each post (a
+/// message that is queued until its receiver collects it), so it adds no bytes.
 struct collective_id {
   enum class type : uint8_t { none, average, all_gather, barrier };
 
   /// `number` wraps around at this value.
   static constexpr int64_t numbers = 4;
 
+  /// The kind of operation; `none` also for a plain exchange between neighbors.
   type use = type::none;
   /// A hash of the name of the continuation's handler.
   int64_t handler = 0;
@@ -33,7 +34,7 @@ struct collective_id {
   /// The inverse of `hash`; empty if `owner` has no such handler.
   std::string handler_in(const role_base& owner) const;
 
-  /// Returns 0 for the default value.
+  /// Packs all fields into one integer, which is 0 for the default value.
   int64_t tag() const;
 
   void visit_state(state_visitor& visitor);

@@ -1,4 +1,5 @@
-// Converts between a compressor's output and the payload of a message.
+// Converts between a compressor's output and the payload of a message. A
+// received payload may be malformed, so `to_compressed` validates it.
 
 #include "actors/protocols/core/compressed_payload.hpp"
 
@@ -48,6 +49,7 @@ compressed_vector to_unchecked(const compressed_payload& payload) {
 compressed_vector to_compressed(const compressed_payload& payload,
                                 int64_t numel, at::ScalarType type) {
   auto result = to_unchecked(payload);
+  // This format lists the ranges that are sent, and there may be none.
   if (result.kind == compression_kind::parts) {
     result.values = or_empty_tensor(result.values, type);
     result.indices = or_empty_tensor(result.indices, at::kByte);

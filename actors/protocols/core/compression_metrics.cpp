@@ -1,5 +1,8 @@
 // Appends compression statistics as the protocol metrics `bytes_saved`,
-// `skipped_share` (per layer) and `skip_threshold`.
+// `skipped_share` (per layer) and `skip_threshold`. `skipped_share` is the
+// fraction of a layer's elements that the compressor has not sent.
+// `skip_threshold` is its current limit for skipping, in percent of unchanged
+// elements. All counts are totals since training started.
 
 #include "actors/protocols/core/compression_metrics.hpp"
 

@@ -38,6 +38,8 @@ batch_totals& batch_totals::operator+=(const batch_totals& part) noexcept {
 }
 
 double batch_totals::loss() const {
+  // Under differential privacy, the loss may have been replaced by 0. A
+  // protocol must not base decisions on that, whereas metrics may report it.
   if (is_withheld)
     throw input_error("[privacy] withholds the training loss; use a protocol "
                       "that needs only gradients");

@@ -8,6 +8,11 @@
 #include <utility>
 #include <vector>
 
+// The data that passes through the handlers of a protocol. An operation, such
+// as a gradient or a request, names the handler that gets its result in a
+// `continuation`. That handler receives an `event`, with any messages and
+// training metrics.
+
 namespace caps {
 
 /// Identifies a request at the node that answers it.
@@ -36,7 +41,8 @@ struct continuation {
 
   /// Empty for none.
   std::string handler;
-  /// Passed on as `event::kept`.
+  /// Values that the handler needs later, in place of a lambda's captures. It
+  /// gets them as `event::kept`.
   named_values kept;
   /// Passed on as `event::request`. Defaults to that of the running handler.
   request_id request;
@@ -49,13 +55,15 @@ struct message {
   node_id from = no_node;
   /// The sender's step when it last transmitted the message.
   int64_t step = 0;
-  /// `send_options::version`; by default, `step`.
+  /// The version of the parameters that the message refers to; by default,
+  /// `step`.
   uint64_t version = 0;
-  /// The round of a post.
+  /// The round of a post, which is a message that is queued until the receiver
+  /// collects that round.
   int64_t round = 0;
   /// On this node's device. Other nodes may share the tensors.
   named_values values{};
-  /// `send_options::tag` of a post.
+  /// Identifies the collective operation that a post belongs to; 0 for none.
   int64_t tag = 0;
 
   /// @throws error if there is no such field

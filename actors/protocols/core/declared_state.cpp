@@ -1,5 +1,7 @@
-// Holds the values of a list of `state_field` declarations: one `state_table`
-// for the node, and one for each incoming or outgoing neighbor.
+// Holds the tensors that a peer algorithm or a Python role has declared as its
+// state: one `state_table` for the node, and one for each incoming or outgoing
+// neighbor. It adds and removes tables when a membership view, a new list of
+// the live nodes, changes the neighbors.
 
 #include "actors/protocols/core/declared_state.hpp"
 
@@ -11,15 +13,16 @@ namespace caps {
 
 declared_state::declared_state(node_context& context,
                                std::vector<state_field> fields)
-  : context_(context), fields_(std::move(fields)), node_(fields_, false) {
+  : context_(context), fields_(std::move(fields)),
+    node_(fields_, /*per_neighbor=*/false) {
   add_neighbors();
 }
 
 void declared_state::add_neighbors() {
   for (const auto& sender : context_.in_neighbors())
-    neighbors_.try_emplace(sender.id, fields_, true);
+    neighbors_.try_emplace(sender.id, fields_, /*per_neighbor=*/true);
   for (auto id : context_.out_neighbors())
-    neighbors_.try_emplace(id, fields_, true);
+    neighbors_.try_emplace(id, fields_, /*per_neighbor=*/true);
 }
 
 std::vector<at::Tensor>
@@ -37,6 +40,8 @@ void declared_state::initialize() {
 }
 
 void declared_state::enter_view(const edge_changes& changes) {
+  // Keep the tables of the edges that continue. `changes` has no entry for an
+  // edge that is new or must start over, so that edge gets a fresh table.
   auto old = std::exchange(neighbors_, {});
   const auto& in = context_.in_neighbors();
   const auto& out = context_.out_neighbors();

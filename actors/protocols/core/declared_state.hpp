@@ -10,9 +10,10 @@
 
 namespace caps {
 
-/// Holds the values of a list of `state_field` declarations: one `state_table`
-/// for the node, and one for each incoming or outgoing neighbor. It adds and
-/// removes tables when a membership view changes the neighbors.
+/// Holds the tensors that a peer algorithm or a Python role has declared as its
+/// state: one `state_table` for the node, and one for each incoming or outgoing
+/// neighbor. It adds and removes tables when a membership view changes the
+/// neighbors.
 class declared_state {
 public:
   declared_state(node_context& context, std::vector<state_field> fields);
@@ -34,7 +35,8 @@ public:
 
   void visit_state(state_visitor& visitor);
 
-  /// Lists the values per neighbor under their declared names.
+  /// Lists the values per neighbor for the debugger, under their declared
+  /// names.
   void show_neighbors(state_inspector& inspector);
 
 private:

@@ -6,10 +6,12 @@
 
 namespace caps {
 
-/// Base class of roles whose handlers or message fields are known only at run
-/// time, because they run a Python class, a launched program or a preset. It
-/// makes the untyped operations of `role_base` public. It is not part of the
-/// plugin API: a protocol in C++ derives from `role`.
+/// Base class of roles (the behavior of one kind of node) whose handlers or
+/// message fields are known only at run time, because they run a Python class,
+/// a launched program (an unmodified torch.distributed script or Flower app) or
+/// a preset such as `peer_algorithm`. It makes the untyped operations of
+/// `role_base` public. It is not part of the plugin API: a protocol in C++
+/// derives from `role`.
 class dynamic_role : public role_base {
 public:
   /// @param protocol_name is quoted in errors; it must outlive the role

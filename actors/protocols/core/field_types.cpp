@@ -1,4 +1,6 @@
-// How the fields of a message struct map onto tensors and scalars.
+// Converts each field of a C++ message struct to the named tensors and scalars
+// that travel (`put`), and back with checks (`take`). Empty strings and lists
+// are not sent.
 
 #include "actors/protocols/core/field_types.hpp"
 

@@ -1,5 +1,7 @@
-// The fields that groups send along with a gradient, and the option that clips
-// the averaged gradient.
+// The fields that travel along with a gradient: a mask of the parameter tensors
+// that have no gradient (such as unused layers), and the count of samples or
+// tokens that weights it in a mean. Also declares the option that clips the
+// averaged gradient.
 
 #include "actors/protocols/core/gradient_fields.hpp"
 

@@ -9,11 +9,13 @@
 
 namespace caps {
 
-/// The tensors for which the sender has no gradient: uint8 [tensors]. It is
-/// left out if there are none, so most models never pay for it.
+/// Flags the parameter tensors for which the sender has no gradient, such as
+/// unused layers: uint8 [tensors]. It is left out if there are none, so most
+/// models never pay for it.
 inline constexpr auto missing_field = "@missing";
 
-/// The sender's `gradient_ready::count`, if gradients are weighted by it.
+/// The number of samples or tokens in the sender's batch, if gradients are
+/// weighted by it.
 inline constexpr auto count_field = "@count";
 
 /// Whether `mask` contains a tensor.

@@ -17,8 +17,10 @@
 
 namespace caps {
 
-/// Returns the rules that precede a protocol's own `field_sizes`. Buffers keep
-/// their size, because a target model describes none.
+/// Returns the rules that precede a protocol's own `field_sizes`. A fixed field
+/// keeps its size, and a proportional one grows with the number of parameters.
+/// "node/" and "state/" name what a joining node copies. Buffers keep their
+/// size, because a target model describes none.
 inline std::vector<field_size> group_field_sizes() {
   return {field_size::fixed(buffers_field),
           field_size::fixed(counters_field),

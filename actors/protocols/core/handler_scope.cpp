@@ -1,4 +1,7 @@
-// Announces a handler to the thread's `handler_observer`, if there is one.
+// Tells the thread's `handler_observer`, if there is one, when a protocol's
+// handler starts and ends. A diagnosis uses this to find the handler that has
+// changed the parameters. A new observer hides the previous one while it
+// exists.
 
 #include "actors/protocols/core/handler_scope.hpp"
 

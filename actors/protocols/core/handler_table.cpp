@@ -1,4 +1,7 @@
-// The handlers and the kinds of messages that a role has declared.
+// The handlers and the kinds of messages that a role (a protocol's code on one
+// node) has declared. Messages and snapshots refer to handlers by name, so this
+// table maps names to functions, and pointers to member functions
+// (`member_key`) back to names.
 
 #include "actors/protocols/core/handler_table.hpp"
 

@@ -12,6 +12,10 @@
 #include <string_view>
 #include <vector>
 
+// Maps the names of a protocol's handlers to functions, and pointers to member
+// functions back to names. Messages and snapshots can refer to a handler only
+// by its name.
+
 namespace caps {
 
 using handler_function = std::function<void(const event&)>;
@@ -31,7 +35,9 @@ struct caller_location {
   }
 };
 
-/// A `continuation_for` whose types have been checked.
+/// The member function to call when an operation completes, with the values
+/// kept for it and the place that named it. `continuation_for` checks its
+/// types.
 struct member_continuation {
   member_key key{};
   named_values kept{};

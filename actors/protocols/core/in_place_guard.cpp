@@ -1,5 +1,8 @@
 // Detects in-place operations on tensors that messages may share, such as
-// `node.weights().add_(x)`.
+// `node.weights().add_(x)`. Such a change would reach other nodes in the same
+// process, but not in other processes. The guard compares LibTorch's version
+// counters before and after a protocol's code runs. A `flat_buffer` is a
+// copy-on-write tensor.
 
 #include "actors/protocols/core/in_place_guard.hpp"
 

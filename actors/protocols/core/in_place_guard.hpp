@@ -19,8 +19,8 @@ class state_table;
 /// but not across processes.
 class in_place_guard {
 public:
-  /// Watches a buffer, which must outlive the call of `check`. Updates through
-  /// the buffer's own functions are allowed.
+  /// Watches a copy-on-write tensor, which must outlive the call of `check`.
+  /// Updates through the buffer's own functions are allowed.
   void watch(const flat_buffer& buffer, std::string_view name);
 
   /// Watches a received tensor.

@@ -1,5 +1,7 @@
-// A received message of type `M`: `arrival->hops` reads a field, and
-// `arrival.from` is the sender.
+// The untyped part of `incoming<M>`, a received message: reads its sender's
+// details and its content, and saves them for snapshots. Fields that the struct
+// `M` lacks, such as the model's buffers, were added by the sender's group and
+// are kept in `group_fields_`.
 
 #include "actors/protocols/core/incoming.hpp"
 
@@ -27,8 +29,8 @@ void message_origin::read(const message& source, typed::struct_fields fields,
 }
 
 void message_origin::visit_origin(state_visitor& visitor) {
-  // The name must differ from those of the content, which an inspector lists
-  // in the same scope.
+  // The name must differ from those of the content, which an inspector (the
+  // debugger's visitor) lists in the same scope.
   if (is_inspector(visitor))
     return visit_value(visitor, "@from", from);
   visit_value(visitor, "from", from);

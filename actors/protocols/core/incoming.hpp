@@ -7,6 +7,9 @@
 #include <string_view>
 #include <vector>
 
+// The types in which a protocol's handlers receive messages: `incoming<M>` for
+// one, and `gathered<M>` for those of several nodes.
+
 namespace caps {
 
 /// What a node knows about a received message besides its content.
@@ -14,9 +17,11 @@ struct message_origin {
   node_id from = no_node;
   /// The sender's step when it last transmitted the message.
   int64_t step = 0;
-  /// `send_options::version`; by default, `step`.
+  /// The version of the parameters that the message refers to; by default,
+  /// `step`.
   uint64_t version = 0;
-  /// The round of a post.
+  /// The round of a post, which is a message that is queued until the receiver
+  /// collects that round.
   int64_t round = 0;
   /// The request that the handler is answering, if any.
   request_id request{};
@@ -68,7 +73,8 @@ struct gathered {
   /// The nodes whose message did not arrive.
   std::vector<node_id> missing{};
   /// The nodes whose message had no content, although `M` needs some: they
-  /// replied with an empty struct, or a codec is repairing their edge.
+  /// replied with an empty struct, or their compressed message was unusable
+  /// after a lost one.
   std::vector<node_id> declined{};
   /// After `client_group::gather`, the training metrics of the uploads.
   batch_totals batches{};

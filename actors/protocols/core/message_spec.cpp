@@ -46,14 +46,14 @@ const field_spec* declaration_of(const std::string& name,
 
 field_spec field_like(std::string name, const at::Tensor& example,
                       bool is_optional) {
-  return {std::move(name), example.sizes().vec(), example.scalar_type(), false,
-          is_optional};
+  return {std::move(name), example.sizes().vec(), example.scalar_type(),
+          /*is_bounded=*/false, is_optional};
 }
 
 void check_fields(const named_values& values,
                   const std::vector<field_spec>& fields) {
   for (const auto& [name, value] : values.fields()) {
-    if (name.starts_with('@')) // a group has added it
+    if (name.starts_with('@')) // reserved for the runtime, as in "@buffers"
       continue;
     const auto* field = declaration_of(name, fields);
     if (field == nullptr)

@@ -1,4 +1,6 @@
-// Lets a protocol use a plain C++ struct as a message (`CAPS_MESSAGE`).
+// Lets a protocol use a plain C++ struct as a message (`CAPS_MESSAGE`). The
+// macro builds a table of the struct's fields. These functions walk that table
+// to convert the struct to named tensors and back, and to save it in snapshots.
 
 #include "actors/protocols/core/message_struct.hpp"
 
@@ -27,6 +29,8 @@ void visit_struct(struct_fields fields, void* object, state_visitor& visitor,
   visitor.leave();
 }
 
+/// An empty message declines a request, unless all fields of the struct are
+/// optional.
 bool is_declined(struct_fields fields, const named_values& values) {
   return values.empty()
          && std::ranges::any_of(fields, &field_type::is_required,
@@ -36,6 +40,7 @@ bool is_declined(struct_fields fields, const named_values& values) {
 named_values other_fields(struct_fields fields, const named_values& values) {
   named_values result;
   for (const auto& field : values.fields()) {
+    // A member may travel under its name with a suffix, such as ":text".
     auto name = std::string_view{field.name}.substr(0, field.name.find(':'));
     if (std::ranges::count(fields, name, &struct_field::name) == 0)
       result.set(field);

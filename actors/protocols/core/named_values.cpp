@@ -1,4 +1,7 @@
-// The content of a message: tensors and scalars by name.
+// The content of a message: tensors and scalars by name, and their conversion
+// to and from the `message_body` that travels. A scalar is a float64 tensor
+// without dimensions. Compressed fields and attachments (values of a plugin's
+// own C++ types) are kept in separate lists.
 
 #include "actors/protocols/core/named_values.hpp"
 
@@ -129,6 +132,7 @@ void named_values::set(field added) {
 }
 
 void named_values::visit_state(state_visitor& visitor) {
+  // The debugger only displays values, so it needs no list of names.
   if (is_inspector(visitor)) {
     for (auto& entry : fields_)
       visitor.tensor(entry.name, entry.value);

@@ -1,4 +1,7 @@
-// What a `channel` knows about one other node.
+// What a `channel`, a node's messaging layer, knows about one other node:
+// recent waiting times for adaptive timeouts, recent sequence numbers to detect
+// duplicates, and the replies and posts (queued messages) that are stored for
+// retransmission until that node acknowledges them.
 
 #include "actors/protocols/core/peer_record.hpp"
 
@@ -58,6 +61,8 @@ protocol_message* peer_record::find_stored(const protocol_message& probe) {
   return nullptr;
 }
 
+/// Starts over when a membership change adds or removes the edge. Requests are
+/// kept, so that a repeated one is not executed twice.
 void peer_record::reset_edge() {
   peer_record fresh;
   fresh.requests = std::move(requests);

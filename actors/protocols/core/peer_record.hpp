@@ -10,6 +10,9 @@
 #include <string>
 #include <vector>
 
+// What a `channel`, a node's messaging layer, keeps for each other node in
+// order to drop duplicates, retransmit lost messages and detect failures.
+
 namespace caps {
 
 /// The recent times that a node has waited for one peer's messages, from which
@@ -40,7 +43,8 @@ private:
   std::vector<int64_t> samples_;
 };
 
-/// The posts of one kind between a node and one peer.
+/// The posts of one kind between a node and one peer. A post is a message that
+/// is queued at the receiver until it collects that round.
 struct post_queue {
   /// Arrived and not yet collected, by ascending round.
   std::vector<protocol_message> arrived;

@@ -1,4 +1,7 @@
-// An operation that waits for messages or for a time, as plain data.
+// Describes a `pending_wait` for errors, and saves or restores it for
+// snapshots. A wait is a protocol's operation that ends at a time, or when
+// other nodes (its members) have sent replies or posts. Posts are messages that
+// are collected by round.
 
 #include "actors/protocols/core/pending_wait.hpp"
 

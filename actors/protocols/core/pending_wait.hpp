@@ -11,6 +11,10 @@
 #include <string>
 #include <vector>
 
+// The record that a `channel`, a node's messaging layer, keeps of each
+// operation that waits for messages or for a time. It is plain data, so that
+// snapshots can include it.
+
 namespace caps {
 
 /// Identifies an operation that waits. Positive, and never repeated on a node.
@@ -30,9 +34,10 @@ struct wait_options {
   /// Keeps waiting for a member that a membership view has removed, and repeats
   /// the request when it is back.
   bool persistent = false;
-  /// For posts: nothing is retransmitted, and the wait ends after
-  /// `communication.timeout`. It delivers all posts up to its round, from any
-  /// node, so a late post is used by a later wait.
+  /// For posts (messages that are collected by round): nothing is
+  /// retransmitted, and the wait ends after `communication.timeout`. It
+  /// delivers all posts up to its round, from any node, so a late post is used
+  /// by a later wait.
   bool best_effort = false;
   /// With `best_effort`, also delivers the posts of later rounds.
   bool takes_later_rounds = false;
@@ -49,7 +54,8 @@ struct awaited_member {
   std::chrono::nanoseconds probe_interval{0};
   /// Whether it has yet to answer the last probe.
   bool is_probed = false;
-  /// Its last reported distance from a working node; see `channel`.
+  /// The length of the chain of waits from it to a node with work pending, as
+  /// it last reported. It grows without bound in a deadlock.
   int64_t distance = 0;
   /// Flags of the probes: which copy of the request or answer they ask about.
   uint8_t probe_flags = 0;

@@ -47,8 +47,9 @@ public:
   /// Declares the handler of a message that other nodes `send`, `request` or
   /// `gather`. It takes a `const M&`, a `const incoming<M>&`, or nothing.
   ///
-  /// While a codec repairs an edge, messages arrive without content. Unless all
-  /// fields of `M` are optional, these are dropped, and requests are declined.
+  /// While a codec recovers from a lost compressed message, messages arrive
+  /// without content. Unless all fields of `M` are optional, these are dropped,
+  /// and requests are declined.
   template <class M, class Role, class F>
   void on(F Role::* handler, message_options options = {}) {
     using function = F Role::*;

@@ -1,4 +1,9 @@
-// Runs the operations of a role, in C++ or in Python.
+// Runs a role, the behavior of one kind of node in a C++ or Python protocol. It
+// turns the node's events into calls of named handlers, tracks the pending
+// computation, and sends through a `channel`. Each operation names a
+// continuation, the handler that gets its result. Groups are members of the
+// role that implement a communication pattern; they and the role itself are its
+// parts.
 
 #include "actors/protocols/core/role_base.hpp"
 
@@ -134,8 +139,8 @@ void role_base::process_loss(node_id peer, const std::string& reason) {
   });
 }
 
-// No step may end while the node enters a view, so the next two leave
-// continuations to the enclosing event or to a timer.
+// No step may end while the node enters a membership view, so the next two
+// leave continuations to the enclosing event or to a timer.
 
 void role_base::stop_waiting_for(node_id gone) {
   channel_.stop_waiting_for(gone);
@@ -605,6 +610,8 @@ void role_base::end_computation(named_values values) {
 
 // -- phases -------------------------------------------------------------------
 
+/// A phase is the set of pending operations. A node on a ring copies it from
+/// another node in order to continue at the same point of the algorithm.
 std::optional<role_base::phase> role_base::current_phase() const {
   if (is_counting_step_)
     return std::nullopt;

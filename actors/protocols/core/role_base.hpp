@@ -15,10 +15,14 @@
 #include <utility>
 #include <vector>
 
+// The base class of all roles, and the options of its operations. A role is the
+// behavior of one kind of node in a protocol. A group is a member of a role
+// that implements a communication pattern, such as all-reduce on a ring.
+
 namespace caps {
 
-/// Lets a message pass under client-level privacy. Only the groups that sample,
-/// clip and add the noise can create one.
+/// Lets a message pass under client-level differential privacy. Only the groups
+/// that sample, clip and add the noise can create one.
 class privacy_permit {
   friend class client_group;
   friend class client_model;
@@ -32,7 +36,8 @@ struct send_options {
   /// Also reaches a former neighbor, whose edge a view has removed.
   bool outlives_edge = false;
   std::optional<privacy_permit> permit{};
-  /// Only for a post; see `collective_id`.
+  /// Only for a post: the collective operation that it belongs to; see
+  /// `collective_id`.
   int64_t tag = 0;
 };
 
@@ -45,8 +50,11 @@ struct addressed_values {
 
 /// The data and the simulated time of `role_base::compute`; see `model_work`.
 struct function_options {
+  /// The function takes the simulated time of this many gradients.
   double cost = 1;
+  /// The number of mini-batches that it gets.
   int64_t batches = 1;
+  /// Whether these are the ones that the node drew last.
   bool same_batch = false;
 };
 

@@ -9,8 +9,10 @@
 namespace caps {
 
 /// Callbacks for what happens to a node, as opposed to the completion of its
-/// operations. A role and its groups override the ones that they need; groups
-/// are called first. A callback may start and cancel operations.
+/// operations. A role (a protocol's code on one node) and its groups (the
+/// members that implement a communication pattern, such as a ring) override the
+/// ones that they need; groups are called first. A callback may start and
+/// cancel operations.
 class role_part {
 public:
   virtual ~role_part() = default;
@@ -30,10 +32,11 @@ public:
   /// Visits what a joining node copies from a group besides declared state.
   virtual void share_phase(state_visitor&) {}
 
-  /// The node has entered a membership view, between two updates: either
-  /// between two events, or inside `role::finish_step`. Waits for nodes whose
-  /// edge was removed or reset have completed, and continue afterward unless
-  /// they are canceled here.
+  /// The node has entered a membership view, which is a new list of the live
+  /// nodes. This happens between two updates: either between two events, or
+  /// inside `role::finish_step`. Waits for nodes whose edge was removed or
+  /// reset have completed, and continue afterward unless they are canceled
+  /// here.
   virtual void enter_view(const edge_changes&) {}
 
   /// A neighbor was silent for too long or its process is lost, and is no
@@ -49,7 +52,8 @@ public:
   /// A neighbor has announced the end of its training.
   virtual void neighbor_finished(node_id) {}
 
-  /// A new post has arrived, which the node may not be collecting yet.
+  /// A new post (a message that is queued until it is collected) has arrived,
+  /// which the node may not be collecting yet.
   virtual void observe_post(const protocol_message&) {}
 
   /// The node has started to compute a gradient.

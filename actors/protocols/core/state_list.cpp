@@ -1,4 +1,7 @@
-// The members of a role that change during a run, by name.
+// The members of a role that change during a run, by name. Snapshots save all
+// of them (`visit`). A joining node copies some from another node
+// (`visit_copied`), and an evicted node that has not crashed keeps some
+// (`visit_retained`). The debugger displays only those passed to `show`.
 
 #include "actors/protocols/core/state_list.hpp"
 

@@ -1,4 +1,7 @@
-// The values of the declared state of a node, or of one of its neighbors.
+// Holds the tensors that an algorithm declares as its state, such as control
+// variates, for a node or for one of its neighbors. It initializes them, checks
+// their replacements, saves them in snapshots, and restarts or copies them when
+// the membership changes (a new "view").
 
 #include "actors/protocols/core/state_table.hpp"
 
@@ -50,6 +53,7 @@ void visit_entry(state_visitor& visitor, state_table::entry& item) {
 
 } // namespace
 
+/// Counts the fields that are as large as the parameters, for memory estimates.
 double count_vectors(std::span<const state_field> fields, bool per_neighbor) {
   return static_cast<double>(
     std::ranges::count_if(fields, [=](const state_field& declared) {

@@ -13,6 +13,10 @@
 #include <string_view>
 #include <vector>
 
+// Lets an algorithm declare named tensors as its state, such as control
+// variates, and holds their values. [P] is a flat vector of all parameters, and
+// [B] one of the model's buffers, such as BatchNorm statistics.
+
 namespace caps {
 
 /// The shape and initial value of a state field.
@@ -40,7 +44,8 @@ struct state_field {
   /// Whether each neighbor has its own value. A new or reset edge starts with
   /// the initial one.
   bool per_neighbor = false;
-  /// Whether the value restarts in every membership view.
+  /// Whether the value returns to its initial one whenever the membership
+  /// changes.
   bool reset_on_view_change = false;
   /// Whether a joining node copies the value from the node that gives it its
   /// parameters. Not for per-neighbor state. Unset, it does so only on a ring.

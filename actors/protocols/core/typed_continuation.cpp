@@ -1,5 +1,7 @@
-// Passes the result of a completed operation to a protocol's handler, as the
-// C++ type that the handler takes.
+// The non-template helpers of typed continuations, the member functions that
+// get the results of a protocol's operations. They detect a missing or declined
+// (empty) reply, and extract a member function's name from
+// `__PRETTY_FUNCTION__`, because snapshots store handlers by name.
 
 #include "actors/protocols/core/typed_continuation.hpp"
 

@@ -1,5 +1,8 @@
 // Applies `protocol.compressor` to gradients and other updates, which receivers
-// add up.
+// add up. Each receiver and field has its own compressor (a "stream"), which
+// carries its error into the next message. A parameter server gets only its
+// slice ("part") of the vector. The optional `quantity_` separates different
+// vectors that are sent under the same field name.
 
 #include "actors/protocols/core/update_codec.hpp"
 
@@ -68,6 +71,8 @@ void update_codec::set_effect(const std::string& field,
 }
 
 named_values update_codec::encode(node_id to, named_values values) {
+  // Adaptive compressors follow the training metrics. Prefer those in the
+  // message, which may cover several steps.
   auto batch = last_batch_;
   if (values.contains("loss") && values.contains("correct")
       && values.contains("samples"))
@@ -85,7 +90,8 @@ named_values update_codec::encode(node_id to, named_values values) {
     auto& compressor = compressor_of(to, name + quantity_, node_.stream());
     compressor.observe(batch.loss, accuracy(batch.correct, batch.samples));
     auto flat = value.contiguous();
-    gradient_to_send update{flat, weights, 1, missing_ranges(to, values)};
+    gradient_to_send update{flat, weights, /*learning_rate=*/1,
+                            missing_ranges(to, values)};
     set_effect(name, update);
     values.set_compressed(name,
                           compressor.encode_gradient(update, node_.stream()));
@@ -107,6 +113,7 @@ void update_codec::decode(message& received) {
   for (const auto& [name, payload] : fields) {
     auto content = values.compressed(name, like.numel(), like.scalar_type());
     auto restored = at::empty_like(like);
+    // Charge the simulated host for this pass over memory.
     count_passes(1, restored);
     if (factory_.sums_gradients()) {
       // EF21 sends the change of the update, so add it to the sender's sum.

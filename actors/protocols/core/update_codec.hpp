@@ -39,8 +39,9 @@ public:
   /// parameters.
   void restrict_to(element_range part) noexcept { part_ = part; }
 
-  /// Selects the quantity that the following messages carry. Each quantity has
-  /// its own errors and sums.
+  /// Names the vector that the following messages carry, if a protocol sends
+  /// several under one field name. Each such quantity has its own errors and
+  /// sums.
   void select(std::string quantity) { quantity_ = std::move(quantity); }
 
   /// @throws error if there is no field to compress
@@ -55,7 +56,7 @@ public:
 
   void visit_state(state_visitor& visitor) override;
 
-  /// Returns the combined compression statistics of all streams.
+  /// Returns the combined compression statistics of all receivers and fields.
   compression_stats statistics() const;
 
   /// Forgets the errors and sums of the messages to and from `peer`.

@@ -4,8 +4,9 @@
 
 namespace caps {
 
-/// What an update means. A compressor such as `caps` needs that to tell whether
-/// an element changes the weights.
+/// What a vector that a node sends means. The `caps` compressor skips elements
+/// that are too small to change the weights, and needs the meaning to tell
+/// which those are.
 enum class update_kind : uint8_t {
   /// A gradient at the sender's weights, for the scenario's optimizer.
   gradient,
