@@ -11,10 +11,11 @@
 #include <string>
 #include <utility>
 
-// The groups for a `dynamic_role`, such as a protocol written in Python. A C++
-// role passes typed messages and member functions to its groups. These
-// subclasses expose the underlying overloads, which take `named_values` and
-// handler names.
+// The groups for a `dynamic_role`, such as a protocol written in Python. A
+// group gives a role the operations of one communication pattern, such as a
+// ring. A C++ role passes typed messages and member functions to its groups.
+// These subclasses expose the underlying overloads, which take `named_values`
+// and handler names.
 
 namespace caps {
 

@@ -1,5 +1,8 @@
 // Lets a federated server or a site aggregator sample its clients, call them
-// and average their uploads.
+// and average their uploads. A site aggregator is a node between a block of
+// clients and the server. Here, "private" means client-level differential
+// privacy: the group then samples in secret, and its role sees only a noised
+// mean.
 
 #include "actors/protocols/groups/clients/client_group.hpp"
 
@@ -25,8 +28,9 @@ hierarchy hierarchy_of(const node_context& node) {
   return {clients, node.nodes() - clients - 1};
 }
 
-/// Returns where clipping starts in the first round: at the global model if
-/// most values are models, and at zero if they are differences.
+/// Returns where centered clipping, a robust aggregation rule, starts in the
+/// first round: at the global model if most values are models, and at zero if
+/// they are differences.
 at::Tensor first_center(const std::vector<at::Tensor>& values,
                         const at::Tensor& weights) {
   auto zeros = at::zeros_like(values.front());
@@ -161,6 +165,7 @@ void client_group::gather(std::vector<node_id> clients, std::string handler,
   if (privacy_ && !sends_model)
     throw error("client-level privacy protects updates of the model, so a "
                 "request must carry it");
+  // Without clients, continue after a timeout, when some may have returned.
   auto pause
     = clients.empty() ? node_.communication().timeout : role_base::duration{0};
   if (privacy_) {
@@ -369,7 +374,8 @@ void client_group::start() {
 
 void client_group::enter_view(const edge_changes&) {
   weights_.clear();
-  // A new view may have brought clients back, so end the pauses early.
+  // A new membership view may have brought clients back, so end the pauses
+  // early.
   for (auto& [number, pending] : pending_)
     if (pending.is_pause) {
       owner_.cancel(pending.wait);
@@ -419,8 +425,9 @@ bool client_group::regain(node_id client) {
   return true;
 }
 
-/// Visits the state that survives a restart. It includes the server's model,
-/// because a server in a restarted process is a new node.
+/// Visits the state that a node keeps if it is evicted from the membership
+/// without having crashed. It includes the server's model, of which the clients
+/// keep no copy.
 void client_group::visit_retained(state_visitor& visitor) {
   visit_value(visitor, "has_started", has_started_);
   visit_value(visitor, "accepted", accepted_);

@@ -15,8 +15,9 @@
 namespace caps {
 
 /// Lets a federated server or a site aggregator sample its clients, call them
-/// and average their uploads. The clients use `client_model`. In a run with
-/// sites, the server's clients are the sites. A round of FedAvg:
+/// and average their uploads. A site aggregator is a node between a block of
+/// clients and the server. The clients use `client_model`. In a run with sites,
+/// the server's clients are the sites. A round of FedAvg:
 ///
 ///     void start() override {
 ///       clients_.gather(clients_.sample(10), fit{}, &server::aggregate);
@@ -35,12 +36,12 @@ namespace caps {
 /// server has lost all of its clients or restarts without the model. A site
 /// that has lost all of its clients ends its training.
 ///
-/// Under client-level privacy, the role sees neither the sample nor an upload.
-/// `sample` returns all available clients, and `gather` calls a secret Poisson
-/// sample of them. Its continuation always gets one message, from the server
-/// itself, whose field "delta", [P], is the noised mean. Any call that could
-/// reveal more throws `error`: a different number or list of clients, a quorum,
-/// a second `gather` in a round, or any other message.
+/// Under client-level differential privacy, the role sees neither the sample
+/// nor an upload. `sample` returns all available clients, and `gather` calls a
+/// secret Poisson sample of them. Its continuation always gets one message,
+/// from the server itself, whose field "delta", [P], is the noised mean. Any
+/// call that could reveal more throws `error`: a different number or list of
+/// clients, a quorum, a second `gather` in a round, or any other message.
 class client_group : public role_part {
 public:
   /// The arguments must outlive this object.

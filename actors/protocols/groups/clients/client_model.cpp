@@ -1,5 +1,8 @@
-// Lets a client or a site aggregator take part in the rounds of a
-// `client_group`.
+// The client's side of a federated round: loads the model from the server's
+// request, and answers with an upload. To save memory, the node has a model
+// only in between. A site aggregator, a node between clients and the server,
+// uses it too. `privacy_` is set if clients add the noise of differential
+// privacy.
 
 #include "actors/protocols/groups/clients/client_model.hpp"
 
@@ -87,6 +90,8 @@ void client_model::load(const named_values& values, const request_id& request,
   }
   progress_.request = request.number;
   progress_.batches = {};
+  // "@accepted" is the last request whose upload reached the server in time. If
+  // that is not the last one trained, the role may have to undo that round.
   progress_.was_accepted
     = values.count("@accepted") == progress_.trained_request;
   if (privacy_)
@@ -168,8 +173,8 @@ void client_model::answer(const event& done, named_values values,
   if (owner_.step() < progress_.step && !owner_.finish_step())
     return;
   auto& node = owner_.node();
-  if (privacy_
-      && codec_) // a compressor sees the parameters, which have no noise
+  // A compressor sees the parameters, which have no noise, so erase them.
+  if (privacy_ && codec_)
     owner_.set_weights(at::zeros_like(owner_.weights()));
   owner_.reply(
     done.request, std::move(values), kind,

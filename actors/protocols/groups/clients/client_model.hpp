@@ -10,10 +10,11 @@
 
 namespace caps {
 
-/// Lets a client or a site aggregator take part in the rounds of a
-/// `client_group`. To save memory, the node has a model only from `begin_round`
-/// until it answers. The coordinator stops the node when the server has
-/// finished. A client of FedAvg:
+/// Lets a client or a site aggregator (a node between clients and the server)
+/// take part in the federated rounds that the server's `client_group` runs. To
+/// save memory, the node has a model only from `begin_round` until it answers.
+/// The coordinator stops the node when the server has finished. A client of
+/// FedAvg:
 ///
 ///     void receive(const incoming<fit>& request) {
 ///       model_.begin_round(request, &client::run);

@@ -1,5 +1,8 @@
-// Base class for the factory of a protocol whose roles use `client_group` and
-// `client_model`.
+// Base class for the factory of a federated protocol. Before a run, it derives
+// the setup of the nodes, estimates of traffic and memory, and checks from the
+// common options. Sizes are in multiples of the parameter vector; a memory
+// estimate is {peak, size in a snapshot}. Sites are optional aggregators
+// between the clients and the server.
 
 #include "actors/protocols/groups/clients/federated_factory.hpp"
 
@@ -57,13 +60,13 @@ round_cost federated_factory::cost(const node_setting& node) const {
   // Node ids are ordered: the clients, the server, and then the sites.
   if (node.id == clients) {
     auto sent = sites > 0 ? sites : calls;
-    return {1, sent, sent * own.broadcast_vectors};
+    return {/*steps=*/1, sent, sent * own.broadcast_vectors};
   }
   if (node.id > clients)
-    return {1, 1 + calls / sites,
+    return {/*steps=*/1, 1 + calls / sites,
             own.upload_vectors + calls / sites * own.broadcast_vectors};
   calls /= static_cast<double>(clients); // on average
-  return {1, calls, calls * own.upload_vectors};
+  return {/*steps=*/1, calls, calls * own.upload_vectors};
 }
 
 memory_cost federated_factory::memory(const node_setting& node) const {

@@ -7,9 +7,10 @@
 
 namespace caps {
 
-/// Base class for the factory of a protocol whose roles use `client_group` and
-/// `client_model`. It has the common options, and derives the run's setup, cost
-/// and checks from them. A subclass implements `make`; see `tier_of`.
+/// Base class for the factory of a federated protocol, whose roles use
+/// `client_group` and `client_model`. It has the common options, and derives
+/// the run's setup, cost and checks from them. A subclass implements `make`;
+/// see `tier_of`.
 class federated_factory : public protocol_factory {
 public:
   /// @param name the value of `protocol.name`; errors quote it
@@ -46,8 +47,9 @@ protected:
   /// Lets a constructor change the defaults of the common options.
   federated_options& defaults() noexcept { return common_; }
 
-  /// The objective of a server that averages the models of a synchronous round.
-  /// A client moves further with more steps (Wang et al. 2020, FedNova).
+  /// Declares how much each client's loss counts if a server averages the
+  /// models of a synchronous round. A client with more steps moves further and
+  /// counts more (Wang et al. 2020, FedNova).
   objective_traits averaging_objective() const {
     return {.weighting = common_.weighting,
             .counts_local_steps = true,

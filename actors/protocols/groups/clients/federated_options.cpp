@@ -1,4 +1,5 @@
-// The keys of [protocol] that every federated protocol has.
+// Declares and checks the keys of [protocol] that every federated protocol has,
+// and derives when a round ends.
 
 #include "actors/protocols/groups/clients/federated_options.hpp"
 

@@ -9,6 +9,9 @@
 #include <cstdint>
 #include <string>
 
+// What a federated protocol declares about itself (`federated_traits`), and the
+// options that a scenario can set for any such protocol (`federated_options`).
+
 namespace caps {
 
 /// The properties of a federated protocol.
@@ -25,7 +28,8 @@ struct federated_traits {
   bool compressible = true;
   /// Whether the server optimizer, `protocol.outer`, has an effect.
   bool uses_server_optimizer = true;
-  /// Whether the clients' `reported_weights` are evaluated and saved.
+  /// Whether each client has a model of its own (`reported_weights`) that is
+  /// evaluated and saved.
   bool personal_models = false;
   /// Whether site aggregators stand between the clients and the server. Adds
   /// the keys `sites` and `site_rounds`.
@@ -41,15 +45,19 @@ struct federated_options {
   int64_t concurrency = 0;
   /// Uploads per server update of an asynchronous algorithm.
   int64_t buffer_size = 10;
+  /// A client's passes over its data in each round.
   int64_t local_epochs = 1;
   /// Overrides `local_epochs` unless 0.
   int64_t local_steps = 0;
   /// Time limit of a synchronous round; 0 for none.
   std::chrono::nanoseconds deadline{0};
-  /// "samples" or "uniform".
+  /// A client's weight in the mean: "samples" or "uniform".
   std::string weighting = "samples";
+  /// The mean, or a robust rule such as the median.
   aggregation_rule aggregation{};
+  /// The server's optimizer. SGD with learning rate 1 gives plain FedAvg.
   outer_optimizer_choice outer{{.learning_rate = 1}};
+  /// Applies to uploads only.
   compressor_choice compression{};
 
   void describe(option_visitor& visitor, const federated_traits& traits);

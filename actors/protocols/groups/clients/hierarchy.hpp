@@ -6,7 +6,7 @@
 
 namespace caps {
 
-/// A node's position in a federated run.
+/// A node's level in the tree of a federated run.
 enum class tier : uint8_t {
   client,
   /// An aggregator between its clients and the server. It has no data.

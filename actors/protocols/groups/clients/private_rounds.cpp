@@ -1,6 +1,9 @@
 // Client-level differential privacy for `client_group` and `client_model`:
 // DP-FedAvg (McMahan et al. 2018, with flat clipping and the fixed denominator)
-// and adaptive clipping (Andrew et al. 2021).
+// and adaptive clipping (Andrew et al. 2021). Updates are clipped and noised by
+// the server, or by each client in the mode `clients`. With adaptive clipping,
+// each update also casts a noised vote on whether it was within the clipping
+// norm.
 
 #include "actors/protocols/groups/clients/private_rounds.hpp"
 
@@ -46,6 +49,8 @@ at::Tensor only_delta(const named_values& upload) {
   return upload["delta"];
 }
 
+/// The noise does not hide whether a client uploads, or after how many steps,
+/// so neither may depend on its data.
 void require_fixed_round(bool holds) {
   if (!holds)
     throw error("with privacy.noise_at = \"clients\", a round must be one call "
@@ -89,8 +94,10 @@ at::Tensor private_aggregator::aggregate(const event& replies, int64_t round,
       votes += adaptive.quantile > 0 ? upload.values.scalar(vote_field) : 0;
     }
   } else if (auto random = budget_.spend()) {
-    // Clipping bounds each client's influence, which the noise then hides.
-    // Divide by the expected count, because the actual one is secret.
+    // `spend` returns nothing once the privacy budget is used up; the result
+    // then stays zero. Clipping bounds each client's influence, which the noise
+    // then hides. Divide by the expected count, because the actual one is
+    // secret.
     clipped_sum sum{weights, clip_norm_};
     for (const auto& upload : replies.received) {
       auto delta = only_delta(own_fields(upload.values));
@@ -149,8 +156,9 @@ named_values private_uploader::privatize(const named_values& upload,
     clipped_sum sum{delta, clip_norm_};
     noised_vote
       = vote(sum.add(delta)) + adaptive.count_noise * random->normal();
-    result.set({"delta", std::move(sum).release(
-                           update_noise_multiplier(budget_), 1, *random)});
+    result.set(
+      {"delta", std::move(sum).release(update_noise_multiplier(budget_),
+                                       /*denominator=*/1, *random)});
   }
   if (adaptive.quantile > 0)
     result.set({vote_field, noised_vote});

@@ -1,4 +1,7 @@
-// The fields that `client_group` and `client_model` add to a role's own.
+// In a federated round, the runtime adds its own fields to a protocol's
+// requests and uploads, such as the model's buffers (BatchNorm statistics, for
+// example). Their names start with '@'. These helpers keep them apart from the
+// protocol's own fields.
 
 #include "actors/protocols/groups/clients/round_fields.hpp"
 

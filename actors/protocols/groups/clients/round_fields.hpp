@@ -6,8 +6,8 @@
 
 #include <string_view>
 
-// The fields that `client_group` and `client_model` add to a role's own. Their
-// names start with '@'.
+// The fields that `client_group` and `client_model` add to a protocol's own
+// messages in a federated round. Their names start with '@'.
 //
 //   request   @buffers; @accepted: the last request that the client has
 //             answered in time with an upload
@@ -15,7 +15,8 @@
 
 namespace caps {
 
-/// Returns the kind of the uploads of a client or a site.
+/// Returns the message name for the uploads of a client or a site aggregator. A
+/// site receives one kind and sends the other, each with its own codec.
 inline const char* upload_kind(tier sender) {
   return sender == tier::site ? "site_upload" : "upload";
 }

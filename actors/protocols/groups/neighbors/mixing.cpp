@@ -1,5 +1,7 @@
 // Averages a peer's vector with those of its neighbors, some of which may be
-// missing.
+// missing. The weights come from the topology's mixing matrix. If the exchange
+// schedule instead forms groups in each step, such as random pairs, it supplies
+// the weights. A robust rule, such as the median, may replace the mean.
 
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 
@@ -60,7 +62,8 @@ void average_received(const node_context& context, int64_t step,
   std::vector<at::Tensor> inputs;
   std::vector<double> shares;
   // Select the vectors that have arrived, and find this node's place among
-  // their senders, for the summation in id order.
+  // their senders, for the summation in id order. That order gives nodes with
+  // equal inputs the same bits.
   size_t place = 0;
   for (size_t i = 0; i < all.size(); ++i) {
     if (!fresh[i])

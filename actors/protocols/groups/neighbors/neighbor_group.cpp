@@ -1,3 +1,10 @@
+// Lets a peer exchange and average values with its neighbors in the topology. A
+// message is a best-effort post: it is never retransmitted, and is queued until
+// the receiver collects its round, which is the step. In `async` mode, the
+// initiator sends its values to a handler, and the answer is such a post. A tag
+// names the operation that a message belongs to. A schedule step of -1 is the
+// exchange before the first step.
+
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 
 #include "actors/protocols/core/attributed.hpp"
@@ -14,10 +21,6 @@
 #include <algorithm>
 #include <limits>
 #include <utility>
-
-// A message is a best-effort post whose round is the step in which it is
-// collected. In `async` mode, the initiator sends its values to a handler, and
-// the answer is such a post.
 
 namespace caps {
 
@@ -102,6 +105,8 @@ void neighbor_group::require_only_tag(int64_t tag, std::string_view reason) {
                   reason));
 }
 
+/// Returns the last step of the current round of local steps, whose entry in
+/// the exchange schedule applies to the whole round.
 int64_t neighbor_group::current_schedule_step() const {
   return (node_.step() / options_.local_steps + 1) * options_.local_steps - 1;
 }
@@ -126,8 +131,8 @@ void neighbor_group::send(int64_t schedule_step,
     return initiate(schedule_step, own);
   for (auto to : node_.out_neighbors())
     if (schedule_step < 0 || plan.schedule->due(schedule_step, node_.id(), to))
-      owner_.post({to}, options_.kind, node_.step(), encode(to, own(to)), true,
-                  {.tag = tag_});
+      owner_.post({to}, options_.kind, node_.step(), encode(to, own(to)),
+                  /*best_effort=*/true, {.tag = tag_});
 }
 
 named_values neighbor_group::encode(node_id to, named_values values) {
@@ -163,7 +168,8 @@ void neighbor_group::answer(const event& request) {
   // Answer at once, so that the initiator never waits for this node's step.
   // Keep the initiator's values for this node's next operation.
   owner_.post({request.from}, options_.kind, request.step,
-              encode(request.from, options_.answer(request.from)), true);
+              encode(request.from, options_.answer(request.from)),
+              /*best_effort=*/true);
   edges_.at(index_of(request.from))
     .requests.push_back(
       {.number = request.step, .body = to_body(request.values)});
@@ -315,7 +321,7 @@ bool neighbor_group::admit(message& received) {
   auto& from = edges_[index];
   from.silence.record_message();
   // Drop a message that a newer one has overtaken. With compression, it is a
-  // delta that the replica still needs.
+  // delta that this node's copy of the sender's values still needs.
   if (received.step < from.newest && !options_.delivers_overtaken && !codec_)
     return false;
   from.newest = std::max(from.newest, received.step);
@@ -421,8 +427,13 @@ void neighbor_group::mix_buffers(const buffer_mixer& mix) {
     own.renew([&](const at::Tensor& next) { mix(own.read(), buffers_, next); });
 }
 
+/// A gradient between `send` and `collect` changes the model's buffers, and
+/// mixing scales that change by the node's own weight. This biases the buffers
+/// if those weights differ between nodes, as they may after a membership
+/// change.
 bool neighbor_group::needs_buffer_correction() const {
-  // A fork may have turned the correction on since the last exchange.
+  // A fork (a recorded run that continues with other settings) may have turned
+  // the correction on since the last exchange.
   return options_.corrects_buffers && sent_buffers_.defined()
          && (!node_.communication().has_equal_self_weights
              || node_.view().value_or(0) > 0)

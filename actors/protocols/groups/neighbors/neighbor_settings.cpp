@@ -1,5 +1,7 @@
-// Options, costs and checks for the factories of protocols that use a
-// `neighbor_group`.
+// Options, cost estimates and checks for protocols whose peers exchange with
+// their neighbors (`neighbor_group`). They are used before a run. Sizes are in
+// multiples of the parameter vector. A round is one period of the exchange
+// schedule, which says which edges are due in each step.
 
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 
@@ -107,6 +109,8 @@ void require_undirected(const node_setting& node, std::string_view protocol) {
       protocol));
 }
 
+/// The median and the trimmed mean need a minimum number of vectors, so check
+/// the exchange with the fewest senders.
 void check_aggregation(const aggregation_rule& rule, const node_setting& node) {
   if (!rule.is_order_statistic())
     return;
@@ -147,7 +151,9 @@ void check_compression(const replica_options& options, const node_setting& node,
     throw input_error(fmt::format(
       "ef21 applies to gradients, but {} sends parameters; remove ef21",
       protocol));
-  // Preserving the mean needs this node's replica at each in-neighbor.
+  // To preserve the mean of all models, a node must know each in-neighbor's
+  // replica of its own parameters. So it must send the same to all, or also
+  // send to every node that it receives from.
   const auto& schedule = *node.communication->schedule;
   if (options.delivers != replica_options::delivery::corrected
       || options.is_shared(schedule)

@@ -17,7 +17,8 @@ void describe_consensus_step_size(option_visitor& visitor, double& step_size);
 /// The keys `compressor`, its options, and `consensus_step_size`.
 struct neighbor_compression {
   compressor_choice compressor;
-  /// Gamma of compressed gossip; 0 derives it from the compressor.
+  /// How far a node moves toward its neighbors if messages are compressed
+  /// (gamma); 0 derives it from the compressor.
   double consensus_step_size = 0;
 
   /// @param is_mixed whether `consensus_step_size` applies
@@ -29,7 +30,8 @@ struct neighbor_compression {
   /// The same for a protocol whose neighbors get different messages.
   replica_options per_edge_options() const;
 
-  /// Adds the vectors of a `replica_codec` with `per_edge_options` to `cost`.
+  /// Adds the memory of compression per edge to `cost`. Both ends keep a
+  /// replica: a copy of the sent vector, built from the compressed messages.
   /// @param fields compressed vectors per edge and direction
   memory_cost with_replicas(memory_cost cost, const node_setting& node,
                             double fields) const;

@@ -1,4 +1,8 @@
-// Compresses the parameters that a peer sends to its neighbors.
+// Compresses the parameters that a peer sends to its neighbors. The receiver
+// keeps a replica of them, and a message carries only the compressed difference
+// (delta) to it. A stream is the numbered sequence of messages to one neighbor,
+// or to all if it is shared. After a lost delta, the receiver requests a full
+// copy.
 
 #include "actors/protocols/groups/neighbors/replica_codec.hpp"
 
@@ -236,6 +240,10 @@ void replica_codec::decode(message& received) {
   received.values = std::move(values);
 }
 
+/// Returns x_i + gamma (r_j - r_i), where x_i is what this node last sent, r_i
+/// its replica, and r_j the sender's replica. Mixing with that in place of r_j
+/// is the consensus step of CHOCO-SGD, which keeps the progress that
+/// compression has not sent yet.
 at::Tensor replica_codec::corrected(const at::Tensor& theirs, node_id sender,
                                     const std::string& field) const {
   const auto& stream = *encoder_of(sender);

@@ -12,7 +12,8 @@
 
 namespace caps {
 
-/// The settings of a `replica_codec`.
+/// The settings of a `replica_codec`, which compresses parameters as
+/// differences to a copy (replica) that the receiver keeps.
 struct replica_options {
   /// What a message from neighbor j holds for a compressed field.
   enum class delivery : uint8_t {

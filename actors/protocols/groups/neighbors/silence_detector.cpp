@@ -1,4 +1,7 @@
-// Failure detector for a neighbor that the node does not wait for.
+// Failure detector for a neighbor that the node does not wait for. Silence is
+// counted in the node's own exchanges. It is overdue at `tolerance` times the
+// longest earlier silence, so a steadily slow neighbor raises no suspicion. The
+// pace is known after two messages.
 
 #include "actors/protocols/groups/neighbors/silence_detector.hpp"
 

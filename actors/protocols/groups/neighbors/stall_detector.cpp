@@ -1,4 +1,7 @@
-// Detects a neighbor that responds but has stopped training.
+// Detects a neighbor that responds but has stopped training. In `async` mode,
+// such a node keeps answering with the parameters of the same step, and
+// averaging with them would pull its neighbors back. Its pace is the number of
+// messages that it has recently sent per step.
 
 #include "actors/protocols/groups/neighbors/stall_detector.hpp"
 

@@ -1,5 +1,8 @@
 // Splits an all-reduce into buckets, so that it can overlap the backward pass,
-// as DistributedDataParallel does (Li et al., VLDB 2020, section 3.2).
+// as DistributedDataParallel does (Li et al., VLDB 2020, section 3.2). A term
+// is a node's input to the sum; extra elements, such as the model's buffers,
+// may be appended to it. `growth` scales its simulated size if the run stands
+// in for a larger model. A node that abstains contributes nothing to the mean.
 
 #include "actors/protocols/groups/ring/bucketed_allreduce.hpp"
 
@@ -71,6 +74,8 @@ void bucketed_allreduce::reduce(allreduce_term bucket) {
     ring_.start(std::move(bucket));
 }
 
+/// Buckets go from the end of the vector to its start, because the backward
+/// pass starts at the last layer.
 at::Tensor bucketed_allreduce::next_bucket_of(const at::Tensor& whole) const {
   auto buckets = options_.allreduce.buckets;
   auto left = buckets - std::ssize(means_);

@@ -17,8 +17,9 @@ namespace caps {
 /// first bucket is the end of the vector, because the backward pass starts at
 /// the last layer. Bucket k may start when k / B of that pass is done.
 ///
-/// The `allreduce_term::appended` elements travel with the last bucket. A
-/// bucket uses `butterfly_reducer` if all nodes have edges to each other, and
+/// A term is a node's input to the sum. Elements that are appended to it, such
+/// as the model's buffers, travel with the last bucket. A bucket uses
+/// `butterfly_reducer` if all nodes have edges to each other, and
 /// `ring_reducer` otherwise.
 class bucketed_allreduce {
 public:

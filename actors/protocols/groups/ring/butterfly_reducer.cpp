@@ -1,5 +1,8 @@
 // The butterfly all-reduce of hivemind (Ryabinin et al., "Moshpit SGD", NeurIPS
-// 2021).
+// 2021). Each node owns one chunk of the vector. It gets that chunk directly
+// from all nodes, and sends them the mean, so the all-reduce takes two hops.
+// `missing_` ends as the set of parameter tensors that have a gradient on no
+// node.
 
 #include "actors/protocols/groups/ring/butterfly_reducer.hpp"
 
@@ -91,6 +94,8 @@ chunk_place butterfly_reducer::chunk_of(node_id id) const {
     auto offset = numel * rank / nodes;
     return element_range{offset, numel * (rank + 1) / nodes - offset};
   };
+  // The second range is the same chunk of the large target model, if the run
+  // simulates the traffic of one.
   return {range_in(codec_.numel()), range_in(codec_.target_numel())};
 }
 

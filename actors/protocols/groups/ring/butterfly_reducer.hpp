@@ -8,7 +8,8 @@
 namespace caps {
 
 /// The butterfly all-reduce of hivemind (Ryabinin et al., "Moshpit SGD",
-/// NeurIPS 2021). Each of n nodes owns one of n equal chunks, in id order:
+/// NeurIPS 2021). Each of n nodes has an input vector, its term, and owns one
+/// of n equal chunks, in id order:
 ///
 ///     reduce-scatter   each node sends each chunk of its term to the owner
 ///     all-gather       each owner sends the mean of its chunk to all others
@@ -21,7 +22,8 @@ public:
   butterfly_reducer(role_base& owner, ring_links& links, chunk_codec& codec,
                     allreduce_callbacks listener);
 
-  /// @pre the view is a butterfly; see `ring_roster::is_complete_graph`
+  /// @pre all live nodes have edges to each other; see
+  ///   `ring_roster::is_complete_graph`
   void start(allreduce_term term);
 
   bool is_running() const noexcept { return own_chunk_.defined(); }
@@ -43,6 +45,7 @@ private:
   /// The chunk that this node owns: of its input during the reduce-scatter, and
   /// of the mean during the all-gather.
   at::Tensor own_chunk_;
+  /// Whether this node's term is zero and does not count for the mean.
   bool abstains_ = false;
   /// The tensors that have no gradient on any node heard from so far.
   tensor_mask missing_;

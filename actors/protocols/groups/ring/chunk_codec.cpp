@@ -1,5 +1,8 @@
 // Converts the chunks of an all-reduce to message fields and back, for
-// `ring_reducer` and `butterfly_reducer`.
+// `ring_reducer` and `butterfly_reducer`. It may round the "proper" elements,
+// but not those appended to them, such as the model's buffers. A run may train
+// a small proxy model and simulate the traffic of a large target model. A
+// field's growth is then the factor between their sizes.
 
 #include "actors/protocols/groups/ring/chunk_codec.hpp"
 
@@ -132,6 +135,7 @@ named_values chunk_codec::encode(const at::Tensor& chunk,
   if (rounded == 0)
     return result;
   auto head = chunk.slice(0, 0, rounded).contiguous();
+  // Charge the simulated host for the passes over memory and the compression.
   count_passes(error_.defined() ? 3 : 1, head);
   if (quantizes() || options_.allreduce.dtype == "int8")
     count_compression(head);

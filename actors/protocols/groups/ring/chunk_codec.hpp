@@ -10,6 +10,10 @@
 #include <memory>
 #include <optional>
 
+// The types that the all-reduce algorithms share, and the encoding of their
+// messages. A run may train a small proxy model but simulate the traffic of a
+// large target model; the sizes of both are tracked here.
+
 namespace caps {
 
 /// A node's input to one all-reduce, that is, its term of the sum.
@@ -19,7 +23,8 @@ struct allreduce_term {
   /// The number of extra elements at the end of `values`, such as the model's
   /// buffers. They are never rounded, nor scaled up to a target model.
   int64_t appended = 0;
-  /// `node_context::growth_of_average` for the other elements.
+  /// The factor by which the number of the other elements grows for the target
+  /// model; unset without one, and `no_growth` if their number is fixed.
   std::optional<double> growth{};
   /// The parameter tensors that have no gradient on this node.
   tensor_mask missing{};
@@ -48,7 +53,8 @@ struct chunk_place {
   element_range range{};
   /// The same piece of a vector of `chunk_codec::target_numel` elements.
   element_range in_target{};
-  /// False for chunks that travel within a site, which are sent exactly.
+  /// False for chunks that travel within a site (such as a data center), which
+  /// are sent exactly.
   bool may_round = true;
 };
 

@@ -1,5 +1,10 @@
 // Runs the all-reduce of a `ring_group`, and applies the compressors whose
-// messages can be summed.
+// messages can be summed: quantizers, which round each chunk, and PowerSGD,
+// which all-reduces two low-rank factors. A term is a node's input. Each
+// quantity (a fragment of the parameters, or the vector for one handler) has
+// its own error feedback. `count_passes` and `count_compression` charge
+// simulated time, and `growth` scales the traffic to that of a simulated larger
+// model.
 
 #include "actors/protocols/groups/ring/compressed_allreduce.hpp"
 
@@ -78,6 +83,8 @@ void compressed_allreduce::receive_mean(at::Tensor mean, tensor_mask missing) {
     on_mean_(multiply_factors(mean), std::move(missing));
 }
 
+/// Called when the membership changes. PowerSGD forgets its warm start, which
+/// not all nodes of the new ring may have.
 void compressed_allreduce::reset() {
   buckets_.reset();
   pending_.reset();
@@ -107,7 +114,9 @@ compressed_allreduce::error_to_send(const ring_operation& operation) const {
 void compressed_allreduce::commit(const ring_operation& operation) {
   auto fresh = iterations_.empty() ? chunks_.take_error()
                                    : std::exchange(factor_error_, {});
-  // A node that was cut off may get a result without having taken part.
+  // This runs only when the result is applied, because a membership change may
+  // repeat an operation. A node that a network partition has cut off may get a
+  // result without having taken part.
   if (!fresh.defined() || !operation.is_compressed || operation.abstains()
       || fresh.numel() != operation.numel - operation.appended)
     return;

@@ -15,9 +15,10 @@ namespace caps {
 /// takes two all-reduces; see `power_iteration`. Other vectors go to
 /// `bucketed_allreduce` unchanged.
 ///
-/// With error feedback, each node adds its compression error to its next term
-/// of the same `ring_operation::quantity`. A membership change may repeat an
-/// operation, so the stored errors change only in `commit`.
+/// With error feedback, each node adds its compression error to its next input
+/// (term) of the same quantity, such as the same fragment of the parameters. A
+/// membership change may repeat an operation, so the stored errors change only
+/// in `commit`.
 class compressed_allreduce {
 public:
   /// @param owner, links, roster, options must outlive this object

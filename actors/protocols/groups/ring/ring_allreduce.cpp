@@ -1,6 +1,7 @@
 // The arithmetic of one node in a ring all-reduce (Patarasuk and Yuan,
 // "Bandwidth optimal all-reduce algorithms for clusters of workstations", JPDC
-// 2009).
+// 2009). It sends nothing; the caller carries the chunks. A term is a node's
+// input vector, and a position is its rank and neighbors in the ring.
 
 #include "actors/protocols/groups/ring/ring_allreduce.hpp"
 

@@ -32,10 +32,9 @@ public:
 
   /// Starts an all-reduce and returns the first chunk to send to the successor.
   /// @param term this node's input, which is not modified; shape [N] on all
-  /// nodes
+  ///   nodes
   /// @param chunks into how many parts the vector is split; if the ring has
-  /// more
-  ///   nodes, the remaining chunks are empty
+  ///   more nodes, the remaining chunks are empty
   at::Tensor start(at::Tensor term, const ring_position& position,
                    int64_t chunks);
 

@@ -9,9 +9,10 @@
 
 namespace caps {
 
-/// Base class for the factory of a protocol that uses a `ring_group`. It
-/// derives the protocol's requirements and cost estimates from the options in
-/// `ring_`, assuming one `average` of the whole model per round.
+/// Base class for the factory of a protocol that uses a `ring_group`, which
+/// all-reduces over a ring of all nodes. It derives the protocol's requirements
+/// and cost estimates from the options in `ring_`, assuming one `average` of
+/// the whole model per round.
 template <class Factory = protocol_factory>
 class ring_factory : public Factory {
 public:
@@ -25,6 +26,7 @@ public:
 
   timing_traits timing() const override { return ring_.allreduce.timing(); }
 
+  /// The options that a resumed or forked run must not change.
   std::map<std::string, int64_t> fixed_options() const override {
     return ring_.fixed_options(this->local_steps());
   }
@@ -37,6 +39,7 @@ public:
     return ring_.cost(node, this->local_steps());
   }
 
+  /// How messages grow if the run simulates the traffic of a larger model.
   std::vector<field_size> field_sizes() const override {
     auto result = ring_.field_sizes();
     for (auto& size : Factory::field_sizes())

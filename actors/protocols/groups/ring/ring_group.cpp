@@ -1,5 +1,9 @@
 // Gives a role the collective operations `average` and `all_gather` over a
-// directed ring of all nodes.
+// directed ring of all nodes. A term is a node's input to an average, and a
+// fragment is a range of the parameters that is averaged by itself. After a
+// membership change (a new view), the pending operation is completed or
+// repeated. A node that has copied it from another node abstains: it
+// contributes nothing, but gets the result.
 
 #include "actors/protocols/groups/ring/ring_group.hpp"
 
@@ -92,8 +96,8 @@ void ring_group::average(at::Tensor own, continuation then) {
   next.is_compressed = !options_.compression.none() && is_whole
                        && fragments_.size() == 1
                        && own.dtype() == owner_.weights().dtype();
-  // Codecs and clipping zero the tensors that are marked as missing. So mark
-  // only those to which the protocol has added nothing.
+  // Codecs and clipping zero the tensors that are marked as missing (without a
+  // gradient). So mark only those to which the protocol has added nothing.
   set_missing(next.own, options_.needs_updates() && is_whole
                           ? zeros_among(own_missing_, layout, own)
                           : own_missing_);
@@ -251,6 +255,8 @@ void ring_group::apply(ring_result result) {
   allreduce_.commit(done);
   done.own = {}; // it may refer to an old version of the parameters
   auto& node = owner_.node();
+  // Move a learning rate schedule that depends on time to the same point on all
+  // nodes.
   node.set_schedule_percent(result.percent);
   event argument{{}, std::move(result.members)};
   // A fragment completes at an arbitrary point of training, so only other
@@ -304,7 +310,8 @@ void ring_group::finish_allreduce(at::Tensor mean, tensor_mask missing) {
 
 // -- all-gather ---------------------------------------------------------------
 
-/// Prepares the values of any node for one message.
+/// Prepares the values of any node for one message: counts the bytes saved, and
+/// scales the term's size if the run simulates a larger model.
 named_values ring_group::for_gathering(named_values values) {
   if (!values.contains(ring_term_field) || replica_.roster().size() == 1)
     return values;
@@ -476,6 +483,8 @@ void ring_group::observe(const gradient_ready& batch) {
     compression.observe(batch);
 }
 
+/// A finished node cannot be copied from. With elastic membership, the last
+/// step therefore ends with a barrier.
 bool ring_group::delays_last_step() {
   if (!owner_.node().view() || has_passed_barrier_)
     return false;

@@ -30,16 +30,17 @@ namespace caps {
 /// computations.
 ///
 /// With `collective = "butterfly"`, the nodes send their data directly to each
-/// other. They fall back to the ring while a link between two of them is cut.
+/// other. They fall back to the ring while a network partition separates two of
+/// them.
 ///
 /// Two side effects of each operation keep the optimizers identical. The
 /// optimizer learns which tensors have no gradient on any node, as with DDP's
 /// `find_unused_parameters`. A learning rate schedule that depends on time
-/// moves to the same position on all nodes.
+/// moves to the same point on all nodes.
 ///
-/// A new membership view interrupts the pending operation. If a node of the new
-/// ring has completed it, the others get its result. Otherwise they repeat it
-/// with the same arguments.
+/// A new membership view (a change of the live nodes) interrupts the pending
+/// operation. If a node of the new ring has completed it, the others get its
+/// result. Otherwise they repeat it with the same arguments.
 ///
 /// A node that joins, or has missed more than one result, does not run
 /// `role::start`. It copies another node's step, `role_base::phase` (the

@@ -1,4 +1,9 @@
 // Sends and receives the messages of a `ring_group`, and keeps them in order.
+// They are posts: numbered messages that are queued until the receiver collects
+// that number (round). Each carries the id of its operation, so that a mismatch
+// fails the run instead of hanging it. Each also carries the highest known
+// percentage of the run's duration that has elapsed, so that all nodes agree on
+// a learning rate schedule by time.
 
 #include "actors/protocols/groups/ring/ring_links.hpp"
 
@@ -34,7 +39,9 @@ int64_t ring_links::distance(node_id from, node_id to) const {
   return (layout.position_of(to) - layout.position_of(from) + nodes) % nodes;
 }
 
-// A node has several edges only if the ring follows the order of its layout.
+// A node has several edges (for a hierarchical or butterfly all-reduce) only if
+// the ring follows the order of its layout. Its neighbor in the ring is then
+// the nearest one in that order.
 
 node_id ring_links::predecessor() const {
   const auto& all = owner_.node().in_neighbors();
@@ -117,7 +124,7 @@ void ring_links::send(node_id to, const std::string& kind,
                       named_values values) {
   if (to != no_node)
     owner_.post({to}, kind, first_round() + sent_[to]++,
-                with_percent(std::move(values)), false,
+                with_percent(std::move(values)), /*best_effort=*/false,
                 {.tag = operation_.tag()});
 }
 
@@ -136,8 +143,8 @@ void ring_links::exchange_with_all(
   auto round = first_round() + exchanges_with_all_++;
   const auto& others = owner_.node().out_neighbors();
   for (auto to : others)
-    owner_.post({to}, kind, round, with_percent(values_for(to)), false,
-                {.tag = operation_.tag()});
+    owner_.post({to}, kind, round, with_percent(values_for(to)),
+                /*best_effort=*/false, {.tag = operation_.tag()});
   wait_ = owner_.collect(others, kind, round, std::move(then),
                          {.required = true, .persistent = true});
 }

@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// The field with the sender's `ring_links::percent`; absent for 0.
+/// The field with the elapsed percentage of the run's duration; see
+/// `ring_links::percent`. It is absent for 0.
 inline constexpr const char* ring_percent_field = "@percent";
 
 /// Sends and receives the messages of a `ring_group`, and keeps them in order.
@@ -22,7 +23,8 @@ public:
   /// @param owner must outlive this object
   explicit ring_links(role_base& owner);
 
-  /// Whether a partition keeps this node off the ring; see `edges_among`.
+  /// Whether a network partition keeps this node off the ring. `edges_among`
+  /// marks such a node with a self weight of 0.
   bool is_cut_off() const { return owner_.node().self_weight() == 0; }
 
   /// The neighbors in the ring of all nodes; `no_node` if this node is alone. A

@@ -1,4 +1,6 @@
-// An operation of a `ring_group`.
+// The records of a pending collective operation on the ring and of its result.
+// They are kept, so that the operation can be repeated or handed to another
+// node after a membership change. The term is this node's input vector.
 
 #include "actors/protocols/groups/ring/ring_operation.hpp"
 
@@ -20,6 +22,9 @@ std::string ring_operation::quantity(const role_base& owner) const {
   return fragment ? fragment_quantity(*fragment) : id.handler_in(owner);
 }
 
+/// The other node abstains, so that this node's term does not count twice. The
+/// masks of missing gradients are intersected, so a mask of all ones is
+/// neutral.
 ring_operation ring_operation::for_other_node() const {
   auto copy = *this;
   copy.own = {{abstentions_field, 1.0}};

@@ -8,16 +8,19 @@
 #include <string>
 #include <vector>
 
+// The records of a pending collective operation on the ring, such as an
+// average, and of its result.
+
 namespace caps {
 
-/// The field with a node's argument of `ring_group::average`.
+/// The field with a node's input to `ring_group::average`, its term.
 inline constexpr const char* ring_term_field = "ring_term";
 
 /// The number of nodes that have added no values to a message; absent for 0.
 inline constexpr const char* abstentions_field = "@abstentions";
 
 /// An operation of a `ring_group`. It is kept until it completes, to be
-/// repeated in a new view.
+/// repeated after a membership change.
 struct ring_operation {
   collective_id id{};
   /// This node's contribution.
@@ -27,7 +30,8 @@ struct ring_operation {
   /// count and the buffers that an all-reduce appends.
   int64_t numel = 0;
   int64_t appended = 0;
-  /// Set by `ring_group::average_fragment`.
+  /// The index of the range of the parameters that
+  /// `ring_group::average_fragment` averages; unset for other operations.
   std::optional<int64_t> fragment{};
   /// Whether `protocol.compressor` applies to the term.
   bool is_compressed = false;
@@ -36,7 +40,8 @@ struct ring_operation {
 
   bool is_barrier() const { return id.use == collective_id::type::barrier; }
 
-  /// Whether another node started it, so that this one has no contribution.
+  /// Whether this node has copied the operation from another, such as on
+  /// joining, and so has no contribution.
   bool abstains() const { return own.contains(abstentions_field); }
 
   /// Appends `values`, of shape [K], to the term.

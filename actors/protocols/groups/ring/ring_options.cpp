@@ -1,4 +1,7 @@
-// The options for how `ring_group::average` combines the vectors of the nodes.
+// The options for how `ring_group::average` combines the vectors of the nodes,
+// with their checks and their estimates of traffic and memory. A site is a set
+// of hosts behind one shared link. A fragment is a range of the parameters that
+// is averaged by itself.
 
 #include "actors/protocols/groups/ring/ring_options.hpp"
 
@@ -82,6 +85,8 @@ timing_traits allreduce_options::timing() const {
   return {.compressor = dtype == "int8" ? "quantize8" : ""};
 }
 
+/// Returns the options that a resumed or forked run must not change, as
+/// numbers.
 std::map<std::string, int64_t>
 allreduce_options::fixed_options(int64_t local_steps) const {
   return {{"local_steps", local_steps},
@@ -131,6 +136,8 @@ ring_options::fixed_options(int64_t local_steps) const {
   return result;
 }
 
+/// Declares the lengths of the fragments and of PowerSGD's factors for any
+/// model, so that a run can simulate the traffic of a larger one.
 std::vector<field_size> ring_options::field_sizes() const {
   std::vector<field_size> result;
   auto rank = powersgd_rank(compression.factory());
@@ -140,7 +147,8 @@ std::vector<field_size> ring_options::field_sizes() const {
         auto part = fragments_of(model).at(static_cast<size_t>(i));
         return numel_of_part(part_of(model, part.offset, part.numel));
       };
-      result.push_back({"average/" + quantity, elements, false});
+      result.push_back(
+        {"average/" + quantity, elements, /*needs_shapes=*/false});
     };
     declare(fragment_quantity(i), std::mem_fn(&parameter_layout::numel));
     if (!rank)
@@ -157,6 +165,7 @@ std::vector<field_size> ring_options::field_sizes() const {
 
 round_cost ring_options::cost(const node_setting& node, int64_t steps) const {
   double nodes = node.nodes;
+  // An all-gather forwards the whole vector of each other node.
   if (!sends_sums())
     return {steps, nodes - 1, nodes - 1, nodes - 1};
   auto route = planned_route(node);

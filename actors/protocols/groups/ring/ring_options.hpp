@@ -10,18 +10,27 @@
 #include <string>
 #include <vector>
 
+// The options of a `ring_group`, which averages a vector over all nodes, and
+// what planning derives from them before a run.
+
 namespace caps {
 
 /// The order of a ring and the algorithm of its all-reduce.
 struct allreduce_options {
-  /// "ring", or "butterfly"; see `butterfly_reducer`.
+  /// "ring", or "butterfly" for direct messages between all nodes. A protocol
+  /// may also offer "neighbors", which uses no ring.
   std::string collective = "ring";
+  /// The order of the nodes in the ring: "id", or "latency" to put nearby nodes
+  /// next to each other.
   std::string order = "id";
-  /// "flat", or "hierarchical"; see `allreduce_route`.
+  /// "flat" for one ring, or "hierarchical" to sum within each site (such as a
+  /// data center) first; see `allreduce_route`.
   std::string algorithm = "flat";
-  /// "full", "bfloat16", "float16" (with one scale) or "int8" (`quantize8`).
+  /// The format in which partial sums are sent: "full", "bfloat16", "float16"
+  /// (with one scale) or "int8" (`quantize8`).
   std::string dtype = "full";
-  /// With more than 1, the protocol must pass each gradient to
+  /// The number of parts in which a gradient is all-reduced, to overlap the
+  /// backward pass. With more than 1, the protocol must pass each gradient to
   /// `ring_group::average` unchanged; see `bucketed_allreduce`.
   int64_t buckets = 1;
 
@@ -48,7 +57,7 @@ struct allreduce_options {
 };
 
 /// The names of a fragment, and of its first or second factors under PowerSGD,
-/// in `node_context::growth_of_average`.
+/// under which their sizes are scaled if a run simulates a larger model.
 std::string fragment_quantity(int64_t fragment);
 std::string factors_quantity(int number, int64_t fragment);
 
@@ -61,8 +70,8 @@ struct ring_options {
   aggregation_rule aggregation{};
   /// What the terms mean, for compressors.
   update_kind terms = update_kind::other;
-  /// Whether each term is weighted by the `gradient_ready::count` of its node's
-  /// last gradient. Requires the mean as `aggregation`.
+  /// Whether each term is weighted by the samples or tokens in its node's last
+  /// batch. Requires the mean as `aggregation`.
   bool weights_by_count = false;
   /// Limit on the L2 norm of the result; 0 for none.
   double max_norm = 0;

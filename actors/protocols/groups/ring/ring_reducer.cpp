@@ -1,4 +1,8 @@
-// Runs a ring all-reduce over the network, for `bucketed_allreduce`.
+// Runs a ring all-reduce over the network, for `bucketed_allreduce`. It has
+// three stages: a reduce-scatter within each site (such as a data center), an
+// all-reduce of each slice across the sites, and an all-gather within each
+// site. In a flat ring, each node is its own site. A node that abstains adds
+// zeros and does not count for the mean.
 
 #include "actors/protocols/groups/ring/ring_reducer.hpp"
 
@@ -26,8 +30,8 @@ ring_reducer::ring_reducer(role_base& owner, ring_links& links,
 allreduce_route ring_reducer::find_route() const {
   const auto& layout = owner_.node().communication().ring;
   const auto& members = roster_.members;
-  // Without sites, or if this view has only the edges of one ring, the
-  // all-reduce is flat.
+  // Without sites, or if the current membership view has only the edges of one
+  // ring, the all-reduce is flat.
   if (layout.sites.empty()
       || std::ranges::max(members, {}, &ring_member::edges).edges <= 1)
     return {.across_sites = {roster_.rank(), roster_.size(),
@@ -116,6 +120,8 @@ chunk_place ring_reducer::place_after(int64_t hops) const {
     auto chunk = across_sites_.range_in(slice.numel, hops);
     return element_range{slice.offset + chunk.offset, chunk.numel};
   };
+  // The second range is the same chunk of the large target model, if the run
+  // simulates the traffic of one. Only chunks between sites may be rounded.
   return {range_in(codec_.numel()), range_in(codec_.target_numel()),
           stage_ == stage::across_sites};
 }

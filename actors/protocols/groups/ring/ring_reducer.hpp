@@ -11,7 +11,8 @@
 namespace caps {
 
 /// Runs a ring all-reduce over the network, for `bucketed_allreduce`. It nests
-/// two `ring_allreduce` objects along an `allreduce_route`:
+/// two `ring_allreduce` objects along an `allreduce_route`. A site is a set of
+/// hosts behind one shared link, such as a data center. The steps are:
 ///
 /// 1. A reduce-scatter within each site leaves each node with one slice.
 /// 2. The nodes that hold the same slice all-reduce it across the sites.
@@ -58,7 +59,8 @@ private:
   ring_position position_across_sites_;
   /// The tensors that have no gradient on any node heard from so far.
   tensor_mask missing_;
-  /// Abstaining nodes in this stage's term, and in the latest partial sum.
+  /// The nodes that contribute nothing, and so do not count in the divisor: in
+  /// this stage's input, and in the latest partial sum.
   int64_t own_abstentions_ = 0;
   int64_t abstentions_ = 0;
 };

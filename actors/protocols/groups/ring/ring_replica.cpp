@@ -1,6 +1,9 @@
 // Makes the nodes of a `ring_group` agree on the model and on their position in
 // the algorithm (`role_base::phase`), at the start and after each membership
-// change.
+// change. A phase is a role's set of pending operations. A replica's version
+// grows with each operation that it applies. The nodes first announce their
+// versions around the ring, and each outdated node then gets the last result or
+// a full copy from its predecessor.
 
 #include "actors/protocols/groups/ring/ring_replica.hpp"
 
@@ -73,6 +76,7 @@ void ring_replica::count_operation(const ring_result& result) {
     last_result_ = result;
 }
 
+/// Called at the role's last step, after which it must not compute or restart.
 void ring_replica::close() {
   is_closed_ = true;
   owner_.hold_computation(true);
@@ -85,6 +89,7 @@ void ring_replica::enter_ring() {
   entry_.reset();
   owner_.hold_computation(true);
   links_.reset();
+  // A node that a network partition keeps off the ring waits for the next view.
   if (links_.is_cut_off())
     return;
   // Phase 1: announce this node's progress around the ring.
@@ -132,12 +137,14 @@ void ring_replica::receive_member(const event& result) {
 
 void ring_replica::visit_model(state_visitor& visitor) {
   auto& node = owner_.node();
-  visitor.enter(
-    "@model"); // the names of declared state follow without a prefix
+  // The names of declared state follow without a prefix.
+  visitor.enter("@model");
   visit_value(visitor, "weights", node.parameters().weights());
   if (node.averages_buffers())
     visit_value(visitor, "buffers", node.parameters().buffers());
   visitor.enter("optimizer");
+  // An optimizer with state of personal tensors, which never leave their node,
+  // is not copied.
   if (!node.has_private_optimizer())
     visit_state_except_lr(visitor, node.optimizer());
   visitor.leave();
@@ -195,6 +202,7 @@ void ring_replica::update_successor() {
   named_values pieces;
   for (const auto& piece : to_payload_chunks(to_safetensors(writer.contents())))
     pieces.set({std::to_string(pieces.fields().size()), to_tensor(piece)});
+  // If the run simulates a larger model, charge the mean at that model's size.
   if (lacking && lacking->mean.defined())
     set_growth(pieces, "ring_result.value.mean",
                owner_.node().growth_of_average(lacking->id.handler_in(owner_),

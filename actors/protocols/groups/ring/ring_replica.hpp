@@ -11,8 +11,9 @@
 namespace caps {
 
 /// Makes the nodes of a `ring_group` agree on the model and on their position
-/// in the algorithm (`role_base::phase`), at the start and after each
-/// membership change. The role's computation is paused meanwhile.
+/// in the algorithm (the phase, which is the role's pending operations), at the
+/// start and after each membership change. The role's computation is paused
+/// meanwhile.
 ///
 /// First, each node sends its progress as a `ring_member` and forwards those of
 /// the others, until its own returns. All nodes then know which replica is the
@@ -22,7 +23,8 @@ namespace caps {
 ///     otherwise                       a copy of the replica and the phase
 ///
 /// The state transfer to a joining node includes the phase, so that node is
-/// only outdated if its donor is. If `ring_roster::must_start` holds, the
+/// only outdated if the node that it has copied from is. If no node with the
+/// newest replica can continue its phase (`ring_roster::must_start`), the
 /// copies have no phase, and all roles start at the step of
 /// `ring_roster::source`.
 class ring_replica {

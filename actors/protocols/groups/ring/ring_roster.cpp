@@ -1,5 +1,9 @@
 // The members of a ring and their progress, from which `ring_replica` decides
-// who copies from whom.
+// who copies from whom. The list is rebuilt after each membership change. Each
+// node lists itself first, and then its predecessors. A member is in phase if
+// its role has started or has copied another's pending operations. `terms` sums
+// the ring sizes of all operations that it has applied, so more terms mean a
+// newer model.
 
 #include "actors/protocols/groups/ring/ring_roster.hpp"
 
@@ -80,6 +84,8 @@ const ring_member& ring_roster::source() const {
   });
 }
 
+/// Whether all roles must start over, because no member with the newest model
+/// has an input of its own for the next operation.
 bool ring_roster::must_start() const {
   auto newest = source().version;
   return std::ranges::none_of(members, [&](const ring_member& member) {

@@ -5,6 +5,10 @@
 #include <cstdint>
 #include <vector>
 
+// What the nodes of a ring tell each other after a membership change (a new
+// view), in order to find the newest copy (replica) of the model. A phase is a
+// role's set of pending operations.
+
 namespace caps {
 
 /// Identifies a replica by the last operation that it applied. A ring starts
@@ -12,7 +16,7 @@ namespace caps {
 struct replica_version {
   /// Sum of the ring sizes of all operations applied.
   int64_t terms = 0;
-  /// The view and the lowest node id of the ring of the last one.
+  /// The view of the last operation, and the lowest node id of its ring.
   int64_t view = 0;
   int64_t ring = 0;
 

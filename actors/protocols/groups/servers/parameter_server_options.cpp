@@ -1,4 +1,7 @@
-// Options common to all parameter server protocols.
+// Declares and checks the options that all parameter server protocols have, and
+// estimates their traffic and memory before a run. Sizes are in multiples of
+// the parameter vector; a memory estimate is {peak, size in a snapshot,
+// relative message size}.
 
 #include "actors/protocols/groups/servers/parameter_server_options.hpp"
 
@@ -122,6 +125,7 @@ round_cost parameter_server_cost(const parameter_server_options& options,
 memory_cost parameter_server_memory(const parameter_server_options& options,
                                     const node_setting& node,
                                     double server_vectors) {
+  // The sizes of the compressor's state and of one compressed message.
   auto stream = size_of_stream(options.compression);
   auto workers = static_cast<double>(node.nodes - options.servers);
   if (node.role == node_role::parameter_server) {

@@ -22,7 +22,8 @@ struct parameter_server_options {
   compressor_choice compression{};
   /// Whether servers also compress the parameters they send.
   bool compress_pulls = false;
-  /// 0 if the protocol can also run peer-to-peer.
+  /// The lowest value that `servers` accepts; 0 if the protocol can also run
+  /// peer-to-peer.
   int64_t servers_min = 1;
   /// Whether the protocol offers the compression options.
   bool supports_compression = true;
@@ -33,7 +34,8 @@ struct parameter_server_options {
   /// Asynchronous protocols only: whether workers share one step budget, so
   /// that faster workers take more steps.
   bool shared_steps = false;
-  /// Aggregation weights of the workers: "samples", "uniform" or "count".
+  /// Aggregation weights of the workers: "samples" (of their data), "uniform",
+  /// or "count" (the samples or tokens of the current batch).
   std::string weighting = "samples";
   /// Limit on the L2 norm of the aggregate; 0 for none. Needs a single server.
   double max_grad_norm = 0;
@@ -49,6 +51,7 @@ struct parameter_server_options {
     return compression.factory().needs_whole_tensors();
   }
 
+  /// The setup of the run that these options require.
   server_requirements demand() const {
     return {servers, asynchronous, servers > 0 ? min_workers : 0, shared_steps,
             workers_update};

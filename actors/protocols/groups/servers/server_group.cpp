@@ -1,5 +1,7 @@
 // Lets a worker pull parameters from the parameter servers and push updates to
-// them.
+// them. Each server holds one slice of the parameters, whose version is that
+// server's step; `final_version` means that it has finished. A round is one
+// pull or push to all servers, whereas `push_to` addresses one.
 
 #include "actors/protocols/groups/servers/server_group.hpp"
 
@@ -97,8 +99,8 @@ void server_group::push_to(size_t index, const at::Tensor& values,
     const auto& whole = owner_.node().parameters().layout();
     auto [offset, numel] = slices_[index].part;
     auto missing = mask_of_part(missing_, whole, offset, numel);
-    // Codecs and clipping zero the tensors that are marked as missing. So mark
-    // only those to which the protocol has added nothing.
+    // Codecs and clipping zero the tensors that are marked as missing (without
+    // a gradient). So mark only those to which the protocol has added nothing.
     if (codecs_.pushed_updates || options_.aggregation.needs_center())
       missing = zeros_among(missing, part_of(whole, offset, numel), values);
     set_missing(fields, missing);
@@ -115,6 +117,8 @@ void server_group::push_to(size_t index, const at::Tensor& values,
 }
 
 void server_group::send_push(size_t index, named_values values) {
+  // A delta builds on all earlier pushes (the stream). Keep this push in case
+  // the server has lost those, and mark the push that starts a stream.
   if (auto& to = links_[index]; codecs_.pushes_are_deltas) {
     to.pushed = values;
     if (!std::exchange(to.has_stream, true))
@@ -161,6 +165,7 @@ void server_group::take_reply(const event& reply) {
   from.parameters = reply["parameters"];
   from.version = reply.version;
   auto fields = reply.values;
+  // The server tells a worker that was away to skip to the others' step.
   if (fields.contains("skip_to"))
     skip_to_ = std::max(skip_to_, std::min(fields.count("skip_to"),
                                            owner_.node().steps_total() - 1));

@@ -77,7 +77,8 @@ public:
   /// Sends each server its part of `vector`, [P], replaces the node's
   /// parameters with those in the replies, and calls `finish_step`.
   /// @param batches the computation behind `vector`
-  /// @param merge sets the node's parameters instead
+  /// @param merge if given, this handler gets the servers' parameters and
+  ///   decides how to update the node's
   template <class M = no_fields>
   void push(const at::Tensor& vector, const batch_totals& batches,
             then_incoming<M> then,

@@ -1,4 +1,8 @@
-// Compresses the traffic between a worker and a parameter server.
+// Compresses the traffic between a worker and a parameter server. Parameters
+// travel as compressed differences to a copy (replica) that the receiver keeps.
+// A stream is the sequence of messages to one peer; its first is uncompressed.
+// `slice_codecs` chooses the codecs for both directions. A push always uses the
+// field "gradient", even if it holds parameters.
 
 #include "actors/protocols/groups/servers/slice_codec.hpp"
 

@@ -1,5 +1,8 @@
 // Lets a parameter server receive its workers' pushes, update the parameters
-// and reply.
+// and reply. The node's parameters are this server's slice, and its step is
+// their version. The group also tracks lost workers, and recovers the slice
+// from the workers after a restart. Its phases are ordered: recovering,
+// training, last_step, over. A view is a numbered list of the live nodes.
 
 #include "actors/protocols/groups/servers/worker_group.hpp"
 
@@ -165,6 +168,9 @@ void worker_group::take_gradient_fields(worker& from, named_values& fields) {
   fields.erase(count_field);
 }
 
+/// Lets a worker that was outside the view skip to the step of the slowest
+/// other one. Otherwise it would train alone at the end, which biases the
+/// model.
 void worker_group::skip_missed_steps(worker& returned) {
   const auto& node = owner_.node();
   // All servers see the same pushes, so the first decides.
@@ -207,6 +213,8 @@ std::vector<int64_t> worker_group::weights() const {
   return aggregation_weights(owner_.node(), options_.weighting);
 }
 
+/// Scales a gradient by its sender's weight, relative to the mean weight of the
+/// live workers.
 at::Tensor worker_group::weighted(node_id from,
                                   const at::Tensor& gradient) const {
   auto all = weights();
@@ -366,6 +374,8 @@ void worker_group::serve_deferred() {
       serve(std::move(deferred_.extract(each.id).mapped()));
 }
 
+/// Waits for a worker's next message, so that `lose` is called if that worker
+/// fails.
 void worker_group::watch(const worker& awaited) {
   if (awaited.is_active() && !awaited.request)
     owner_.expect(awaited.id, "a gradient");
