@@ -15,16 +15,20 @@ class fedavg_algorithm final : public federated_algorithm {
 public:
   fedavg_algorithm() : federated_algorithm("fedavg") {}
 
+  /// An empty correction declares plain optimizer steps. Unlike no correction,
+  /// it lets a Python task take a round's steps without returning in between.
   std::optional<step_correction>
   correction(const federated_client&) const override {
     return step_correction{};
   }
 
+  /// Declares how much each client's loss counts in the result.
   std::optional<objective_traits>
   objective(const node_setting&) const override {
     return averaging_objective();
   }
 
+  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
 };
 

@@ -1,5 +1,6 @@
 // FedBuff (Nguyen et al., AISTATS 2022, algorithm 1): federated learning in
-// which the server does not wait for slow clients.
+// which the server does not wait for slow clients. It steps after every
+// `buffer_size` uploads.
 
 #include "actors/protocols/federated/fedbuff.hpp"
 
@@ -39,11 +40,14 @@ public:
     server.optimizer_step(server.mean(scaled));
   }
 
+  /// An empty correction declares that clients take plain optimizer steps.
   std::optional<step_correction>
   correction(const federated_client&) const override {
     return step_correction{};
   }
 
+  /// Declares how much each client's loss counts, so that planning can warn of
+  /// a bias.
   std::optional<objective_traits>
   objective(const node_setting&) const override {
     objective_traits result{.weighting = common_options().weighting,
@@ -56,6 +60,7 @@ public:
     return result;
   }
 
+  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
 
 private:

@@ -20,6 +20,8 @@ public:
                  "parameters w; 0 gives fedavg");
   }
 
+  /// The penalty modifies gradients, which rules out a task with its own
+  /// training step.
   bool needs_gradients() const override { return mu_ > 0; }
 
   std::optional<step_correction>
@@ -34,6 +36,7 @@ public:
     return averaging_objective();
   }
 
+  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
 
 private:

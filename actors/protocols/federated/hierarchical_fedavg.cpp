@@ -1,4 +1,6 @@
-// HierFAVG (Liu et al., ICC 2020, algorithm 1): `fedavg` on two levels.
+// HierFAVG (Liu et al., ICC 2020, algorithm 1): `fedavg` on two levels. Each
+// site aggregator, a node without data, runs several rounds with its own
+// clients. The server then averages the changes of the sites.
 
 #include "actors/protocols/federated/hierarchical_fedavg.hpp"
 

@@ -1,5 +1,7 @@
 // SCAFFOLD (Karimireddy et al., ICML 2020, algorithm 1 with option II):
 // `fedavg` with a correction for the drift of clients toward their own data.
+// The state "control" is a control variate: at client i, its update direction
+// c_i, and at the server, the mean direction c.
 
 #include "actors/protocols/federated/scaffold.hpp"
 

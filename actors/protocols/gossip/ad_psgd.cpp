@@ -1,5 +1,7 @@
 // Asynchronous decentralized parallel SGD (AD-PSGD: Lian, Zhang, Zhang and Liu,
-// ICML 2018).
+// ICML 2018). While a node computes a gradient, it averages its model with one
+// random neighbor. With a compressor, each node knows only a replica of the
+// other's model, built from compressed differences.
 
 #include "actors/protocols/gossip/ad_psgd.hpp"
 
@@ -29,8 +31,8 @@ CAPS_MESSAGE(pair_answer, weights, buffers)
 struct pair_request {
   using reply = pair_answer;
 
-  /// The parameters, [P]. Unset on arrival while their replica is being
-  /// repaired.
+  /// The parameters, [P]. Unset on arrival while the codec recovers from a lost
+  /// message.
   std::optional<at::Tensor> weights;
   model_buffers buffers;
 };
@@ -129,7 +131,7 @@ private:
                       const replica_codec& sent) {
     auto field = field_name(&pair_answer::weights); // the same in a request
     auto own = sent.replica_at(peer, field);
-    if (!own.defined()) // a view has reset the edge
+    if (!own.defined()) // a membership change has restarted the edge
       return;
     auto target
       = weights().add(their_weights.sub(own), sent.step_size(peer, field));
@@ -270,8 +272,9 @@ public:
   }
 
   memory_cost memory(const node_setting& node) const override {
-    // A gradient is computed on a version that averaging has since replaced.
-    return compression_.with_replicas({3, 4}, node, 2);
+    // In model-sized vectors, at the peak and in a snapshot. A gradient is
+    // computed on a version that averaging has since replaced.
+    return compression_.with_replicas({3, 4}, node, /*fields=*/2);
   }
 
   void check(const node_setting& node) const override {

@@ -1,5 +1,6 @@
 // D^2 (Tang et al. 2018): D-SGD with a correction from the previous step that
-// removes the bias caused by non-IID data.
+// removes the bias caused by non-IID data. Exact diffusion (Yuan et al. 2019)
+// is the same algorithm with a lazy mixing matrix.
 
 #include "actors/protocols/gossip/d_squared.hpp"
 
@@ -19,15 +20,16 @@ public:
   d_squared_algorithm(std::string name, double laziness)
     : peer_algorithm(std::move(name)), laziness_(laziness) {}
 
-  /// The correction is the parameters minus the previous local update.
+  /// The correction is the parameters minus the previous local update. The
+  /// corrections of all nodes must sum to zero.
   peer_traits traits() const override {
     auto result = zero_sum_traits("previous_update");
     result.zero_sum_sign = -1;
     return result;
   }
 
-  /// The correction is valid only for one graph. After a reset, the next step
-  /// is uncorrected, like the first.
+  /// The correction is valid only for one graph. It restarts when the
+  /// membership changes, so the next step is uncorrected, like the first.
   std::vector<state_field> state() const override {
     return {{.name = "previous_update",
              .start = initial::weights,
@@ -94,11 +96,12 @@ private:
 } // namespace
 
 std::unique_ptr<protocol_factory> d_squared() {
-  return std::make_unique<d_squared_algorithm>("d_squared", 0);
+  return std::make_unique<d_squared_algorithm>("d_squared", /*laziness=*/0);
 }
 
 std::unique_ptr<protocol_factory> exact_diffusion() {
-  return std::make_unique<d_squared_algorithm>("exact_diffusion", 0.5);
+  return std::make_unique<d_squared_algorithm>("exact_diffusion",
+                                               /*laziness=*/0.5);
 }
 
 } // namespace caps

@@ -1,4 +1,6 @@
-// Decentralized SGD (D-PSGD: Lian et al. 2017, algorithm 1).
+// Decentralized SGD (D-PSGD: Lian et al. 2017, algorithm 1). In each step, a
+// node averages its parameters with its neighbors' and applies its own
+// gradient. The option `mix` sets the order.
 
 #include "actors/protocols/gossip/dsgd.hpp"
 
@@ -49,6 +51,8 @@ public:
       node.optimizer_step(node.gradient());
   }
 
+  /// Declares how the graph weights each node's loss in the result, so that
+  /// planning can warn of a bias.
   std::optional<objective_traits>
   objective(const node_setting& node) const override {
     if (mix_ != "last")

@@ -1,4 +1,6 @@
-// Gossip SGD as published by Niwa et al. (KDD 2020).
+// Gossip SGD as published by Niwa et al. (KDD 2020). After a local step, a node
+// averages pairwise with each neighbor in turn. Each neighbor is sent the
+// intermediate result of its own average.
 
 #include "actors/protocols/gossip/gossip.hpp"
 
@@ -53,7 +55,7 @@ public:
     // wrong, exchange them before the first step.
     edges_.assign(edges_.size(), new_edge());
     if (!node().shared_init() || is_late_joiner())
-      neighbors_.send(-1, messages());
+      neighbors_.send(/*schedule_step=*/-1, messages());
     gradient(&gossip_peer::collect);
   }
 
@@ -167,7 +169,7 @@ public:
     // Each neighbor has its own message, and keeps the previous one.
     auto degree = static_cast<double>(node.in_neighbors.size());
     return compression_.with_replicas({2 + 2 * degree, 3 + 3 * degree}, node,
-                                      1);
+                                      /*fields=*/1);
   }
 
   void check(const node_setting& node) const override {

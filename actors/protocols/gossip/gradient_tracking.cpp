@@ -1,5 +1,5 @@
 // Gradient tracking (Nedic et al. 2017): each node steps along an estimate of
-// the mean gradient of all nodes.
+// the mean gradient of all nodes, its tracker.
 
 #include "actors/protocols/gossip/gradient_tracking.hpp"
 
@@ -22,7 +22,8 @@ public:
     return result;
   }
 
-  /// After a reset, the trackers again sum to the gradients of the live nodes.
+  /// Both restart from zero when the membership changes. The trackers then
+  /// again sum to the gradients of the live nodes.
   std::vector<state_field> state() const override {
     return {{.name = "tracker", .reset_on_view_change = true},
             {.name = "previous_gradient", .reset_on_view_change = true}};
@@ -61,6 +62,7 @@ public:
                             .buffers = graph_factor::mixing};
   }
 
+  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
 };
 

@@ -1,5 +1,8 @@
 // Stochastic gradient push (SGP: Assran et al. 2019), a decentralized SGD for
-// directed graphs.
+// directed graphs. Each node holds a "mass": a vector x and a weight y. It
+// splits both among itself and its out-neighbors, and sums what it receives.
+// Its parameters are x/y. A view is a numbered list of the live nodes; each
+// membership change starts a new one.
 
 #include "actors/protocols/gossip/push_sum.hpp"
 
@@ -421,7 +424,8 @@ public:
   }
 
   memory_cost memory(const node_setting& node) const override {
-    // The numerator, and the part of it that is sent.
+    // In model-sized vectors: the parameters, the gradient, the numerator, and
+    // the part of it that is sent.
     return {4, 5 + static_cast<double>(node.in_neighbors.size())};
   }
 

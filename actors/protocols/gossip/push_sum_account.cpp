@@ -1,5 +1,10 @@
 // Lets a push-sum node recover the mass of late or lost messages on one
-// incoming edge.
+// incoming edge. A mass is a vector x with a weight y, and a node's parameters
+// are x/y. While the sender is silent, the receiver creates substitute mass.
+// The balance is what it still has to add to its own mass: late or recovered
+// mass, minus the substitutes. It does so in installments, which keep its
+// parameters from jumping. The sender's running sum of all that it has sent
+// reveals what was lost.
 
 #include "actors/protocols/gossip/push_sum_account.hpp"
 
@@ -12,8 +17,9 @@ namespace caps {
 
 namespace {
 
-/// A partition causes one gap, and a running sum follows it. A link with more
-/// gaps than this between two running sums is lossy.
+/// A network partition causes one gap (a series of lost messages), and a
+/// running sum follows it. A link with more gaps than this between two running
+/// sums is lossy.
 constexpr int64_t reconciled_gaps_max = 2;
 
 } // namespace

@@ -9,8 +9,9 @@ namespace caps {
 
 class state_visitor;
 
-/// A sum of push-sum masses. x is float64 of shape [P], or undefined for zero.
-/// It is never modified in place.
+/// A sum of push-sum masses, each a vector x and a weight y whose quotient is a
+/// node's parameters. x is float64 of shape [P], or undefined for zero. It is
+/// never modified in place.
 struct mass_sum {
   at::Tensor x;
   double y = 0;

@@ -1,5 +1,6 @@
 // SPARTA (Beton et al., "Improving the efficiency of distributed training using
-// sparse parameter averaging", 2025).
+// sparse parameter averaging", 2025). After each local step, neighbors average
+// only a small random subset of the parameters.
 
 #include "actors/protocols/gossip/sparta.hpp"
 
@@ -40,6 +41,8 @@ struct sparta_protocol : neighbor_protocol {
     return exchange_cost(node, ratio);
   }
 
+  /// If the run simulates the traffic of a larger model, the subset grows with
+  /// it.
   std::vector<field_size> field_sizes() const override {
     return {field_size::proportional(field_name(&sparta_message::weights))};
   }

@@ -1,5 +1,7 @@
 // Asynchronous DiLoCo (Liu et al., "Asynchronous local-SGD training for
-// language modeling", 2024).
+// language modeling", 2024). Each worker takes local steps and pushes its
+// pseudo-gradient: the received parameters minus the trained ones. The server
+// applies it on arrival with an outer optimizer.
 
 #include "actors/protocols/local_update/async_diloco.hpp"
 

@@ -1,5 +1,7 @@
 // DiLoCo (Douillard et al., "DiLoCo: distributed low-communication training of
-// language models", 2023).
+// language models", 2023). Nodes take local steps, and an outer optimizer
+// applies the mean change of their parameters. `local_rounds` implements that;
+// this file supplies the outer optimizer and the paper's defaults.
 
 #include "actors/protocols/local_update/diloco.hpp"
 

@@ -1,5 +1,7 @@
 // Elastic averaging SGD (Zhang, Choromanska and LeCun, NeurIPS 2015), the
-// asynchronous algorithm: parameter servers hold the center variable.
+// asynchronous algorithm: parameter servers hold the center variable. After
+// each round of local steps, a worker and that center model move toward each
+// other by alpha times their difference.
 
 #include "actors/protocols/local_update/easgd.hpp"
 
@@ -21,8 +23,9 @@ namespace caps {
 
 namespace {
 
-/// Scales the center's step toward `worker`. At most 1, so that the center
-/// cannot overshoot at any valid moving rate.
+/// Scales the center's step toward `worker` by that worker's aggregation
+/// weight, such as its number of samples. At most 1, so that the center cannot
+/// overshoot at any valid moving rate.
 double center_scale(const std::vector<int64_t>& weights, node_id worker) {
   return static_cast<double>(weights[static_cast<size_t>(worker)])
          / static_cast<double>(std::ranges::max(weights));
@@ -132,8 +135,9 @@ private:
     auto scale
       = center_scale(aggregation_weights(node(), weighting_), node().id());
     auto rate = alpha_ / (1 + alpha_ * (1 - scale));
-    // The center has moved toward the rounded weights. Pulling on the rounding
-    // error too would erase the progress that has not been sent yet.
+    // The center has moved toward the weights as the compressor has rounded
+    // them. Pulling on the rounding error too would erase the progress that has
+    // not been sent yet.
     auto target = center->parameters;
     if (rounds_pushes_)
       target = servers_.unsent_parameters().add_(target);

@@ -1,5 +1,7 @@
 // NoLoCo (Kolehmainen et al., "NoLoCo: no-all-reduce low communication training
-// method for large models", 2025).
+// method for large models", 2025). After each round of local steps, a node
+// takes an outer momentum step with one random partner. The slow weights are
+// the result of the last outer step.
 
 #include "actors/protocols/local_update/noloco.hpp"
 
@@ -113,7 +115,8 @@ private:
                   const noloco_message& own,
                   const std::function<at::Tensor(const noloco_message&)>& field,
                   const aggregation_rule& rule) const {
-    // A partner declines while its replica is being repaired.
+    // A partner counts as declined while the codec recovers from a lost
+    // message.
     auto partners = pair.received.size() + pair.declined.size();
     auto uniform = 1 / static_cast<double>(partners + 1);
     std::vector<at::Tensor> vectors;
@@ -175,12 +178,13 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    return exchange_cost(node, 2);
+    return exchange_cost(node, /*vectors=*/2);
   }
 
   memory_cost memory(const node_setting& node) const override {
-    // Parameters, gradient, s and m, and what an outer step needs briefly.
-    return options_.compression.with_replicas({5, 4}, node, 2);
+    // In model-sized vectors: parameters, gradient, slow weights and momentum,
+    // and what an outer step needs briefly.
+    return options_.compression.with_replicas({5, 4}, node, /*fields=*/2);
   }
 
   void check(const node_setting& node) const override {

@@ -1,5 +1,7 @@
 // SlowMo on top of local SGD (Wang et al., "SlowMo: improving
 // communication-efficient distributed SGD with slow momentum", ICLR 2020).
+// After each round of local steps, an outer SGD step with momentum applies the
+// mean change of the nodes. `local_rounds` implements the rounds.
 
 #include "actors/protocols/local_update/slowmo.hpp"
 
@@ -26,6 +28,8 @@ public:
     return std::make_unique<sgd>(slow_);
   }
 
+  /// The mean change is divided by the local learning rate, and the outer rate
+  /// is multiplied by it. The momentum is then independent of the schedule.
   bool follows_inner_rate() const override { return true; }
 
 private:

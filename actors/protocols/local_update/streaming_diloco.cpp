@@ -1,5 +1,9 @@
 // Streaming DiLoCo (Douillard et al., "Streaming DiLoCo with overlapping
-// communication: towards a distributed free lunch", 2025).
+// communication: towards a distributed free lunch", 2025). The parameters are
+// split into fragments, which take turns. A fragment's pseudo-gradient (outer
+// minus local parameters) is all-reduced while training continues. An outer
+// optimizer then applies the mean, and the result is blended into the local
+// parameters.
 
 #include "actors/protocols/local_update/streaming_diloco.hpp"
 
@@ -77,6 +81,7 @@ public:
   }
 
 private:
+  /// Makes `make_outer_optimizer` return null unless the task defines one.
   struct no_default {
     std::unique_ptr<optimizer> make(std::shared_ptr<const parameter_layout>,
                                     at::TensorOptions) const {
@@ -147,7 +152,8 @@ public:
 
 private:
   /// Returns the step count, greater than `step()`, at which a fragment is next
-  /// synchronized.
+  /// synchronized. Its last round extends to the end of the run, so that no
+  /// progress is lost.
   int64_t next_turn(size_t fragment) const {
     auto period = options_.local_steps;
     auto offset = (static_cast<int64_t>(fragment) + 1) * period

@@ -4,7 +4,8 @@
 
 namespace caps {
 
-/// When an exchange takes place relative to its update.
+/// When a peer exchanges messages with its neighbors, relative to the update of
+/// its parameters. A `peer_algorithm` chooses this in its traits.
 enum class exchange_order : uint8_t {
   /// Update k uses the messages sent after update k - 1, so communication
   /// overlaps with the next gradient computation (as published).

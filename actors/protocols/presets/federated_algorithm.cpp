@@ -1,4 +1,6 @@
-// Base class of client/server algorithms.
+// Base class of federated algorithms that override only the steps of a round:
+// broadcast, local step, upload and aggregation. The defaults here are FedAvg.
+// `attributed` adds the names of the protocol and a function to any error.
 
 #include "actors/protocols/presets/federated_algorithm.hpp"
 
@@ -34,12 +36,14 @@ std::unique_ptr<protocol> federated_algorithm::make(node_context& node) const {
 }
 
 double federated_algorithm::server_vectors() const {
-  return count_vectors(server_state(), false);
+  return count_vectors(server_state(), /*per_neighbor=*/false);
 }
 
-/// A client's state counts twice, because a copy is kept for a rollback.
+/// Counts model-sized vectors for memory estimates. A client's state counts
+/// twice, because a copy is kept to undo a round whose upload the server did
+/// not use.
 double federated_algorithm::client_vectors() const {
-  return 2 * count_vectors(client_state(), false);
+  return 2 * count_vectors(client_state(), /*per_neighbor=*/false);
 }
 
 void federated_algorithm::check(const node_setting& node) const {

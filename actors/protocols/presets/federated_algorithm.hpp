@@ -68,6 +68,7 @@ public:
 
   std::unique_ptr<protocol> make(node_context& node) const override;
   bool elastic_membership() const override { return true; }
+  /// Client-level differential privacy can clip and noise only a single vector.
   bool client_privacy() const override { return traits().upload_vectors == 1; }
   void check(const node_setting& node) const final;
 

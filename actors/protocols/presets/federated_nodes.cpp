@@ -1,5 +1,6 @@
 // The interfaces through which a `federated_algorithm` accesses a client or the
-// server.
+// server. The algorithm replaces the parameters instead of modifying them,
+// because messages may share them.
 
 #include "actors/protocols/presets/federated_nodes.hpp"
 
@@ -14,6 +15,8 @@ void federated_node::set_weights(const at::Tensor& value) {
 
 void federated_node::optimizer_step(const at::Tensor& direction) {
   require_like(direction, weights(), "the argument of optimizer_step");
+  // The role fails if an algorithm never uses an optimizer that the scenario
+  // has configured.
   used_optimizer_ = true;
   update(optimizer(), context_.parameters().weights(), direction.contiguous());
 }

@@ -61,7 +61,7 @@ public:
 
 protected:
   federated_node(node_context& context, std::span<const state_field> fields)
-    : context_(context), state_(fields, false) {}
+    : context_(context), state_(fields, /*per_neighbor=*/false) {}
 
   virtual caps::optimizer& optimizer() const = 0;
 

@@ -1,4 +1,7 @@
-// The two roles that run a `federated_algorithm`, which must outlive them.
+// The server and the client that run a `federated_algorithm`. They sample, wait
+// and keep state, and call the algorithm for each step of a round. "Private"
+// means client-level differential privacy, under which the server's role sees
+// one noised mean instead of the uploads.
 
 #include "actors/protocols/presets/federated_roles.hpp"
 
@@ -14,7 +17,9 @@ namespace caps {
 
 namespace {
 
-/// The field of a broadcast that counts the resets of the state, if any.
+/// The field of a broadcast that counts how often the set of clients has
+/// changed, which resets the state declared with `reset_on_view_change`. Absent
+/// for 0.
 constexpr const char* resets_field = "state.resets";
 
 /// Runs the server's side of a `federated_algorithm`. A synchronous round is

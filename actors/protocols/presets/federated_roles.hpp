@@ -4,7 +4,9 @@
 
 #include <memory>
 
-// The two roles that run a `federated_algorithm`, which must outlive them.
+// Creates the server or a client for a `federated_algorithm`, such as FedAvg.
+// The result runs on one node, does the sampling and messaging, and calls the
+// algorithm for each step of a round. The algorithm must outlive it.
 
 namespace caps {
 

@@ -1,5 +1,10 @@
 // Lets C-ADMM, D^2, exact diffusion and gradient tracking survive missed
-// messages.
+// messages. Each node of these algorithms has a correction term, and the
+// corrections must sum to zero over all nodes. An edge's flow is the total that
+// it has added to this node's correction, so the flows at its two ends must
+// cancel. After a missed message, the ends restore that by sending a flow in
+// place of a regular message. `dropped` means that the neighbor is excluded as
+// lost or silent.
 
 #include "actors/protocols/presets/flow_repair.hpp"
 
@@ -103,6 +108,8 @@ const at::Tensor& flow_repair::flow_of(edge& link) {
   return link.flow;
 }
 
+/// Every node restarts its correction from zero when the membership changes, so
+/// the flows restart too.
 void flow_repair::enter_view(const edge_changes& changes) {
   edge_changes::remap_or(edges_, changes.in, edge{});
   for (auto& kept : edges_)

@@ -39,6 +39,7 @@ public:
               double factor);
 
   /// Returns the message to send in place of the regular one, if any.
+  /// @param dropped whether this node has excluded the neighbor
   std::optional<named_values> repair_message(size_t index, bool dropped);
 
   /// Notes a neighbor's message. Returns false if it is a regular one.
@@ -52,7 +53,7 @@ public:
   /// @param was_due whether the update waited for a message on every edge
   void end_update(size_t index, bool dropped, bool was_due);
 
-  /// Every node restarts its correction from zero in a new view.
+  /// Every node restarts its correction from zero when the membership changes.
   void enter_view(const edge_changes& changes);
 
   void visit_state(state_visitor& visitor);

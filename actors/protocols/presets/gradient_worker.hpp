@@ -5,8 +5,10 @@
 
 namespace caps {
 
-/// A worker that pushes each gradient, and computes the next one at the
-/// parameters in the servers' replies.
+/// The worker of sync_sgd, async_sgd and ringmaster_asgd, which differ only in
+/// their parameter servers. It pushes each gradient, and computes the next one
+/// at the parameters in the servers' replies. `push` also counts the step, and
+/// ends the loop when training is over.
 class gradient_worker final : public role {
 public:
   gradient_worker(node_context& node, const parameter_server_protocol& method)

@@ -32,7 +32,9 @@ public:
     visitor.boolean("final_sync", rounds_.final_sync,
                     "if the run ends in the middle of a round, let the peers "
                     "synchronize once more after the last step");
-    allreduce_.describe(visitor, true);
+    allreduce_.describe(visitor, /*offers_neighbors=*/true);
+    // SlowMo scales its outer step by the local learning rate. Servers do not
+    // know that rate, so their keys are left out.
     if (rounds_.follows_inner_rate) {
       shared_.aggregation.describe(visitor);
       shared_.compression.describe(visitor);
@@ -126,6 +128,7 @@ public:
   }
 
   memory_cost memory(const node_setting& node) const override {
+    // In model-sized vectors; a `memory_cost` is {peak, size in a snapshot}.
     auto outer = optimizer_vectors(
       std::bind_front(&local_rounds_factory::make_outer, this));
     if (has_servers())

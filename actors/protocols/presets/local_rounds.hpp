@@ -7,6 +7,10 @@
 #include <memory>
 #include <string_view>
 
+// The common part of local SGD, DiLoCo and SlowMo. They differ only in the
+// outer optimizer, which applies the mean pseudo-gradient: the parameters
+// before a round of local steps minus those after it.
+
 namespace caps {
 
 /// Declares the `local_steps` option.
@@ -26,8 +30,9 @@ public:
   make(std::shared_ptr<const parameter_layout> layout,
        at::TensorOptions tensor_options) const = 0;
 
-  /// See `round_options::follows_inner_rate`. Such a protocol cannot use
-  /// parameter servers, because they do not know the inner learning rate.
+  /// Whether the outer step is scaled by the learning rate of the local steps,
+  /// as in SlowMo; see `round_options`. Such a protocol cannot use parameter
+  /// servers, because they do not know the inner learning rate.
   virtual bool follows_inner_rate() const { return false; }
 };
 

@@ -1,4 +1,8 @@
-// Base class of decentralized algorithms.
+// Base class of decentralized algorithms that supply only their update rule and
+// their traits. From the traits, this file derives the options, the estimates
+// of traffic and memory (in model-sized vectors), and the checks before a run.
+// `peer_role` runs the algorithm. The trait `zero_sum` names a state that must
+// sum to zero over all nodes.
 
 #include "actors/protocols/presets/peer_algorithm.hpp"
 
@@ -87,9 +91,10 @@ memory_cost peer_algorithm::memory(const node_setting& node) const {
   auto own = traits();
   auto fields = state();
   auto degree = static_cast<double>(node.in_neighbors.size());
-  auto per_edge = count_vectors(fields, true);
+  auto per_edge = count_vectors(fields, /*per_neighbor=*/true);
   auto flows = own.zero_sum.empty() ? 0 : degree;
-  auto kept = 2 + count_vectors(fields, false) + per_edge * degree + flows;
+  auto kept = 2 + count_vectors(fields, /*per_neighbor=*/false)
+              + per_edge * degree + flows;
   auto message = own.message_vectors;
   if (compression_.compressor.none()) {
     // Neighbors keep the previous message. With per-neighbor state, assume
@@ -110,8 +115,9 @@ memory_cost peer_algorithm::memory(const node_setting& node) const {
 
 void peer_algorithm::check(const node_setting& node) const {
   auto own = traits();
+  // Building the table checks the declarations, and that `zero_sum` names one.
   try {
-    state_table declared{state(), false};
+    state_table declared{state(), /*per_neighbor=*/false};
     if (!own.zero_sum.empty())
       declared.buffer(own.zero_sum);
   } catch (const error& e) {

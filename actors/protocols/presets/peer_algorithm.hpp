@@ -10,6 +10,9 @@
 #include <string>
 #include <vector>
 
+// Lets a decentralized algorithm, such as D-SGD, be written as just its message
+// and its update rule.
+
 namespace caps {
 
 /// The properties and requirements of a `peer_algorithm`. A scenario that
@@ -37,7 +40,7 @@ struct peer_traits {
   /// part of the steps taken since.
   bool fresh_messages_only = false;
   /// Whether the algorithm stays correct if a message is lost. If not, edges
-  /// that lost messages are reset in the next view.
+  /// that lost messages start over at the next membership change.
   bool tolerates_drops = true;
   bool needs_undirected_graph = false;
   /// Whether the graph must be undirected and without cycles. Membership views

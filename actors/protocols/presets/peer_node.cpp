@@ -1,4 +1,8 @@
-// A node, as a `peer_algorithm` sees it.
+// The interface through which a decentralized `peer_algorithm` reads its node
+// and averages with the neighbors' latest messages. A neighbor is inactive
+// while its message must not be used, for example after timeouts; the node then
+// takes over its mixing weight. The flags `used_*` let `peer_role` detect an
+// algorithm that ignores the scenario's optimizer or aggregation rule.
 
 #include "actors/protocols/presets/peer_node.hpp"
 
@@ -54,6 +58,8 @@ std::vector<at::Tensor> peer_node::received(std::string_view field) const {
   return result;
 }
 
+/// Records what an edge adds to a state that must sum to zero over all nodes,
+/// so that `flow_repair` can restore that sum after a lost message.
 void peer_node::record_flow(const peer_neighbor& from, std::string_view field,
                             const at::Tensor& own, double factor) {
   if (flows_ == nullptr)
@@ -67,6 +73,8 @@ void peer_node::mix(const aggregation_rule& rule, const at::Tensor& own,
                     const std::vector<at::Tensor>& values,
                     const std::vector<bool>& fresh,
                     const at::Tensor& next) const {
+  // A schedule that forms groups, such as random pairs, supplies its own
+  // weights. That average cannot work in place.
   if (context_.communication().schedule->averages_in_groups())
     return average_received(context_, schedule_step_,
                             next.is_alias_of(own) ? own.clone() : own, values,

@@ -13,6 +13,9 @@
 #include <string_view>
 #include <vector>
 
+// The interface through which a decentralized `peer_algorithm` accesses its
+// node's parameters, its state and the neighbors' latest messages.
+
 namespace caps {
 
 class flow_repair;
@@ -166,7 +169,8 @@ public:
   // -- advanced ---------------------------------------------------------------
 
   /// Records that this update adds `factor` (message_j[field] - own) to the
-  /// state named by `peer_traits::zero_sum`.
+  /// state named by `peer_traits::zero_sum`, which must sum to zero over all
+  /// nodes. The runtime can then restore that sum after a lost message.
   void record_flow(const peer_neighbor& from, std::string_view field,
                    const at::Tensor& own, double factor);
 
@@ -185,7 +189,7 @@ private:
 
   peer_node(node_context& context, std::span<const state_field> fields,
             const aggregation_rule& rule)
-    : context_(context), rule_(rule), state_(fields, false) {}
+    : context_(context), rule_(rule), state_(fields, /*per_neighbor=*/false) {}
 
   /// Writes the average to `next`, which may be `own`.
   /// @param values one tensor like `own` per in-neighbor

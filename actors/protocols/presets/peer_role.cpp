@@ -49,6 +49,8 @@ peer_role::peer_role(node_context& context, const peer_algorithm& algorithm)
       inspector.visit_for_neighbor(from.id, from.message);
     inspector.leave();
   });
+  // The algorithm may have a state that must sum to zero over all nodes.
+  // `flow_repair` then restores that sum after lost messages.
   if (traits_.zero_sum.empty())
     return;
   peer_.flows_ = &flows_.emplace(context, [this](const at::Tensor& change) {
@@ -75,7 +77,7 @@ void peer_role::start() {
   // The first update needs messages from before the first step. That assumption
   // supplies them only if all nodes start from the same parameters.
   if (sends_after_update() && (!node().shared_init() || is_late_joiner()))
-    send_messages(-1);
+    send_messages(/*schedule_step=*/-1);
   gradient("exchange");
 }
 
@@ -216,8 +218,8 @@ void peer_role::enter_view(const edge_changes& changes) {
   peer_.state().enter_view(node().parameters());
   edges_.enter_view(changes);
   list_neighbors();
-  // An edge that continues keeps its last message. A new or reset edge begins
-  // as in `start`.
+  // An edge that continues keeps its last message. An edge that the membership
+  // change has added or reset begins as in `start`.
   const auto& in = node().in_neighbors();
   for (size_t i = 0; i < in.size(); ++i)
     peer_.neighbors_[i].message

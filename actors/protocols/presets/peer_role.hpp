@@ -49,7 +49,10 @@ private:
   caps::declared_state edges_;
   /// The fields of the first message, which all others must have.
   std::optional<std::vector<field_spec>> message_fields_;
+  /// Set if a state of the algorithm must sum to zero over all nodes; restores
+  /// that sum after lost messages.
   std::optional<flow_repair> flows_;
+  /// Detects that the algorithm modifies tensors which messages may share.
   in_place_guard guard_;
 };
 

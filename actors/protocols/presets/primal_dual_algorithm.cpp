@@ -1,5 +1,7 @@
 // Base class of algorithms that reach consensus through one dual variable per
-// edge (PDMM and ADMM, with SGD or ISVR).
+// edge (PDMM and ADMM, with SGD or ISVR). It stores and exchanges the duals,
+// and a subclass supplies the update rule. `averaging_` selects ADMM, which
+// uses their running mean.
 
 #include "actors/protocols/presets/primal_dual_algorithm.hpp"
 
@@ -13,10 +15,12 @@ namespace caps {
 
 namespace {
 
-/// Returns the gradient as transformed by the optimizer.
+/// Returns the optimizer's step divided by the learning rate. The rules use it
+/// as their gradient, so that momentum or Adam still apply.
 at::Tensor optimizer_direction(peer_node& node) {
   if (node.optimizer().is_plain()) {
-    count_passes(3, node.gradient()); // the rule's own step
+    // Charge the simulated host for the memory traffic of the rule's own step.
+    count_passes(3, node.gradient());
     return node.gradient();
   }
   auto result = at::empty_like(node.gradient());

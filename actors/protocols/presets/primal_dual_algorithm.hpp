@@ -46,6 +46,8 @@ protected:
     return uses_own_degree() ? 0 : communication.mean_degree;
   }
 
+  /// Declares how much each node's loss counts, so that planning can warn of a
+  /// bias.
   objective_traits dual_objective(bool depends_on_degree) const {
     return {.parameters
             = depends_on_degree ? graph_factor::degree : graph_factor::none,
@@ -54,7 +56,7 @@ protected:
   }
 
 private:
-  /// Returns the edge sign a_ij.
+  /// Returns the edge sign a_ij: +1 or -1, and the opposite at the other end.
   virtual double sign(node_id own, node_id other) const = 0;
 
   /// Whether messages also carry the parameters, for a proximal term.

@@ -1,5 +1,7 @@
-// The base classes of a protocol that consists of roles, one for each way to
-// communicate.
+// The base classes for the factory of a protocol that consists of roles (one
+// class per kind of node), one for each way to communicate. They declare the
+// common options, check a scenario, say which of its settings they use, and
+// estimate traffic and memory before a run.
 
 #include "actors/protocols/presets/role_protocol.hpp"
 
@@ -102,6 +104,7 @@ void neighbor_protocol::describe(option_visitor& visitor) {
     compression_.describe(visitor);
 }
 
+/// A compressor sends deltas, which each neighbor must apply exactly once.
 bool neighbor_protocol::tolerates_drops() const {
   return compression_.compressor.none();
 }
@@ -118,7 +121,8 @@ round_cost neighbor_protocol::cost(const node_setting& node) const {
 }
 
 memory_cost neighbor_protocol::memory(const node_setting& node) const {
-  return compression_.with_replicas(protocol_factory::memory(node), node, 1);
+  return compression_.with_replicas(protocol_factory::memory(node), node,
+                                    /*fields=*/1);
 }
 
 void neighbor_protocol::check(const node_setting& node) const {
@@ -198,6 +202,8 @@ parameter_server_protocol::compression_traits() const {
 
 // -- the choice of a role -----------------------------------------------------
 
+/// Returns an index into the protocol's roles: 0 for a client, 1 for the
+/// server, and 2 for a site aggregator between them.
 size_t federated_protocol::role_of(const node_context& node) {
   return tier_of(node) == tier::site ? 2 : server_protocol::role_of(node);
 }

@@ -15,8 +15,9 @@
 #include <utility>
 #include <vector>
 
-// The base classes of a protocol that consists of roles, one for each way to
-// communicate. See actors/protocols/roles.md.
+// The base classes of a protocol that consists of roles (one class per kind of
+// node). There is one base class for each way to communicate. See
+// actors/protocols/roles.md.
 
 namespace caps {
 
@@ -283,8 +284,8 @@ private:
   }
 };
 
-/// Creates a protocol with its default options. A preset has no `Roles`; with
-/// roles, `Protocol` must not be final.
+/// Creates a protocol with its default options. A preset, such as a
+/// `peer_algorithm`, has no `Roles`; with roles, `Protocol` must not be final.
 template <class Protocol, class... Roles>
 std::unique_ptr<Protocol> make_protocol() {
   if constexpr (sizeof...(Roles) == 0)

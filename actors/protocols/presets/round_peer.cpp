@@ -1,4 +1,7 @@
-// A peer of local SGD, DiLoCo or SlowMo.
+// A peer of local SGD, DiLoCo or SlowMo. Each round is some local steps, an
+// average with the neighbors or over a ring, and an optional outer optimizer
+// step. The anchor is the parameters at the start of the round. `gamma_` is
+// that round's local learning rate under SlowMo, and otherwise 1.
 
 #include "actors/protocols/presets/round_peer.hpp"
 

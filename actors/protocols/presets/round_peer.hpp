@@ -23,7 +23,8 @@ struct round_options {
 };
 
 /// A peer of local SGD, DiLoCo or SlowMo. Each round is H local steps, an
-/// average of the parameters, and an `outer_step`.
+/// average of the parameters, and a step of the outer optimizer along the
+/// pseudo-gradient: the round's starting parameters minus that average.
 class round_peer final : public role {
 public:
   /// @param outer null to continue from the average itself

@@ -1,5 +1,6 @@
 // Compresses and decodes the messages of DeMo and SparseLoCo, by chunked top-k
-// with error feedback.
+// with error feedback. Also has the factory that both share, with their options
+// and estimates. Their messages cannot be summed, so the nodes all-gather them.
 
 #include "actors/protocols/presets/sparse_updates.hpp"
 
@@ -25,6 +26,7 @@ sparse_updates::sparse_updates(parameter_vector& parameters,
 sparse_message sparse_updates::compress(const at::Tensor& update,
                                         double factor) {
   auto unsent = error_.writable();
+  // Charge the simulated host for the passes over memory and the compression.
   count_passes(3, unsent);
   count_compression(unsent);
   unsent.mul_(options_.error_decay).add_(update, factor);
@@ -108,10 +110,12 @@ memory_cost sparse_ring_factory::memory(const node_setting&) const {
   auto bits = static_cast<double>(options.bits > 0 ? options.bits : 32);
   auto ratio = std::min(1.0, static_cast<double>(options.top_k) / numel)
                * (bits + std::ceil(std::log2(numel))) / 32;
-  // Parameters, gradient and error.
+  // In model-sized vectors: parameters, gradient and error.
   return {3, 3, ratio};
 }
 
+/// Declares the lengths of a message's fields for any model, so that a run can
+/// simulate the traffic of a larger one.
 std::vector<field_size> sparse_ring_factory::field_sizes() const {
   std::vector<field_size> result;
   for (auto name : {"indices", "values", "levels"}) {

@@ -11,6 +11,10 @@
 #include <utility>
 #include <vector>
 
+// The common parts of DeMo and SparseLoCo. In both, each node sends the largest
+// elements of each chunk of its update to all others, and keeps the rest for
+// later.
+
 namespace caps {
 
 /// The options that DeMo and SparseLoCo have in common.
@@ -19,7 +23,7 @@ struct sparse_update_options {
   /// The factor by which the unsent remainder is multiplied in each round.
   double error_decay = 1;
   aggregation_rule aggregation{};
-  /// Only the options of `describe_edges`.
+  /// How the messages travel. Only `collective` and `order` apply.
   allreduce_options route{};
 };
 
@@ -47,7 +51,8 @@ public:
   /// @param update shape [P]
   sparse_message compress(const at::Tensor& update, double factor = 1);
 
-  /// Returns the `sparse_mean` of at least one message, of shape [P].
+  /// Decodes at least one message into a vector of shape [P]. Each element is
+  /// averaged over the nodes that sent it.
   /// @throws error naming the sender of a malformed message
   at::Tensor mean(const std::vector<incoming<sparse_message>>& messages) const;
 

@@ -40,6 +40,7 @@ void visit_value(state_visitor& visitor, std::string_view name, List& list) {
 template <std::integral Key, class T>
 void visit_value(state_visitor& visitor, std::string_view name,
                  std::map<Key, T>& map) {
+  // The debugger only displays the map, so name each element by its key.
   if (is_inspector(visitor)) {
     visitor.enter(name);
     for (auto& [key, element] : map)

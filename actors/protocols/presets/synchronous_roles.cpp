@@ -1,4 +1,7 @@
-// The worker and the parameter server of synchronous protocols.
+// The worker and the parameter server of synchronous protocols. The server,
+// which sync_sgd also uses, waits for one push per worker, updates the
+// parameters, and then replies to all. Its step is the version of the
+// parameters. With b backup workers, it does not wait for the b slowest pushes.
 
 #include "actors/protocols/presets/synchronous_roles.hpp"
 
@@ -16,7 +19,7 @@ namespace caps {
 namespace {
 
 /// Takes a round of local steps from the servers' parameters, and pushes the
-/// pseudo-gradient.
+/// pseudo-gradient: those parameters minus the trained ones.
 class synchronous_worker final : public role {
 public:
   synchronous_worker(node_context& node, std::string_view protocol_name,

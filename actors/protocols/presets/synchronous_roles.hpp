@@ -13,8 +13,9 @@
 namespace caps {
 
 /// Makes the worker or server of a synchronous local-update protocol. Workers
-/// take `local_steps` steps and push their pseudo-gradients, and each server
-/// passes the aggregate to `outer`.
+/// take `local_steps` steps and push their pseudo-gradients (the pulled
+/// parameters minus the trained ones), and each server passes the aggregate to
+/// `outer`.
 /// @param protocol_name must outlive the role
 /// @param outer made for the node's parameters
 std::unique_ptr<protocol>
@@ -26,7 +27,8 @@ make_synchronous_role(node_context& node, std::string_view protocol_name,
 struct synchronous_update {
   /// Null for the scenario's optimizer.
   std::unique_ptr<optimizer> outer{};
-  /// Returns the version that follows a given one.
+  /// Returns the version of the parameters that follows a given one. Versions
+  /// count steps, so a round of local steps adds its length.
   std::function<int64_t(int64_t)> next_version
     = [](int64_t version) { return version + 1; };
   /// Number of slowest workers that an update does not wait for.

@@ -1,4 +1,6 @@
-// Linearized decentralized consensus ADMM (C-ADMM: Ling et al. 2015).
+// Linearized decentralized consensus ADMM (C-ADMM: Ling et al. 2015). Each node
+// accumulates its differences to its neighbors in one Lagrange multiplier. The
+// multipliers of all nodes must sum to zero.
 
 #include "actors/protocols/primal_dual/c_admm.hpp"
 
@@ -31,7 +33,8 @@ public:
     return result;
   }
 
-  /// After a reset, the multipliers of the live nodes again sum to zero.
+  /// The multipliers restart from zero when the membership changes, so that
+  /// those of the live nodes again sum to zero.
   std::vector<state_field> state() const override {
     return {{.name = "multiplier", .reset_on_view_change = true}};
   }
@@ -61,6 +64,7 @@ public:
     return objective_traits{};
   }
 
+  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
 
 private:

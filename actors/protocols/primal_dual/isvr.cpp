@@ -1,5 +1,6 @@
 // PDMM-ISVR and ADMM-ISVR (Niwa et al., ICML 2021): decentralized training with
-// implicit stochastic variance reduction.
+// implicit stochastic variance reduction. Neighbors exchange one dual variable
+// per edge; the ADMM variant uses their running mean.
 
 #include "actors/protocols/primal_dual/isvr.hpp"
 
@@ -34,13 +35,15 @@ public:
 
   void validate(const node_setting& node) const override {
     require_exchange_on_all_edges(node, name());
+    // Called only because it throws for invalid options.
     isvr_eta(options_of(*node.communication), node.learning_rate,
              node.in_neighbors.size());
   }
 
   std::optional<objective_traits>
   objective(const node_setting& node) const override {
-    // At K = p, eta does not depend on the degree.
+    // Declares whether a node's degree weights its loss. If the steps per round
+    // K equal `piw`, the weight eta of the duals does not depend on the degree.
     return dual_objective(
       uses_own_degree() && !options_.use_gcoef
       && options_.piw
@@ -78,11 +81,11 @@ private:
 } // namespace
 
 std::unique_ptr<protocol_factory> pdmm_isvr() {
-  return std::make_unique<isvr_algorithm>(false);
+  return std::make_unique<isvr_algorithm>(/*averaging=*/false);
 }
 
 std::unique_ptr<protocol_factory> admm_isvr() {
-  return std::make_unique<isvr_algorithm>(true);
+  return std::make_unique<isvr_algorithm>(/*averaging=*/true);
 }
 
 } // namespace caps

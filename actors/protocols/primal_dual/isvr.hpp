@@ -14,7 +14,8 @@ namespace caps {
 std::unique_ptr<protocol_factory> pdmm_isvr();
 
 /// ADMM-ISVR: PDMM-ISVR with a running mean of the duals. The reference
-/// implementation averages only at piw = 2; this one always does.
+/// implementation averages only if the option `piw`, the weight of the duals,
+/// is 2; this one always does.
 std::unique_ptr<protocol_factory> admm_isvr();
 
 } // namespace caps

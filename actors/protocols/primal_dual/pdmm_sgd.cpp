@@ -1,4 +1,6 @@
-// PDMM-SGD, or edge-consensus learning (Niwa et al., KDD 2020).
+// PDMM-SGD, or edge-consensus learning (Niwa et al., KDD 2020). Neighbors reach
+// consensus by exchanging one dual variable per edge. ADMM-SGD is the variant
+// that uses their running mean.
 
 #include "actors/protocols/primal_dual/pdmm_sgd.hpp"
 
@@ -46,6 +48,7 @@ public:
   bool data_independent() const override { return true; }
 
 private:
+  /// Returns +1 or -1, with opposite signs at the two ends of an edge.
   double sign(node_id own, node_id other) const override {
     return pdmm_sgd_sign(own, other);
   }
@@ -71,11 +74,11 @@ private:
 } // namespace
 
 std::unique_ptr<protocol_factory> pdmm_sgd() {
-  return std::make_unique<pdmm_sgd_algorithm>(false);
+  return std::make_unique<pdmm_sgd_algorithm>(/*averaging=*/false);
 }
 
 std::unique_ptr<protocol_factory> admm_sgd() {
-  return std::make_unique<pdmm_sgd_algorithm>(true);
+  return std::make_unique<pdmm_sgd_algorithm>(/*averaging=*/true);
 }
 
 } // namespace caps

@@ -1,4 +1,7 @@
-// Asynchronous SGD with parameter servers.
+// Asynchronous SGD with parameter servers. A server applies each gradient on
+// arrival. A gradient's staleness is the number of updates since its worker got
+// the parameters. A worker's lead is the number of steps that it is ahead of
+// the slowest one, which `max_staleness` bounds.
 
 #include "actors/protocols/server/async_sgd.hpp"
 
@@ -87,7 +90,8 @@ struct async_sgd_protocol : parameter_server_protocol {
   bool elastic_membership() const override { return true; }
 
   timing_traits timing() const override {
-    // The bound may hold the workers back only after many steps.
+    // The bound may hold the workers back only after many steps, so the time of
+    // a long run cannot be extrapolated from its start.
     auto is_bounded = std::isfinite(settings.max_staleness);
     return {.unsteady_key = is_bounded ? "protocol.max_staleness" : ""};
   }
@@ -136,9 +140,9 @@ private:
     // Apply the gradient without waiting for others. If it came from the
     // slowest worker, the staleness bound may now let faster ones continue.
     auto slows_down = options_.staleness_rate == "inverse" && staleness > 1;
-    if (workers_.update(node().optimizer(),
-                        workers_.weighted(push.from, compensated(push)), 1,
-                        slows_down ? 1 / static_cast<double>(staleness) : 1))
+    if (workers_.update(
+          node().optimizer(), workers_.weighted(push.from, compensated(push)),
+          /*steps=*/1, slows_down ? 1 / static_cast<double>(staleness) : 1))
       release();
   }
 

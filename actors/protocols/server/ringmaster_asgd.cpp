@@ -1,5 +1,6 @@
 // Ringmaster ASGD (Maranjyan, Tyurin and Richtárik, ICML 2025), the variant
-// without calculation stops.
+// without calculation stops. It is asynchronous SGD in which the parameter
+// server discards gradients that are too stale.
 
 #include "actors/protocols/server/ringmaster_asgd.hpp"
 
@@ -26,6 +27,8 @@ struct ringmaster_protocol : parameter_server_protocol {
                     "since the worker received its parameters");
   }
 
+  /// Declares how much each worker's loss counts and the typical staleness, so
+  /// that planning can warn of a bias or of oscillation.
   std::optional<objective_traits>
   objective(const node_setting& node) const override {
     objective_traits result{.weighting = serving.weighting,
@@ -40,6 +43,7 @@ struct ringmaster_protocol : parameter_server_protocol {
   }
 
   bool elastic_membership() const override { return true; }
+  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
 
   int64_t threshold = 8;

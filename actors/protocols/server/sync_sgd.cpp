@@ -1,4 +1,5 @@
-// Synchronous SGD with parameter servers.
+// Synchronous SGD with parameter servers. Each step applies the mean of the
+// workers' gradients. This file has only the options and checks.
 
 #include "actors/protocols/server/sync_sgd.hpp"
 
@@ -56,6 +57,7 @@ public:
   }
 
   bool elastic_membership() const override { return true; }
+  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
 
 private:

@@ -1,5 +1,6 @@
 // DeMo (Peng, Quesnelle and Kingma, "DeMo: decoupled momentum optimization",
-// 2024).
+// 2024). Each node keeps its own momentum and sends only the largest DCT
+// coefficients of it. All nodes step by the sign of the decoded mean.
 
 #include "actors/protocols/sparse/demo.hpp"
 
@@ -17,6 +18,7 @@ public:
                                         .allreduce = options.route}),
       momentum_(node.parameters(), options) {
     declare<&demo_peer::share, &demo_peer::update>();
+    // The momentum differs between nodes, so a joining node starts from zero.
     state("momentum", momentum_, never_copied);
   }
 
@@ -64,6 +66,7 @@ public:
                       "sent it; for the exact mean, use allreduce_sgd"};
   }
 
+  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
 };
 

@@ -1,5 +1,7 @@
 // SparseLoCo (Sarfi et al., "Communication efficient LLM pre-training with
-// SparseLoCo", 2025).
+// SparseLoCo", 2025). After each round of local steps, the nodes gather the
+// largest elements of each other's parameter changes, quantized, and apply
+// their mean.
 
 #include "actors/protocols/sparse/sparseloco.hpp"
 
@@ -85,6 +87,7 @@ public:
   }
 
   memory_cost memory(const node_setting& node) const override {
+    // `anchor_` is one more model-sized vector.
     auto common = sparse_ring_factory::memory(node);
     return {common.resident + 1, common.stored + 1, common.compression};
   }
