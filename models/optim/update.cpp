@@ -39,7 +39,7 @@ void update(optimizer& rule, flat_buffer& weights, const at::Tensor& gradient,
 void step_direction(optimizer& rule, const at::Tensor& weights,
                     const at::Tensor& gradient, const at::Tensor& direction) {
   // `direction` first receives w', which saves a temporary vector.
-  rule.step(weights, gradient, direction);
+  counted_step(rule, weights, gradient, direction);
   auto scale = 1 / rule.learning_rate();
   std::array terms{linear_term{-scale, flat_view{direction}},
                    linear_term{scale, flat_view{weights}}};
