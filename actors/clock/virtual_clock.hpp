@@ -82,7 +82,7 @@ private:
   /// Removes and returns the earliest delivery.
   delivery pop_next();
 
-  time_point now_{std::chrono::nanoseconds{1}}; // CAF treats 0 as unset
+  time_point now_{virtual_start};
   uint64_t last_number_ = 0;
   /// Min-heap by due time. It holds indices, so heap operations do not move the
   /// deliveries.

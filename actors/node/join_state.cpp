@@ -44,14 +44,14 @@ uint64_t transfer_digest(const state_transfer& transfer) {
 /// Visits the state that a node saves for itself but never sends to another.
 void visit_private(state_visitor& visitor, training_state& training) {
   training.visit_local_state(visitor);
-  if (training.has_private_optimizer())
+  if (training.optimizer_has_personal_state())
     visit_nested(visitor, "optimizer", training.optimizer());
 }
 
 } // namespace
 
 void join_state::visit_shared(state_visitor& visitor) {
-  if (!training_.has_private_optimizer())
+  if (!training_.optimizer_has_personal_state())
     visit_nested(visitor, "optimizer", training_.optimizer());
   visitor.enter("protocol");
   protocol_->share_state(visitor);

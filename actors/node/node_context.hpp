@@ -69,8 +69,8 @@ public:
   const caps::optimizer& optimizer_settings() noexcept {
     return training_.optimizer_settings();
   }
-  bool has_private_optimizer() const noexcept {
-    return training_.has_private_optimizer();
+  bool optimizer_has_personal_state() const noexcept {
+    return training_.optimizer_has_personal_state();
   }
   random_stream& stream() noexcept { return training_.stream(); }
   uint64_t shared_seed(std::string_view purpose) const {

@@ -104,8 +104,8 @@ public:
   const caps::optimizer& optimizer_settings() noexcept override {
     return parts_.training.optimizer_settings();
   }
-  bool has_private_optimizer() const noexcept override {
-    return parts_.training.has_private_optimizer();
+  bool optimizer_has_personal_state() const noexcept override {
+    return parts_.training.optimizer_has_personal_state();
   }
   std::unique_ptr<caps::optimizer> make_task_outer_optimizer() override;
   random_stream& stream() noexcept override { return stream_; }

@@ -85,7 +85,7 @@ public:
 
   /// Whether the optimizer has state of personal parameters, which each node
   /// trains for itself. That state must not reach another node.
-  virtual bool has_private_optimizer() const noexcept { return false; }
+  virtual bool optimizer_has_personal_state() const noexcept { return false; }
 
   /// Creates the task's outer optimizer for this node's parameters; null if it
   /// has none. Its scheduler follows the node's steps, or the time.

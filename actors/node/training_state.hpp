@@ -109,8 +109,8 @@ public:
   }
 
   /// Whether the optimizer has state that must not reach another node. See
-  /// `node_training::has_private_optimizer`.
-  bool has_private_optimizer() const noexcept {
+  /// `node_training::optimizer_has_personal_state`.
+  bool optimizer_has_personal_state() const noexcept {
     const auto& model = environment_->describe_model();
     return model.has_custom_step && model.personal != nullptr;
   }

@@ -145,7 +145,7 @@ void ring_replica::visit_model(state_visitor& visitor) {
   visitor.enter("optimizer");
   // An optimizer with state of personal tensors, which never leave their node,
   // is not copied.
-  if (!node.has_private_optimizer())
+  if (!node.optimizer_has_personal_state())
     visit_state_except_lr(visitor, node.optimizer());
   visitor.leave();
   visitor.leave();
