@@ -1,5 +1,8 @@
 // Traces the changes of a node's parameters to their sources, for the
-// debugger's `blame` command.
+// debugger's `blame` command. One event may apply several messages and the
+// node's own gradient, by a rule that only the protocol knows. So the change is
+// fitted by least squares to those vectors. An event has a `state` if it wrote
+// the node's parameters.
 
 #include "runtime/recording/debugger/attribution.hpp"
 

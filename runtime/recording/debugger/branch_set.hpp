@@ -49,6 +49,7 @@ public:
   /// Returns the dotted keys of the current branch's scenario.
   virtual std::vector<std::string> scenario_keys() const = 0;
 
+  /// Lets forks be canceled, and ask questions, while a prompt is open.
   virtual void attach(prompt_user user) = 0;
 
   /// Runs a fork of the current branch to its end, compares the two, and

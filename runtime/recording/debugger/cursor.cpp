@@ -1,4 +1,6 @@
-// Navigates a recording by event, step, round, epoch, time or condition.
+// The debugger's cursor, which moves through a recording by event, step, round,
+// epoch, time or condition. Its position is the sequence number of the last
+// handled event. A move past either end stops there and returns false.
 
 #include "runtime/recording/debugger/cursor.hpp"
 
@@ -63,6 +65,8 @@ cursor::cursor(recording_file& file)
     steps_per_round_(steps_per_round_of(file)),
     is_federated_(file.unit() == progress_unit::round) {}
 
+/// Whether the node's steps count toward the run's steps and rounds: the
+/// server's in a federated run, and otherwise those of the training nodes.
 bool cursor::marks_progress(const recorded_node& node) const {
   return (node.role == "parameter_server") == is_federated_;
 }

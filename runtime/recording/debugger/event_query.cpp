@@ -1,5 +1,7 @@
-// A user-supplied SQL query over the events of a recording: a predicate and,
-// optionally, expressions to evaluate on the matching events.
+// Builds and checks the SQL behind the debugger's conditions and its `print`
+// command: a user's predicate over the events of a recording and, optionally,
+// expressions to evaluate on the matching events. "Narrow" rows have only the
+// events' columns, and "wide" rows also one column per metric.
 
 #include "runtime/recording/debugger/event_query.hpp"
 

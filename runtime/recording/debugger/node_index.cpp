@@ -1,5 +1,6 @@
-// A sparse index for looking up the progress of all nodes at any position in a
-// recording.
+// A sparse index with which the debugger looks up each node's step count and
+// last event at any position (event number) in a recording. It stores that
+// progress every `spacing_` events, as far as needed, and scans from there.
 
 #include "runtime/recording/debugger/node_index.hpp"
 
@@ -81,6 +82,7 @@ void node_index::steps_between(
        });
 }
 
+/// Once `reached` is true, it must stay true.
 std::optional<int64_t> node_index::first_where(
   const std::function<bool(const std::vector<node_progress>&)>& reached) {
   read_up_to(file_.last());

@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// The progress of a node at a position in a recording.
+/// The progress of a node at a position in a recording: after the event with
+/// that sequence number.
 struct node_progress {
   /// The last event that the node handled; less than `recording_file::first()`
   /// if none.

@@ -1,4 +1,6 @@
-// The syntax of a position in a recording, for `goto` and every `--at`.
+// The syntax of a position in a recording, for `goto` and every `--at`. A
+// position is the last handled event, which the user names by number, time,
+// step, round, epoch or bookmark.
 
 #include "runtime/recording/debugger/position.hpp"
 

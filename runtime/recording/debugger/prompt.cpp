@@ -71,7 +71,8 @@ void print(const answer& reply, replay_output_format format, std::FILE* out) {
     print(dump(reply.json), out);
 }
 
-/// Returns the session of the branch that the user has switched to.
+/// Returns the session of the branch that the user has switched to. The
+/// branches are the opened recording and the forks made of it.
 session& current_session(session& debugger) {
   return debugger.branches() != nullptr ? debugger.branches()->current()
                                         : debugger;
@@ -106,7 +107,7 @@ std::string prompt_text(session& debugger) {
 /// Enter means yes; Ctrl-C and Ctrl-D mean no.
 bool ask_yes_or_no(line_editor& editor, const std::string& question) {
   std::string reply;
-  if (editor.read(question + " [Y/n] ", reply, false)
+  if (editor.read(question + " [Y/n] ", reply, /*remembers=*/false)
       != line_editor::outcome::line) {
     print("\n", stdout);
     return false;

@@ -1,4 +1,6 @@
-// Reads single events of a recording for the debugger.
+// Reads single events of a recording, and formats them as text and JSON for the
+// debugger. format/schema.hpp documents the columns; `digest` is the hash of
+// the message, and `state` that of the receiver's new parameters.
 
 #include "runtime/recording/debugger/recorded_event.hpp"
 

@@ -1,4 +1,7 @@
-// A replay debugger session on one recording.
+// Executes and completes the command lines of the replay debugger on one
+// recording, for the terminal prompt and the viewer. With `exact` on, node
+// states come from re-executing the run instead of from the latest stored
+// snapshot.
 
 #include "runtime/recording/debugger/session.hpp"
 

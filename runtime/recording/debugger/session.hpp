@@ -43,7 +43,8 @@ public:
   /// returns may throw `error`.
   void set_exact_provider(exact_states make) { make_exact_ = std::move(make); }
 
-  /// Switches between exact node states and those of the latest snapshot.
+  /// Switches between exact node states, which re-execute the run up to the
+  /// current event, and those of the latest stored snapshot.
   /// @throws input_error if exact states are unavailable
   void exact(bool enabled);
   bool is_exact() const noexcept { return exact_ != nullptr; }
@@ -52,7 +53,8 @@ public:
   void limit(std::chrono::nanoseconds time) noexcept { time_ = time; }
   std::chrono::nanoseconds limit() const noexcept { return time_; }
 
-  /// Makes this session one of `all`, which enables the commands on branches.
+  /// Makes this session one of `all`, the recording and its forks, which
+  /// enables the commands `fork`, `branch` and `compare`.
   void join(branch_set& all) noexcept { branches_ = &all; }
 
   /// Returns null if the session cannot fork.

@@ -1,5 +1,6 @@
 // Provides node parameters and buffers from the periodic snapshots in a
-// recording.
+// recording. The debugger and the viewer use them unless "exact" mode
+// re-executes the run. A position is an event's sequence number.
 
 #include "runtime/recording/debugger/snapshot_states.hpp"
 

@@ -9,7 +9,8 @@
 namespace caps {
 
 /// Provides node parameters and buffers from the periodic snapshots in a
-/// recording. Each snapshot's checksum is verified when it is read.
+/// recording. `find` returns the latest one up to the event `position`, without
+/// re-executing the run. Each snapshot's checksum is verified when it is read.
 class snapshot_states final : public node_states {
 public:
   explicit snapshot_states(recording_file& file);
@@ -27,7 +28,9 @@ private:
 
   void read_layout();
   std::optional<int64_t> last_write(int64_t node, int64_t position);
+  /// Returns where a parameter server's slice begins; 0 for other nodes.
   int64_t first_element(int64_t node);
+  /// Splits `values`, which begin at element `first` of `layout`, into tensors.
   void cut(const std::vector<double>& values, const std::vector<entry>& layout,
            int64_t first, node_state& to) const;
 

@@ -1,5 +1,6 @@
 // A predicate on node parameters for the debugger's `bisect` command: an SQL
-// expression over `state_term`s.
+// expression with terms such as "distance(3)", the distance of node 3 from the
+// mean, or "nan(any.conv2.weight)", the most non-finite elements on any node.
 
 #include "runtime/recording/debugger/state_condition.hpp"
 

@@ -1,4 +1,5 @@
-// Compresses a snapshot losslessly, as its difference from another snapshot.
+// Compresses a snapshot in a recording losslessly, as its difference from
+// another snapshot.
 
 #pragma once
 
@@ -9,8 +10,6 @@
 
 namespace caps {
 
-// Lossless delta compression for the snapshots in a recording.
-//
 // Floating-point numbers of equal sign are ordered like their bit patterns, so
 // subtracting the patterns of two close values gives a small integer with noise
 // only in its low bytes. The differences are split into byte planes (all first

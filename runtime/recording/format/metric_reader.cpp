@@ -24,8 +24,10 @@ metric_reader::metric_reader(recording_file& file)
 metric_reader::metric_reader(recording_file& file, const std::string& name)
   : rows_(file, select_metrics("WHERE name = ?")) {
   rows_.bind(name);
-  // If the metric combines several nodes, find the latest node's time for each
-  // evaluation. Edge distances use the times of the consensus distance.
+  // A metric that combines the models of all nodes at one evaluation (a "cut")
+  // exists only once the last of them has reported, so find that time for each
+  // evaluation. The column `epoch` numbers the evaluations. Edge distances use
+  // the times of the consensus distance.
   std::string column
     = name.starts_with("edge.distance.") ? "consensus_distance" : name;
   if (!is_column_of_cut(column))

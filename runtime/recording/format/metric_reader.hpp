@@ -17,7 +17,8 @@ struct recorded_metric {
   int64_t time = 0;
   /// -1 for a metric of the whole run.
   int64_t node = -1;
-  /// In the recording's `progress_unit`.
+  /// The evaluation to which the value belongs, counted in
+  /// `recording_file::report_unit`: epochs, steps, rounds or intervals.
   std::optional<int64_t> position;
   std::optional<int64_t> step;
   std::string name;

@@ -1,5 +1,8 @@
-// Gives the debugger and the viewer the state of a node at any event of a
-// recorded run.
+// The shared parts of `node_states`, the interface through which the debugger
+// and the viewer read a node's state at an event. The default methods throw,
+// because stored snapshots cannot answer them; `rerun_states` overrides them by
+// re-executing the run. `state_history` holds the curves of the state that a
+// protocol declares.
 
 #include "runtime/recording/format/node_states.hpp"
 

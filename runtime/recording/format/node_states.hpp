@@ -110,8 +110,9 @@ struct expected_message {
 };
 
 /// Gives the debugger and the viewer the state of a node at any event of a
-/// recorded run. `snapshot_states` reads stored snapshots, which is fast but
-/// finds only the states that were saved. `rerun_states` re-executes the run.
+/// recorded run. A `position` is the sequence number of the last event handled.
+/// `snapshot_states` reads stored snapshots, which is fast but finds only the
+/// states that were saved. `rerun_states` re-executes the run.
 class node_states {
 public:
   virtual ~node_states() = default;

@@ -118,6 +118,8 @@ int read_guard::on_progress(void* guard) noexcept {
   return (self->canceled_ != nullptr && *self->canceled_) || self->expired();
 }
 
+/// SQLite calls this for each action of a statement that it compiles. `first`
+/// names the table of a read, and `second` the function of a call.
 int read_guard::authorize(void* guard, int action, const char* first,
                           const char* second, const char*,
                           const char*) noexcept {

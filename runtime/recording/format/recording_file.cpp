@@ -1,4 +1,7 @@
-// Read-only access to a finished, live or truncated recording (`run.caps`).
+// Read-only access to a finished, live or truncated recording (`run.caps`). A
+// recording is an SQLite database that may come from anyone, so opening it
+// checks its schema and version. The debugger, the viewer, reports and `resume`
+// all read through this class.
 
 #include "runtime/recording/format/recording_file.hpp"
 
@@ -277,6 +280,7 @@ void recording_file::check_range() {
     fail();
 }
 
+/// Hides the rows of a damaged recording after `rows`, its last intact ones.
 void recording_file::end_at(const readable_rows& rows) {
   readable_ = rows;
   last_ = std::min(last_, std::max(rows.events, first_ - 1));
@@ -315,6 +319,8 @@ const run_timeline& recording_file::timeline() {
   return *timeline_;
 }
 
+/// Makes the SQL functions wait_seconds and wait_source usable. They need the
+/// complete timeline.
 void recording_file::load_waits() {
   if (const auto& problem = timeline().events().problem(); !problem.empty())
     throw data_error(

@@ -50,10 +50,12 @@ public:
   /// Looks up a key in the `meta` table.
   std::optional<std::string> meta(std::string_view key);
 
-  /// The unit of the positions in the `snapshot` table.
+  /// What the `epoch` column of the `snapshot` table counts: epochs, steps or
+  /// rounds.
   progress_unit unit();
 
-  /// The unit of the positions in the `metric` table.
+  /// The same for the `metric` table, which counts intervals instead if the run
+  /// evaluates at fixed times.
   progress_unit report_unit();
 
   /// The schema version and application id in the file header. Only
@@ -80,8 +82,8 @@ public:
   /// whether they changed.
   bool refresh();
 
-  /// Treats all rows after `rows` as corrupt: `events` and `last` exclude them,
-  /// and no run resumes from them.
+  /// For a damaged recording. Treats all rows after `rows` as corrupt: `events`
+  /// and `last` exclude them, and no run resumes from them.
   void end_at(const readable_rows& rows);
   const readable_rows& readable() const noexcept { return readable_; }
 

@@ -1,4 +1,9 @@
-// The SQLite tables of a recording.
+// The SQLite tables of a recording (`run.caps`). The writer creates them from
+// these statements, and readers refuse a file whose statements differ.
+// schema.hpp documents the columns. In short: an event is one message handled
+// by one node; `chain` and `checksum` hash a row together with the previous
+// one; and a `seal` row ends each transaction with the last hash of every
+// table.
 
 #include "runtime/recording/format/schema.hpp"
 

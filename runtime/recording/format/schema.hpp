@@ -1,4 +1,4 @@
-// The SQLite tables of a recording.
+// The file format of a recording (`run.caps`), which is an SQLite database.
 
 #pragma once
 
@@ -10,8 +10,6 @@
 
 namespace caps {
 
-// The file format of a recording (`run.caps`), which is an SQLite database.
-//
 // An event is one message handled by one node. Events are numbered from 1 in
 // the order in which their handling began. On both clocks, a cause has a lower
 // number than its effects.
@@ -35,21 +33,20 @@ struct recording_table {
 ///   "events", "payloads"), started (UTC, ISO 8601)
 /// - layout: the parameters and buffers as a JSON array of {name, shape,
 ///   offset, numel, kind}
-/// - outline: see `run_outline`
+/// - outline: a short description of the run for reports; see `run_outline`
 /// - arithmetic, numerics: the CPU kernels and the `numerics_revision`, with
 ///   which a replay explains a divergence
 /// - optional: preprocessing, data_digest (see `data_metadata`)
-/// - progress_unit: "epoch" (the default) or "step"; with "step", the `epoch`
-///   columns of `metric` and `snapshot` hold the global step
+/// - progress_unit: "epoch" (the default), "step" or "round": what the `epoch`
+///   columns of `metric` and `snapshot` count
 /// - if the run has them: duration, interval (of evaluations); with an
 ///   interval, the `epoch` column of `metric` counts intervals
 /// - with several processes: processes (the count), placement (a JSON array of
 ///   each process's nodes), clock_uncertainty (error bound of the alignment of
 ///   the hosts' clocks)
 /// - in a fork: changes (a JSON array of {after, set}), prefix_length (the
-/// number of
-///   leading events whose order comes from a real-clock recording), parent
-///   ({path, after, time, fingerprint}; see replay/fork_parent.hpp)
+///   number of leading events whose order comes from a real-clock recording),
+///   parent ({path, after, time, fingerprint}; see replay/fork_parent.hpp)
 /// - after the run: ended ({code, text, status, warnings, excluded_nodes}),
 ///   events (the count), chain (of the last event)
 ///

@@ -1,4 +1,7 @@
 // Reads a row of the `snapshot` table: checks its checksum and decompresses it.
+// Its `encoding` column is, for example, "float32" (uncompressed),
+// "float32/zstd", or "float32/zstd/17" (a delta against the snapshot in row
+// 17).
 
 #include "runtime/recording/format/stored_snapshot.hpp"
 
@@ -122,7 +125,7 @@ snapshot_encoding parse_snapshot_encoding(std::string_view text) {
 }
 
 stored_snapshot read_snapshot(recording_file& file, int64_t id) {
-  return snapshot_reader{file}.read(id, 0);
+  return snapshot_reader{file}.read(id, /*depth=*/0);
 }
 
 } // namespace caps

@@ -1,4 +1,5 @@
-// Background reader and writer threads for merging recording parts.
+// Background reader and writer threads for merging recording parts, the files
+// that the processes of one run have recorded separately.
 
 #include "runtime/recording/merge/async_io.hpp"
 

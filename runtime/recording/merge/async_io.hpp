@@ -13,7 +13,8 @@
 #include <utility>
 #include <vector>
 
-// Background reader and writer threads for merging recording parts.
+// Background reader and writer threads for merging recording parts, the files
+// that the processes of one run have recorded separately.
 
 namespace caps {
 

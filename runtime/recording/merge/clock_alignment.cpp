@@ -1,4 +1,6 @@
-// Estimates clock offsets and drift between hosts from message timestamps.
+// Estimates clock offsets and drift between hosts from message timestamps. Each
+// process of a run records its own file (a part) on its host's clock, and the
+// merge of these parts needs one common clock.
 
 #include "runtime/recording/merge/clock_alignment.hpp"
 

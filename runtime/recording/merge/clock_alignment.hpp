@@ -60,10 +60,11 @@ private:
   std::map<std::pair<size_t, size_t>, delays_by_second> pairs_;
 };
 
-/// Returns the clock offset of each part from the first part that has events.
-/// The offset is zero on the same host and is otherwise estimated from the
-/// messages between nodes. In a run with `training.duration`, drift is left
-/// uncorrected, because the learning rate may depend on the event times.
+/// Returns the clock offset of each part (the recording of one process) from
+/// the first part that has events. The offset is zero on the same host and is
+/// otherwise estimated from the messages between nodes. In a run with
+/// `training.duration`, drift is left uncorrected, because the learning rate
+/// may depend on the event times.
 /// @param remarks receives one line per remote host, describing its offset
 std::vector<clock_offset>
 part_clock_offsets(const std::vector<std::unique_ptr<recording_part>>& parts,

@@ -1,4 +1,7 @@
 // Merges the recording parts that a run's processes wrote into one recording.
+// Each part numbers its events from 1 and uses its host's clock. The head,
+// which coordinates the run, has the last part; it holds the metrics and the
+// run snapshots, from which a run can resume.
 
 #include "runtime/recording/merge/merge.hpp"
 
@@ -33,7 +36,8 @@ constexpr size_t merged_bytes_per_commit = size_t{8} << 20;
 
 /// Implements `merge_recordings`. Events are merged first, because this assigns
 /// the new event numbers to which all other tables refer. In the names below, a
-/// "state" is a run snapshot.
+/// "state" is a run snapshot, a "stream" reads the events of one part, and a
+/// "cut" is the last event of one process that a run snapshot includes.
 class merger {
 public:
   merger(const std::vector<std::filesystem::path>& files,
@@ -366,8 +370,9 @@ private:
   }
 
   void add_snapshots() {
-    // The run snapshots from before the run resumed have `epoch` 0. They need
-    // no translation, so they are copied along with the node snapshots.
+    // In the rows of a run snapshot, `epoch` holds the head's number for it.
+    // Those from before the run resumed have 0. They need no translation, so
+    // they are copied along with the node snapshots.
     auto rows
       = rows_by_event("SELECT id, sequence FROM snapshot WHERE kind IN "
                       "('parameters', 'buffers') OR epoch = 0 ORDER BY id");
@@ -487,9 +492,9 @@ private:
     writer_.commit();
   }
 
-  /// Returns, for each evaluation, the event at which the last peer finished
-  /// it. All metrics of the evaluation are attached to that event. Empty unless
-  /// all nodes are peers.
+  /// Returns, for each evaluation (by position, such as its epoch), the event
+  /// at which the last peer finished it. All metrics of the evaluation are
+  /// attached to that event. Empty unless all nodes are peers.
   std::map<int64_t, int64_t> last_events_by_position() {
     std::map<int64_t, int64_t> result;
     auto& head = streams_.back().part->file;

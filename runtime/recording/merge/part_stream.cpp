@@ -1,5 +1,6 @@
-// Streams the events of one recording part into a merge and tracks their new
-// sequence numbers.
+// Prepares the merge of a multi-process run's recording parts, one file per
+// process: opens them with aligned clocks, and builds the metadata of the
+// merged recording. The parts are in process order, with that of the head last.
 
 #include "runtime/recording/merge/part_stream.hpp"
 

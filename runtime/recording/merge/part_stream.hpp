@@ -17,8 +17,8 @@
 
 namespace caps {
 
-/// Streams the events of one recording part into a merge and tracks their new
-/// sequence numbers.
+/// Streams the events of one recording part (the file of one process) into a
+/// merge and tracks their new sequence numbers.
 struct part_stream {
   part_stream(std::unique_ptr<recording_part> recording,
               const clock_offset& off)
@@ -55,6 +55,8 @@ struct part_stream {
   std::unique_ptr<recording_part> part;
   /// Offset from the reference clock: that of the first part with events.
   clock_offset clock;
+  /// Whether a plugin crashed the process. The part then lacks the event that
+  /// crashed.
   bool has_crashed;
   std::optional<prefetcher> rows;
   std::optional<event_row> next;

@@ -1,5 +1,8 @@
 // Carries the run snapshots of a run with several processes over into its
-// merged recording.
+// merged recording. A run snapshot holds all state needed to resume. The head
+// stores it as one share per process, with that process's own event numbers and
+// clock, in rows whose `epoch` column is the snapshot's number. Translation
+// combines the shares into the form of a single-process snapshot.
 
 #include "runtime/recording/merge/snapshot_translation.hpp"
 
@@ -168,8 +171,8 @@ private:
   tensor_file merged_;
 };
 
-/// Reads a run snapshot as the head stored it, with all observations since
-/// snapshot number `after`.
+/// Reads a run snapshot as the head stored it, with the metrics history
+/// (`observed`) since snapshot number `after`.
 run_snapshot read_shares(const run_snapshot& snapshot, recording_file& head,
                          int64_t after) {
   auto result = snapshot.run.empty() ? run_snapshot{} : snapshot;

@@ -1,5 +1,7 @@
 // Carries the run snapshots of a run with several processes over into its
-// merged recording.
+// merged recording. A run snapshot holds all state needed to resume, and its
+// `position` is the last event that it includes. A part is the recording of one
+// process.
 
 #pragma once
 
@@ -43,7 +45,7 @@ struct part_mapping {
 /// @param mappings one mapping for each process in `snapshot.processes`
 /// @param now elapsed time in nanoseconds at the snapshot's position
 /// @param after number of the previous run snapshot, or 0; the result includes
-///   all observations since then
+///   the metrics history since then
 run_snapshot translate_snapshot(const run_snapshot& snapshot,
                                 recording_file& head,
                                 const std::map<size_t, part_mapping>& mappings,

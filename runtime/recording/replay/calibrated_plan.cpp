@@ -1,5 +1,7 @@
 // Builds a virtual-clock plan with the step times and latencies of a recorded
-// run, so that a real-clock run can continue as a simulation.
+// run, so that a real-clock run can continue as a simulation. A trace is a text
+// file of measured durations, from which the simulation takes its step times or
+// latencies.
 
 #include "runtime/recording/replay/calibrated_plan.hpp"
 

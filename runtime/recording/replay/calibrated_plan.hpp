@@ -10,7 +10,8 @@ namespace caps {
 /// run, so that a real-clock run can continue as a simulation. Latencies are
 /// pooled over all edges. Propagates errors from `require_gradients` and
 /// `make_plan`.
-/// @param times the directory to write the timing traces to
+/// @param times the directory to write the measured times to, as text files
+///   that the plan's scenario names
 run_plan make_calibrated_plan(run_plan original, recording_file& file,
                               const std::filesystem::path& times,
                               const components& registry, setup_phase* setup);

@@ -1,4 +1,6 @@
-// Opens a recording and diagnoses it.
+// Opens a recording and finds out why its run diverged or degraded. Connects
+// `diagnose` to the re-execution with which it tests suspects. The plan is
+// loaded only if `diagnose` asks for it.
 
 #include "runtime/recording/replay/diagnose_run.hpp"
 
@@ -20,6 +22,7 @@ diagnosis diagnose_run(const std::filesystem::path& recording,
     plan.emplace(options.plan(limited.emplace(recording)));
     limited->guard().watch(options.canceled);
     limited->guard().limit(options.time_limit);
+    // With no `memory` for its cache, only each node's newest state is kept.
     return states.emplace(
       *limited, *plan,
       rerun_states::options{.threads = options.threads,

@@ -1,4 +1,5 @@
-// A mismatch between a recorded event and its replay.
+// Compares a replayed event with the recorded one, and describes a mismatch.
+// "Divergence" here means such a mismatch, not an exploding loss.
 
 #include "runtime/recording/replay/divergence.hpp"
 
@@ -62,6 +63,8 @@ std::vector<std::string> differences(const event_row& recorded,
   compare("bytes", recorded.bytes, now.bytes);
   compare("cause", recorded.cause, now.cause);
   compare("sent", recorded.sent, now.sent);
+  // The process was killed, or the node failed, during this event. The
+  // remaining columns are its results, which are thus unknown.
   if (is_incomplete(recorded))
     return result;
   compare("staleness", recorded.staleness, now.staleness);

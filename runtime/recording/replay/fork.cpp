@@ -1,5 +1,6 @@
 // Prepares a fork: a run that shares a recording's events up to some point, and
-// then continues on its own.
+// then continues on its own. It chooses the fork point and the run snapshot to
+// start from, and collects the changed settings.
 
 #include "runtime/recording/replay/fork.hpp"
 
@@ -47,6 +48,10 @@ std::vector<std::string> with_pinned_matrix(std::vector<std::string> settings) {
 
 } // namespace
 
+/// Events up to `compare_until` must match the recording. Those up to
+/// `order_until` are delivered in the recorded order instead of by the virtual
+/// clock. `prefix` is nonzero if the recording is itself a fork of a real-clock
+/// run: that many of its events were delivered in such an order.
 replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
                       const run_snapshot* from) {
   auto prefix = replay_prefix_length(file);
@@ -90,6 +95,7 @@ int64_t last_before_failure(recording_file& file,
   return first ? std::min(last, *first - 1) : last;
 }
 
+/// A merge inserts a "gap" event where the events of one process are missing.
 std::optional<int64_t> last_gap(recording_file& file) {
   query rows{file, "SELECT max(sequence) FROM event WHERE kind = 'gap'"};
   return rows.next() ? rows.integer(0) : std::nullopt;
@@ -116,9 +122,10 @@ void check_fork(recording_file& file, int64_t after) {
 
 std::optional<int64_t> first_membership_change(recording_file& file,
                                                int64_t after, int64_t until) {
-  // Two other events also mark a change: a gradient without a digest, which was
-  // rejected, and a start after a run snapshot, which belongs to a restarted
-  // process.
+  // "proposal" and "view" are the two phases in which the nodes agree on new
+  // members, and "down" is a temporary crash. Two other events also mark a
+  // change: a gradient without a digest, which was rejected, and a start after
+  // a run snapshot, which belongs to a restarted process.
   query first{file,
               "SELECT sequence FROM event WHERE sequence > ? AND sequence <= ? "
               "AND (kind IN ('proposal', 'view', 'down', 'crash') OR (kind = "

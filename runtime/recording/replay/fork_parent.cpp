@@ -1,5 +1,7 @@
 // Identifies the run from which a fork was branched, and the last event that
-// the two share.
+// the two share. The fork's metadata stores the parent's path. That path is
+// untrusted, so it is accepted only if the file there has the stored
+// fingerprint.
 
 #include "runtime/recording/replay/fork_parent.hpp"
 

@@ -35,6 +35,8 @@ double length_of(const at::Tensor& tensor) {
 }
 
 /// Implements `replayed_gradient` by running new jobs on the copied inputs.
+/// `used_` is the gradient that the node really used; `verify` compares it with
+/// a recomputed one, which exposes a Byzantine node.
 class job_replay final : public replayed_gradient {
 public:
   job_replay(const gradient_job& job, const at::Tensor& buffers)

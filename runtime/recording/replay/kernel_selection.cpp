@@ -1,5 +1,7 @@
 // Selects the CPU kernels that a scenario or recording names, because kernels
-// affect numerical results.
+// affect numerical results. `select_cpu_kernels` may re-execute the whole
+// program, so commands call these functions before any output. For a recording,
+// the result is a warning if the run may not repeat bit for bit.
 
 #include "runtime/recording/replay/kernel_selection.hpp"
 

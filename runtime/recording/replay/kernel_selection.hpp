@@ -1,5 +1,6 @@
-// Selects the CPU kernels that a scenario or recording names, because kernels
-// affect numerical results.
+// Selects the CPU math kernels that a scenario or recording names, so that a
+// run repeats bit for bit. Each function may re-execute the program (see
+// `select_cpu_kernels`), so call it before writing any output.
 
 #pragma once
 
@@ -12,10 +13,6 @@
 #include <string>
 
 namespace caps {
-
-// Selects the CPU math kernels needed to reproduce a run bit for bit. Each
-// function may re-execute the program (see `select_cpu_kernels`), so call it
-// before writing any output.
 
 /// Applies the scenario's `cpu_kernels` and `intra_op_threads`. If the kernels
 /// are unavailable, `make_plan` fails later.

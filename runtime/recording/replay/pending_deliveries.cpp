@@ -1,5 +1,7 @@
 // Holds messages, timers and computations during a replay until their recorded
-// events deliver them.
+// events deliver them. The replay thus follows the recorded order, not the
+// links' delays. An event without a source node is a control message, such as a
+// start, a crash, or the "proposal" and "view" of a membership change.
 
 #include "runtime/recording/replay/pending_deliveries.hpp"
 
@@ -99,6 +101,8 @@ in_flight_key key_of(const event_row& event) {
                           event.message);
 }
 
+/// Returns how often the recording delivers a message: 0 if it was dropped, and
+/// 2 if it was duplicated. `counts` is unset if neither can happen.
 int64_t pending_deliveries::copies_of(const in_flight_key& key) const {
   auto [to, kind, source, number] = key;
   if (!inputs_.counts || kind != in_flight_kind::message)

@@ -1,6 +1,8 @@
-// A message race: two consecutive events at a node that could have occurred in
-// the opposite order, because the second one's message was sent, or its
-// computation started, before the first.
+// Finds message races in a recording, and tries both orders of each. A race is
+// two consecutive events at a node that could have occurred in the opposite
+// order, because the second one's message was sent, or its computation started,
+// before the first. `find_races` compares the states right after the two
+// events, and `simulate_race` the losses that follow.
 
 #include "runtime/recording/replay/race.hpp"
 
@@ -77,7 +79,8 @@ struct after_race {
   at::Tensor weights;
 };
 
-/// Executes both events. Returns `nullopt` if this order is impossible.
+/// Executes both events. Returns `nullopt` if this order is impossible: a
+/// mismatch without `now` means that the event could not be delivered.
 std::optional<after_race> handle(rerun& replay, const pair_of_events& events) {
   for (const auto& event : events)
     if (auto found = replay.handle(event); found && !found->now)
@@ -159,8 +162,10 @@ race_outcome simulate_race(recording_file& file, const run_plan& plan,
                            const race& race, int64_t gradients,
                            const run_settings& settings) {
   race_outcome result;
-  result.recorded = losses_after(file, plan, race, false, gradients, settings);
-  result.swapped = losses_after(file, plan, race, true, gradients, settings);
+  result.recorded
+    = losses_after(file, plan, race, /*swapped=*/false, gradients, settings);
+  result.swapped
+    = losses_after(file, plan, race, /*swapped=*/true, gradients, settings);
   return result;
 }
 

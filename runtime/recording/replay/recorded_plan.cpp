@@ -1,5 +1,7 @@
 // Rebuilds a `run_plan` from the scenario in a recording, for re-execution and
-// reports.
+// reports. The plan is everything that the runtime derives from a scenario
+// before training. The file also loads the other inputs of a replay: a fork's
+// changed settings, delivery counts and membership messages.
 
 #include "runtime/recording/replay/recorded_plan.hpp"
 
@@ -60,6 +62,8 @@ run_plan plan_of(recording_file& file, const components& registry,
                   "\"{}\"); record at level \"events\"",
                   file.path().string(), file.meta("level").value_or("?")));
   auto plan = plan_without_events_of(file, registry, setup);
+  // With differential privacy, a real-clock run draws from the operating
+  // system's randomness. A simulation derives its noise from the seed.
   if (plan.training.privacy != nullptr && plan.scenario.clock == "real")
     throw input_error(fmt::format(
       "{}: cannot re-execute a private run on the real clock, because its "
@@ -102,6 +106,8 @@ run_plan plan_without_events_of(recording_file& file,
     warnings.get_to(plan.warnings);
   plan.changes = make_changes(file, changes_of(file),
                               with_sources_of(registry, plan.scenario));
+  // The compute times of this launched program were measured, so a replay must
+  // take them from the recording.
   if (plan.facts.measures_each_step)
     adopt_measured_times(file, plan);
   return plan;
@@ -162,6 +168,8 @@ rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan) {
   return result;
 }
 
+/// A parameter server holds only a slice (`part`); it is empty for a node with
+/// the whole model.
 parameter_layout layout_of(const run_plan& plan, node_id node) {
   const auto& part = plan.nodes.at(static_cast<size_t>(node)).part;
   const auto& whole = plan.training.layout();

@@ -1,5 +1,7 @@
-// A comparison of two recordings: the first differing event and the training
-// curves.
+// Compares two recordings: finds their first differing event, lists their
+// training curves side by side, and formats both as text or JSON. A position
+// numbers an evaluation, such as by its epoch; SQL has it in the column
+// `epoch`.
 
 #include "runtime/recording/replay/recording_diff.hpp"
 

@@ -16,6 +16,7 @@ namespace caps {
 /// The values of a metric in two runs at an evaluation, averaged over the
 /// nodes.
 struct metric_pair {
+  /// Numbers the evaluation, in `recording_diff::unit`.
   int64_t position = 0;
   std::optional<double> a;
   std::optional<double> b;

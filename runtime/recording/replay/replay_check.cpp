@@ -1,4 +1,9 @@
-// Verifies a recording by re-executing it and comparing the events.
+// Implements `replay --verify`: re-executes a recording and compares the
+// events. A run is simulated again if possible, or else its events are
+// delivered in the recorded order. Each run snapshot (the state from which a
+// run can resume) is then restored and checked too. A "divergence" is a
+// mismatch with the recording, and a "gap" event stands for the lost events of
+// a process.
 
 #include "runtime/recording/replay/replay_check.hpp"
 
@@ -186,7 +191,8 @@ public:
   /// Whether the state of the node that handles `event` is unknown.
   bool precludes(const event_row& event) {
     all_ |= event.kind == event_kind::gap;
-    // A restarted node may load a state that missing events have saved.
+    // A nonzero `message` marks the start of a restarted node or a late joiner.
+    // Such a node may load a state that missing events have saved.
     if (event.kind == event_kind::start && event.message != 0
         && (event.sequence < last_gap_ || !nodes_.empty()))
       nodes_.insert(event.destination);

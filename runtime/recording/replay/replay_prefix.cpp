@@ -1,5 +1,7 @@
 // Orders the first events of a `resimulation` as recorded, then hands over to
-// the virtual clock.
+// the virtual clock. A fork of a real-clock run needs this, because a
+// simulation would order these events differently. The driver holds back all
+// deliveries until the prefix ends.
 
 #include "runtime/recording/replay/replay_prefix.hpp"
 
@@ -52,7 +54,8 @@ bool replay_prefix::dispatch_next(const actor_handles& actors,
   virtual_clock::time_point time{virtual_start
                                  + std::chrono::nanoseconds{event->time}};
   clock.now(std::max(clock.now(), time));
-  // Results may differ, as in a swapped race, but the event must be possible.
+  // Results may differ, as when race analysis swaps two events. But a mismatch
+  // without `now` means that the event could not be delivered at all.
   if (auto found = driver_.execute(*event, actors.nodes); found && !found->now)
     throw error(fmt::format("{}: {}: {}", file_.path().string(),
                             event_text(*event), found->differences.front()));

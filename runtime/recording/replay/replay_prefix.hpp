@@ -27,7 +27,7 @@ public:
   /// Starts after the current position of `driver`.
   /// @param until the last event to replay as recorded
   /// @param extra_events extra events to replay after `until`, numbered
-  /// consecutively
+  ///   consecutively
   replay_prefix(recording_file& file, replay_driver& driver,
                 rerun_inputs inputs, int64_t until,
                 std::vector<event_row> extra_events);

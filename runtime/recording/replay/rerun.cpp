@@ -1,5 +1,8 @@
 // Re-executes the nodes of a recorded run event by event, for the debugger,
-// race analysis and `replay --verify`.
+// race analysis and `replay --verify`. Only the nodes exist: the driver holds
+// back every message and computation until its recorded event is due. A
+// position is the sequence number of the last executed event, and a view is an
+// agreed list of the live nodes.
 
 #include "runtime/recording/replay/rerun.hpp"
 

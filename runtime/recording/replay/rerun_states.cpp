@@ -1,5 +1,8 @@
 // Provides the exact state of any node at any event by re-executing the
-// recording as far as needed.
+// recording as far as needed. The debugger and the viewer use it for "exact"
+// states. A position is the sequence number of the last handled event. To make
+// stepping back fast, it caches node states, and keeps snapshots of all nodes
+// (restart points) in memory.
 
 #include "runtime/recording/replay/rerun_states.hpp"
 

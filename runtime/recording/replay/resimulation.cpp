@@ -1,5 +1,8 @@
 // Runs all actors of a recorded run on the virtual clock under a
 // `replay_driver`, so that the run can continue past its recording.
+// Verification, forks and `resume` use it. Events up to `spec_.compare_until`
+// must match the recording; a mismatch is a "divergence". Those up to
+// `spec_.order_until` are delivered in the recorded order, not by the clock.
 
 #include "runtime/recording/replay/resimulation.hpp"
 
@@ -77,6 +80,8 @@ run_end resimulation::execute(const run_plan& plan,
 
 rerun_inputs resimulation::prefix_inputs() const {
   auto inputs = load_rerun_inputs(file_, plan_);
+  // Without delivery counts, messages that the recording never delivers stay in
+  // flight, so that a fork still receives them.
   if (spec_.keep_undelivered && !has_lossy_links(plan_))
     inputs.counts.reset();
   return inputs;

@@ -1,4 +1,7 @@
-// Lets a recorded run continue beyond its original length.
+// Lets `resume` and `fork` make a recorded run longer. The result must equal a
+// run that had the new length from the start. So it continues from before the
+// original's final rounds, and is refused if the length affects the learning
+// rates or the privacy noise.
 
 #include "runtime/recording/replay/run_extension.hpp"
 

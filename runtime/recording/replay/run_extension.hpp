@@ -1,4 +1,4 @@
-// Lets a recorded run continue beyond its original length.
+// Lets `resume` and `fork` make a recorded run longer.
 
 #pragma once
 
@@ -11,8 +11,6 @@
 
 namespace caps {
 
-// Lets `resume` and `fork` make a recorded run longer.
-//
 // Runs that differ only in `training.steps` have the same events until shortly
 // before the shorter one ends. A resumed or forked run with a new length is
 // therefore recorded as if it had been started with that length. The same holds

@@ -1,4 +1,7 @@
-// Step times and message latencies measured from a recording.
+// Measures step times, message latencies, throughput and staleness in a
+// recording, so that a simulation can be calibrated to a real run. An event's
+// `sent` is the time of its cause: when the message was sent, or the
+// computation began.
 
 #include "runtime/recording/replay/run_timings.hpp"
 

@@ -1,4 +1,9 @@
-// Checks the rows of a recording against their checksums.
+// Checks the rows of a recording against their checksums, and finds the intact
+// beginning of a damaged one, from which a run can still resume. Also
+// implements `event_reader`.
+//
+// Each row's checksum (`chain`) covers the previous row's. A `seal` row ends
+// each transaction with the last checksum of every table.
 
 #include "runtime/recording/store/integrity.hpp"
 
@@ -92,8 +97,11 @@ struct seal_row {
   int64_t notes = 0;
   int64_t snapshots = 0;
   int64_t payloads = 0;
+  /// The number of metric, note, snapshot and payload rows so far. `walls` is
+  /// the hash of the wall-clock times of the transaction's events.
   int64_t rows = 0;
   int64_t walls = 0;
+  /// The hash of the tables `meta` and `node`.
   int64_t facts = 0;
 };
 
@@ -345,7 +353,7 @@ private:
     check_table(0, "metric",
                 "SELECT id, sequence, time, node, epoch, step, name, value, "
                 "chain FROM metric ORDER BY id",
-                true, result_.metrics, seals_.back().metrics,
+                /*numbered=*/true, result_.metrics, seals_.back().metrics,
                 [](int64_t, typed_columns& row, uint64_t before) {
                   metric_row metric;
                   metric.sequence = row.integer();
@@ -363,7 +371,7 @@ private:
     check_table(1, "note",
                 "SELECT id, sequence, time, node, kind, text, chain FROM note "
                 "ORDER BY id",
-                true, result_.notes, seals_.back().notes,
+                /*numbered=*/true, result_.notes, seals_.back().notes,
                 [&](int64_t id, typed_columns& row, uint64_t before) {
                   note_row note;
                   note.sequence = row.integer();
@@ -382,7 +390,7 @@ private:
     check_table(2, "snapshot",
                 "SELECT id, sequence, node, step, epoch, kind, encoding, "
                 "bytes, checksum FROM snapshot ORDER BY id",
-                true, result_.snapshots, seals_.back().snapshots,
+                /*numbered=*/true, result_.snapshots, seals_.back().snapshots,
                 [](int64_t, typed_columns& row, uint64_t before) {
                   row_digest digest{before};
                   // The four integer columns, then the three text or blob
@@ -399,7 +407,7 @@ private:
     check_table(3, "payload",
                 "SELECT sequence, node, bytes, checksum FROM payload ORDER BY "
                 "sequence",
-                false, result_.payloads, seals_.back().payloads,
+                /*numbered=*/false, result_.payloads, seals_.back().payloads,
                 [](int64_t sequence, typed_columns& row, uint64_t before) {
                   row_digest digest{before};
                   digest.add(sequence).add(row.integer());

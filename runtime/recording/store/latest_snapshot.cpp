@@ -1,5 +1,8 @@
 // Keeps a run resumable after its run snapshots have outgrown the recording's
-// budget.
+// budget. A run snapshot holds all state needed to resume. Beyond the size
+// budget, only the latest one is kept, in the file "run.caps-snapshot". The
+// recording gets a reference row with its digest, and its metrics history
+// (`observed`).
 
 #include "runtime/recording/store/latest_snapshot.hpp"
 
@@ -112,8 +115,9 @@ void add_snapshot_reference(recording_writer& to, const run_snapshot& snapshot,
       snapshot.position, no_node, 0, snapshot.number, run_state_kind::observed,
       std::string{run_state_encoding}, std::as_bytes(std::span{bytes})});
   auto text = nlohmann::json(reference_to(snapshot)).dump();
-  // In a multi-process run, whose snapshots are numbered, the `step` column
-  // holds the elapsed time instead; see `read_latest_snapshot`.
+  // The `step` column holds `left_out`, the number of single-node snapshots
+  // skipped so far. In the head's file of a multi-process run, whose snapshots
+  // are numbered, it holds the elapsed time instead.
   to.add(recording_writer::snapshot_row{
     snapshot.position, no_node,
     snapshot.number > 0 ? snapshot.elapsed : left_out, snapshot.number,

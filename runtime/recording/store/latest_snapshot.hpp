@@ -26,7 +26,8 @@ inline constexpr auto latest_snapshot_suffix = "-snapshot";
 /// Adds the observations of `snapshot` and its reference row to a recording.
 /// Commit them before `save_latest_snapshot`: after a crash, a snapshot file
 /// without its reference row would be unusable.
-/// @param left_out number of node snapshots skipped so far
+/// @param left_out how many snapshots of single nodes were skipped so far, to
+///   limit the file's size
 void add_snapshot_reference(recording_writer& to, const run_snapshot& snapshot,
                             int64_t left_out);
 

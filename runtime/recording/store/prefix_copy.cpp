@@ -1,5 +1,7 @@
 // Copies the beginning of a recording, with which a fork or a resumed run
-// starts its own recording.
+// starts its own recording. `readable()` excludes the rows after the damage in
+// a corrupt original. The copy calls `pause` now and then, so that the caller
+// can commit.
 
 #include "runtime/recording/store/prefix_copy.hpp"
 
@@ -68,8 +70,10 @@ copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
   copy_metrics(original, last, copy);
   copy_notes(original, last, copy);
   // While copying the snapshots, recover the counters that the recorder needs
-  // to continue with the same budget. Rows with the same event number belong to
-  // one run snapshot.
+  // to continue with the same budget. Safetensors rows with the same event
+  // number form one run snapshot, the state of the whole run; a reference row
+  // stands for one that is in a separate file. The `step` column of its "run"
+  // or reference row counts the skipped snapshots of single nodes.
   int64_t newest_state = 0;
   query snapshots{original,
                   "SELECT id FROM snapshot WHERE sequence <= ? AND id <= ? "

@@ -13,6 +13,7 @@ namespace caps {
 
 /// Summary of the rows copied by `copy_recording_prefix`.
 struct copied_prefix {
+  /// The last event that was copied.
   event_row last;
   /// Size in bytes of all messages, all run snapshots, and the last run
   /// snapshot.

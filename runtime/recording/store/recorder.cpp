@@ -1,4 +1,10 @@
-// Records the events, metrics and snapshots of a run to a file.
+// Records the events, metrics and snapshots of a run to a file. Nodes and
+// outputs queue rows from any thread, and one writer thread commits them. A
+// write error stops the recording, but not the run.
+//
+// In a multi-process run, each process records its own file, a "part". A fork
+// or resumed run begins with a copy of the `original` recording. A run snapshot
+// holds the state of the whole run, and a parameter snapshot one node's model.
 
 #include "runtime/recording/store/recorder.hpp"
 
@@ -511,6 +517,7 @@ void recorder::close_after_crash(const call_site& site,
                                  const std::string& message) {
   // Other threads may still handle earlier events, or have crashed in them.
   constexpr std::chrono::seconds earlier_events_timeout{2};
+  // `release` censors the message if the privacy rules forbid its disclosure.
   run_end failed{exit_code::failure, options_.disclosures.release(
                                        site.node, error_code::fault, message)};
   std::unique_lock lock{mutex_};
@@ -535,6 +542,8 @@ void recorder::put(const std::string& name, std::optional<double> value,
     put_metric({0, nanoseconds(seconds), node, position, step, name, value});
 }
 
+/// Whether the copy of the original recording already has this metric. A
+/// resumed run first reports its earlier metrics again.
 bool recorder::is_copied(const metric_row& metric) const {
   // Membership views of an asynchronous run have no step, so their "members"
   // rows cannot be looked up by key.

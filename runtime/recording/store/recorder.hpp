@@ -35,6 +35,7 @@ class recording_file;
 struct recorder_options {
   std::filesystem::path file;
   recording_level level = recording_level::events;
+  /// How often each node's parameters and buffers are recorded.
   snapshot_frequency snapshots;
   /// Called once, on the writer thread, if writing fails.
   std::function<void(const std::string&)> on_failure;
@@ -47,9 +48,9 @@ struct recorder_options {
   int64_t snapshot_steps = 0;
   /// File size in bytes beyond which snapshots are skipped.
   int64_t budget = int64_t{1} << 30;
-  /// Identifies this process's part of the recording (`part_descriptor`) in a
-  /// multi-process run; event times are then on the host's clock. Empty for a
-  /// standalone recording.
+  /// In a multi-process run, each process records a file of its own, a part.
+  /// This JSON text from `part_descriptor` identifies it; event times are then
+  /// on the host's clock. Empty for a standalone recording.
   std::string part{};
   /// Whether to append to the existing part after a process restart.
   bool resumes = false;
@@ -58,8 +59,8 @@ struct recorder_options {
   /// For a node process's part of a resumed run: the elapsed time of its first
   /// event, in nanoseconds.
   std::optional<int64_t> start_time{};
-  /// Whether to request run snapshots. Each is a copy of the run's state in
-  /// memory until it is written.
+  /// Whether to request run snapshots, from which a run can resume. Each is a
+  /// copy of the run's state in memory until it is written.
   bool takes_run_snapshots = true;
   /// The privacy rules, which decide whether the recording may describe a crash
   /// of this process.

@@ -18,6 +18,7 @@ constexpr size_t row_bytes_max = 900'000'000;
 } // namespace
 
 size_t recording_budget::snapshot_bytes_max() const noexcept {
+  // `bytes_` is the budget of the whole file.
   return std::clamp(bytes_ / 4, size_t{64} << 20, row_bytes_max);
 }
 
@@ -44,7 +45,8 @@ void recording_budget::use(size_t bytes) {
 bool recording_budget::admit_snapshot(node_id node, int64_t step, int64_t round,
                                       snapshot_reason reason, size_t bytes) {
   auto keeps = used_ + bytes <= bytes_ && bytes <= snapshot_bytes_max();
-  // Only periodic snapshots are thinned out. The others just have to fit.
+  // Only periodic snapshots are thinned out. Those at the start and end of a
+  // run just have to fit. `round` numbers the periodic ones.
   if (reason == snapshot_reason::epoch) {
     auto last = last_.find(node);
     keeps = keeps && remaining_bytes_ > 0 && round % every_ == 0

@@ -1,4 +1,6 @@
-// The levels of detail at which a run can be recorded.
+// Parses and names the levels of detail at which a run can be recorded. Each
+// includes the previous ones: metrics and log lines; every event, and
+// snapshots; the content of every message.
 
 #include "runtime/recording/store/recording_level.hpp"
 

@@ -1,4 +1,6 @@
-// Builds the initial `meta` and `node` rows for a recording of `plan`.
+// Builds the initial `meta` and `node` rows for a recording of `plan`. They
+// describe the run, so that it can be reported on and re-executed from the
+// recording alone. format/schema.hpp documents the keys.
 
 #include "runtime/recording/store/recording_metadata.hpp"
 
@@ -56,6 +58,8 @@ recording_metadata recording_metadata_of(const run_plan& plan) {
   const auto& settings = plan.scenario;
   meta["schema"] = std::to_string(recording_version);
   meta["version"] = version_text();
+  // The CPU kernels, and the revision of the built-in models and update rules.
+  // A replay uses them to explain why its results differ.
   meta["arithmetic"] = current_cpu_kernels().json();
   meta["numerics"] = numerics_revision;
   meta["scenario"] = to_toml(plan.scenario);

@@ -1,4 +1,6 @@
-// One process's part of a recording, verified and open for reading.
+// Opens and verifies the recording parts of a multi-process run, before they
+// are merged. Each process records its own nodes into one such file. The head,
+// which coordinates the run, has the index `processes`, and thus comes last.
 
 #include "runtime/recording/store/recording_part.hpp"
 

@@ -1,4 +1,7 @@
-// Writes the rows of a recording in checksummed SQLite transactions.
+// Writes the rows of a recording in checksummed SQLite transactions. Each row
+// stores a checksum (`chain`) of its columns and the previous row's checksum.
+// An event's wall-clock time is hashed separately, in `walls_`, so that equal
+// runs have equal chains.
 
 #include "runtime/recording/store/recording_writer.hpp"
 
@@ -80,6 +83,7 @@ recording_writer::recording_writer(std::filesystem::path file,
   });
 }
 
+/// Reopens an existing recording to append to it, as after a killed process.
 recording_writer::recording_writer(std::filesystem::path file)
   : file_(std::move(file)), uses_wal_(true) {
   for (auto ending : {"", "-wal", "-shm"})

@@ -1,4 +1,7 @@
-// The rows of a recording's tables, and their checksums.
+// Converts a handled event to a row of a recording, and computes the chained
+// checksums of rows: each covers the row's columns and the previous checksum.
+// An event's checksum omits `wall`, its wall-clock time, so that two recordings
+// of the same simulation have equal checksums.
 
 #include "runtime/recording/store/rows.hpp"
 
@@ -49,6 +52,7 @@ uint64_t chain(const note_row& note, uint64_t before) {
 event_row row_of(const event_end& event, int64_t wall) {
   const auto& origin = event.origin;
   const auto& stamp = origin.stamp;
+  // A cause of 0 means that no earlier event sent this message.
   auto if_caused = [&](int64_t value) {
     return origin.cause != 0 ? std::optional{value} : std::nullopt;
   };

@@ -68,6 +68,7 @@ struct metric_row {
   int64_t sequence = 0;
   int64_t time = 0;
   node_id node = no_node;
+  /// The column `epoch`: the evaluation's epoch, step, round or interval.
   std::optional<int64_t> position;
   std::optional<int64_t> step;
   std::string name;

@@ -1,5 +1,8 @@
 // Writes and reads the run snapshots of a recording, from which a run can
-// resume.
+// resume. A run snapshot holds the state of the whole run after one event, its
+// `position`. It is stored as several rows of the table `snapshot`: "run"
+// (clock, links and messages in flight), "observed" (the metrics since the
+// previous run snapshot), and one "node" row per node.
 
 #include "runtime/recording/store/run_snapshot_io.hpp"
 
@@ -13,7 +16,8 @@ namespace {
 std::optional<int64_t> last_stored_position(recording_file& file, int64_t event,
                                             int64_t after) {
   // A recording may end within a run snapshot, so look for its final row, which
-  // belongs to the last node.
+  // belongs to the last node. In a damaged recording, `readable().snapshots` is
+  // the id of the last intact row; otherwise it is INT64_MAX.
   query newest{file, "SELECT sequence FROM snapshot WHERE kind = ? AND node = "
                      "? AND sequence < ? AND sequence > ? AND id <= ? ORDER BY "
                      "sequence DESC LIMIT 1"};
@@ -46,8 +50,11 @@ void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
       std::string{run_state_encoding}, std::as_bytes(std::span{bytes})});
   };
   constexpr auto none = static_cast<size_t>(no_node);
-  // The head numbers its snapshots from 1 and stores the elapsed time in the
-  // `step` column. Other recordings have the number 0; see schema.hpp.
+  // Only the head's own file in a multi-process run has snapshot numbers, from
+  // 1, and "process" rows. Its `step` column holds the elapsed time. A merged
+  // or single-process recording, on either clock, has the number 0. Its `step`
+  // holds `left_out`: how many snapshots of single nodes were skipped so far,
+  // to limit the file's size.
   add(snapshot.position, none,
       snapshot.number > 0 ? snapshot.elapsed : left_out, run_state_kind::run,
       snapshot.run);
@@ -77,7 +84,8 @@ void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to) {
 
 std::optional<run_snapshot> run_states_before(recording_file& file,
                                               int64_t event, int64_t after) {
-  // Use the snapshot file only if it is newer than the last stored snapshot.
+  // Beyond the recording's size budget, the latest run snapshot is kept in a
+  // separate file. Use that only if it is newer than the last stored one.
   auto stored = last_stored_position(file, event, after);
   auto result = read_latest_snapshot(file, event, stored.value_or(after));
   if (!result && stored)
@@ -90,6 +98,7 @@ std::optional<run_snapshot> run_snapshot_before(recording_file& file,
   auto result = run_states_before(file, event, after);
   if (!result)
     return std::nullopt;
+  // The metrics history is spread over this and all earlier run snapshots.
   query observed{file, "SELECT id FROM snapshot WHERE kind = ? AND "
                        "sequence <= ? ORDER BY id"};
   observed.bind(run_state_kind::observed).bind(result->position);

@@ -1,5 +1,5 @@
 // Writes and reads the run snapshots of a recording, from which a run can
-// resume.
+// resume. A run snapshot holds the state of the whole run after one event.
 
 #pragma once
 
@@ -32,7 +32,8 @@ inline constexpr const char* reference = "reference";
 inline constexpr std::string_view run_state_encoding = "safetensors";
 
 /// Writes a run snapshot to a recording.
-/// @param left_out number of node snapshots skipped so far
+/// @param left_out how many snapshots of single nodes were skipped so far, to
+///   limit the file's size
 void write_run_snapshot(recording_writer& to, const run_snapshot& snapshot,
                         int64_t left_out);
 
@@ -47,8 +48,8 @@ void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to);
 std::optional<run_snapshot>
 run_snapshot_before(recording_file& file, int64_t event, int64_t after = 0);
 
-/// Like `run_snapshot_before`, but leaves out `run_snapshot::observed`, which
-/// grows with the run.
+/// Like `run_snapshot_before`, but leaves out the metrics history
+/// (`run_snapshot::observed`), which grows with the run.
 std::optional<run_snapshot> run_states_before(recording_file& file,
                                               int64_t event, int64_t after = 0);
 

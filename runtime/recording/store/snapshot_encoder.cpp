@@ -1,4 +1,7 @@
-// Delta-compresses snapshots before they are written to a recording.
+// Delta-compresses snapshots before they are written to a recording. The base
+// of a delta is the node's previous snapshot (`own`), one that all nodes share
+// (`common`), or none, whichever is closest. A snapshot's `depth` is the number
+// of bases that a reader must decode first.
 
 #include "runtime/recording/store/snapshot_encoder.hpp"
 

@@ -1,5 +1,8 @@
 // Preserves the uncommitted events of a recording in case the process is
-// killed.
+// killed. This log is separate from SQLite's. It alternates between two files,
+// which are never synced: the operating system keeps them when the process
+// dies. An event is logged when it begins and again when it ends.
+// `recover_recording` later appends the logged rows to the recording.
 
 #include "runtime/recording/store/write_ahead_log.hpp"
 

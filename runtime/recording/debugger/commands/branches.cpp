@@ -1,5 +1,7 @@
 // The `fork`, `branch` and `compare` commands. They parse their arguments, and
-// leave the work to the session's `branch_set`.
+// leave the work to the session's `branch_set`. A branch is the opened
+// recording, or a fork of it: a new run that continues from one of its events
+// with other settings.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 

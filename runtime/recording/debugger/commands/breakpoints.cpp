@@ -1,4 +1,6 @@
-// The `break`, `delete`, `continue` and `reverse-continue` commands.
+// The debugger's `break`, `delete`, `continue` and `reverse-continue` commands.
+// A breakpoint is an SQL condition on recorded events, so these commands only
+// move the cursor, and execute nothing.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 
@@ -83,11 +85,11 @@ answer delete_command(session& debugger, words& in) {
 }
 
 answer continue_command(session& debugger, words& in) {
-  return run_to_breakpoint(debugger, in, true);
+  return run_to_breakpoint(debugger, in, /*forward=*/true);
 }
 
 answer reverse_continue_command(session& debugger, words& in) {
-  return run_to_breakpoint(debugger, in, false);
+  return run_to_breakpoint(debugger, in, /*forward=*/false);
 }
 
 } // namespace caps

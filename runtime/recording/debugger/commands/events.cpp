@@ -77,8 +77,9 @@ std::string why_empty(int64_t events) {
                 : fmt::format("none of the {} events has a value", events));
 }
 
-/// Returns the note that explains the view of a membership event; empty for
-/// other events.
+/// Returns the log line that explains the view (the new list of live nodes) of
+/// a membership event, whose `message` is the view's number. Empty for other
+/// events.
 std::string cause_of_view(recording_file& file, const event_row& event) {
   if (event.kind != "view" && event.kind != "proposal")
     return {};

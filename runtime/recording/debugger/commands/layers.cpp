@@ -1,5 +1,7 @@
 // The `diff` and `when` commands, which compare layers across nodes and over
-// time.
+// time. A "write" is an event that replaced a node's parameters. States come
+// from stored snapshots unless `exact` is on, so `when` may find only a range
+// of events.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 

@@ -1,4 +1,6 @@
-// The `plot` and `export` commands.
+// The debugger's `plot` and `export` commands. `plot` draws a metric, or a
+// field of the protocol's state, as text or into an image. `export` writes
+// metrics, events, or a timeline ("trace") for Perfetto.
 
 #include "runtime/os/python_command.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
@@ -73,6 +75,7 @@ answer plot_command(session& debugger, words& in) {
   if (is_state) {
     if (axis == plot_axis::epoch)
       throw input_error("state has no epoch: plot it over time or step");
+    // Protocol state is not recorded, so the run must be re-executed.
     debugger.exact(true);
     auto history = debugger.states().history();
     const auto& curve = history->curve(name);

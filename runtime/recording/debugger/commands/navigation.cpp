@@ -1,4 +1,5 @@
-// The commands that move the cursor, describe its position, or bookmark it.
+// The debugger commands that move the cursor through a recording, describe its
+// position (the last handled event), or bookmark it.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 

@@ -1,4 +1,6 @@
-// Helpers for the debugger commands that inspect a node's state.
+// Helpers for the debugger commands that inspect a node's state. A state's
+// `parts` are its named tensors. It is `exact` if it is the state at the
+// cursor, and not that of an earlier snapshot.
 
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
 

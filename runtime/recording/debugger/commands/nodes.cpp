@@ -1,4 +1,7 @@
 // The `nodes`, `show` and `exact` commands, which inspect nodes and messages.
+// With `exact` on, states come from re-executing the run up to the cursor,
+// instead of from the latest snapshot. The `declared` state is the protocol's
+// own, which is never recorded.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 
@@ -144,7 +147,7 @@ answer show_message(session& debugger, words& in) {
       sequence));
   debugger.exact(true);
   auto contents = debugger.states().message_at(sequence);
-  auto listed = list_parts(contents.plain, false);
+  auto listed = list_parts(contents.plain, /*is_model=*/false);
   answer result;
   result.text = to_text(*delivery) + "\n";
   if (!contents.plain.empty() || contents.encoded.empty())

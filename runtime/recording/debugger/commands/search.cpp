@@ -1,5 +1,7 @@
-// The `diagnose`, `bisect` and `blame` commands. They need node states at every
-// event, so they re-execute the recording as `exact on` does.
+// The debugger's `diagnose`, `bisect` and `blame` commands. They find out why a
+// run diverged, the first event after which the parameters meet a condition,
+// and which sources changed a layer. They need node states at every event, so
+// they re-execute the recording as `exact on` does.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 

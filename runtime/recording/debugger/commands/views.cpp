@@ -1,4 +1,6 @@
-// The `views` command, which lists the membership views of a run.
+// The debugger's `views` command. A view is a numbered list of the live nodes,
+// and each change of membership starts a new one. The recording logs views as
+// notes of node -1, which stands for the whole run.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 

@@ -1,5 +1,7 @@
 // Lets the diagnosis of a failed run detect exploding model buffers, such as
-// the statistics of batch normalization.
+// the statistics of batch normalization. `find_buffer_anomaly` finds the
+// interval from stored snapshots, and `find_buffer_jump` re-executes it to find
+// the gradient computation at fault.
 
 #include "runtime/recording/debugger/diagnosis/buffer_anomaly.hpp"
 
@@ -83,7 +85,8 @@ std::optional<buffer_jump> find_buffer_jump(const gradient_history& history,
     = static_cast<size_t>(std::ranges::lower_bound(records, anomaly.after, {},
                                                    &gradient_record::event)
                           - records.begin());
-  // The damage may have begun at another node, a few steps earlier.
+  // The damage may have begun at another node, a few steps earlier. A block is
+  // about one gradient per active node.
   for (auto i = first - std::min(first, 4 * history.block());
        i < records.size() && records[i].event <= anomaly.until; ++i) {
     const auto& record = records[i];

@@ -1,5 +1,12 @@
 // Finds the cause of an anomaly by experiment: for each suspect, the diagnosis
-// runs a fork, which repeats the run without that suspect.
+// runs a fork, which repeats the run without that suspect. A fork's verdict is,
+// from worst to best, `abnormal`, `no_better`, `slow` (stable, but learns
+// little) or `healthy`. A suspect is confirmed only if it alone helps and has
+// no `doubt`.
+//
+// An "own" protocol or task is the user's code. A "single model" trains on the
+// nodes' batches without any protocol, which is possible if
+// `can_drop_protocol`.
 
 #include "runtime/recording/debugger/diagnosis/cause_search.hpp"
 
@@ -320,6 +327,8 @@ private:
 
   size_t concurrency() const { return known_.history.concurrency(); }
 
+  /// Describes a single model that averages `group` gradients per update, and
+  /// applies each update `delay` updates late.
   intervention single(size_t group, size_t delay = 0) const {
     return {.single = single_training{concurrency(), group, delay}};
   }

@@ -1,4 +1,6 @@
-// Finds out why a recorded run diverged or degraded.
+// Finds out why a recorded run diverged or degraded, by combining the causes in
+// training with incidents such as partitions and node failures. Also formats
+// the findings as text and JSON.
 
 #include "runtime/recording/debugger/diagnosis/diagnosis.hpp"
 

@@ -1,5 +1,5 @@
-// One result of a diagnosis: a confirmed cause or, with `cause_kind::unknown`,
-// a mere observation.
+// Formats lists such as "nodes 0, 1, 5 and 3 more" for the findings of a
+// diagnosis, which explains why a run diverged.
 
 #include "runtime/recording/debugger/diagnosis/finding.hpp"
 

@@ -1,4 +1,7 @@
-// Runs the forks of one diagnosis, and decides whether they are healthy.
+// Runs the forks of one diagnosis, and decides whether they are healthy. A fork
+// simulates the recorded run again with one change, such as without a suspect
+// sample. `symptoms_.onset` is the index of the run's first abnormal gradient,
+// and a block is about one gradient per active node.
 
 #include "runtime/recording/debugger/diagnosis/fork_judge.hpp"
 

@@ -18,7 +18,8 @@ enum class fork_verdict : uint8_t {
 
 /// What went wrong in the recorded run.
 struct run_symptoms {
-  /// The position of the first abnormal gradient, if any.
+  /// The index of the first abnormal gradient in `gradient_history::records`,
+  /// if any.
   std::optional<size_t> onset{};
   /// The magnitude above which buffers are abnormal, or 0.
   double buffer_limit = 0;
@@ -26,7 +27,9 @@ struct run_symptoms {
   bool is_ruined = false;
 };
 
-/// Runs the forks of one diagnosis, and decides whether they are healthy.
+/// Runs the forks of one diagnosis, and decides whether they are healthy. A
+/// fork simulates the recorded run again with one change, such as without a
+/// suspect sample.
 class fork_judge {
 public:
   /// @param log receives one sentence per fork

@@ -1,5 +1,8 @@
 // Detects anomalies in the losses and gradient norms of a run or a fork, for
-// the diagnosis.
+// the diagnosis. The records are the gradients of all nodes in event order, and
+// a position is an index into them. A block is about one step of all active
+// nodes. A "spike" is one extreme gradient, and a "rise" a lasting increase of
+// the median loss. Pairs of factors are for the loss and the norm.
 
 #include "runtime/recording/debugger/diagnosis/gradient_history.hpp"
 
@@ -221,7 +224,7 @@ bool gradient_history::is_isolated(size_t position,
 }
 
 std::optional<size_t> gradient_history::early_spike() const {
-  return find_spike(harmless_spike_factors, false);
+  return find_spike(harmless_spike_factors, /*allows_noise=*/false);
 }
 
 std::optional<size_t> gradient_history::find_burst() const {

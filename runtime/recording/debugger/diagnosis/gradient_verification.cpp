@@ -1,5 +1,7 @@
 // Recomputes recorded gradients, so that the diagnosis can find a node whose
-// gradients are wrong.
+// gradients are not those of its batches, such as a Byzantine node. A position
+// is an index into `history.records()`. `verify` returns the mismatch, and so
+// is true for a wrong gradient.
 
 #include "runtime/recording/debugger/diagnosis/gradient_verification.hpp"
 
@@ -24,6 +26,8 @@ verification verify_gradients(const gradient_history& history,
     wrong.insert(records[i].node);
   }
   result.nodes.assign(wrong.begin(), wrong.end());
+  // Assume that a node stays wrong once it is, and bisect its earlier gradients
+  // for the first wrong one.
   for (auto node : wrong) {
     std::vector<size_t> earlier;
     for (size_t i = 0; i < result.position; ++i)

@@ -16,7 +16,8 @@ namespace caps {
 struct verification {
   /// Ascending.
   std::vector<int64_t> nodes{};
-  /// The first wrong gradient, unless `nodes` is empty.
+  /// The index of the first wrong gradient in `gradient_history::records`,
+  /// unless `nodes` is empty.
   size_t position = 0;
   gradient_mismatch mismatch{};
 };

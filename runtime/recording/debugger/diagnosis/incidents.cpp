@@ -1,5 +1,6 @@
-// Adds the first network partition and the first node failure that the run's
-// failure detectors logged, as observations.
+// Adds the first network partition and the first node failure in a run's log to
+// its diagnosis. They are observations, not confirmed causes. If a run ended
+// badly without any finding, adds one that says so.
 
 #include "runtime/recording/debugger/diagnosis/incidents.hpp"
 

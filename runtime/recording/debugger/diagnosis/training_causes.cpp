@@ -1,5 +1,8 @@
 // Finds the first abnormal gradient or change of the weights in a recorded run,
-// and searches for its cause.
+// and searches for its cause. This is the main part of `diagnose`. A position
+// is an index into the gradients of all nodes, and a block is about one step of
+// all active nodes. A fork simulates the run again without one suspect; a
+// finding stays an observation unless a fork confirms it.
 
 #include "runtime/recording/debugger/diagnosis/training_causes.hpp"
 
@@ -131,7 +134,8 @@ private:
     // The run fails even without the extreme samples, so describe that failure.
     if (!judge.samples_aside().empty()) {
       auto jump = judge.find_jump();
-      symptom_ = jump ? abnormal_weights(*jump, false) : abnormal_training();
+      symptom_ = jump ? abnormal_weights(*jump, /*is_recorded=*/false)
+                      : abnormal_training();
     }
     if (const auto* attack = candidate(cause_kind::byzantine);
         attack_ && attack != nullptr

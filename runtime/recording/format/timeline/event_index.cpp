@@ -1,5 +1,7 @@
 // An in-memory index of a recording's events (about 50 bytes each), so that the
-// viewer can draw any time range quickly.
+// viewer can draw any time range quickly. The time breakdown and the debugger
+// use it too. An event has a sequence `number` in the recording, and a `place`
+// in this index, counted from 0.
 
 #include "runtime/recording/format/timeline/event_index.hpp"
 
@@ -142,6 +144,9 @@ bool event_index::is_computation(const indexed_event& event) const {
          && event.cause != indexed_event::no_event;
 }
 
+/// Follows the causes of a timer back to the first event that is not a timer,
+/// but not as far as the event `since`. A node that a timer wakes after a
+/// message has really waited for that message.
 uint32_t event_index::trigger_of(uint32_t event, uint32_t since) const {
   while (kinds_[events_[event].kind] == event_kind::timer
          && events_[event].cause != indexed_event::no_event

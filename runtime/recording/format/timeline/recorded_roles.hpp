@@ -5,8 +5,9 @@
 
 namespace caps {
 
-/// Returns the roles in a recording's outline. A cluster's status has no
-/// outline, so all its nodes have the role "node".
+/// Returns the nodes' roles, such as worker or server, from the description of
+/// the run (outline) in a recording. The viewer's recording of a cluster's
+/// status has no outline, so all its nodes have the role "node".
 /// @throws data_error if the outline is corrupt
 node_roles recorded_roles(recording_file& file);
 

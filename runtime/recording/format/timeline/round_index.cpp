@@ -1,5 +1,7 @@
 // Finds the rounds of a federated run, so that the timeline can tell a waiting
-// client from a client that was not sampled.
+// client from a client that was not sampled. An aggregator is the server, or a
+// site between it and some clients. Nodes and events are indices into the
+// recording's lists. `trigger_of` skips the timers in a chain of causes.
 
 #include "runtime/recording/format/timeline/round_index.hpp"
 

@@ -1,5 +1,8 @@
 // Divides a node's recorded time into spans: periods with one activity, such as
-// computing or waiting.
+// computing or waiting. The viewer's timeline and the debugger show them.
+// Events are indices into the `event_index`; `last_` and `end_` are the event
+// and time at which the previous span ended. An event `travels` if it is a
+// message from another node.
 
 #include "runtime/recording/format/timeline/spans.hpp"
 
@@ -127,6 +130,9 @@ first_after(const std::vector<timeline_span>& all, int64_t time) {
   return std::ranges::upper_bound(all, time, {}, &timeline_span::end);
 }
 
+/// Returns one character for each of `columns` equal time bins: '!' for mostly
+/// down, '-' for mostly idle, or else 'A' (only waiting) to 'Z' (only
+/// computing).
 std::string summarize_spans(const std::vector<timeline_span>& all, int64_t from,
                             int64_t to, size_t columns) {
   std::string result;

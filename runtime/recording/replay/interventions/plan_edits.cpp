@@ -1,4 +1,6 @@
-// The diagnosis tests a suspected cause by repeating the run without it.
+// The diagnosis tests a suspected cause by repeating the run without it. This
+// file lists the suspect settings of a run, and edits a copy of its plan to
+// remove a setting, change the learning rate or replace samples.
 
 #include "runtime/recording/replay/interventions/plan_edits.hpp"
 
@@ -194,6 +196,7 @@ void add_node_differences(const scenario& run, setting_list& to) {
 
 // -- faults -------------------------------------------------------------------
 
+/// Removes the network partitions or, without `partitions`, the node failures.
 void remove_faults(run_plan& plan, bool partitions) {
   if (!partitions)
     for (auto& node : plan.nodes)
@@ -224,13 +227,15 @@ void add_faults(const run_plan& plan, setting_list& to) {
            > 0;
   };
   if (has("partition"))
-    to.push_back({{setting_area::faults, cause_kind::partition,
-                   "the network partition", "without partitions"},
-                  [](run_plan& fork) { remove_faults(fork, true); }});
+    to.push_back(
+      {{setting_area::faults, cause_kind::partition, "the network partition",
+        "without partitions"},
+       [](run_plan& fork) { remove_faults(fork, /*partitions=*/true); }});
   if (has("crash") || has("restart") || has("pause"))
-    to.push_back({{setting_area::faults, cause_kind::node_failure,
-                   "the failure of nodes", "without node failures"},
-                  [](run_plan& fork) { remove_faults(fork, false); }});
+    to.push_back(
+      {{setting_area::faults, cause_kind::node_failure, "the failure of nodes",
+        "without node failures"},
+       [](run_plan& fork) { remove_faults(fork, /*partitions=*/false); }});
   if (has_lossy_links(plan))
     to.push_back(
       {{setting_area::faults, cause_kind::setting,

@@ -1,5 +1,7 @@
 // Finds corrupt training samples for the diagnosis: samples whose loss,
-// gradient or effect on the buffers is extreme.
+// gradient or effect on the buffers is extreme. A diverged model would make any
+// sample look extreme, so samples are evaluated at "probes": the initial
+// weights with random signs.
 
 #include "runtime/recording/replay/interventions/sample_screen.hpp"
 

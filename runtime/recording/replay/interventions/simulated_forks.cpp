@@ -1,5 +1,6 @@
 // Simulates variants of a recorded run, with which the diagnosis tests its
-// suspects.
+// suspects. Each such fork starts from the beginning of the run and writes no
+// files.
 
 #include "runtime/recording/replay/interventions/simulated_forks.hpp"
 
@@ -62,6 +63,8 @@ private:
   }
 
   void end(const event_end& event) override {
+    // Track the largest value in the model's buffers, such as batch
+    // normalization statistics. They can explode without any sign in the loss.
     if (event.snapshot && event.snapshot->reason != snapshot_reason::start
         && plan_.training.layout().averaged_numel() > 0)
       result_.buffers = std::max(
@@ -109,7 +112,8 @@ private:
   std::atomic<bool> stop_ = false;
 };
 
-/// Implements `run_forks` by editing a copy of the plan and simulating it.
+/// Implements `run_forks` by editing a copy of the plan and simulating it. An
+/// "own" protocol or task is the user's code, as opposed to a built-in one.
 class simulated_forks final : public run_forks {
 public:
   simulated_forks(recording_file& file, const run_plan& plan, size_t threads)

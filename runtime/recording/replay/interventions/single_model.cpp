@@ -1,5 +1,6 @@
 // Trains one model with a run's initial weights, optimizer and batches, but
-// without nodes or a protocol.
+// without nodes or a protocol. The diagnosis uses it as a control: if this
+// model fails too, the protocol is not the cause.
 
 #include "runtime/recording/replay/interventions/single_model.hpp"
 
@@ -59,7 +60,8 @@ single_model::first_batches(size_t count) const {
     const auto& node = plan_.nodes[id];
     // Use the node's own batch source, so that the batches are those of the
     // run. Node `id` fills every `nodes`-th entry.
-    gradient_runner source{environment_, node.id, true, node.shard, nullptr};
+    gradient_runner source{environment_, node.id, /*has_data=*/true, node.shard,
+                           /*privacy=*/nullptr};
     auto steps = static_cast<int64_t>((count - id + nodes - 1) / nodes);
     for (size_t step = 0; auto& batches : source.peek(steps))
       result[id + nodes * step++] = std::move(batches);
@@ -111,7 +113,7 @@ fork_result single_model::train(const single_training& how, size_t gradients,
     // Average a group of gradients per update, as synchronous nodes would.
     const auto& gradient = job.tensors.gradient;
     sum = sum.defined() ? sum.add(gradient) : gradient.clone();
-    job.commit(state_.vectors(), true);
+    job.commit(state_.vectors(), /*updates_buffers=*/true);
     auto is_first = last_update == 0;
     if (++summed < (is_first ? how.first_group : how.group))
       continue;

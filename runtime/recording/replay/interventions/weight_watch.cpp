@@ -1,5 +1,7 @@
 // Lets the diagnosis name the protocol handler in which the weights first went
-// wrong.
+// wrong. During a simulation, it measures how far each handler call moves the
+// weights, and keeps the first "jump": a change far larger than the earlier
+// ones.
 
 #include "runtime/recording/replay/interventions/weight_watch.hpp"
 
@@ -39,6 +41,8 @@ void weight_watch::enter(node_context& node, std::string_view handler) {
   before_ = node.parameters().weights().read();
   step_ = node.step();
   const auto& duties = plan_.nodes[static_cast<size_t>(node.id())].duties;
+  // A federated client idles between its rounds with placeholder weights. A
+  // change from or to them is not training, so `measure` ignores it.
   if (duties.idles && !placeholder_.defined())
     placeholder_ = before_;
   if (duties.applies_optimizer)
@@ -84,6 +88,8 @@ bool weight_watch::is_abnormal(double change, double norm) {
     return change > std::max(jump_factor * earlier.largest, jump_share * norm);
   // The handler has too few earlier changes to compare with. A first
   // synchronization may span all local steps so far, so compare with their sum.
+  // `trusted_changes_` exempts the first changes of a run that is known to
+  // start well.
   return trusted_changes_ == 0 && plan_.training.shared_init && norm > 0
          && change
               > std::max(2 * std::ranges::max(paths_), early_jump_share * norm);

@@ -14,7 +14,8 @@ namespace caps {
 /// handler's earlier ones.
 class weight_watch final : public handler_observer {
 public:
-  /// @param has_normal_start see `intervention`
+  /// @param has_normal_start whether the first few changes count as normal,
+  ///   however large
   weight_watch(const run_plan& plan, bool has_normal_start);
 
   void enter(node_context& node, std::string_view handler) override;
