@@ -1,5 +1,7 @@
-// Computes and plots the loss on a plane through the first run's parameters,
-// with the trajectories of all runs.
+// The `landscape` command. Computes and plots the loss on a plane through the
+// first run's final parameters, with the training trajectories of all runs. A
+// row is one line of the grid; finished rows are saved, so an interrupted
+// command resumes.
 
 #include "runtime/reporting/landscape/export_landscape.hpp"
 

@@ -20,15 +20,17 @@ struct landscape_options : common_options {
   std::filesystem::path out;
   /// Overwrite earlier results.
   bool force = false;
-  /// "principal" or "random".
+  /// The plane: "principal" for the first two principal components of the
+  /// trajectories, or "random".
   std::string directions = "principal";
-  /// "mean", "nodes" or a node ID.
+  /// Whose path through training is drawn: "mean" (of the nodes), "nodes" (one
+  /// path each) or a node ID.
   std::string trajectory = "mean";
   /// "train" or "test".
   std::string split = "train";
   /// Grid points per axis.
   int64_t grid = 51;
-  /// Number of samples; 0 for all.
+  /// Number of samples on which each loss is computed; 0 for all.
   int64_t samples = 2000;
   /// "MIN:MAX" or "MIN:MAX,MIN:MAX"; empty to fit the trajectories.
   std::string range;

@@ -1,4 +1,7 @@
 // Saves a loss grid row by row, so that an interrupted computation can resume.
+// A row holds the losses for one `beta` and all `alpha`, the coordinates of a
+// plane in parameter space. `description` lists all inputs of the grid, so that
+// rows of another landscape are never reused.
 
 #include "runtime/reporting/landscape/grid_file.hpp"
 

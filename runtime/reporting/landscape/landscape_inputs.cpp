@@ -1,5 +1,6 @@
-// The inputs of a loss landscape: model, samples, final parameters and training
-// trajectories.
+// Reads the inputs of a loss landscape from finished runs: the model, the
+// samples, the final parameters (the origin of the plane), and the paths that
+// the parameters took during training (trajectories).
 
 #include "runtime/reporting/landscape/landscape_inputs.hpp"
 

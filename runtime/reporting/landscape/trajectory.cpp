@@ -1,4 +1,5 @@
-// The path of the parameters during training, from the start of the run.
+// Reads the path of the parameters during training from the snapshots in a
+// recording, so that a loss landscape can show it.
 
 #include "runtime/reporting/landscape/trajectory.hpp"
 

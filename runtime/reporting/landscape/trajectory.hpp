@@ -15,6 +15,7 @@ namespace caps {
 
 /// The flat parameter vector at one point of a run.
 struct trajectory_point {
+  /// The epoch, step or round, according to `trajectory::unit`.
   int64_t position = 0;
   /// Number of updates so far.
   int64_t step = 0;

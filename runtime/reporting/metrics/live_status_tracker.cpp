@@ -60,6 +60,7 @@ void live_status_tracker::update(const run_event& event) {
         status->step = std::max(status->step, progress.step);
     },
     [&](const link_report& x) { status_.links.take(x); },
+    // A view lists the live nodes after a change of membership.
     [&](const view_row& view) {
       for (auto& status : status_.nodes)
         status.offline = true;

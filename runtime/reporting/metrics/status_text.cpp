@@ -1,5 +1,7 @@
 // Converts a run's live status to JSON, and formats that JSON as the text of
-// `caps_runtime status`.
+// `caps_runtime status`. `behind` lists the nodes with the fewest steps. For a
+// link between two processes, `waiting` counts the messages in its send queue,
+// and `replaced` those that a newer one superseded there.
 
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 

@@ -1,5 +1,8 @@
 // Measures how much training a run loses because nodes fail, leave or join
-// late.
+// late. A view is the list of live nodes after such a change. Goodput is the
+// completed updates, as a fraction of those possible at the median step time.
+// Ids from `nodes_` on are servers, `absent_` holds the late joiners, and
+// `has_interval_` means that the run evaluates at fixed times.
 
 #include "runtime/reporting/outputs/availability.hpp"
 

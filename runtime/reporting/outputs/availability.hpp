@@ -16,7 +16,8 @@ namespace caps {
 class availability final : public run_observer {
 public:
   struct costs {
-    /// The number of membership views that the run reported.
+    /// The number of membership views (changes of the set of live nodes) that
+    /// the run reported.
     int64_t views = 0;
     /// Updates skipped while nodes were offline. With parameter servers, the
     /// steps that the server told returning workers to skip.

@@ -1,4 +1,7 @@
-// Saves model checkpoints during a run.
+// Saves the nodes' models as safetensors files: each node's final model, and
+// periodic and best checkpoints during a run. A position is the epoch, step,
+// round or interval of an evaluation. A resumed run keeps the checkpoints from
+// before its resume point.
 
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 
@@ -109,7 +112,7 @@ void add_weights_files(observers& all, const std::filesystem::path& folder,
         write(report);
     },
     [=](const run_end&) {
-      if (saved->has_stopped_early) // these were not in the deciding cut
+      if (saved->has_stopped_early) // the deciding evaluation lacked these
         for (auto node : saved->nodes)
           fs::remove(folder / fmt::format("{}{}", node, file_ending));
       sync_file_system(folder);

@@ -1,5 +1,7 @@
 // Shows how well the result of a run serves each client, which a mean would
-// hide.
+// hide. After the run, it evaluates the final model on each client's own test
+// samples, for clients.csv, summary.json and the console. All clients use the
+// model of `config_.server` if that is set, and otherwise their own.
 
 #include "runtime/reporting/outputs/client_report.hpp"
 

@@ -30,7 +30,9 @@ struct client_report_config {
   /// The node whose model all clients use; unset for each node's own.
   std::optional<node_id> server;
   int64_t batch_size = 0;
+  /// The k of top-k accuracy.
   int64_t top_k = 0;
+  /// Names the primary metric, and says for which metrics higher is better.
   metric_selection selection;
 };
 

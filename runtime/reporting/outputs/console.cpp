@@ -1,5 +1,8 @@
 // Prints a run's progress: one line per evaluation and a final table of the
-// nodes.
+// nodes. A row's position is the epoch, step, round or interval of its
+// evaluation. Servers have the ids from `training_nodes` on. `has_model` is
+// false for a launched program, and `target` is the large model whose costs a
+// run simulates.
 
 #include "runtime/reporting/outputs/console.hpp"
 

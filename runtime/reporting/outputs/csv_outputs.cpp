@@ -1,5 +1,7 @@
-// Writes CSV files of a run's results, such as edges.csv, rounds.csv and
-// views.csv.
+// Writes four of a run's CSV files as its events arrive: edges.csv (traffic per
+// edge and evaluation), rounds.csv (consensus distance per round), views.csv
+// (each change of the set of live nodes) and protocol.csv (the protocol's own
+// metrics).
 
 #include "runtime/reporting/outputs/csv_outputs.hpp"
 
@@ -41,6 +43,9 @@ void add_edges_csv(observers& all, const std::filesystem::path& file,
     });
 }
 
+/// The contraction is the ratio of two successive consensus distances.
+/// `predicted` is that ratio according to the spectral gap of the mixing
+/// matrix.
 void add_rounds_csv(observers& all, const std::filesystem::path& file,
                     std::optional<double> predicted) {
   auto out = std::make_shared<csv_file>(

@@ -25,7 +25,8 @@ void add_edges_csv(observers& all, const std::filesystem::path& file,
 void add_rounds_csv(observers& all, const std::filesystem::path& file,
                     std::optional<double> predicted);
 
-/// Writes views.csv: the members, start and cause of each membership view.
+/// Writes views.csv: the members, start and cause of each view, a numbered list
+/// of the live nodes.
 void add_views_csv(observers& all, const std::filesystem::path& file);
 
 /// Writes protocol.csv with protocol-specific metrics, such as staleness, wait

@@ -1,5 +1,7 @@
 // Detects that fast nodes finished their steps early and idled for much of the
-// run.
+// run. The run then takes as long as its slowest node under any protocol, which
+// hides the benefit of asynchronous training. Nodes that crashed, or were ever
+// missing from a view (the list of live nodes), are ignored.
 
 #include "runtime/reporting/outputs/idle_nodes.hpp"
 

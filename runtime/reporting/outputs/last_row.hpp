@@ -19,7 +19,9 @@ inline metrics_row with_earlier_metrics(metrics_row row,
 
 /// Updates `last`, the row that holds a node's final metrics, with the node's
 /// newest `row`.
-/// @param has_model see `run_facts`
+/// A second row of the same step keeps the training metrics of the first.
+/// @param has_model false for a launched program, whose model the runtime does
+///   not see
 inline void update_last_row(metrics_row& last, const metrics_row& row,
                             bool has_model) {
   if (!has_model)

@@ -1,5 +1,7 @@
 // Manages a command's output directory and replaces earlier results
-// transactionally.
+// transactionally. The manifest lists the result files, so that other files are
+// never touched. Earlier results move to a backup; `commit` deletes it, and
+// otherwise the destructor, or the next command after a kill, restores it.
 
 #include "runtime/reporting/outputs/output_directory.hpp"
 
@@ -218,6 +220,8 @@ void output_directory::commit() noexcept {
   }
 }
 
+/// Commits results that are still incomplete. Earlier files in `names` that
+/// have no replacement yet stay in the directory until `drop_carried`.
 bool output_directory::commit_carrying(
   const std::vector<std::string>& names) noexcept {
   if (!has_backup_)

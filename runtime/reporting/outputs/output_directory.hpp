@@ -30,7 +30,7 @@ public:
   /// @throws input_error if the directory is not empty and `force` is false, or
   ///   if a manifest or the backup is a link
   /// @throws error if it is in use or cannot be created, or earlier results
-  /// cannot be moved
+  ///   cannot be moved
   output_directory(std::filesystem::path folder, bool force,
                    std::string_view option = "--out", bool is_nested = false);
 

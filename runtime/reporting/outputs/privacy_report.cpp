@@ -1,5 +1,8 @@
 // Computes the privacy budget (epsilon) that a differentially private run has
-// spent.
+// spent. It adds epsilon to the rows of metrics on their way to the other
+// outputs. A node's history lists its noisy steps by noise and sampling rate;
+// the first entry has this run's settings. A ledger is a file in which a host
+// keeps these counts across runs; a simulation has none.
 
 #include "runtime/reporting/outputs/privacy_report.hpp"
 
@@ -24,7 +27,7 @@ bool lacks_steps(const std::vector<privacy_event>& events) {
 
 std::vector<privacy_event> events_in_local_ledger(const run_plan& plan,
                                                   node_id id) {
-  return privacy_budget{plan.training.privacy, 0, id}.events();
+  return privacy_budget{plan.training.privacy, /*seed=*/0, id}.events();
 }
 
 } // namespace

@@ -1,4 +1,6 @@
-// Sample statistics of one metric across runs.
+// The mean and standard deviation of one metric across several runs, such as
+// those with different seeds. "Sample" is meant statistically, not as a
+// training example.
 
 #include "runtime/reporting/outputs/sample.hpp"
 

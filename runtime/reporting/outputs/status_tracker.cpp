@@ -1,5 +1,8 @@
 // Decides whether a run is "ok", "degraded" or "diverged", and collects its
-// warnings.
+// warnings. It inspects each event on its way to the other outputs, and adds
+// its verdict to `run_end`. "Degraded" means that the run finished, but its
+// result is in doubt, for example because a node was lost. A view lists the
+// live nodes after a change of membership.
 
 #include "runtime/reporting/outputs/status_tracker.hpp"
 
@@ -191,6 +194,7 @@ void status_tracker::notify(const run_event& event) {
     [&](const evaluation_report& report) {
       if (report.final) {
         finished_.insert(report.stamp.source);
+        // `version` is the step that produced the model.
         model_step_ = std::max(report.stamp.version, model_step_.value_or(0));
         auto weights = to_tensor(report.weights);
         final_norm_

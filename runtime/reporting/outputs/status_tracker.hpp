@@ -24,7 +24,7 @@ namespace caps {
 class status_tracker final : public observers {
 public:
   /// @param initial_norm computes the L2 norm of the initial weights; called
-  /// only if the peers end far apart
+  ///   only if the peers end far apart
   explicit status_tracker(std::function<double()> initial_norm);
 
   /// Adds a one-line warning.

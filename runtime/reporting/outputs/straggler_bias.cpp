@@ -1,5 +1,6 @@
 // Detects that a parameter server's model lost accuracy while late workers
-// finished alone.
+// finished alone. On non-IID data, their last updates pull the model toward
+// their own data. Ids from `workers_` on are servers.
 
 #include "runtime/reporting/outputs/straggler_bias.hpp"
 

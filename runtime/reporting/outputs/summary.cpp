@@ -1,4 +1,6 @@
-// Collects a run's results and writes summary.json at the end.
+// Collects a run's results and writes summary.json at the end. A view is a
+// change of the set of live nodes, and `target` the large model whose costs the
+// run simulates.
 
 #include "runtime/reporting/outputs/summary.hpp"
 

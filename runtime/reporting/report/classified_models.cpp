@@ -1,4 +1,6 @@
-// Computes the confusion matrices for a run's report.
+// Computes the confusion matrices for a run's report. It runs the final models
+// on the test samples. Personal models are those that are meant to differ
+// between nodes.
 
 #include "runtime/reporting/report/classified_models.hpp"
 

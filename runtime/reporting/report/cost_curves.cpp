@@ -1,4 +1,9 @@
-// A run's metrics as functions of their cost in time and traffic.
+// A run's metrics as functions of their cost in time and traffic. Reports,
+// plots and studies compare runs with these curves. Nodes report at different
+// times, so a point averages each node's latest value.
+//
+// A cut is one joint evaluation of the nodes, numbered by its position, such as
+// the epoch. The first server has the id `run.nodes`.
 
 #include "runtime/reporting/report/cost_curves.hpp"
 

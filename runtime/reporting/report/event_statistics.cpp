@@ -1,4 +1,7 @@
-// Staleness and idle time, computed from the events of a recording.
+// Computes staleness, idle time and per-step losses from the events of a
+// recording, for a run's report. Staleness counts the receiver's updates since
+// the parameters on which a message is based. A position numbers an evaluation,
+// and `run.numbers` holds the protocol's own metrics.
 
 #include "runtime/reporting/report/event_statistics.hpp"
 

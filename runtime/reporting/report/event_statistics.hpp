@@ -7,8 +7,9 @@
 #include <map>
 #include <vector>
 
-// Staleness and idle time, computed from the events of a recording. Staleness
-// is counted in updates, and time in seconds.
+// Staleness, idle time and per-step losses for a run's report, computed from
+// the events of a recording. Staleness is counted in updates, and time in
+// seconds.
 
 namespace caps {
 
@@ -23,6 +24,7 @@ struct staleness_interval {
 /// The time that a node spent not computing gradients, up to an evaluation.
 struct idle_time {
   node_id node = no_node;
+  /// The evaluation's epoch, step, round or interval.
   int64_t position = 0;
   double seconds = 0;
 };

@@ -1,4 +1,6 @@
-// The final metrics of a run, as in summary.json.
+// Computes the final metrics of a finished run from its rows, as summary.json
+// has them, and gives runs distinct display names. A position is the epoch,
+// step, round or interval of an evaluation.
 
 #include "runtime/reporting/report/final_metrics.hpp"
 

@@ -16,11 +16,13 @@ namespace caps {
 struct final_metrics {
   /// The metrics of the nodes' last rows, combined. See `final_aggregate`.
   metric_aggregate metrics;
+  /// The metric that ranks runs, and whether higher is better.
   metric_objective primary;
   /// From the last position at which it was measured.
   std::optional<double> consensus_distance;
   uint64_t bytes_sent = 0;
-  /// The last position that any node completed.
+  /// The last position (epoch, step, round or interval) that any node
+  /// completed; with servers, that any server did.
   int64_t length = 0;
   /// Simulated or elapsed time.
   double seconds = 0;

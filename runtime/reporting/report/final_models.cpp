@@ -1,4 +1,7 @@
-// Loads and averages the final models of a finished run.
+// Loads and averages the final models of a finished run. They come from the
+// weight files in its directory or, if only a recording was given, from its
+// last snapshots. The workers' personal models, which are meant to differ, are
+// only in the weight files.
 
 #include "runtime/reporting/report/final_models.hpp"
 
@@ -116,7 +119,7 @@ std::vector<final_model> read_final_models(const run_plan& plan,
   const auto& run = reader.run();
   return run.source == run.recording
            ? models_from_snapshots(plan, *reader.recording())
-           : models_from_checkpoints(plan, run.source, false);
+           : models_from_checkpoints(plan, run.source, /*of_workers=*/false);
 }
 
 std::vector<final_model> read_result_models(const run_plan& plan,
@@ -127,7 +130,7 @@ std::vector<final_model> read_result_models(const run_plan& plan,
   if (run.source == run.recording)
     throw input_error(
       "a recording has no personal models; pass the run directory");
-  return models_from_checkpoints(plan, run.source, true);
+  return models_from_checkpoints(plan, run.source, /*of_workers=*/true);
 }
 
 std::optional<final_model> mean_model(const run_plan& plan,

@@ -25,7 +25,7 @@ struct final_model {
 /// from the checkpoints in its directory or the last snapshots in its
 /// recording. Skips nodes that have none.
 /// @throws data_error if a file is corrupt or a snapshot belongs to another
-/// model
+///   model
 /// @throws input_error if a checkpoint belongs to another model
 std::vector<final_model> read_final_models(const run_plan& plan,
                                            const run_reader& reader);

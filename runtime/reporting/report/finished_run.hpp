@@ -17,6 +17,7 @@ namespace caps {
 /// protocol.csv.
 struct protocol_metric_row {
   node_id node = no_node;
+  /// The evaluation, counted in `finished_run::unit`.
   int64_t position = 0;
   int64_t step = 0;
   /// Simulated or elapsed time in seconds.
@@ -39,6 +40,7 @@ struct finished_run {
   std::filesystem::path recording;
   /// The resolved scenario as TOML.
   std::string scenario;
+  /// The names of the model, dataset and topology, and the nodes' roles.
   run_outline outline;
 
   // Selected scenario fields, parsed for convenience.
@@ -53,9 +55,10 @@ struct finished_run {
   progress_unit unit = progress_unit::epoch;
   /// Planned length in `unit`; 0 if the scenario gives it in another unit.
   int64_t length = 0;
-  /// Nodes that were absent at the start; unset if the availability trace is
-  /// no longer readable.
+  /// Nodes that were absent at the start; unset if the file of
+  /// `[availability]`, which says when nodes are online, is no longer readable.
   std::optional<std::set<node_id>> joining{std::in_place};
+  /// Names the primary metric, and says for which metrics higher is better.
   metric_selection selection;
 
   /// Why the run is incomplete; empty if it succeeded.
@@ -81,15 +84,15 @@ struct finished_run {
   /// The virtual_seconds and bytes_sent of summary.json, if they are
   /// extrapolated beyond the rows.
   std::map<std::string, double> extrapolated;
-  /// The guarantee of a private run, if it was computed.
+  /// The differential privacy guarantee, if it was computed.
   std::optional<double> epsilon;
   /// Whether settings changed during the run, as in a fork.
   bool has_scenario_changes = false;
   /// False for a launched program, whose model the runtime does not see.
   bool has_model = true;
 
-  /// See `run_end::excluded_nodes`. For a run that has not ended: the nodes
-  /// outside its latest view.
+  /// The nodes that were lost or have left, which the final metrics omit. For a
+  /// run that has not ended: those missing from its latest list of live nodes.
   std::vector<node_id> excluded_nodes;
 
   /// In measurement order.

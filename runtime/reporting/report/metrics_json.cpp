@@ -1,5 +1,7 @@
 // Describes a run's settings, outcome and metrics for the Python package, which
-// documents the fields in report/data.py.
+// documents the fields in report/data.py. A position numbers an evaluation, a
+// view is a change of the set of live nodes, and `target_note` says which
+// values are projected to a large simulated model.
 
 #include "runtime/reporting/report/metrics_json.hpp"
 

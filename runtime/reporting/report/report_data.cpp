@@ -1,4 +1,8 @@
-// Computes the contents of a report, which the Python package renders.
+// Computes the contents of a report, which the Python package renders. They are
+// the run's metrics, plus analyses that need its events, model or data:
+// staleness and idle time, the graph, classification metrics, a diagnosis, and
+// the time that faster hardware would save. An analysis without its inputs is
+// omitted with a remark.
 
 #include "runtime/reporting/report/report_data.hpp"
 
@@ -111,8 +115,10 @@ json_object classified_model_json(const classified_model& model) {
     {"correct", model.counts.correct()},
     {"class_names", model.class_names},
     {"classes", std::move(classes)},
-    {"macro", class_metrics_json(mean_class_metrics(model.counts, false))},
-    {"weighted", class_metrics_json(mean_class_metrics(model.counts, true))},
+    {"macro", class_metrics_json(
+                mean_class_metrics(model.counts, /*by_samples=*/false))},
+    {"weighted",
+     class_metrics_json(mean_class_metrics(model.counts, /*by_samples=*/true))},
     {"confusion", std::move(confusion)}};
 }
 

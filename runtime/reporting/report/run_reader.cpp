@@ -1,4 +1,7 @@
-// Reads a finished or partial run from its directory or its recording.
+// Reads a finished or partial run from its directory or its recording. Reports
+// and exports use the result. A position numbers an evaluation, a view is a
+// change of the set of live nodes, and the outline is a short description of
+// the run that needs neither its code nor its data.
 
 #include "runtime/reporting/report/run_reader.hpp"
 
@@ -186,6 +189,7 @@ void read_summary(const fs::path& folder, finished_run& to) {
   to.version = saved->version;
   to.arithmetic = saved->arithmetic;
   to.wall_seconds = saved->wall_seconds;
+  // A launched program keeps its model to itself, and reports no parameters.
   to.has_model = saved->number("parameters") != 0;
   to.epsilon = saved->number("epsilon");
   to.processes = std::llround(saved->number("processes").value_or(1));

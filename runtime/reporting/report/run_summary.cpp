@@ -1,4 +1,6 @@
-// The contents of summary.json.
+// Reads how a run ended, from its summary.json or from the metadata of its
+// recording. Also reads the metrics' directions: for which ones higher is
+// better.
 
 #include "runtime/reporting/report/run_summary.hpp"
 

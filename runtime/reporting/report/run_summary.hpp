@@ -13,6 +13,7 @@ class recording_file;
 
 /// The contents of summary.json.
 struct run_summary {
+  /// The exit code, error text, warnings and excluded nodes.
   run_end end;
   double wall_seconds = 0;
   /// Program and library versions; may be empty.
@@ -21,6 +22,7 @@ struct run_summary {
   std::string arithmetic;
   /// All top-level numeric fields, such as "mean_test_acc".
   std::map<std::string, double> numbers;
+  /// For which metrics higher is better.
   metric_directions directions;
 
   /// Returns a numeric field; `nullopt` if it is missing or not a number.

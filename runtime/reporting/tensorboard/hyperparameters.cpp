@@ -1,4 +1,5 @@
-// Describes a run's settings for the HParams table of TensorBoard.
+// Describes a run's settings for the HParams table of TensorBoard. In that
+// table, each run is one "session", and the "experiment" defines the columns.
 
 #include "runtime/reporting/tensorboard/hyperparameters.hpp"
 

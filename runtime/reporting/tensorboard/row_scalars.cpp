@@ -1,4 +1,7 @@
-// Converts rows of metrics to TensorBoard scalars.
+// Converts rows of metrics to TensorBoard scalars. `scalars_of` converts one
+// node's row, and `row_mean` averages the rows of one evaluation, whose
+// position is its epoch, step, round or interval. The "mean model" is the
+// average of the nodes' parameters.
 
 #include "runtime/reporting/tensorboard/row_scalars.hpp"
 
@@ -46,6 +49,8 @@ std::vector<tagged_scalar> scalars_of(const metrics_row& row,
 }
 
 void row_mean::add(const metrics_row& row, double seconds, bool trains) {
+  // The mean gets the time of the latest row, and the largest step count of the
+  // nodes that train. A server's step counts only without such a node.
   cuts_.add(row.position, seconds);
   if (trains == trains_)
     step_ = std::max(step_, row.step);

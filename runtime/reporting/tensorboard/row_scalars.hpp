@@ -30,7 +30,8 @@ std::vector<outcome_tag> outcome_tags(const metric_names& names);
 std::vector<tagged_scalar> scalars_of(const metrics_row& row,
                                       progress_unit unit);
 
-/// Averages the metrics rows of several nodes for one evaluation.
+/// Averages the metrics rows of several nodes for one evaluation. Its position
+/// is the evaluation's epoch, step, round or interval.
 class row_mean {
 public:
   /// @param trains whether the row is from a training node, whose step count

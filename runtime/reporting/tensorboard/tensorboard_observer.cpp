@@ -1,4 +1,7 @@
-// Writes TensorBoard event files during a run.
+// Writes TensorBoard event files during a run. It passes the run's events to a
+// `tensorboard_session`, which is created on first use. The mean of an
+// evaluation is written once all live nodes have reported it, so the session is
+// told of membership changes (views) and lost nodes.
 
 #include "runtime/reporting/tensorboard/tensorboard_observer.hpp"
 

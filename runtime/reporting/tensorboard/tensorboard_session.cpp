@@ -1,4 +1,7 @@
-// Writes the TensorBoard event files of one run. The header shows their layout.
+// Writes the TensorBoard event files of one run: one for its row in the HParams
+// table, one for the means over the nodes, and one per node. A position numbers
+// an evaluation. Its mean stays in `open_` until all expected nodes have
+// reported it, and `ended_` holds each node's latest position.
 
 #include "runtime/reporting/tensorboard/tensorboard_session.hpp"
 
@@ -38,7 +41,7 @@ fs::path new_file(output_directory& folder, double started) {
 
 tensorboard_session::event_directory::event_directory(fs::path path,
                                                       double started)
-  : folder(std::move(path), true, "--out", /*is_nested=*/true),
+  : folder(std::move(path), /*force=*/true, "--out", /*is_nested=*/true),
     file(new_file(folder, started), started) {}
 
 tensorboard_session::tensorboard_session(fs::path folder,

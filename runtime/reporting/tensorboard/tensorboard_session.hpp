@@ -28,7 +28,8 @@ struct tensorboard_run_info {
   /// Start of the run in Unix time.
   double started = 0;
   progress_unit unit = progress_unit::epoch;
-  /// Tells which values are projected to a target model; empty without one.
+  /// Tells which values are projected to the large model of `[target]`; empty
+  /// without one.
   std::string target_note{};
 };
 
@@ -120,7 +121,8 @@ private:
   event_directory session_;
   bool columns_described_ = false;
   std::map<std::string, std::unique_ptr<event_directory>> subdirectories_;
-  /// Pending means by position, and the last written position.
+  /// Pending means by position (the evaluation's epoch, step, round or
+  /// interval), and the last written position.
   std::map<int64_t, row_mean> open_;
   int64_t closed_ = 0;
   /// Latest completed position of each node.

@@ -1,5 +1,8 @@
 // The hypothetical improvements, such as faster links, whose time savings a
-// report measures.
+// report measures. Each is a copy of the scenario with one class of resources
+// improved, which `find_speedups` then simulates. `network.matrix` is a file of
+// latencies and bandwidths between places, and a host profile gives the hosts'
+// own costs of communication.
 
 #include "runtime/reporting/timing/improvements.hpp"
 

@@ -1,4 +1,6 @@
-// The traffic on one direction of a link with a limited capacity.
+// Computes how busy each link with a limited capacity was in a recorded run,
+// for the time breakdown of reports and the viewer. If a fork changed the
+// network, only the time after event `network.after()` counts.
 
 #include "runtime/reporting/timing/link_load.hpp"
 
@@ -64,6 +66,8 @@ private:
     if (route.duplicates
         && !delivered_.emplace(-1, event.node, event.digest).second)
       return 0;
+    // Without a simulated TCP path, only `link.bandwidth` limits the edge, and
+    // there are no packet headers.
     if (!route.uses_network)
       return static_cast<double>(event.bytes);
     // A payload for several nodes of one host crosses the network only once.
@@ -79,7 +83,8 @@ private:
   int64_t start_;
   std::map<link_id, double> bytes_;
   uint32_t cause_ = indexed_event::no_event;
-  /// The messages of `cause_` so far: receiving host or node, and digest.
+  /// The messages of `cause_` so far: the receiving host or node (the other is
+  /// -1), and the digest.
   std::set<std::tuple<int64_t, node_id, uint32_t>> delivered_;
 };
 

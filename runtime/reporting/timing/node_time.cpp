@@ -1,4 +1,6 @@
-// The parts of a node's time from its first to its last event, in seconds.
+// Splits each node's time in a recorded run into compute, transfer, latency,
+// waiting, offline and unsampled (a federated client that a round did not
+// select), for the time breakdown of reports and the viewer.
 
 #include "runtime/reporting/timing/node_time.hpp"
 

@@ -1,5 +1,8 @@
 // Rebuilds the network of a recorded run from its scenario, so that the time
-// breakdown knows the latency and links of each message.
+// breakdown knows the latency and links of each message. A fork may change the
+// network, so each object holds the settings that apply after the event
+// `after`. An edge with a `link.bandwidth` counts as one more link, numbered
+// after those of the topology.
 
 #include "runtime/reporting/timing/recorded_network.hpp"
 
@@ -46,7 +49,8 @@ bool has_undirected_graph(const recording_file& file) {
   });
 }
 
-/// Sets the latency of an edge with a trace to the trace's mean.
+/// Sets the latency of an edge with a trace (a file of measured latencies) to
+/// their mean.
 link_model with_mean_latency(link_model link) {
   link.check();
   link.read_trace();

@@ -33,7 +33,7 @@ struct speedup_table {
 /// The length and time of the original run, which must be a successful
 /// simulation whose settings never changed.
 struct measured_run {
-  /// The length of the run, in the unit that `set_length` takes.
+  /// The length of the run, in steps, or in rounds if it is federated.
   int64_t length = 0;
   double simulated_seconds = 0;
   double wall_seconds = 0;

@@ -1,4 +1,6 @@
-// The time of each node and the load of each link in a recorded run.
+// Explains where the time of a recorded run went, for reports and the viewer.
+// Combines how each node spent its time with the load of each link, and formats
+// both as JSON.
 
 #include "runtime/reporting/timing/time_breakdown.hpp"
 

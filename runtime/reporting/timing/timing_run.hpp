@@ -15,7 +15,7 @@ namespace caps {
 run_plan for_timing(run_plan plan);
 
 /// Simulates a run without outputs.
-/// @param length see `set_length`
+/// @param length in steps, or in rounds if the run is federated
 /// @param settings supplies the threads and the requests to stop
 /// @throws error if the run fails or is stopped
 run_totals time_run(run_plan plan, int64_t length,

@@ -1,4 +1,6 @@
-// Manages the runs started from the viewer, each in a child process.
+// Manages the runs started from the viewer, forks and the demo of the guided
+// tour, each in a child process. `begin` returns as soon as the new recording
+// is readable, so that the page can follow the run live.
 
 #include "runtime/reporting/viewer/background_runs.hpp"
 

@@ -1,4 +1,6 @@
-// Metrics that the viewer computes from a recording's events and snapshots.
+// Metrics that the viewer computes from a recording's events and snapshots: the
+// duration of each wait, and each peer's L2 distance from the mean of all
+// peers' parameters.
 
 #include "runtime/reporting/viewer/derived_metrics.hpp"
 

@@ -17,8 +17,8 @@ std::vector<metric_point> waiting_times(const event_index& events,
                                         const std::vector<node_spans>& spans);
 
 /// Computes "mean_distance": the L2 distance of each peer's parameters from the
-/// mean, at each position with snapshots. Subsamples the positions
-/// if there is too much to read.
+/// mean, at each epoch, step or round with snapshots. Subsamples these if there
+/// is too much to read.
 std::vector<metric_point> distances_to_mean(recording_file& file,
                                             const event_index& events);
 

@@ -1,5 +1,7 @@
-// Forks a recording in the background after event `after`, with new settings,
-// and returns the path of the new recording.
+// Starts a fork for the viewer: a new run, in a child process, that repeats a
+// recording up to event `after` and then continues with other settings. Returns
+// as soon as the new recording is readable. `plugins` holds the viewer's
+// `--plugin` and `--trust` arguments.
 
 #include "runtime/reporting/viewer/forked_run.hpp"
 

@@ -1,4 +1,6 @@
-// Authenticates viewer requests.
+// Authenticates viewer requests. A secret token in the URL keeps out other
+// local users. The checks of the Host and Origin headers keep out other
+// websites, including by DNS rebinding.
 
 #include "runtime/reporting/viewer/http_auth.hpp"
 

@@ -1,4 +1,6 @@
-// Computes statistics of each layer of a model, for the viewer.
+// Computes statistics of each layer of a model, for the viewer. A state's
+// `parts` are its named tensors. It is `exact` if it is the state at the
+// requested event, and not that of an earlier snapshot.
 
 #include "runtime/reporting/viewer/layer_statistics.hpp"
 

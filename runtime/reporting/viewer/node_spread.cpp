@@ -1,5 +1,7 @@
-// The minimum, median and maximum over nodes at each of the times of a
-// `curve_bundle`; NaN where the curve has no new point.
+// Computes the median and the band from minimum to maximum that the viewer
+// draws in place of many nodes' curves. Nodes report at different times, so
+// each point uses every node's latest value. `awaited` is set only for test and
+// validation scores, whose curve starts once all these nodes have a value.
 
 #include "runtime/reporting/viewer/node_spread.hpp"
 

@@ -1,4 +1,6 @@
-// Summarizes a recording for the viewer.
+// Summarizes a recording as JSON for the viewer: its scenario, nodes and
+// traffic per edge. The outline is the run's description in the metadata; its
+// `target_note` says which values are projected to a large simulated model.
 
 #include "runtime/reporting/viewer/run_overview.hpp"
 

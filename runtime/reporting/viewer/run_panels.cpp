@@ -1,5 +1,8 @@
 // Computes the JSON data for the viewer's timeline, graph and charts,
-// downsampled to screen resolution.
+// downsampled to screen resolution. Times are in nanoseconds. A lane is one
+// node's row in the timeline, and a span a period with one activity. An event
+// `travels` if it is a message between two nodes. ui/src/api.ts documents the
+// fields.
 
 #include "runtime/reporting/viewer/run_panels.hpp"
 
@@ -61,6 +64,7 @@ bool run_panels::read(std::chrono::nanoseconds time) {
   return more;
 }
 
+/// Returns the typical time of a step: the median time of a computation.
 int64_t run_panels::pace() const {
   std::vector<int64_t> lengths;
   for (const auto& node : spans_)
@@ -76,6 +80,7 @@ int64_t run_panels::pace() const {
   return *half;
 }
 
+/// Returns the time at which the first few steps or rounds have ended.
 int64_t run_panels::opening() const {
   if (nodes_ == 0)
     return 0;

@@ -54,7 +54,7 @@ std::filesystem::path record_tour(background_runs& runs) {
   write_file(file, tour_scenario);
   runs.begin({"--scenario", file.string(), "--out", out.string(), "--force",
               "--quiet", "--threads", "1"},
-             recording, true);
+             recording, /*until_end=*/true);
   return recording;
 }
 

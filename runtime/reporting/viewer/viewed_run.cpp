@@ -1,4 +1,7 @@
-// A finished or live recording that is open in the viewer.
+// A finished or live recording that is open in the viewer. It is opened twice,
+// for two threads: one loads the events for the timeline and charts (`panels`),
+// and the other executes debugger commands. When the merged recording of a
+// multi-process run replaces the live file, both start over.
 
 #include "runtime/reporting/viewer/viewed_run.hpp"
 

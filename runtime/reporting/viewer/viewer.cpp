@@ -70,8 +70,8 @@ std::vector<std::string> plugin_arguments(const viewer_options& options) {
   return result;
 }
 
-/// Resolves arguments to recordings. For the address of a head, records its
-/// status in a temporary recording.
+/// Resolves arguments to recordings. For the address of a head, the process
+/// that coordinates a cluster run, records its status in a temporary recording.
 class recording_locator {
 public:
   explicit recording_locator(const viewer_options& options)

@@ -46,7 +46,7 @@ class viewer_process {
 public:
   /// Starts the viewer, which prints its URL once a recording appears in `out`.
   /// @param to_stderr print the URL to standard error instead of standard
-  /// output
+  ///   output
   viewer_process(const std::filesystem::path& out, bool to_stderr);
 
   /// Keeps the viewer running after the run, until Ctrl-C.

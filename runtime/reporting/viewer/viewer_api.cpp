@@ -1,4 +1,7 @@
-// The viewer's JSON API, independent of the transport.
+// The viewer's JSON API, independent of the transport. Each endpoint validates
+// a request of the page and answers it from an open recording; ui/src/api.ts
+// documents the fields. The table of endpoints assigns each to a thread, so
+// that a slow debugger command or fork does not block the charts.
 
 #include "runtime/reporting/viewer/viewer_api.hpp"
 
@@ -157,6 +160,8 @@ json recordings_endpoint(viewer_api& api, const fields&) {
 json growth_of(viewed_run& run) {
   auto& panels = run.panels();
   const auto& events = panels.events();
+  // "edition" grows whenever the file is replaced. "pace" is the typical step
+  // time, and "opening" the end of the first few steps, both in nanoseconds.
   return {{"edition", run.generation()},
           {"state", run.state()},
           {"events", events.size()},
