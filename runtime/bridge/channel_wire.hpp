@@ -10,7 +10,8 @@ using binary_data = std::string;
 
 } // namespace caps
 
-/// The records that all kinds of Python executors use; see wire_codec.hpp.
+/// The records that all kinds of Python executors (the subprocesses that run
+/// user code) exchange with the runtime; see wire_codec.hpp.
 namespace caps::channel_wire {
 
 /// The first message to an executor; it has no reply. It passes the user's

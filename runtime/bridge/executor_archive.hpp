@@ -4,7 +4,9 @@
 
 namespace caps {
 
-/// Returns a zip archive of the Python modules that executors need.
+/// Returns a zip archive of the Python modules that executors need: the
+/// subprocesses that run a user's task, protocol or launched program. The
+/// archive is embedded in this program.
 std::string_view python_executor_archive();
 
 } // namespace caps

@@ -1,5 +1,7 @@
 // Starts the Python processes (executors) of a task as needed, and hands one to
-// a thread for each job.
+// a thread for each job. Jobs with the same affinity, a node's id, wait for the
+// same executor, whose GPU or data loader holds that node's state. Once a job
+// has lost its executor for good, later jobs of its `kind` fail at once.
 
 #include "runtime/bridge/executor_pool.hpp"
 

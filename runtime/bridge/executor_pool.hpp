@@ -15,9 +15,10 @@
 
 namespace caps {
 
-/// The executors of one Python task. A thread takes an executor from the pool
-/// for each job, such as a gradient or an evaluation. Any executor can run any
-/// job, and the pool starts executors as needed. Thread-safe.
+/// The executors of one Python task: the subprocesses that have loaded the
+/// user's model, data and loss. A thread takes an executor from the pool for
+/// each job, such as a gradient or an evaluation. Any executor can run any job,
+/// and the pool starts executors as needed. Thread-safe.
 class python_executor_pool {
 public:
   /// @param first an executor started with `config`. All later executors must

@@ -217,6 +217,7 @@ public:
       });
     on("called", &flower_client::charge_rest);
     on("answer", &flower_client::answer);
+    // Retained state survives if the client is evicted without a crash.
     declared_state().add("state", state_, {.retained = true});
     declared_state().add("simulation", state_simulation_, {.retained = true});
   }
@@ -230,7 +231,8 @@ private:
     double steps_min = 0;
   };
 
-  /// Starts the next request that has not expired, if any.
+  /// Starts the next request that has not expired, if any. `occupy` keeps the
+  /// node busy for a simulated time, and then calls the named handler.
   void call_app() {
     std::erase_if(queue_, [this](const queued_request& queued) {
       return queued.request.values.scalar("expires")

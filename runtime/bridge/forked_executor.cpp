@@ -1,5 +1,7 @@
 // Starts Python subprocesses (executors) by forking them from a server that has
-// already imported PyTorch.
+// already imported PyTorch. The server reports each executor's process id, and
+// later its exit status, on `reports_`. Closing the pipe `lifeline_` kills the
+// executor's process group, so no executor outlives this process.
 
 #include "runtime/bridge/forked_executor.hpp"
 

@@ -16,11 +16,12 @@
 
 namespace caps {
 
-/// One call of a method of a Python protocol. The node lives in this process,
-/// so the running method sends requests to read the node's tensors and to
-/// perform operations. The caller makes these available with `bind` and
-/// `define`, and `run` answers the requests. The Python side is `NodeLink` in
-/// _executor/protocols/node_link.py.
+/// One call of a method of a Python protocol, which runs in a subprocess (the
+/// executor). Tensors pass through shared memory (the arena). The node lives in
+/// this process, so the running method sends requests to read the node's
+/// tensors and to perform operations. The caller makes these available with
+/// `bind` and `define`, and `run` answers the requests. The Python side is
+/// `NodeLink` in _executor/protocols/node_link.py.
 ///
 /// Python gets a copy of a value when it first reads it, so it cannot corrupt a
 /// tensor that other nodes share. If Python modifies the copy in place, the
@@ -96,7 +97,8 @@ public:
   tensors(const std::vector<protocol_wire::place>& sources);
   named_values values(const std::vector<protocol_wire::named_place>& sources);
 
-  /// Sets these fields of `protocol_wire::call_method`.
+  /// Sets the class's options as JSON, the seed of Python's random generators,
+  /// and whether the method returns named values.
   void prepare(std::string options, uint64_t seed, bool returns);
 
   /// Calls the method, and returns its result.

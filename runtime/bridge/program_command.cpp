@@ -10,6 +10,8 @@ namespace caps {
 
 void program_command::describe(option_visitor& visitor) {
   visitor.code_file("script", script_, "the Python file to run");
+  // The scenario stores the script's digest, so that `check` can tell whether
+  // the script has changed since.
   digest_.describe(visitor, "script_digest", "protocol.script", script_);
   visitor.entry_point("module", module_,
                       "a module to run instead of a script, as with python -m");

@@ -10,10 +10,11 @@
 
 namespace caps {
 
-/// What follows `python` on a command line: a script or a module, and its
-/// arguments.
+/// The program that `caps_runtime launch` simulates, as it would follow
+/// `python` on a command line: a script or a module, and its arguments.
 class program_command {
 public:
+  /// Declares its keys of the scenario's [protocol] table.
   void describe(option_visitor& visitor);
 
   /// Whether none of its keys is set.

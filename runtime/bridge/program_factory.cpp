@@ -1,5 +1,7 @@
 // The options, Python processes and warnings that the protocols of
-// `caps_runtime launch` have in common.
+// `caps_runtime launch` have in common. That command simulates an unmodified
+// `torch.distributed` script or Flower app. `for_execution` makes the copy of a
+// factory that one run uses, with the state that its nodes share.
 
 #include "runtime/bridge/program_factory.hpp"
 

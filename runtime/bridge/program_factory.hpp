@@ -24,6 +24,8 @@ class program_factory : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override;
   used_settings uses(const exchange_plan&) const override;
+  /// Returns the copy that one run uses, with fresh state for its nodes to
+  /// share.
   std::shared_ptr<const protocol_factory> for_execution() const final;
 
   /// Returns a copy that tells each program which nodes share its host.

@@ -1,5 +1,8 @@
 // Executes the commands of a launched program, such as a rank of a
-// `torch.distributed` script, on its simulated node.
+// `torch.distributed` script, on its simulated node. The program runs in a
+// Python subprocess, and blocks only in the command "wait". Each `execute`
+// returns whether the next command can follow at once. `occupy` keeps the node
+// busy for a simulated time.
 
 #include "runtime/bridge/program_role.hpp"
 

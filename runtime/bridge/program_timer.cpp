@@ -1,5 +1,7 @@
 // Converts the work of a script or Flower app under `caps_runtime launch` to
-// simulated time.
+// simulated time. The time is modeled from FLOPs or from steps, or else it is
+// the measured CPU time. `recorded_` holds the times of the original run, which
+// a replay uses instead of measuring again.
 
 #include "runtime/bridge/program_timer.hpp"
 

@@ -54,9 +54,9 @@ struct run_program {
 
 // -- operations ---------------------------------------------------------------
 
-/// An all-reduce of the slot "sum".
+/// A ring all-reduce of the slot "sum". A slot is a named tensor of a call.
 struct ring {
-  /// The fields of `ring_position`.
+  /// This rank's index in the ring, the ring's size, and its two neighbors.
   int64_t rank = 0;
   int64_t size = 0;
   node_id predecessor = 0;

@@ -1,5 +1,6 @@
 // Reads the declarations of a user's Python protocol or compressor class, and
-// calls its methods.
+// calls its methods. The class lives in a Python subprocess (the executor),
+// which instantiates it with the values of the scenario's options.
 
 #include "runtime/bridge/protocol_class.hpp"
 
@@ -87,6 +88,8 @@ parameter_shapes(const parameter_layout* layout) {
 /// Returns the seed of Python's random generators for one call. The seed is not
 /// drawn from the node's stream, because it must be the same if the runtime
 /// repeats a call of `message`, for example after restoring a snapshot.
+/// `position` identifies the call within the run, such as by its step and
+/// neighbor.
 uint64_t seed_of_call(const method_call& call, const node_context& node,
                       std::initializer_list<int64_t> position) {
   auto seed = derive_seed(node.shared_seed("python"), node.id(), call.method());
@@ -172,6 +175,8 @@ std::vector<communication_mode> protocol_class::modes() const {
   return result;
 }
 
+/// Returns how each message field grows with the model, so that traffic can be
+/// projected to the large model of `[target]`.
 std::vector<field_size> protocol_class::field_sizes() const {
   std::shared_ptr<const protocol_class> code = clone();
   std::vector<field_size> result;
@@ -238,19 +243,20 @@ named_values protocol_class::invoke(method_call& call, uint64_t seed,
 
 void protocol_class::run(method_call& call, const node_context& node,
                          std::initializer_list<int64_t> position) const {
-  invoke(call, seed_of_call(call, node, position), false, id_if_peer(node));
+  invoke(call, seed_of_call(call, node, position), /*returns=*/false,
+         id_if_peer(node));
 }
 
 named_values
 protocol_class::message(method_call& call, const node_context& node,
                         std::initializer_list<int64_t> position) const {
-  return invoke(call, seed_of_call(call, node, position), true,
+  return invoke(call, seed_of_call(call, node, position), /*returns=*/true,
                 id_if_peer(node));
 }
 
 void protocol_class::validate(const node_setting& node) const {
   if (overrides("validate"))
-    inspect("validate", node, false);
+    inspect("validate", node, /*returns=*/false);
 }
 
 named_values protocol_class::inspect(const std::string& method,
@@ -268,7 +274,8 @@ named_values protocol_class::inspect(const std::string& method,
     .learning_rate = node.learning_rate,
     .shapes = parameter_shapes(node.layout)});
   try {
-    return attributed(name_, method, [&] { return invoke(call, 0, returns); });
+    return attributed(name_, method,
+                      [&] { return invoke(call, /*seed=*/0, returns); });
   } catch (const error& e) {
     throw input_error(e.what());
   }

@@ -59,7 +59,9 @@ public:
     return instance_.capabilities;
   }
 
-  /// Returns the `model_function::locator` of a method.
+  /// Returns the bytes with which a task's executor can import this class and
+  /// find `method`, to run it on the node's model. See
+  /// `model_function::locator`.
   std::string locate(const std::string& method) const;
 
   /// The state that an attribute of the instance declares.
@@ -68,7 +70,8 @@ public:
   /// The attribute "modes".
   std::vector<communication_mode> modes() const;
 
-  /// The declared sizes. Their functions may outlive this object.
+  /// How each message field grows with the model, for projecting traffic to the
+  /// large model of `[target]`. The functions may outlive this object.
   std::vector<field_size> field_sizes() const;
 
   /// Whether the class overrides a method of its base class.

@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
-/// The records that the runtime exchanges with the executor of a Python
-/// protocol or compressor; see wire_codec.hpp. A request goes from the runtime
-/// to the executor, and declares the type of its answer as `reply`. An
+/// The records that the runtime exchanges with the executor (Python subprocess)
+/// of a protocol or compressor; see wire_codec.hpp. A request goes from the
+/// runtime to the executor, and declares the type of its answer as `reply`. An
 /// operation goes the other way, and declares that type as `result`.
 namespace caps::protocol_wire {
 
@@ -78,7 +78,8 @@ struct load {
 /// A `caps_runtime.State`.
 struct state_field {
   std::string name{};
-  /// Empty if it starts as `value`.
+  /// "weights", "buffers", "zeros" or "empty"; an empty string if it starts as
+  /// the scalar `value`.
   std::string initial{};
   double value = 0;
   bool per_neighbor = false;
@@ -110,6 +111,7 @@ struct optimizer {
   bool operator==(const optimizer&) const = default;
 };
 
+/// How a message field grows with the model, for the large model of `[target]`.
 struct field_size {
   std::string name{};
   /// "fixed", "proportional" or "function".
@@ -220,7 +222,7 @@ struct function_locator {
 
 // -- the arguments of methods -------------------------------------------------
 
-/// A contiguous tensor in the shared arena.
+/// A contiguous tensor in the arena, the memory that both processes share.
 struct place {
   at::ScalarType dtype{};
   std::vector<int64_t> shape{};
@@ -532,6 +534,8 @@ struct mean_of_values {
 
 // -- the operations of role_node.py -------------------------------------------
 
+/// The handler to call when an operation completes, and the values that it gets
+/// back.
 struct continuation {
   std::string handler{};
   std::vector<named_place> kept{};

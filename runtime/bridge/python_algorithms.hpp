@@ -5,7 +5,9 @@
 #include <memory>
 #include <utility>
 
-// The C++ protocol interfaces, implemented by calls of a Python class.
+// The shared code of the adapters that run a user's Python `PeerProtocol` or
+// `FederatedProtocol`. Each implements a C++ algorithm interface by calling the
+// Python class's methods in a subprocess.
 
 namespace caps {
 

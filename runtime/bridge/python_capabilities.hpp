@@ -7,7 +7,9 @@
 namespace caps {
 
 /// Overrides the capabilities of a protocol factory with those that a Python
-/// class declares. An undeclared capability keeps the default of `Factory`.
+/// class declares. A capability tells planning which features the protocol
+/// supports or needs; see actors/protocols/capabilities.md. An undeclared
+/// capability keeps the default of `Factory`.
 template <class Factory>
 class python_capabilities : public Factory {
 public:

@@ -1,5 +1,8 @@
 // Runs federated protocols that are written in Python: subclasses of
-// `caps_runtime.Protocol` that declare `group = "clients"`.
+// `caps_runtime.Protocol` that declare `group = "clients"`. The class's
+// handlers run in a Python subprocess. `call.define` offers them an operation,
+// such as sampling clients or uploading, which C++ then performs. A passive
+// node, here a client or site, only serves the requests of others.
 
 #include "actors/protocols/groups/clients/federated_factory.hpp"
 #include "actors/protocols/groups/clients/hierarchy.hpp"

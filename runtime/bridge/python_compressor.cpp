@@ -1,4 +1,6 @@
-// Lets a user's subclass of `caps_runtime.Compressor` act as a compressor.
+// Lets a user's subclass of `caps_runtime.Compressor` act as a compressor. Its
+// methods run in a Python subprocess. A compressed message carries the id of
+// its format in `seed`, by which the receiver finds the decoder.
 
 #include "runtime/bridge/python_compressor.hpp"
 
@@ -22,8 +24,9 @@ at::Tensor call_codec(const protocol_class& code, const char* method,
   method_call call{method, method_call::access::read_only, at::kCPU};
   call.bind("the compressor's input", [&] { return input; });
   call.add_argument(protocol_wire::compressor_input{numel, type});
-  return attributed(code.name(), method,
-                    [&] { return code.invoke(call, seed, true)["result"]; });
+  return attributed(code.name(), method, [&] {
+    return code.invoke(call, seed, /*returns=*/true)["result"];
+  });
 }
 
 /// Returns the id by which a receiver finds the decoder of a message. It is
@@ -82,10 +85,10 @@ public:
     code_->describe_options(visitor);
     // Register the decoder, which receivers look up by the format's id.
     configured_ = code_->clone();
-    auto decode
-      = [code = configured_](const auto& bytes, int64_t numel, auto type) {
-          return call_codec(*code, "decompress", bytes, numel, type, 0);
-        };
+    auto decode = [code = configured_](const auto& bytes, int64_t numel,
+                                       auto type) {
+      return call_codec(*code, "decompress", bytes, numel, type, /*seed=*/0);
+    };
     set_external_format(format_of(*configured_),
                         {.decode = decode,
                          .field_sizes = configured_->field_sizes(),

@@ -1,5 +1,8 @@
 // Sends requests to one Python process that has loaded the user's task (model,
-// data and loss).
+// data and loss). Vectors pass through a heap in shared memory, so requests
+// name them by offset. A `part` is a subset of the model's parameters, such as
+// a server's slice; `scatter` and `gather` convert between it and the whole
+// vector.
 
 #include "runtime/bridge/python_executor.hpp"
 

@@ -41,9 +41,10 @@ inline task_wire::place wire_place(const shared_vector& vector) {
   return {vector.tensor.scalar_type(), vector.tensor.numel(), vector.offset};
 }
 
-/// One executor that has loaded the user's task. This class sends it requests,
-/// and places their vectors in the shared heap. Not thread-safe; threads get
-/// exclusive use of an executor from `python_executor_pool`.
+/// One executor: a Python subprocess that has loaded the user's task (model,
+/// data and loss). This class sends it requests, and places their vectors in
+/// the shared heap. Not thread-safe; threads get exclusive use of an executor
+/// from `python_executor_pool`.
 class python_executor {
 public:
   /// Starts the process and waits until it has loaded the task. Throws like
@@ -82,8 +83,9 @@ public:
   /// Tells the process to exit, without waiting.
   void close() noexcept { channel_.close(); }
 
-  /// The optimizer structure that this executor last received or returned, if
-  /// known. A request omits `optimizer_input::structure` if it is the same.
+  /// The optimizer structure (its state without the tensors' values, as JSON)
+  /// that this executor last received or returned, if known. A request omits
+  /// `optimizer_input::structure` if it is the same.
   std::optional<std::string> last_structure;
 
   /// The sizes and dtypes of the state vectors that the last new optimizer
@@ -111,7 +113,8 @@ public:
   heap_model copy_of(const at::Tensor& weights,
                      const at::Tensor& buffers) const;
 
-  /// Whether `part` has all parameters of the model.
+  /// Whether `part` has all parameters of the model. It may instead be a
+  /// subset, such as a server's slice.
   bool is_whole(const parameter_layout& part) const noexcept {
     return part.entries().size() == description_.parameters.size();
   }

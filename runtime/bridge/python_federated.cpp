@@ -1,4 +1,6 @@
-// Runs a user's subclass of `caps_runtime.FederatedProtocol`.
+// Runs a user's subclass of `caps_runtime.FederatedProtocol`. Each overridden
+// method is called in a Python subprocess. The last argument of `run` and
+// `message`, such as the round, seeds Python's random generators for that call.
 
 #include "runtime/bridge/python_algorithms.hpp"
 
@@ -79,6 +81,8 @@ public:
     return code_->message(call, server.context(), {server.round()});
   }
 
+  /// An empty correction means plain local steps, which need no call of the
+  /// protocol. `nullopt` makes the runtime call `local_step` for every step.
   std::optional<step_correction>
   correction(const federated_client&) const override {
     if (code_->overrides("local_step"))

@@ -1,5 +1,8 @@
 // Holds one node's state of a task's torch.optim optimizer, and passes it to a
-// Python process for each step.
+// Python process for each step. Any of the task's processes (executors) can
+// thus take the step, or repeat it after a crash. The state consists of flat
+// vectors, and a `structure`: JSON with everything else. `is_plain` means that
+// a step is exactly w - lr * g.
 
 #include "runtime/bridge/python_optimizer.hpp"
 

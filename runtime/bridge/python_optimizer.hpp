@@ -8,9 +8,9 @@
 #include <memory>
 #include <string>
 
-// A task's torch.optim optimizers, which step in its executors. Their state
-// stays in this process and is passed with each request; see
-// _executor/optimization/optimizers.py.
+// A task's torch.optim optimizers, which step in its executors (Python
+// subprocesses). Their state stays in this process and is passed with each
+// request; see _executor/optimization/optimizers.py.
 
 namespace caps {
 

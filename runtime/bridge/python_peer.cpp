@@ -1,4 +1,7 @@
-// Runs a user's subclass of `caps_runtime.PeerProtocol`.
+// Runs a user's subclass of `caps_runtime.PeerProtocol`. Its methods are called
+// in a Python subprocess. `bind` lets a method access a tensor of the node, and
+// `define` offers it an operation that C++ performs. The last argument of `run`
+// and `message` seeds Python's random generators for that call.
 
 #include "runtime/bridge/python_algorithms.hpp"
 

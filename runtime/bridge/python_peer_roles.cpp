@@ -1,4 +1,7 @@
-// Python protocols whose group is "neighbors" or "ring".
+// Runs the subclasses of `caps_runtime.Protocol` whose `group` is "neighbors"
+// (exchanges along the topology) or "ring" (all-reduce). Each has a factory,
+// which declares options and costs, and a role, which offers the group's
+// operations to the Python handlers.
 
 #include "actors/protocols/groups/dynamic_groups.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
@@ -54,8 +57,9 @@ protected:
   role_class code_;
 };
 
-/// Warns, once per run, that no message was compressed. A new membership view
-/// may reset the codec, so the warning is omitted after a view change.
+/// Warns, once per run, that no message was compressed. A change of membership
+/// (a view after view 0) may clear the codec's state, so the warning is then
+/// omitted.
 void warn_of_unused_codec(node_context& node, std::string_view operations) {
   if (node.id() == 0 && node.view().value_or(0) == 0)
     node.degrade(fmt::format(
@@ -81,6 +85,8 @@ public:
   }
 
 private:
+  /// In the mode "async", a neighbor may start an exchange at any time. The
+  /// class's method `answer_neighbor` then supplies this node's values.
   neighbor_options with_answer(neighbor_options options) {
     options.answer = [this](node_id to) {
       event request;

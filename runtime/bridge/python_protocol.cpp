@@ -1,4 +1,7 @@
-// Loads a protocol that is written in Python as a `protocol_factory`.
+// Loads a protocol that is written in Python as a `protocol_factory`. A Python
+// subprocess imports the class, whose base class or `group` (its `kind`)
+// selects the C++ adapter. The digest is the SHA-256 of its code, which a
+// scenario may pin.
 
 #include "runtime/bridge/python_protocol.hpp"
 

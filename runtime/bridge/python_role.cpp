@@ -1,4 +1,8 @@
-// Runs the handlers of a user's `caps_runtime.Protocol` on one node.
+// Runs the handlers of a user's `caps_runtime.Protocol` on one node. Each
+// handler is one call into a Python subprocess, during which it starts
+// operations such as training or sending. This base class also ends runs that
+// would hang: an idle node, or handlers that never count a step. A view is a
+// change of the set of live nodes, and a passive node only serves others.
 
 #include "runtime/bridge/python_role.hpp"
 
@@ -49,7 +53,7 @@ python_role::python_role(node_context& node, const role_class& code,
 
 void python_role::declare_state(const std::string& attribute) {
   auto fields = code_.code().state(attribute);
-  state_ = {fields, false};
+  state_ = {fields, /*per_neighbor=*/false};
   auto policy = [this](std::optional<bool> is_copied) {
     return state_policy{.copied_on_join = is_copied,
                         .retained = setup_.retains_state};

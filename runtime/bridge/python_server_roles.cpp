@@ -1,4 +1,7 @@
-// Python protocols whose group is "servers".
+// Runs the subclasses of `caps_runtime.Protocol` whose `group` is "servers":
+// workers with parameter servers, each of which holds one slice of the
+// parameters. `offer_group` defines the operations, such as pull and push, that
+// the Python handlers can ask C++ to perform.
 
 #include "actors/protocols/groups/dynamic_groups.hpp"
 #include "runtime/bridge/python_capabilities.hpp"

@@ -1,5 +1,6 @@
 // Loads a user's PyTorch model, data and loss (a task) in Python subprocesses,
-// which compute its gradients and evaluations for all nodes.
+// which compute its gradients and evaluations for all nodes. These subprocesses
+// are called executors. Vectors pass to them through a heap in shared memory.
 
 #include "runtime/bridge/python_task.hpp"
 
@@ -268,6 +269,8 @@ loaded_task start_python_task(const scenario& scenario) {
   // The samples stay in Python, so the datasets hold only their metadata.
   remote_dataset::requests requests;
   requests.batches = std::bind_front(&python_task::batches, model);
+  // With `node_sizes`, each node's samples may exist only on its own host, and
+  // are loaded on first use.
   if (!scenario.node_sizes.empty())
     requests.load_node = std::bind_front(&python_task::load_node, model);
   auto& data = result.data;

@@ -1,4 +1,6 @@
-// The training requests of a Python task. The other end is
+// Computes a node's gradients, and runs its consecutive local steps, in a
+// Python subprocess (an executor) that has loaded the user's task. Vectors pass
+// through a heap in shared memory. The other end is
 // _executor/tasks/training.py.
 
 #include "runtime/bridge/python_training.hpp"
@@ -32,7 +34,8 @@ struct batch_origin {
     if (node < 0)
       return;
     common.node = node;
-    // Each executor builds a private dataset itself, and must get the same one.
+    // A private dataset exists only on its node's host. Each executor builds it
+    // itself, and must get the same one.
     if (data->is_private())
       common.data_digest = data->load_node(node).digest;
     if (data->loading().lookahead > 0 || data->is_stream(node))
@@ -206,8 +209,9 @@ public:
   }
 
 private:
-  /// Places the model, the optimizers' state and the correction terms in the
-  /// shared heap, for the session's first request.
+  /// Places the model, the optimizers' state and the correction terms
+  /// (FedProx's `center` and `mu`, SCAFFOLD's `drift`) in the shared heap, for
+  /// the session's first request.
   task_wire::session_start start() {
     auto& heap = executor_.heap();
     copy_ = executor_.copy_of(tensors_.weights, tensors_.buffers);
@@ -355,6 +359,8 @@ void train_in_executor(python_executor_pool& pool,
                        const training_request& request) {
   batch_origin origin{request.data, request.node};
   origin.prefer_device(pool, request.node, tensors);
+  // The node may not need a speculative result, so it has a kind of its own,
+  // whose failure does not affect other jobs.
   pool.run(request.is_speculative ? "train ahead" : "train", origin.affinity,
            [&](python_executor& executor) {
              python_session session{executor, model, tensors, request, origin};

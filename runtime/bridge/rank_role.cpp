@@ -1,4 +1,7 @@
-// Runs one rank of a `torch.distributed` script on a simulated node.
+// Runs one rank of a `torch.distributed` script on a simulated node. This is
+// the protocol behind `caps_runtime launch` for such scripts. The script runs
+// in a Python subprocess, and its collectives become messages on the simulated
+// network. A call's `key` is the same on all ranks that take part.
 
 #include "runtime/bridge/program_command.hpp"
 #include "runtime/bridge/program_role.hpp"

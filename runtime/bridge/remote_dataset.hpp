@@ -19,13 +19,16 @@ class remote_dataset final : public dataset {
 public:
   /// Requests to an executor; empty for the test split.
   struct requests {
-    /// Empty unless the samples are private.
+    /// Loads a node's samples. Empty unless they are private, that is, may
+    /// exist only on that node's host.
     std::function<node_data_summary(int64_t)> load_node;
+    /// Runs a node's sampler or stream for one pass over its samples.
     std::function<batch_list(int64_t, std::span<const int64_t>, int64_t)>
       batches;
   };
 
   /// @param split "train" or "test"
+  /// @param origin names the data's source in errors
   remote_dataset(const task_wire::description& description, std::string split,
                  std::string origin, requests executor = {})
     : split_(std::move(split)), origin_(std::move(origin)),

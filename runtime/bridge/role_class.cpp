@@ -1,4 +1,7 @@
 // Reads the declarations of a user's subclass of `caps_runtime.Protocol`.
+// Planning needs its optimizers, message fields, memory and communication
+// costs. Memory is counted in vectors of the model's size. The optimizer with
+// the key "outer" is the one that a task may supply instead.
 
 #include "runtime/bridge/role_class.hpp"
 

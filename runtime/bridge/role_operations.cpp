@@ -1,5 +1,7 @@
 // The operations that every node of a Python protocol has, such as `node.train`
-// and `node.send`.
+// and `node.send`. `define` and `define_query` offer them to one call of a
+// Python handler, which runs in a subprocess. An operation's `then` names the
+// handler that gets its result.
 
 #include "runtime/bridge/role_operations.hpp"
 
@@ -20,9 +22,9 @@ bool withholds_time(node_context& node) {
          && node.privacy()->config().mode == privacy_mode::server;
 }
 
-/// Returns whether the node can send to `peer`. With membership views, a
-/// neighbor may have left. Without them, an unreachable peer is a bug in the
-/// protocol, and this function throws.
+/// Returns whether the node can send to `peer`. With elastic membership
+/// (`view()` is set), a neighbor may have left. Without it, an unreachable peer
+/// is a bug in the protocol, and this function throws.
 bool reaches(const dynamic_role& owner, node_id peer) {
   if (!owner.peers().is_reachable(peer) && !owner.node().view())
     throw error(fmt::format("node {} is not a neighbor of node {}", peer,

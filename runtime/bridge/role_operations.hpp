@@ -8,7 +8,8 @@
 
 namespace caps {
 
-/// Converts an argument of the current operation of `call`.
+/// Converts the `then` argument of the current operation of `call`: the handler
+/// that will get the result, and the values kept for it.
 continuation continuation_of(method_call& call,
                              const protocol_wire::continuation& then);
 

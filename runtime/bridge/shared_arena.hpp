@@ -6,8 +6,9 @@
 
 namespace caps {
 
-/// A memory file through which tensors pass to and from a Python executor. It
-/// grows as either process needs it. Not thread-safe.
+/// A memory file through which tensors pass to and from the Python subprocess
+/// (executor) of a protocol or compressor. It grows as either process needs it.
+/// Not thread-safe.
 class shared_arena {
 public:
   /// @param name labels the file in /proc

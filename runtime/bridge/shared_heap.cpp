@@ -1,5 +1,7 @@
 // Allocates vectors in a memory file that all Python processes of a task map,
-// so that requests need not copy them.
+// so that requests need not copy them. `input` and `output` return a vector
+// itself if it is already in the heap. `shared_allocation` makes that the usual
+// case, by routing all LibTorch allocations of the model's size here.
 
 #include "runtime/bridge/shared_heap.hpp"
 

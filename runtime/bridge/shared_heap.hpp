@@ -20,9 +20,9 @@ struct shared_vector {
   int64_t offset = 0;
 };
 
-/// Allocates vectors in a memory file that all executors of a task map, so that
-/// a request can name a vector by its offset instead of copying it. The other
-/// end is _executor/transport/heap.py.
+/// Allocates vectors in a memory file that all executors (Python subprocesses)
+/// of a task map, so that a request can name a vector by its offset instead of
+/// copying it. The other end is _executor/transport/heap.py.
 ///
 /// The file is not in /dev/shm, whose size containers limit. It grows by
 /// segments, and no vector spans two of them. Freed blocks are reused, because

@@ -9,7 +9,8 @@
 #include <variant>
 #include <vector>
 
-/// The requests to the executor of a task, and its replies; see wire_codec.hpp.
+/// The requests to the executor of a task (a Python subprocess with the user's
+/// model, data and loss), and its replies; see wire_codec.hpp.
 ///
 /// A request refers to a vector by its byte offset in the `shared_heap`, and to
 /// a parameter by its index in `description::parameters`. P and B are the
@@ -33,7 +34,8 @@ struct settings {
   std::string entry_point{};
   /// Keyword arguments of the entry point, in JSON.
   std::string options{};
-  /// The number of samples of each node if they are private, else empty.
+  /// The number of samples of each node if the data is private, that is, may
+  /// exist only on the node's host. Otherwise empty.
   std::vector<int64_t> node_sizes{};
   bool drop_last = false;
   int64_t accumulation_steps = 1;
@@ -85,7 +87,7 @@ struct split_description {
   std::optional<at::Tensor> labels{};
 };
 
-/// The fields of `loading_options`.
+/// How the task's data loader forms batches; see `loading_options`.
 struct loader_description {
   bool has_sampler = false;
   bool has_batch_sampler = false;
@@ -94,13 +96,15 @@ struct loader_description {
   bool shares_stream = false;
 };
 
-/// The fields of `task_optimizer` and `optimizer`.
+/// A task's torch.optim optimizer; see `task_optimizer` and `optimizer`.
 struct optimizer_description {
   std::string name{};
+  /// The base learning rate.
   double rate = 1;
   bool is_plain = false;
   /// `Task.scheduler_interval`, if there is a scheduler.
   std::optional<std::string> interval{};
+  /// The size of its state, in vectors of shape [P].
   double state_vectors = 0;
   std::vector<std::string> state_names{};
   bool couples_tensors = false;
@@ -156,7 +160,7 @@ struct load_node {
   int64_t node = 0;
 };
 
-/// The fields of `batch_list`.
+/// The samples of all batches in order, and the index at which each batch ends.
 struct epoch_batches {
   std::vector<int64_t> samples{};
   std::vector<int64_t> ends{};
@@ -337,7 +341,7 @@ struct training_batch {
   std::optional<uint64_t> data_digest{};
 };
 
-/// The fields of `step_request`.
+/// One step, which may accumulate several batches; see `step_request`.
 struct training_step {
   std::vector<training_batch> batches{};
   int64_t number = 0;
@@ -402,6 +406,7 @@ struct session_start {
   /// The center and strength of FedProx's proximal term; see `step_correction`.
   std::optional<place> center{};
   double mu = 0;
+  /// SCAFFOLD's control variates.
   std::optional<place> drift{};
 };
 

@@ -1,5 +1,7 @@
 // Encodes and decodes the messages between the runtime and its Python
-// subprocesses.
+// subprocesses. A message is the name of a plain struct, followed by its fields
+// in order. This file handles the basic types; the header handles containers
+// and structs. Both ends are on one host, so numbers have its byte order.
 
 #include "runtime/bridge/wire_codec.hpp"
 
