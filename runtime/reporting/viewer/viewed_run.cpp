@@ -92,12 +92,15 @@ void viewed_run::reset_debugger() {
 
 bool viewed_run::refresh_debugger() {
   auto marks = debugger_->commands.marks();
+  auto breakpoints = debugger_->commands.breakpoints();
   auto polled = debugger_recording_.poll();
   if (polled != live_recording::poll_result::unchanged) {
     // The debugger's caches refer to the old file contents.
     reset_debugger();
-    if (polled == live_recording::poll_result::appended)
+    if (polled == live_recording::poll_result::appended) {
       debugger_->commands.marks() = std::move(marks);
+      debugger_->commands.breakpoints() = std::move(breakpoints);
+    }
   }
   return debugger_recording_.is_live();
 }

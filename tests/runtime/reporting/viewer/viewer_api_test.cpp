@@ -261,6 +261,7 @@ TEST_CASE_METHOD(fixture, "a live run is followed to its end", "[viewer_api]") {
   CHECK(ask("run", "{}")["events"] == 21);
   CHECK(ask("command", R"({"event": 21, "line": "step"})")["position"] == 21);
   ask("command", R"({"event": 20, "line": "mark here"})");
+  ask("command", R"({"event": 20, "line": "break sequence = 30"})");
   run.exec("INSERT INTO event SELECT * FROM later");
   auto& seen = api->run(0);
   CHECK(seen.load_more() == viewed_run::progress::reading);
@@ -269,6 +270,8 @@ TEST_CASE_METHOD(fixture, "a live run is followed to its end", "[viewer_api]") {
   CHECK(ask("moment", R"({"event": 38})")["event"] == 38);
   seen.refresh_debugger();
   CHECK(ask("command", R"({"event": 21, "line": "step"})")["position"] == 22);
+  CHECK(ask("command", R"({"event": 0, "line": "continue"})")["position"]
+        == 30);
   // The WAL file is merged once all readers have closed the recording.
   run.exec("INSERT INTO meta VALUES('ended', '{}')");
   std::thread writer{[&] {
