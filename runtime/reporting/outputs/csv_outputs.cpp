@@ -11,6 +11,7 @@
 #include "messages/base/options.hpp"
 #include "runtime/reporting/outputs/csv_file.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -70,7 +71,8 @@ void add_views_csv(observers& all, const std::filesystem::path& file) {
       "{},{},{},{},{},{},{},\"{}\"\n", view.number,
       to_text(to_seconds(view.time)), to_text(to_seconds(view.happened)),
       to_text(to_seconds(view.caused)), view.from_step, view.live_nodes.size(),
-      fmt::join(view.live_nodes, " "), view.cause));
+      fmt::join(view.live_nodes, " "),
+      boost::replace_all_copy(view.cause, "\"", "\"\"")));
   });
 }
 
