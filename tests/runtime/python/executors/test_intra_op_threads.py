@@ -119,4 +119,4 @@ def test_the_viewer_reexecutes_only_with_the_count_of_its_first_run(recorded):
         assert "exact mode on" in enable_exact_mode(0)
         with pytest.raises(HTTPError) as refusal:
             enable_exact_mode(1)
-        assert b"view it alone" in refusal.value.read()
+        assert b"open it alone in the viewer" in refusal.value.read()
