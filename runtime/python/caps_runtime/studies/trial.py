@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import csv
 import difflib
+import glob
 import hashlib
 import io
 import math
@@ -20,6 +21,7 @@ from .. import _files
 from .._errors import DataError, InputError
 from .definition import Cell, Study, Table, is_evaluated
 from .program import Queries
+from .source import tomllib
 from .target_cost import cost_of_target
 from .text import shortest
 
@@ -140,7 +142,8 @@ class TrialFiles:
     def restore(self, trial: Trial, scenario: str) -> None:
         """Load the results that the trial's directory holds from an earlier invocation.
 
-        They are ignored if the resolved `scenario` or its Python code has changed since.
+        They are ignored if the resolved `scenario` or its Python code has changed since. If a
+        plugin or a data file is newer than the results, they get a warning.
 
         Raises:
             InputError: The summary lacks the study's metric.
@@ -163,6 +166,10 @@ class TrialFiles:
             or trial.position >= (outcome.ended_at or trial.length)
         ):
             trial.outcome = outcome
+            outcome.warnings[:0] = [
+                f"this result is from before {file} was modified; to run again, use a new --out"
+                for file in _newer_inputs(scenario, trial.folder / "summary.json")[:1]
+            ]
 
     def is_resumable(self, trial: Trial) -> bool:
         """Return whether a trial's run was killed or interrupted. Raises like `restore`."""
@@ -245,6 +252,21 @@ def _has_code_changed(run: Path) -> bool:
         except (DataError, OSError, ValueError):
             return True
     return False
+
+
+def _newer_inputs(scenario: str, result: Path) -> list[str]:
+    """Return the plugins and data files of a resolved scenario that were modified after `result`.
+
+    A run keeps no digest of these files. Their times also change when they are merely copied, so a
+    newer file is no reason to discard a result.
+    """
+    tables = tomllib.loads(scenario)
+    values = [*tables.get("plugins", {}).get("load", []), *tables.get("data", {}).values()]
+    # A resolved scenario has absolute paths, in which "{node}" stands for each node's id.
+    paths = [value for value in values if isinstance(value, str) and os.path.isabs(value)]
+    files = (file for path in paths for file in glob.glob(glob.escape(path).replace("{node}", "*")))
+    ended = os.path.getmtime(result)
+    return sorted(file for file in files if os.path.isfile(file) and os.path.getmtime(file) > ended)
 
 
 def _text_or_nothing(file: Path) -> str:

@@ -330,6 +330,16 @@ def test_runs_of_python_objects_are_reused_until_their_code_changes(empty):
     assert "[3.5, 1.0]" in run_script(doubled, NET.replace("2", "4"))
 
 
+def test_a_result_that_is_older_than_its_data_gets_a_warning(empty):
+    data = Path("table.csv")
+    data.write_text("a,label\n" + "".join(f"{row},{row % 2}\n" for row in range(50)))
+    table = {"set": ["data={name='csv', path='table.csv'}"], "grid": {"optimizer.lr": [0.1]}}
+    for _ in range(2):  # the second study reuses the run
+        assert "was modified" not in study(table, out="out").markdown
+    os.utime(data, (time.time() + 60,) * 2)
+    assert "table.csv was modified" in study(table, out="out").markdown
+
+
 def test_runs_whose_peers_drift_apart_are_marked(empty):
     settings = ["protocol={name='local_sgd', local_steps=3, final_sync=false}", "nodes.count=3"]
     results = study({"set": settings, "grid": {"optimizer.lr": [0.01, 1000]}})
