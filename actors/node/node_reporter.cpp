@@ -5,6 +5,10 @@
 // A report's position is the number of the epoch, step, round or time interval
 // that it ends. The evaluator combines the reports of one position into a cut.
 // A node that `idles` is a federated client.
+//
+// `evaluation_queue_` is an actor in front of the evaluator. It has final
+// models saved at once, even while the evaluator is busy, and forwards all
+// messages to it.
 
 #include "actors/node/node_reporter.hpp"
 
@@ -223,8 +227,9 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
     report.position = environment_.length();
   // Filter the finished report, so that no field bypasses the release policy.
   report = disclosures_.release(std::move(report));
-  // The two are the same only on the real clock, where the queue confirms each
-  // scored report.
+  // On the real clock, `evaluator_` is the queue itself, which confirms each
+  // scored report. On the virtual clock, only reports that end the run pass
+  // through the queue.
   if (evaluator_ == evaluation_queue_ && report.needs_confirmation())
     gate_.count_report();
   has_reported_spent_budget_ = report.is_budget_spent;

@@ -168,7 +168,9 @@ private:
   node_messenger& messenger_;
   model_selector models_;
   caf::actor coordinator_;
+  /// The evaluator on the virtual clock, and its queue on the real clock.
   caf::actor evaluator_;
+  /// The actor in front of the evaluator, which has final models saved at once.
   caf::actor evaluation_queue_;
   evaluation_gate gate_{environment_};
   /// The last reported position.

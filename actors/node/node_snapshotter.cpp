@@ -2,10 +2,15 @@
 // can be saved only if it is settled: no membership change, pause or network
 // partition involves it.
 //
-// On the real clock, the run cannot be halted for a snapshot. Each node saves
-// itself between two events and sends a marker, which tells the receiver that
-// all its earlier messages precede the snapshot. `has_idle_nodes` marks a
-// federated run.
+// On the real clock, the run cannot be halted for a snapshot. Once a snapshot
+// is pending, `node::run_event` calls `save_and_mark` before the node's next
+// event. Messages between processes carry their sender's snapshot number, by
+// which `distributed_snapshot` recognizes those in flight.
+//
+// A marker tells its receiver that the sender's earlier messages precede the
+// snapshot. Markers go to the coordinator and the evaluator. Neighbors get them
+// only in a federated run (`has_idle_nodes`), where an edge may carry no
+// further message.
 
 #include "actors/node/node_snapshotter.hpp"
 

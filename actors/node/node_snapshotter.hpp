@@ -11,8 +11,10 @@ namespace caps {
 /// Saves and restores the complete state of a node.
 ///
 /// On the real clock, the run cannot be halted for a snapshot. Each node then
-/// saves itself between two events and sends a `snapshot_marker`, which tells
-/// the receiver that all earlier messages precede the snapshot.
+/// saves itself before its next event. It sends the coordinator and the
+/// evaluator a `snapshot_marker`, which tells them that its earlier reports
+/// precede the snapshot. `distributed_snapshot` saves the messages that are in
+/// flight between nodes.
 class node_snapshotter {
 public:
   /// The referenced objects must outlive this one.

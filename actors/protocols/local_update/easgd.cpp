@@ -1,7 +1,8 @@
 // Elastic averaging SGD (Zhang, Choromanska and LeCun, NeurIPS 2015), the
 // asynchronous algorithm: parameter servers hold the center variable. After
 // each round of local steps, a worker and that center model move toward each
-// other by alpha times their difference.
+// other by alpha times their difference. Alpha is the option `moving_rate`
+// divided by the number of workers.
 
 #include "actors/protocols/local_update/easgd.hpp"
 

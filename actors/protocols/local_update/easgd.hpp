@@ -11,6 +11,9 @@ namespace caps {
 ///
 ///     d = alpha (x - center),  center = center + d,  x = x - d - lr g(x)
 ///
+/// Here x is the worker's parameters, tau is the option `local_steps`, and
+/// alpha is `moving_rate` divided by the number of workers.
+///
 /// With sample weighting the center moves by d n_i / max_j n_j instead, where
 /// n_i is the shard size of the worker.
 ///

@@ -20,8 +20,9 @@ struct link_load {
 };
 
 /// Computes how busy each link was, for the time breakdown. Counts the
-/// delivered messages from the time at which the settings of `network` took
-/// effect. Returns the links that carried traffic, the busiest first.
+/// delivered messages from the start of the run, or from the fork that
+/// introduced the settings of `network`, to the end of the recording. Returns
+/// the links that carried traffic, the busiest first.
 std::vector<link_load> link_loads(const event_index& events,
                                   recorded_network& network);
 

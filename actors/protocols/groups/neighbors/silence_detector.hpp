@@ -34,7 +34,8 @@ public:
   /// Records an exchange that was due at time `now`.
   verdict exchange_due(duration now, duration timeout) noexcept;
 
-  /// Whether even the first message is overdue.
+  /// Whether even the first message is overdue. If that still holds at the
+  /// node's last step, `neighbor_group` marks the run as degraded.
   bool never_heard() const noexcept { return messages_ == 0 && overdue(); }
 
   void visit_state(state_visitor& visitor);

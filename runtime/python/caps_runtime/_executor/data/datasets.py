@@ -1,6 +1,6 @@
 """Opens a task's training and test sets, and reads their samples by index.
 
-Each of the two is a split, and its parts are the user's datasets: one per node, or one for all. A
+Each set is a split, and its parts are the user's datasets: one per node, or one for all. A
 `Split` is map-style, and a `StreamSplit` is iterable. A `PrivateSplit` is for data that only a
 node's own host has, whether or not the run uses differential privacy.
 
@@ -69,7 +69,8 @@ def open_splits(
         parts, first = _parts("test", task.test, settings.nodes)
         splits["test"] = Split("test", parts, first is not None, settings.nodes)
         # A randomly selected test set could also overlap the node's training set. That can be ruled
-        # out only by comparing with a training set that is not itself random.
+        # out only by comparing with a training set that is not itself random. Without one, `others`
+        # stays empty, which keeps the warning.
         others = fixed_train + parts[1:] if fixed_train else []
         warnings["test"] = first.warnings(others=others) if first else []
     return splits, warnings
