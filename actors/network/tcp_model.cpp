@@ -22,7 +22,7 @@ constexpr double message_header_bytes = 130;
 constexpr double tls_record_bytes = 16384;
 constexpr double tls_header_bytes = 22;
 
-/// Beta, C and alpha of RFC 9438.
+/// The constants that RFC 9438 calls beta, C and alpha, in this order.
 constexpr double cubic_decrease = 0.7;
 constexpr double cubic_scale = 0.4;
 constexpr double reno_increase

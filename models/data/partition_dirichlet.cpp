@@ -1,5 +1,5 @@
-// Non-IID partitions drawn from a symmetric Dirichlet distribution. Smaller
-// alpha gives more skew.
+// Non-IID partitions drawn from a symmetric Dirichlet distribution. A smaller
+// concentration, the option `alpha`, gives more skew.
 
 #include "models/data/partition_schemes.hpp"
 

@@ -44,7 +44,8 @@ void add_smooth_plane(std::vector<double>& out, int64_t height, int64_t width,
 
 /// Generates images as a class mean plus independent Gaussian pixel noise with
 /// standard deviation `noise`. Class means are on average 2 apart, so the Bayes
-/// error between two classes is about Phi(-1 / noise) for any image size.
+/// error between two classes is about Phi(-1 / noise) for any image size, where
+/// Phi is the standard normal CDF.
 class synthetic_factory : public dataset_factory {
 public:
   void describe(option_visitor& visitor) override {

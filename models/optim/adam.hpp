@@ -21,8 +21,8 @@ struct adam_options {
   bool amsgrad = false;
   /// Shrinks the weights directly instead of adding to the gradient: AdamW.
   bool decoupled_decay = false;
-  /// Divides the moment estimates by 1 - beta^t. FedAdam (Reddi et al. 2021)
-  /// does not.
+  /// Divides the moment estimates by 1 - beta1^t and 1 - beta2^t in step t.
+  /// FedAdam (Reddi et al. 2021) does not.
   bool bias_correction = true;
 };
 

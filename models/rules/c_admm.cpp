@@ -1,5 +1,6 @@
 // The update rule of linearized consensus ADMM (Ling et al. 2015). With r_j the
-// parameters of the node's E neighbors and alpha its multiplier:
+// parameters of the node's E neighbors, alpha its `multiplier`, and rho and mu
+// from `c_admm_options`:
 //
 //     alpha = alpha + rho sum_j (w - r_j)
 //     w = (mu w - g - alpha + rho sum_j (w + r_j)) / (mu + 2 rho E)

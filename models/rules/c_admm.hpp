@@ -25,6 +25,9 @@ void check(const c_admm_options& options);
 ///     alpha = alpha + rho sum_j (w - r_j)
 ///     w = (mu w - g - alpha + rho sum_j (w + r_j)) / (mu + 2 rho E)
 ///
+/// Here w is `weights`, g the gradient, r_j `received[j]` and alpha
+/// `multiplier`; rho and mu are in `options`.
+///
 /// The caller sends the new w to all neighbors. This is the paper's iteration
 /// with the multiplier update moved to the start of the next step, so that one
 /// pass over memory does both. On any connected undirected graph, the fixed

@@ -3,9 +3,9 @@
 //
 //     next = half + gamma sum_j weights[j] (copies[j] - public_copy)
 //
-// `half` is the parameters after the optimizer's step. A node's public copy is
-// the version of its parameters that its neighbors have reconstructed from its
-// messages.
+// Gamma is `step_size`, and `half` is the parameters after the optimizer's
+// step. A node's public copy is the version of its parameters that its
+// neighbors have reconstructed from its messages.
 
 #include "models/rules/choco.hpp"
 

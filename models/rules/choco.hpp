@@ -17,6 +17,9 @@ namespace caps {
 //     xhat_j = xhat_j + decompressed q_j            neighbors' public copies
 //     x = half + gamma sum_j w_ij (xhat_j - xhat)   choco_average
 //
+// Gamma is the consensus step size (`step_size`), and w_ij are the mixing
+// weights.
+//
 // Public copies start at zero, or at the initial parameters if all nodes share
 // them. The compression error remains in the next delta. The copies stay
 // identical only if every q arrives exactly once and in order.

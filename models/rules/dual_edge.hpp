@@ -21,7 +21,7 @@ struct dual_edge {
   /// as a copy of the initial parameters, as in the reference implementations.
   at::Tensor average;
   /// r_j, the parameters last received from j; initially the node's own. Used
-  /// only for the proximal term (rho > 0).
+  /// only for the proximal term (`pdmm_sgd_options::rho` > 0).
   at::Tensor parameters;
   /// Output: the next dual to send to j, z_ij - 2 a_ij w with the updated w.
   /// May be undefined if no exchange follows the step.

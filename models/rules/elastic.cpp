@@ -1,7 +1,7 @@
 // The worker's update in elastic averaging SGD (EASGD), which is unrelated to
-// elastic membership. The worker and the center move toward each other by alpha
-// times their difference. `center` has already moved, so the factor here is
-// alpha / (1 - alpha).
+// elastic membership. The worker and the center move toward each other by the
+// fraction `alpha` of their difference. `center` has already moved, so the
+// factor here is alpha / (1 - alpha).
 
 #include "models/rules/elastic.hpp"
 

@@ -10,8 +10,9 @@ namespace caps {
 //
 //     d = alpha (x - xc),  x = x - d,  xc = xc + d
 //
-// The center's update is an SGD step with learning rate alpha and gradient xc -
-// x.
+// The protocol `easgd` sets alpha to its option `moving_rate` divided by the
+// number of workers. The center's update is an SGD step with learning rate
+// alpha and gradient xc - x.
 
 /// Writes the worker's update x - d to `next`, in one pass over tensors of
 /// shape [P].

@@ -4,8 +4,9 @@
 //
 //     w = (w/lr - gamma g + eta sum_j a_j z_j) / (1/lr + E eta)
 //
-// The option `piw` is the weight of the duals, from which eta follows. `run` in
-// dual_edge.cpp applies the step.
+// The option `piw` is the weight of the duals, from which `isvr_eta` derives
+// eta. Gamma is 1 unless the option `use_gcoef` is set. `run` in dual_edge.cpp
+// applies the step.
 
 #include "models/rules/isvr.hpp"
 

@@ -31,7 +31,8 @@ constexpr double isvr_sign(int64_t i, int64_t j) {
   return j < i ? 1 : -1;
 }
 
-/// Returns eta = p / (lr (K E + K - p E)) for a node with E neighbors.
+/// Returns eta = p / (lr (K E + K - p E)) for a node with E neighbors, where p
+/// is `piw` and K is `steps_per_round`.
 /// @throws input_error unless eta is positive and finite, which requires 0 < p
 ///   < K (E + 1)/E
 double isvr_eta(const isvr_options& options, double learning_rate,
@@ -42,6 +43,9 @@ double isvr_eta(const isvr_options& options, double learning_rate,
 /// ICML 2021):
 ///
 ///     w = (w/lr - gamma g + eta sum_j a_ij z_ij) / (1/lr + E eta)
+///
+/// Eta is `isvr_eta`, E the number of neighbors, z_ij the dual from neighbor j,
+/// and a_ij the sign of that edge.
 ///
 /// Also writes the outgoing dual z_ij - 2 a_ij w of each edge. gamma is 1
 /// unless `use_gcoef` is set. Without neighbors, this is an SGD step. Makes one

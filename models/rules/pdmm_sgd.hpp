@@ -7,7 +7,7 @@ namespace caps {
 
 /// Options of `pdmm_sgd` and `admm_sgd`; the defaults are the published ones.
 struct pdmm_sgd_options {
-  /// Reference inverse learning rate, mu_0.
+  /// The inverse of the learning rate at which `eta` applies unscaled.
   double mu = 200;
   /// Weight of the duals at learning rate 1/mu. The effective weight scales
   /// with the inverse learning rate.
@@ -37,6 +37,9 @@ constexpr double pdmm_sgd_sign(int64_t i, int64_t j) {
 ///     m = 1/lr,  e = m eta/mu,  s = sqrt(fan_in) of each parameter
 ///     w = (m w - g + sum_j (s e/E) a_ij z_ij + sum_j (s rho/E) r_j)
 ///         / (m + sum_j s (e + rho)/E)
+///
+/// Mu, eta and rho are in `options`. z_ij is the dual from neighbor j, r_j that
+/// neighbor's parameters, and a_ij the sign of the edge.
 ///
 /// Also writes the outgoing dual z_ij - 2 a_ij w of each edge. If rho > 0, the
 /// caller must send w too. Without neighbors, this is an SGD step. Makes one

@@ -12,8 +12,9 @@ namespace caps {
 ///
 ///     1 / K sum_i (x_i - y_i) / (1 + tau_i)^staleness_exponent
 ///
-/// Client i has trained from the global model x_i to y_i. Its staleness tau_i
-/// is the number of server steps since x_i (section 5).
+/// K is the option `buffer_size`. Client i has trained from the global model
+/// x_i to y_i. Its staleness tau_i is the number of server steps since x_i
+/// (section 5).
 std::unique_ptr<protocol_factory> fedbuff();
 
 } // namespace caps

@@ -11,8 +11,9 @@ namespace caps {
 ///
 ///     F_i(w) + mu / 2 |w - x|^2
 ///
-/// where F_i is the client's loss and x is the global model of the round. The
-/// second term limits how far clients with different data drift apart.
+/// where F_i is the client's loss, x is the global model of the round, and mu
+/// is the option `mu`. The second term limits how far clients with different
+/// data drift apart.
 std::unique_ptr<protocol_factory> fedprox();
 
 } // namespace caps

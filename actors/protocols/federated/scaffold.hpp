@@ -17,7 +17,8 @@ namespace caps {
 ///     server:      x = x - outer_lr mean(x - y)
 ///                  c = c + sum_i p_i (c_i' - c_i)
 ///
-/// Here p_i is the client's share of all samples, or 1 / N as in the paper with
+/// K follows from the option `local_steps` or `local_epochs`. p_i is the
+/// client's share of all samples, or 1 / N as in the paper with
 /// `weighting = "uniform"`. The correction bypasses the client's optimizer, as
 /// in NIID-Bench (Li et al. 2022), so c_i estimates that optimizer's direction,
 /// including momentum.

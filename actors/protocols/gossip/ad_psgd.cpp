@@ -124,7 +124,7 @@ private:
   /// Averages with a neighbor under compression. Each node knows only an
   /// approximate replica r of the other's model. Both move by gamma (r_theirs -
   /// r_own) / 2, which preserves their mean, as in CHOCO-SGD (Koloskova et al.
-  /// 2019).
+  /// 2019). Gamma is the option `consensus_step_size`.
   /// @param sent the codec that encoded this node's half of the exchange
   void merge_replicas(node_id peer, const at::Tensor& their_weights,
                       const model_buffers& their_buffers,

@@ -69,9 +69,10 @@ private:
   }
 
   void consensus_step() {
-    // Move by gamma W_ij (copy_j - copy_i) for each neighbor j. Using the
-    // node's own public copy, not its parameters, makes both ends of an edge
-    // move by opposite amounts, which preserves the mean of all models.
+    // Move by gamma W_ij (copy_j - copy_i) for each neighbor j, where gamma is
+    // `step_size_` and W_ij the mixing weight. Using the node's own public
+    // copy, not its parameters, makes both ends of an edge move by opposite
+    // amounts, which preserves the mean of all models.
     const auto& copies = *neighbors_.codec();
     auto field = field_name(&choco_message::weights);
     for (size_t i = 0; i < node().in_neighbors().size(); ++i) {

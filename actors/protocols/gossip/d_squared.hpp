@@ -20,6 +20,7 @@ std::unique_ptr<protocol_factory> d_squared();
 ///     phi = psi + w - previous psi   correct
 ///     w = sum_j abar_ij phi_j        combine, with abar = (I + A)/2
 ///
+/// Here w is the parameters, mu the learning rate, and A the mixing matrix.
 /// This is D^2 with lazy mixing weights, so it works on any undirected graph.
 /// The cost is that of D^2.
 std::unique_ptr<protocol_factory> exact_diffusion();

@@ -11,6 +11,9 @@ namespace caps {
 ///     m <- alpha m + beta mean(w - s) + gamma (mean(s) - s)
 ///     w, s <- s + m
 ///
+/// H, alpha, beta and gamma are the options `local_steps`, `outer_momentum`,
+/// `outer_lr` and `gamma`, and m is the outer momentum.
+///
 /// The means are over the pair, and the last term keeps the replicas close. The
 /// authors' code has gamma = beta. The paper's random pipeline routing does not
 /// apply, because every node holds the whole model.

@@ -12,6 +12,9 @@ namespace caps {
 ///     u = beta u + (x - xbar) / gamma
 ///     x = x - alpha gamma u
 ///
+/// Tau, alpha and beta are the options `local_steps`, `slow_lr` and
+/// `slow_momentum`, and u is the momentum buffer.
+///
 /// This is an outer SGD step with momentum beta and learning rate alpha gamma,
 /// which makes the momentum independent of the learning rate schedule. Inner
 /// optimizer state persists across rounds (the paper's "maintain" strategy).

@@ -15,9 +15,10 @@ namespace caps {
 ///     after t + overlap    theta_p = outer(theta_p, mean of delta_p)
 ///                          w_p = mix w_p + (1 - mix) theta_p
 ///
-/// All nodes have the same outer parameters theta, which are evaluated and
-/// saved. The last round of each fragment extends to the end of the run, so
-/// that no progress is lost.
+/// P and H are the options `fragments` and `local_steps`; `overlap` and `mix`
+/// are options too. All nodes have the same outer parameters theta, which are
+/// evaluated and saved. The last round of each fragment extends to the end of
+/// the run, so that no progress is lost.
 ///
 /// Cost per node and H steps: 2 (n - 1) / n parameter vectors.
 std::unique_ptr<protocol_factory> streaming_diloco();

@@ -65,7 +65,8 @@ named_values primal_dual_algorithm::message(const peer_node& node,
   return result;
 }
 
-/// Relaxes the dual: z = (1 - theta) z + theta z_received.
+/// Relaxes the dual: z = (1 - theta) z + theta z_received, where theta is
+/// `communication.dual_relaxation`.
 void primal_dual_algorithm::receive(peer_node& node, peer_neighbor& from,
                                     named_values message) const {
   if (auto theta = node.context().communication().dual_relaxation; theta < 1) {

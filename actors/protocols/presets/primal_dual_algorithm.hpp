@@ -41,7 +41,8 @@ protected:
 
   bool uses_own_degree() const noexcept { return degree_ == "own"; }
 
-  /// The degree from which all nodes derive eta; 0 if each uses its own.
+  /// The degree from which all nodes derive eta, the weight of their duals; 0
+  /// if each uses its own.
   double common_degree(const exchange_plan& communication) const noexcept {
     return uses_own_degree() ? 0 : communication.mean_degree;
   }

@@ -8,7 +8,8 @@
 namespace caps {
 
 /// PDMM-ISVR (Niwa et al., ICML 2021): implicit stochastic variance reduction
-/// through per-edge dual variables, in rounds of K local steps.
+/// through per-edge dual variables, in rounds of local steps, whose length the
+/// `[communication]` schedule sets.
 ///
 /// Cost per node and exchange: one parameter-sized vector.
 std::unique_ptr<protocol_factory> pdmm_isvr();

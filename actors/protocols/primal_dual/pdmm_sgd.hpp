@@ -6,7 +6,8 @@ namespace caps {
 
 /// PDMM-SGD, or edge-consensus learning (Niwa et al., KDD 2020). Every step is
 /// a primal-dual update. Neighbors exchange the dual variables of their edge,
-/// and also their parameters if rho > 0.
+/// and also their parameters if the option `rho`, the weight of the proximal
+/// term, is above 0.
 ///
 /// Cost per node and exchange: one parameter-sized vector, or two if rho > 0.
 std::unique_ptr<protocol_factory> pdmm_sgd();

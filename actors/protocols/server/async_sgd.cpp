@@ -25,7 +25,7 @@ struct async_options {
   /// Steps a worker may be ahead of the slowest; infinite for no bound.
   double max_staleness = std::numeric_limits<double>::infinity();
   std::string staleness_rate = "constant";
-  /// lambda of the delay compensation.
+  /// The strength of the delay compensation: lambda in `compensate_delay`.
   double compensation = 0;
 };
 

@@ -11,9 +11,10 @@ namespace caps {
 ///     m <- beta m + lr g,  q = top_k(DCT(m)),  m <- m - IDCT(q)
 ///     w <- w - lr sign(IDCT(mean q))
 ///
-/// The mean of a coefficient is over the nodes that sent it. The scenario's
-/// optimizer takes the last step, so `sgd` with `weight_decay` is the authors'
-/// update. All replicas stay identical. A late joiner starts with m = 0.
+/// Beta is the option `error_decay`. The mean of a coefficient is over the
+/// nodes that sent it. The scenario's optimizer takes the last step, so `sgd`
+/// with `weight_decay` is the authors' update. All replicas stay identical. A
+/// late joiner starts with m = 0.
 ///
 /// Cost per node and step: an all-gather of n - 1 messages, each with `top_k`
 /// values and indices per chunk. An index has 12 bits in a 64 x 64 chunk; the

@@ -241,9 +241,9 @@ void replica_codec::decode(message& received) {
 }
 
 /// Returns x_i + gamma (r_j - r_i), where x_i is what this node last sent, r_i
-/// its replica, and r_j the sender's replica. Mixing with that in place of r_j
-/// is the consensus step of CHOCO-SGD, which keeps the progress that
-/// compression has not sent yet.
+/// its replica, r_j the sender's replica, and gamma the `step_size`. Mixing
+/// with that in place of r_j is the consensus step of CHOCO-SGD, which keeps
+/// the progress that compression has not sent yet.
 at::Tensor replica_codec::corrected(const at::Tensor& theirs, node_id sender,
                                     const std::string& field) const {
   const auto& stream = *encoder_of(sender);

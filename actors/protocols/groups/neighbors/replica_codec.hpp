@@ -27,7 +27,8 @@ struct replica_options {
 
   /// Null for no compression. Must outlive the role.
   const stream_compressor_factory* compressor = nullptr;
-  /// Gamma, in (0, 1]; 0 derives it from the compressor.
+  /// The consensus step size gamma of `replica_codec`, in (0, 1]; 0 derives it
+  /// from the compressor.
   double step_size = 0;
   /// Whether all neighbors get the same values. They are then compressed once,
   /// if the schedule uses all edges in the same steps.
@@ -52,9 +53,10 @@ struct replica_options {
 ///
 ///     x_i + gamma (r_j - r_i)
 ///
-/// where x_i is the value that this node last sent to j, and r_i its replica at
-/// j. Mixing then gives x_i + gamma sum_j W_ij (r_j - r_i), the consensus step
-/// of CHOCO-SGD (Koloskova et al. 2019), which preserves the mean.
+/// where x_i is the value that this node last sent to j, r_i its replica at j,
+/// and gamma `replica_options::step_size`. Mixing then gives x_i + gamma sum_j
+/// W_ij (r_j - r_i), the consensus step of CHOCO-SGD (Koloskova et al. 2019),
+/// which preserves the mean.
 ///
 /// A lost delta would leave a replica permanently wrong, so messages are
 /// numbered. A receiver that finds a gap stops using the replica and requests a
@@ -102,7 +104,7 @@ public:
   /// The same for this node's replica at an out-neighbor.
   at::Tensor replica_at(node_id to, const std::string& field) const;
 
-  /// Returns gamma for a field.
+  /// Returns the consensus step size gamma for a field.
   /// @pre the field has been sent to `to`
   double step_size(node_id to, const std::string& field) const;
 
