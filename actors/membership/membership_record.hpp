@@ -40,11 +40,13 @@ struct membership_timer {
   enum class action : uint8_t {
     /// Readmits `node` after an injected restart.
     restart,
-    /// Resumes `node`, or evicts it, if it is still in pause `number`.
+    /// Resumes `node`, unless a later pause has superseded pause `number`.
     end_pause,
+    /// Evicts `node` as unresponsive, if it is still in pause `number`.
     detect_pause,
-    /// Heals or detects partition `number`.
+    /// Ends partition `number`.
     heal_partition,
+    /// Treats partition `number` as a failure, which starts a view change.
     detect_partition,
     /// Fails the run if server `node` has not rejoined since view `number`.
     await_server,

@@ -74,17 +74,35 @@ public:
   void visit_state(state_visitor& visitor);
 
 private:
-  /// A transmission is `draining` once it has left the first link.
-  enum class phase : int64_t { idle, streaming, queued, bursting, draining };
+  /// The progress of a transmission.
+  enum class phase : int64_t {
+    /// No transmission has this id.
+    idle,
+    /// Its stream shares the links with other flows.
+    streaming,
+    /// Its burst waits for earlier bursts at the first link.
+    queued,
+    /// Its burst is crossing the first link.
+    bursting,
+    /// It has left the first link, and is complete once its other flows end.
+    draining,
+  };
 
   struct transmission {
     phase now = phase::idle;
     transmission_plan plan{};
   };
 
-  /// The flows of a transmission: its stream and then its burst on the first
-  /// link, the burst on the other links, and the acknowledgments.
-  enum part : size_t { front, rest, acknowledgments, parts };
+  /// The flows of a transmission.
+  enum part : size_t {
+    /// Its stream, and then its burst on the first link.
+    front,
+    /// Its burst on the other links.
+    rest,
+    acknowledgments,
+    /// The number of flows.
+    parts,
+  };
 
   static flow_model::flow_id flow_of(size_t id, part which) {
     return parts * id + which;

@@ -31,14 +31,18 @@ class node_reporter final : public node_log {
 public:
   /// The reason for a report.
   enum class trigger : uint8_t {
+    /// The initial model, before the protocol has started.
     start,
     /// The node has completed an epoch, step or round.
     periodic,
     /// An evaluation scheduled by time. Like `stop`, it may come in the middle
     /// of a step.
     interval,
+    /// The node has finished by itself. This is its final report.
     end_of_training,
+    /// The run was stopped from outside the node. This is its final report.
     stop,
+    /// A final report without a model.
     crash,
   };
 

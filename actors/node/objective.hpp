@@ -16,8 +16,8 @@ enum class graph_factor : uint8_t {
   /// The stationary distribution of the mixing weights, because nodes average
   /// with each message once.
   mixing,
-  /// The same times the self weight, because only the node's own term of an
-  /// average contains the latest step.
+  /// The stationary distribution times the self weight, because only the node's
+  /// own term of an average contains the latest step.
   self_weight,
   /// A function of the node's degree.
   degree,

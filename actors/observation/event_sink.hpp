@@ -94,7 +94,14 @@ struct snapshot_frequency {
 };
 
 /// The occasion of a `parameter_snapshot`.
-enum class snapshot_reason : uint8_t { start, epoch, end };
+enum class snapshot_reason : uint8_t {
+  /// Before the node trains.
+  start,
+  /// At the recording's snapshot frequency, even if that is not in epochs.
+  epoch,
+  /// With the node's final report.
+  end,
+};
 
 /// A node's parameters and buffers, for the recording.
 struct parameter_snapshot {

@@ -16,7 +16,13 @@ namespace caps {
 at::Tensor to_half(const at::Tensor& values);
 
 /// Precision in which values are transmitted.
-enum class wire_precision : uint8_t { exact, half, bfloat16 };
+enum class wire_precision : uint8_t {
+  /// The vector's own dtype, without rounding.
+  exact,
+  /// float16.
+  half,
+  bfloat16,
+};
 
 /// The option that selects a `wire_precision`. Error feedback treats the
 /// rounding error like any other compression error.

@@ -64,10 +64,11 @@ struct awaited_member {
 /// An operation that waits for messages or for a time, as plain data.
 struct pending_wait {
   enum class type : uint8_t {
+    /// Only for time to pass.
     timer,
     /// Replies to the request whose number is `id`.
     replies,
-    /// The same for a single node, whose reply becomes the event.
+    /// A single node's reply to request `id`; that reply becomes the event.
     reply,
     /// Round `round` of the posts of `kind`.
     posts,

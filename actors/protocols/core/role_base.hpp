@@ -378,13 +378,20 @@ private:
   /// Pending work on the model, such as a call of `gradient` or `train`.
   struct computation {
     enum class purpose : uint8_t {
+      /// One gradient, which the continuation applies.
       gradient,
+      /// Several local steps, each with its update.
       training,
+      /// The loss and metrics of some batches, without a gradient.
       evaluation,
+      /// Canceled while it was running; its result is discarded on arrival.
       interrupted,
+      /// The computation of a launched program.
       program,
+      /// Another gradient on the previous batch.
       repetition,
-      function
+      /// A user's function, which runs in an executor of the task.
+      function,
     };
 
     purpose use = purpose::gradient;
@@ -410,9 +417,19 @@ private:
 
   /// How training ends at this node. With `last_step` and `early`, the node is
   /// told only once the channel is drained, so that it can still retransmit on
-  /// lossy links. With `unannounced`, the node has already finished, and only
-  /// its peers remain to be told.
-  enum class ending : uint8_t { none, last_step, early, unannounced, done };
+  /// lossy links.
+  enum class ending : uint8_t {
+    /// Training continues.
+    none,
+    /// The last step is complete, but the node has not counted it yet.
+    last_step,
+    /// The role has called `finish`.
+    early,
+    /// The node has already finished, and only its peers remain to be told.
+    unannounced,
+    /// The role has ended or failed.
+    done,
+  };
 
   template <class Role, class... Arguments>
   handler_function to_handler(void (Role::*function)(Arguments...)) {

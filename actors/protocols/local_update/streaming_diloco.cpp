@@ -96,7 +96,14 @@ private:
 
 /// The synchronization of a fragment, from its pseudo-gradient to its merge.
 struct fragment_transfer {
-  enum class stage : uint8_t { queued, running, averaged };
+  enum class stage : uint8_t {
+    /// Waits for the all-reduces of earlier fragments.
+    queued,
+    /// Its all-reduce is under way.
+    running,
+    /// `delta` holds the mean, which has yet to be applied.
+    averaged,
+  };
 
   size_t fragment = 0;
   /// The step count of the node at which the result is merged.

@@ -59,7 +59,16 @@ public:
   void visit_state(state_visitor& visitor);
 
 private:
-  enum class content : uint8_t { regular, flow, empty };
+  /// What the neighbor's latest message held.
+  enum class content : uint8_t {
+    /// The algorithm's own message; the only kind that an update can use.
+    regular,
+    /// The neighbor's flow on this edge, to compare with this node's.
+    flow,
+    /// Nothing, because the neighbor has excluded this node. The edge's flow is
+    /// then undone.
+    empty,
+  };
 
   struct edge {
     /// Undefined while it is zero.

@@ -67,7 +67,12 @@ struct hosts_file {
   std::string late_hosts_key;
 
   /// How `join` is started on the hosts.
-  enum class launch_kind : uint8_t { none, ssh };
+  enum class launch_kind : uint8_t {
+    /// The head only waits for the hosts to join.
+    none,
+    /// The head starts it over ssh.
+    ssh,
+  };
   launch_kind launch = launch_kind::none;
   /// The ssh command, without the destination.
   std::vector<std::string> ssh{"ssh", "-o", "BatchMode=yes"};

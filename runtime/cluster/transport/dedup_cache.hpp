@@ -17,6 +17,7 @@ namespace caps {
 
 /// How a payload uses the receiver's cache. Part of the wire format.
 enum class payload_reuse : uint32_t {
+  /// The bytes follow, and the receiver does not cache them.
   none,
   /// The bytes follow and replace the cache entry for their key.
   keep,

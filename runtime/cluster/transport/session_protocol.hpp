@@ -24,7 +24,11 @@ struct segment_header {
 };
 
 /// The two connections that a session can have at a time.
-enum class session_route : uint8_t { direct, relay };
+enum class session_route : uint8_t {
+  direct,
+  /// Through the head, for hosts that cannot connect directly.
+  relay,
+};
 
 /// One end of a sliding-window protocol that carries an application's bytes
 /// over successive connections, in order and exactly once.

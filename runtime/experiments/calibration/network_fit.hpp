@@ -22,12 +22,14 @@ enum class network_key : uint8_t {
 
 /// How well a recording determines a value.
 enum class fit_status : uint8_t {
+  /// The recorded delays determine it; the estimate is reliable.
   fitted,
   /// Set by the user.
   given,
   /// Every higher capacity fits as well.
   lower_bound,
-  /// Changing the value by 20 % (a time by at least 0.5 ms) fits equally well.
+  /// Changing the value by 20 % (a time by at least 0.5 ms) fits equally well,
+  /// or the fit as a whole is unreliable, as with poorly aligned clocks.
   undetermined,
 };
 

@@ -39,7 +39,14 @@ public:
 
   /// The thread that serves an endpoint. Requests for one thread are
   /// serialized; different threads run concurrently.
-  enum class thread : uint8_t { indexer, debugger, launcher };
+  enum class thread : uint8_t {
+    /// The default, for all other endpoints.
+    indexer,
+    /// Debugger commands and node states, which may re-execute the run.
+    debugger,
+    /// The endpoints that start runs, such as "fork".
+    launcher,
+  };
 
   /// Returns `nullopt` if the endpoint is unknown.
   static std::optional<thread> thread_of(std::string_view endpoint_name);

@@ -118,7 +118,14 @@ public:
   void visit_state(state_visitor& visitor) override;
 
 private:
-  enum class content : uint8_t { delta, full_copy, request };
+  enum class content : uint8_t {
+    /// A compressed difference, which the receiver applies to its replica.
+    delta,
+    /// Uncompressed values, which replace the receiver's replica.
+    full_copy,
+    /// No values; asks the receiver to send a full copy back.
+    request,
+  };
 
   /// A delta that this many later ones have overtaken counts as lost.
   static constexpr int64_t reorder_window = 8;

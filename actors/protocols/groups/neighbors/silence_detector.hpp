@@ -17,11 +17,15 @@ public:
   using duration = std::chrono::nanoseconds;
 
   enum class verdict : uint8_t {
+    /// The neighbor is not overdue, so nothing changes.
     alive,
     /// Silent for `tolerance` times as long as ever before and, while its pace
-    /// is unknown, for longer than `startup_grace`.
+    /// is unknown, for longer than `startup_grace`. The node leaves the
+    /// neighbor out of its updates until its next message, but keeps sending to
+    /// it.
     suspected,
-    /// Also silent for longer than the timeout.
+    /// Overdue, and silent for longer than the timeout. The node also declares
+    /// the neighbor lost, which degrades the run.
     failed,
   };
 

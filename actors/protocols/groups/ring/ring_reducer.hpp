@@ -36,7 +36,14 @@ public:
   void reset();
 
 private:
-  enum class stage : uint8_t { idle, in_site, across_sites };
+  enum class stage : uint8_t {
+    /// No all-reduce is running.
+    idle,
+    /// The chunks travel around the ring of this node's site.
+    in_site,
+    /// This node's slice of the site's sum travels around the ring of sites.
+    across_sites,
+  };
 
   allreduce_route find_route() const;
   void continue_in_site(const at::Tensor& chunk);

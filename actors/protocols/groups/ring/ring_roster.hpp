@@ -29,9 +29,12 @@ struct replica_version {
 /// the other nodes of the ring.
 struct ring_member {
   enum class activity : uint8_t {
-    /// Its role has neither started nor copied the phase of another.
+    /// Its role has neither started nor copied the phase of another, so it is
+    /// the last choice as a source.
     out_of_phase,
+    /// Its role is running, and has no pending operation on the ring.
     between_operations,
+    /// It awaits the result of an operation, which its predecessor may have.
     in_operation,
   };
 

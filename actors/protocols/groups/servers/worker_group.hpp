@@ -158,10 +158,13 @@ protected:
 
 private:
   enum class phase : uint8_t {
+    /// A restarted server asks its workers for the parameters, and defers their
+    /// requests.
     recovering,
     training,
     /// Training is over, but its last step is not yet counted.
     last_step,
+    /// The server only answers requests, so that each worker learns of the end.
     over,
   };
 

@@ -11,8 +11,10 @@ enum class fork_verdict : uint8_t {
   /// The fork has no anomaly, but does not end clearly better than the run.
   no_better,
   /// The fork ends better, but learns so little that it may not reach the
-  /// fault.
+  /// fault. Its change is a candidate for the cause, but with a doubt.
   slow,
+  /// The fork ends better and learns enough. Its change is a candidate for the
+  /// cause.
   healthy,
 };
 

@@ -33,8 +33,15 @@ using sample_excesses = std::map<int64_t, double>;
 
 /// A setting that may have caused an anomaly, and that a fork can remove.
 struct suspect_setting {
-  /// Only `training` also affects a single model without a protocol.
-  enum class area : uint8_t { training, protocol, faults };
+  enum class area : uint8_t {
+    /// A setting that also affects a single model without a protocol, such as
+    /// an option of the optimizer.
+    training,
+    /// An option of the protocol, or its compressor.
+    protocol,
+    /// Node failures, network partitions or unreliable links.
+    faults,
+  };
 
   area part = area::protocol;
   cause_kind cause = cause_kind::setting;
