@@ -104,7 +104,7 @@ private:
 
   /// Positions that some nodes have not reached yet.
   std::map<int64_t, position_record> open_;
-  /// The same for rounds, by step.
+  /// Rounds that some nodes have not reached yet, by step.
   std::map<int64_t, round_record> rounds_;
   spill_file spilled_;
   std::map<node_id, ended_node> ended_;

@@ -1,7 +1,7 @@
 // Lets the evaluator present a restarted node as one continuous node. After its
 // process is lost, a node counts its traffic from 0 again (a reset), and does
 // not know which positions (epochs, steps, rounds or time intervals) it has
-// already reported. This file corrects both.
+// already reported. This file corrects its counters and positions.
 
 #include "actors/evaluation/restart_history.hpp"
 

@@ -14,7 +14,7 @@ class state_visitor;
 /// Lets the evaluator present a restarted node as one continuous node. After
 /// its process is lost, a node starts its traffic counters at 0 and does not
 /// know which positions (epochs, steps, rounds or time intervals) it has
-/// reported. This class corrects both.
+/// reported. This class corrects its counters and positions.
 class restart_history {
 public:
   /// Notes that the node's process was lost.

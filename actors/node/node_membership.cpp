@@ -134,8 +134,8 @@ void node_membership::accept_view(const node_view& view) {
       request_rejoin(); // the others timed out waiting for this node
     return;
   }
-  // The others have given up on this node although it is alive, for example
-  // after a pause or a network partition.
+  // The other nodes have given up on this node although it is alive, for
+  // example after a pause or a network partition.
   if (!is_member && !view.ends) {
     go_offline(
       fmt::format("node {} was evicted from view {} and asks to rejoin",
@@ -276,7 +276,7 @@ void node_membership::join_with_own_state() {
     return;
   }
   join("its own saved state", [&](const node_view& view) {
-    // The other nodes expect it at the view's first step.
+    // The other nodes expect this node at the view's first step.
     parts_.joining.load_checkpoint(*checkpoint, view.from_step);
     return true;
   });

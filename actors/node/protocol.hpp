@@ -176,7 +176,8 @@ struct round_cost {
   /// Total volume of these messages, in multiples of the parameter vector's
   /// size.
   double vectors = 0;
-  /// The same for averaged buffers; unset if each message carries all of them.
+  /// Total volume of averaged buffers, in multiples of their size; unset if
+  /// each message carries all of them.
   std::optional<double> buffers{};
   /// Total bytes of the fields that are not proportional to the model.
   double bytes = 0;

@@ -25,7 +25,7 @@ int64_t checked_product(const std::vector<int64_t>& factors,
 std::chrono::nanoseconds
 bounded_duration(std::chrono::duration<double, std::nano> time);
 
-/// The same for a time in seconds.
+/// Overload for a time in seconds.
 std::chrono::nanoseconds bounded_duration(double seconds);
 
 } // namespace caps

@@ -15,7 +15,7 @@ namespace caps {
 
 /// Further choices for `protocol.compressor`.
 struct external_compressors {
-  /// These get error feedback.
+  /// Compressors without state, to which the runtime adds error feedback.
   registry<compressor_factory> stateless{"compressor"};
   registry<stream_compressor_factory> streams{"compressor"};
 };

@@ -70,8 +70,8 @@ void round_blocks(const T* values, int64_t n, int64_t block, Rounding round,
       auto count = std::min(block, n - first);
       read_ahead(values, first, first + count);
       *scale = magnitude_of(largest_key(values + first, count));
-      // A zero or non-finite block gets the level of zero. The caller reports
-      // the latter.
+      // A zero or non-finite block gets the level of zero. The caller reports a
+      // non-finite block.
       if (*scale == 0 || !(*scale <= largest)) {
         std::fill_n(level + first, count, uint8_t{128});
         round.skip(count);

@@ -93,7 +93,7 @@ struct step_request {
   /// Asks only for the summary, in evaluation mode. No tensor is written.
   bool only_evaluates = false;
 
-  // The rest is only for a task that `has_executors`.
+  // The fields below are only for a task that `has_executors`.
 
   /// The steps that the node has counted so far.
   int64_t step = 0;

@@ -91,13 +91,13 @@ struct collective {
 
 /// One rank's part in a `torch.distributed` call.
 struct rank_call {
-  /// The same on all ranks that take part.
+  /// Identifies the call; equal on all ranks that take part.
   int64_t key = 0;
   /// Labels its messages, such as "all_reduce".
   std::string kind{};
   /// The program's call and its source line.
   std::string text{};
-  /// The same without arguments, such as "all_reduce at train.py:12".
+  /// `text` without the arguments, such as "all_reduce at train.py:12".
   std::string call_site{};
   /// Unset for a send or a receive.
   std::optional<program_wire::collective> collective{};

@@ -328,7 +328,7 @@ private:
   const training_request& request_;
   const batch_origin& origin_;
   std::vector<optimizer_part> parts_;
-  /// The same optimizers if they are the task's own; otherwise empty.
+  /// The optimizers of `parts_` if they are the task's own; otherwise empty.
   std::vector<python_optimizer*> task_optimizers_;
   // The memory that the executor uses, from `start` on.
   heap_model copy_;

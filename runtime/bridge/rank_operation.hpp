@@ -30,7 +30,7 @@ public:
 
   explicit rank_operation(program_wire::rank_call call);
 
-  /// The same on all ranks that take part.
+  /// Identifies the call; equal on all ranks that take part.
   int64_t key() const noexcept { return key_; }
 
   /// Labels its messages, such as "all_reduce".

@@ -275,7 +275,8 @@ struct step_rates {
   std::string hyperparameters{};
 };
 
-/// Both vectors have shape [P], but only the optimizer's parameters count.
+/// Applies one step of an optimizer. `weights` and `gradient` have shape [P],
+/// but only the optimizer's parameters count.
 struct optimizer_step {
   using reply = optimizer_output;
   /// Updated.

@@ -88,7 +88,8 @@ void put(named_values& values, std::string_view name,
 void put(named_values& values, std::string_view name,
          const compressed_payload& value);
 
-// These throw `error` if the field is of another type, or required and missing.
+// The overloads of `take` throw `error` if the field is of another type, or
+// required and missing.
 void take(const named_values& values, std::string_view name, at::Tensor& value);
 void take(const named_values& values, std::string_view name, int64_t& value);
 void take(const named_values& values, std::string_view name, double& value);

@@ -25,7 +25,7 @@
 /// types. A request names the struct of its reply: `using reply = token;`.
 #define CAPS_MESSAGE(type, ...) CAPS_NAMED_MESSAGE(type, #type, __VA_ARGS__)
 
-/// The same for a message whose kind is not the name of its struct.
+/// Like `CAPS_MESSAGE`, for a message whose kind is not the name of its struct.
 #define CAPS_NAMED_MESSAGE(type, kind, ...)                                    \
   [[maybe_unused]] constexpr auto caps_describe(::std::type_identity<type>) {  \
     using caps_struct = type;                                                  \

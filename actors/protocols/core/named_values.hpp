@@ -116,7 +116,7 @@ private:
 /// Returns a description for diagnostics, such as "float32 [61706]".
 std::string describe_tensor(const at::Tensor& tensor);
 
-/// The same for a declaration; `type` is unset for any dtype.
+/// Like `describe_tensor`, for a declared field; `type` is unset for any dtype.
 std::string describe_shape(std::optional<at::ScalarType> type,
                            at::IntArrayRef shape);
 

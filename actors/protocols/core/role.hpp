@@ -94,7 +94,7 @@ public:
      ...);
   }
 
-  /// The same for one function, under another name than its own.
+  /// Declares one function as a handler, under another name than its own.
   template <auto Function>
   void declare(std::string name) {
     declare_as(std::move(name), Function);
@@ -183,7 +183,7 @@ public:
                              resolve(std::move(then)), options, sending);
   }
 
-  /// The same with the request `content_for(id)` for each member.
+  /// Like `gather`, but sends the request `content_for(id)` to each member.
   template <class F, class M = std::decay_t<std::invoke_result_t<F&, node_id>>>
   wait_id gather_each(const std::vector<node_id>& group, F content_for,
                       then_gathered<reply_to<M>> then,
@@ -207,8 +207,8 @@ public:
     reply(asked.request, content, options);
   }
 
-  /// The same by its id, such as `current_request`. Only the receiver can then
-  /// check the fields.
+  /// Answers a request by its id, such as `current_request`. Only the receiver
+  /// can then check the fields.
   template <class Reply>
   void reply(const request_id& asked, const Reply& content,
              const send_options& options = {}) {

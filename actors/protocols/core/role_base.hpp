@@ -33,7 +33,8 @@ class privacy_permit {
 struct send_options {
   /// The parameter version that the message refers to; by default, the step.
   std::optional<uint64_t> version{};
-  /// Also reaches a former neighbor, whose edge a view has removed.
+  /// Whether the message also reaches a former neighbor, whose edge a view has
+  /// removed.
   bool outlives_edge = false;
   std::optional<privacy_permit> permit{};
   /// Only for a post: the collective operation that it belongs to; see

@@ -12,11 +12,11 @@ namespace caps {
 
 /// Where a piece of declared state goes, besides into run snapshots.
 struct state_policy {
-  /// A joining node copies it from the node that gives it its parameters.
-  /// Unset, it does so only on a ring, whose nodes must stay identical.
+  /// Whether a joining node copies this state from its donor. If unset, the
+  /// state is copied only on a ring, whose nodes must stay identical.
   std::optional<bool> copied_on_join{};
-  /// It survives when the node is evicted from the membership and rejoins,
-  /// unless the node has crashed.
+  /// Whether the state survives when the node is evicted from the membership
+  /// and rejoins, unless the node has crashed.
   bool retained = false;
 };
 

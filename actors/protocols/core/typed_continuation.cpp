@@ -25,7 +25,8 @@ void require_reply(struct_fields fields, const event& result) {
 }
 
 std::string function_name_in(std::string_view signature) {
-  // It ends in "Function = &scope::name]", with any template arguments.
+  // The signature ends in "Function = &scope::name]", with any template
+  // arguments.
   std::string name;
   int depth = 0;
   for (auto letter : signature.substr(signature.find('&'))) {

@@ -22,8 +22,8 @@ public:
     return result;
   }
 
-  /// Both restart from zero when the membership changes. The trackers then
-  /// again sum to the gradients of the live nodes.
+  /// Both fields restart from zero when the membership changes. The trackers
+  /// then again sum to the gradients of the live nodes.
   std::vector<state_field> state() const override {
     return {{.name = "tracker", .reset_on_view_change = true},
             {.name = "previous_gradient", .reset_on_view_change = true}};

@@ -57,7 +57,8 @@ CAPS_MESSAGE(mass_share, x, y, view)
 struct running_sum {
   /// The sum of the weights.
   double y = 0;
-  /// It includes the views from `since_view` up to, but not including, `view`.
+  /// The sum covers the views from `since_view` up to, but not including,
+  /// `view`.
   int64_t view = 0;
   int64_t since_view = 0;
   /// The sum of the numerators, float64 [P]; unset if there are none.

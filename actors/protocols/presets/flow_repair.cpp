@@ -70,8 +70,8 @@ bool flow_repair::is_usable(size_t index) const {
 void flow_repair::end_update(size_t index, bool dropped, bool was_due) {
   auto& link = edges_[index];
   if (dropped || link.received == content::empty) {
-    // One end has excluded the other. Undo all that the edge has contributed,
-    // so that the remaining corrections sum to zero without it.
+    // One end of the edge has excluded the other. Undo all that the edge has
+    // contributed, so that the remaining corrections sum to zero without it.
     if (link.flow.defined())
       shift_(std::exchange(link.flow, {}).neg());
     link.inconsistent = true;

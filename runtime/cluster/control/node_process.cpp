@@ -113,7 +113,8 @@ std::set<size_t> neighbors_of(const run_plan& plan, const placement& placement,
   for (const auto& planned : plan.nodes) {
     for (auto to : plan.topology.out[static_cast<size_t>(planned.id)])
       add_edge(planned.id, static_cast<node_id>(to));
-    // These differ from the topology while nodes that join late are absent.
+    // The planned neighbors differ from the topology while nodes that join late
+    // are absent.
     for (auto to : planned.out_neighbors)
       add_edge(planned.id, to);
   }

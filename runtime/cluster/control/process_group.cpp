@@ -325,7 +325,7 @@ process_group::events process_group::poll(std::chrono::milliseconds timeout,
 
 void process_group::stop(size_t process, stop_request request, bool leave) {
   auto& entry = members_[process];
-  // All local processes share the monitor of the first.
+  // All local processes share the monitor of process 0.
   if (!entry.monitor || std::exchange(entry.is_stopping, true)
       || (entry.is_local && process > 0))
     return;

@@ -133,7 +133,8 @@ private:
   std::shared_ptr<slot_pool> slots_for(const wire_limits& link);
   void wait_for_streams();
 
-  // These handle a message from a link, and return the reason to reject it.
+  // The functions below handle a message from a link, and return the reason to
+  // reject it.
   std::string receive(size_t process, uint64_t generation, node_id from,
                       node_id to, caf::message content);
   std::string route_at_head(size_t process, const caf::message& content);

@@ -53,8 +53,8 @@ private:
   events events_;
   connection_request request_;
   session_table::response response_;
-  /// These two own the socket in turn. TLS state is allocated only once a
-  /// whole record has arrived, so that idle connections are cheap.
+  /// `socket_` and then `stream_` own the socket. TLS state is allocated only
+  /// once a whole record has arrived, so that idle connections are cheap.
   std::shared_ptr<boost::asio::ip::tcp::socket> socket_;
   std::unique_ptr<tls_stream> stream_;
   /// The received part of the request, then the unsent part of the reply.

@@ -92,7 +92,8 @@ std::string outer_instability(const sgd_dynamics& outer, int64_t staleness) {
     staleness, staleness + 1);
 }
 
-/// The same for a federated server that steps whenever its buffer is full.
+/// Warns if staleness may destabilize the outer optimizer of a federated server
+/// that steps whenever its buffer is full. Empty if it does not.
 std::string buffer_instability(const run_plan& plan, const sgd_dynamics& outer,
                                double staleness_exponent) {
   if (outer.delay > 1)

@@ -399,7 +399,7 @@ distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
                      {},
                      *own.crash_at});
   // Write the global state with the fields that `sim_snapshotter` uses, so that
-  // `resumed_run` can read both.
+  // `resumed_run` can read the snapshots of either clock.
   state_writer run;
   visit_value(run, "now", now);
   visit_due(run, system_, due);

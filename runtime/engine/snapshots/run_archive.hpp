@@ -22,8 +22,8 @@ struct coordinator_state;
 struct evaluator_state;
 struct membership_record;
 
-// Both clocks use the same format, with times on the virtual clock's base,
-// where a run starts at `virtual_start`.
+// Snapshots of the virtual and the real clock have the same format, with times
+// on the virtual clock's base, where a run starts at `virtual_start`.
 
 /// Converts a snapshot to the form in which it is sent to another process or
 /// stored as a file. Omits `observed`, the results so far, which the recording

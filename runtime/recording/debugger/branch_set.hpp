@@ -24,7 +24,7 @@ struct branch_request {
   std::vector<std::string> flags{};
 };
 
-/// How commands reach the user at a prompt. Both are null in a script.
+/// How commands reach the user at a prompt. Both members are null in a script.
 struct prompt_user {
   /// Set by Ctrl-C.
   const std::atomic<bool>* canceled = nullptr;

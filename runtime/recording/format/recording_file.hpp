@@ -54,8 +54,8 @@ public:
   /// rounds.
   progress_unit unit();
 
-  /// The same for the `metric` table, which counts intervals instead if the run
-  /// evaluates at fixed times.
+  /// Like `unit`, for the `metric` table, which counts intervals instead if the
+  /// run evaluates at fixed times.
   progress_unit report_unit();
 
   /// The schema version and application id in the file header. Only

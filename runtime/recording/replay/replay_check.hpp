@@ -29,7 +29,7 @@ struct replay_report {
   int64_t events = 0;
   /// Number of events that depend on events which the recording lacks.
   int64_t skipped = 0;
-  /// The first of them.
+  /// The first of the `skipped` events.
   std::optional<int64_t> first_skipped;
   /// Number of run snapshots from which the run continues as recorded.
   int64_t snapshots = 0;

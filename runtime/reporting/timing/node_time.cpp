@@ -39,7 +39,8 @@ public:
   /// Adds the time from `since` until `event` to `result`.
   void add(uint32_t event, int64_t since, node_time& result) const {
     auto step = step_before(event);
-    // Walk backward from cause to cause, and classify the time between the two.
+    // Walk backward from cause to cause, and classify the time between each
+    // event and its cause.
     for (auto end = events_[event].time; end > since;) {
       const auto& current = events_[event];
       if (catches_up(event, step)) {

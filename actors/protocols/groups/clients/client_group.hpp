@@ -102,8 +102,8 @@ public:
     return mean(clients, values, field_name(field));
   }
 
-  /// The same for `values`, one for each of `clients`. Centered clipping starts
-  /// from the last result of the same `name`.
+  /// Like the `mean` of a field, but for `values`, one for each of `clients`.
+  /// Centered clipping starts from the last result of the same `name`.
   at::Tensor mean(std::span<const node_id> clients,
                   std::span<const at::Tensor> values, const std::string& name);
 

@@ -135,7 +135,7 @@ public:
     exchange(to_fields(own), owner_.resolve(std::move(then)));
   }
 
-  /// The same with a different message for each neighbor.
+  /// Like `exchange`, with a different message for each neighbor.
   /// @throws error if the group compresses one message for all neighbors
   template <message_source F>
   void exchange_each(F own, then_gathered<message_from<F>> then) {

@@ -27,7 +27,7 @@ struct neighbor_compression {
   /// For `neighbor_options::compression`. Refers to this object.
   replica_options options() const;
 
-  /// The same for a protocol whose neighbors get different messages.
+  /// Like `options`, for a protocol whose neighbors get different messages.
   replica_options per_edge_options() const;
 
   /// Adds the memory of compression per edge to `cost`. Both ends keep a

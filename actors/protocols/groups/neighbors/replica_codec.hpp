@@ -101,7 +101,7 @@ public:
   /// before its first full copy. The next message modifies it in place.
   at::Tensor replica_of(size_t index, const std::string& field) const;
 
-  /// The same for this node's replica at an out-neighbor.
+  /// Like `replica_of`, for this node's replica at an out-neighbor.
   at::Tensor replica_at(node_id to, const std::string& field) const;
 
   /// Returns the consensus step size gamma for a field.

@@ -51,7 +51,8 @@ struct allreduce_callbacks {
 /// One of the pieces into which an all-reduce splits its vector.
 struct chunk_place {
   element_range range{};
-  /// The same piece of a vector of `chunk_codec::target_numel` elements.
+  /// The part that corresponds to `range` in a vector of
+  /// `chunk_codec::target_numel` elements.
   element_range in_target{};
   /// False for chunks that travel within a site (such as a data center), which
   /// are sent exactly.

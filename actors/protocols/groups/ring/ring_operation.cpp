@@ -22,9 +22,9 @@ std::string ring_operation::quantity(const role_base& owner) const {
   return fragment ? fragment_quantity(*fragment) : id.handler_in(owner);
 }
 
-/// The other node abstains, so that this node's term does not count twice. The
-/// masks of missing gradients are intersected, so a mask of all ones is
-/// neutral.
+/// The node that copies this operation abstains, so that this node's term does
+/// not count twice. The masks of missing gradients are intersected, so a mask
+/// of all ones is neutral.
 ring_operation ring_operation::for_other_node() const {
   auto copy = *this;
   copy.own = {{abstentions_field, 1.0}};

@@ -71,7 +71,7 @@ public:
     /// The tensors without a gradient in its last push, and that push's count.
     tensor_mask missing{};
     double count = 0;
-    /// It has been outside the view since its last request.
+    /// Whether the worker has been outside the view since its last request.
     bool was_away = false;
     /// Whether the pushes that its next delta builds on have arrived.
     bool has_stream = false;

@@ -35,7 +35,7 @@ def prepare_devices(executor_index: int) -> None:
 def make_current(device: torch.device) -> None:
     """Makes the model's device the current one, so that ``cuda()`` in a loss refers to it.
 
-    The two would differ if the task has named a device with an index.
+    The current device would be another one if the task has named a device with an index.
     """
     if device.type != "cpu" and hasattr(backend := _backend(device.type), "set_device"):
         backend.set_device(device)

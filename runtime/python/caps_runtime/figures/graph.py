@@ -147,7 +147,7 @@ def _circular_layout(nodes: Sequence[Node], weights: Weights) -> list[complex]:
 
 
 def _passes_through_nodes(source: int, target: int, columns: int) -> bool:
-    """Return whether other nodes of a grid lie between the two, as in a torus."""
+    """Return whether other nodes of a grid lie between `source` and `target`, as in a torus."""
     rows_apart = abs(source // columns - target // columns)
     columns_apart = abs(source % columns - target % columns)
     return min(rows_apart, columns_apart) == 0 and max(rows_apart, columns_apart) > 1

@@ -47,7 +47,7 @@ class Objective:
         self.model = task.model if task.device is None else task.model.to(task.device)
         self.device = next(self.model.parameters(), torch.empty(0)).device
         make_current(self.device)
-        #: `Task.metrics` if it is a function of one batch; see `WholeSetMetrics` for the others.
+        #: `Task.metrics` if it is a function of one batch; see `WholeSetMetrics` for other metrics.
         self.batch_metrics = (
             task.metrics if callable(task.metrics) and not is_accumulator(task.metrics) else None
         )

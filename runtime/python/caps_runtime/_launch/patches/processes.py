@@ -188,7 +188,7 @@ class _HeldProcess:
         self.pid = _UNUSED_PID
         self._environment, self._was_polled = dict(os.environ), False
         self._process, self._started = process, started
-        # It is always readable, so a wait for it proceeds to `join`.
+        # This sentinel is always readable, so a wait for it proceeds to `join`.
         process._sentinel = os.open(os.devnull, os.O_RDONLY)
         self.close = multiprocessing.util.Finalize(process, os.close, (process._sentinel,))
 
