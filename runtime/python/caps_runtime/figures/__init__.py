@@ -1,1 +1,1 @@
-"""Figures, drawn with matplotlib."""
+"""Draws the figures of reports and studies with matplotlib."""

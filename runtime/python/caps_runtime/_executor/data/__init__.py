@@ -1,1 +1,1 @@
-"""Reads and checks a task's datasets, and draws batches from them."""
+"""Reads and checks a user's PyTorch datasets, and draws batches from them."""

@@ -1,1 +1,1 @@
-"""Computes and checks a task's metrics."""
+"""Computes the metrics of a user's model, such as accuracy, and checks them before training."""

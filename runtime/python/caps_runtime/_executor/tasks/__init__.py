@@ -1,1 +1,5 @@
-"""The executor of a task: its requests, gradients and local steps."""
+"""Trains and evaluates a user's PyTorch model for the C++ runtime, in a subprocess (an executor).
+
+A task is the model with its data and loss function. `executor` answers the runtime's requests, and
+`training` computes the gradients and optimizer steps.
+"""
