@@ -65,14 +65,6 @@ void expect_regression_rows(const data_shape& data, int64_t features) {
 
 } // namespace
 
-std::shared_ptr<const net>
-make_least_squares(const data_shape& data,
-                   std::shared_ptr<const parameter_layout> layout) {
-  expect_regression_rows(data, layout->numel());
-  return std::make_shared<least_squares_net>(std::move(layout),
-                                             /*intercept=*/false);
-}
-
 void least_squares_options::describe(option_visitor& visitor) {
   visitor.integers(
     "weight", weight, at_least(1),
