@@ -96,11 +96,6 @@ const at::Tensor* tensor_in(const payload_storage& storage) noexcept {
            : nullptr;
 }
 
-at::Tensor bytes_in(const at::Tensor& tensor) {
-  return reinterpret_tensor(tensor, at::kByte,
-                            {static_cast<int64_t>(tensor.nbytes())});
-}
-
 element_type to_element_type(at::ScalarType type) {
   switch (type) {
     case at::kFloat:

@@ -41,9 +41,6 @@ at::Tensor to_tensor(const tensor_payload& payload);
 /// Returns the tensor that backs `storage`, or null for other kinds of storage.
 const at::Tensor* tensor_in(const payload_storage& storage) noexcept;
 
-/// Returns a flat uint8 view of a contiguous tensor, on the same device.
-at::Tensor bytes_in(const at::Tensor& tensor);
-
 /// Converts a dtype to the payload element type.
 /// @throws std::invalid_argument if the dtype is unsupported
 element_type to_element_type(at::ScalarType type);

@@ -25,14 +25,6 @@ void declared_state::add_neighbors() {
     neighbors_.try_emplace(id, fields_, /*per_neighbor=*/true);
 }
 
-std::vector<at::Tensor>
-declared_state::of_in_neighbors(std::string_view name) const {
-  std::vector<at::Tensor> result;
-  for (const auto& sender : context_.in_neighbors())
-    result.push_back(neighbors_.at(sender.id)[name]);
-  return result;
-}
-
 void declared_state::initialize() {
   node_.initialize(context_.parameters());
   for (auto& [id, table] : neighbors_)

@@ -24,9 +24,6 @@ public:
   /// @pre `id` is a neighbor in the current view
   state_table& of_neighbor(node_id id) { return neighbors_.at(id); }
 
-  /// One field's values, indexed by in-neighbor.
-  std::vector<at::Tensor> of_in_neighbors(std::string_view name) const;
-
   /// Sets the values that were not copied from another node.
   void initialize();
 

@@ -51,9 +51,8 @@ public:
     return is_gathering() && hop_ == 2 * (position_.size - 1);
   }
 
-  /// The elements of the latest chunk, and of the predecessor's next one.
+  /// The elements of the latest chunk.
   element_range latest_range() const { return range_in(numel_, 0); }
-  element_range expected_range() const { return range_in(numel_, 1); }
 
   /// Returns the elements that this node handles `hops` hops from now, if the
   /// vector has `numel` elements.
