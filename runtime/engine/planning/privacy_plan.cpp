@@ -1,7 +1,8 @@
 // Plans differential privacy: turns [privacy] into each node's noise and
 // budget, and refuses whatever would void the guarantee. The level "sample"
 // protects each training sample (DP-SGD), and "client" a federated client's
-// whole data. To release a value is to let it leave its node.
+// whole data. To release a value is to let it leave its node. A ledger is the
+// file that counts the noisy steps of a real-clock run.
 
 #include "runtime/engine/planning/privacy_plan.hpp"
 
@@ -87,16 +88,16 @@ void check_private_task(const run_plan& plan, const source_map& locations) {
   const auto& model = plan.model->describe();
   auto is_per_sample = plan.scenario.privacy.level == "sample";
   for (const auto& buffer : model.layout->buffers())
-    refuse_if(
-      !is_per_sample || buffer.policy != tensor_policy::personal,
-      "privacy.level",
-      fmt::format("the model's '{}' depends on the data, and would be released "
-                  "without noise; {}",
-                  buffer.name,
-                  buffer.policy == tensor_policy::personal
-                    ? "share it, or use the level \"sample\""
-                    : "replace batch normalization with group normalization, "
-                      "and remove other running statistics"));
+    refuse_if(!is_per_sample || buffer.policy != tensor_policy::personal,
+              "privacy.level",
+              fmt::format(
+                "the model's '{}' depends on the data, and would be released "
+                "without noise; {}",
+                buffer.name,
+                buffer.policy == tensor_policy::personal
+                  ? "share it if it is a parameter, or use the level \"sample\""
+                  : "replace batch normalization with group normalization, "
+                    "and remove other running statistics"));
   const auto& loading = plan.data.train->loading();
   if (!is_per_sample) {
     refuse_if(plan.result.are_personal, "privacy.level",
@@ -132,8 +133,9 @@ void check_disjoint_shards(const run_plan& plan, const source_map& locations) {
         "a partition with disjoint shards");
       is_taken[static_cast<size_t>(sample)] = true;
     }
-  // Loading the nodes' own files compares them. With `data.node_sizes`, they
-  // may be on other hosts, and are compared where they are loaded.
+  // Loading the nodes' own files throws if two nodes have the same samples.
+  // With `data.node_sizes`, the files may be on other hosts, and are checked
+  // there.
   if (plan.scenario.node_sizes.empty())
     locations.locate("data", [&] { load_all_node_data(plan); });
 }
