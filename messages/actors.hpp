@@ -94,7 +94,7 @@ using membership_actor = caf::typed_actor<
   // The next fault or timer is due.
   caf::reacts_to<caf::tick_atom>>;
 
-/// Represents one process of a multi-process run.
+/// Represents one process of a multi-process run to the hub.
 using host_actor = caf::typed_actor<
   // Sends the local nodes their peer tables: the handles of the actors that
   // they send to.
@@ -104,7 +104,7 @@ using host_actor = caf::typed_actor<
   // The run is over; the process may end.
   caf::reacts_to<run_over>>;
 
-/// Coordinates the startup and shutdown of a run's processes.
+/// Coordinates the startup and shutdown of a run's processes, from the head.
 using hub_actor = caf::typed_actor<
   // Registers a process; sends `all_joined` after the last one.
   caf::reacts_to<process_joined>,

@@ -10,7 +10,9 @@
 
 namespace caps {
 
-/// Error codes exchanged between actors.
+/// Error codes exchanged between actors. A node that fails sends one to the
+/// coordinator, which stops the run and derives its exit code from it. The
+/// exceptions are `node_crashed` and `node_lost`.
 enum class error_code : uint8_t {
   /// Zero is reserved by CAF for "no error".
   none = 0,
@@ -32,11 +34,13 @@ enum class error_code : uint8_t {
   deadline_passed,
   /// A loss or a parameter became NaN or infinite.
   diverged,
-  /// A node or its process is lost.
+  /// A node or its process is lost. If it is a worker, its servers decide
+  /// whether the run continues.
   node_lost,
   /// The scenario injected a crash, which other nodes must detect.
   node_crashed,
-  /// An exception escaped a handler or compute job.
+  /// An exception escaped a handler or compute job. This is not an injected
+  /// [[fault]].
   fault,
   /// A protocol's state does not fit the options that a fork has set.
   refused_change,

@@ -11,11 +11,12 @@ namespace caps {
 
 /// CRTP base of inspectors that visit a message's fields recursively, without
 /// the virtual call per field that CAF's inspectors make. `Self` provides `add`
-/// for integers and payloads, and `add_other` for other types.
+/// for integers and payloads, and `add_other` for other types. `size_inspector`
+/// uses it to count a message's bytes without serializing it.
 template <class Self>
 class field_inspector {
 public:
-  /// A result that always indicates success.
+  /// Stands in for `caf::error`. It is always false, which means success.
   struct result_type {
     result_type() = default;
     // NOLINTBEGIN(google-explicit-constructor): stands for an error.

@@ -14,7 +14,10 @@
 #include <string>
 #include <vector>
 
-// Messages for membership views, state transfer and fault injection.
+// Messages for membership views, state transfer and fault injection. Most pass
+// between the nodes and the membership actor, which changes the view in two
+// phases: it sends `view_proposal`, collects each node's `view_bound`, and then
+// sends `node_view`.
 
 namespace caps {
 

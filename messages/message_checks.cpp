@@ -1,4 +1,6 @@
-// Checks actor messages that are deserialized from untrusted bytes.
+// Checks actor messages that are deserialized from untrusted bytes, such as
+// those of another process or a snapshot. "@<>" is the signature of an empty
+// message, which is refused.
 
 #include "messages/message_checks.hpp"
 

@@ -27,7 +27,8 @@ caf::error load_checked(caf::deserializer& source, caf::message& message);
 caf::error load_checked(caf::deserializer& source,
                         std::vector<caf::message>& messages);
 
-/// Inspects `fields`, and then `content`, which is one message or a list.
+/// Implements CAF's `inspect` for a message that wraps others: `content` is one
+/// message or a list. It follows `fields`, and is read with `load_checked`.
 template <class Inspector, class Content, class... Fields>
 typename Inspector::result_type inspect_envelope(Inspector& f, Content& content,
                                                  Fields&&... fields) {

@@ -36,7 +36,8 @@ private:
   size_t result_ = 0;
 };
 
-/// Returns the serialized size of `message` in bytes.
+/// Returns the serialized size of `message` in bytes. A node counts it as its
+/// traffic, even if the message is only passed by reference within a process.
 template <class Message>
 size_t message_size(caf::actor_system& system, const Message& message) {
   size_inspector inspector{system};

@@ -1,7 +1,9 @@
 // A scope guard for zero-copy serialization on the current thread. While it
 // exists, serializing a tensor payload calls `leave`, which appends its storage
 // to a list instead of copying the bytes. Deserializing calls `take`, which
-// returns the list's entries in order.
+// returns the list's entries in order. The transport between processes thus
+// sends tensors apart from the rest of a message. Other callers only want the
+// list of a message's tensors.
 
 #include "messages/out_of_band_payloads.hpp"
 

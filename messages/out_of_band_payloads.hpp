@@ -17,8 +17,9 @@ struct payload_segment {
 /// A scope guard for zero-copy serialization on the current thread. While it
 /// exists, serializing a payload appends its storage to a segment list instead
 /// of copying the bytes, and deserializing takes the storage from that list, in
-/// order. A message is thus sent as a short header plus uncopied memory
-/// segments.
+/// order. The transport between processes thus sends a message as a short
+/// header plus uncopied memory segments. Other code uses the guard to measure
+/// or list a message's payloads.
 class out_of_band_payloads {
 public:
   /// @param segments must outlive this object

@@ -13,7 +13,8 @@
 #include <vector>
 
 // Control messages between processes: startup, shutdown, traffic statistics and
-// run snapshots.
+// run snapshots. Node processes exchange them with the hub, the actor in the
+// head (the process that coordinates the run).
 
 namespace caps {
 

@@ -14,10 +14,12 @@ namespace caps {
 
 /// Wraps an inter-process message of a recorded run with what the receiver's
 /// recording needs to know about its origin, because each process records only
-/// the events of its own nodes.
+/// the events of its own nodes. It exists only on the wire: the data plane
+/// converts an `observed_message` to it when sending, and back on arrival.
 struct traced_message {
   message_stamp stamp;
-  /// Whether the sender set the parameter version explicitly.
+  /// Whether the sender set the parameter version explicitly. A server records
+  /// the staleness of a worker's message only then.
   bool versioned = false;
   /// Serialized size.
   uint64_t bytes = 0;

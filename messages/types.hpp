@@ -113,7 +113,8 @@ struct evaluation_report {
   /// The privacy steps on the node's data so far, with its own mechanism first;
   /// empty if it adds no noise.
   std::vector<privacy_event> privacy_events{};
-  /// Whether its privacy budget allows no further step.
+  /// Whether its privacy budget allows no further step. The evaluator then
+  /// stops the run early.
   bool is_budget_spent = false;
 
   /// Whether it has a model, or at least a worker's private tensors: those that
@@ -146,7 +147,7 @@ struct evaluator_status {
   bool must_wait = false;
 };
 
-/// The parameters of a peer, sent to the evaluator every `report_every`
+/// The parameters of a peer, sent to the evaluator every `evaluation.rounds`
 /// communication rounds. Used only for the consensus distance in rounds.csv.
 struct node_report {
   message_stamp stamp;

@@ -1,8 +1,9 @@
 // A node's simulated speed, from the scenario's [compute] table: declares and
 // checks the options, and draws the time of each gradient computation.
 //
-// A trace is a file of step times. A target model is the large model of
-// [target], whose costs a run simulates while it trains a small one.
+// A trace is a file of step times, each for a whole gradient with all its
+// accumulated mini-batches. A target model is the large model of [target],
+// whose costs a run simulates while it trains a small one.
 
 #include "actors/compute/compute_model.hpp"
 

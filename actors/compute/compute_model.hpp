@@ -33,7 +33,8 @@ struct compute_model {
   std::string trace{};
   /// The step times loaded by `read_trace`.
   std::shared_ptr<const std::vector<duration>> trace_times{};
-  /// Trace index of the node's first gradient.
+  /// Trace index of the node's first gradient. Planning staggers it, so that
+  /// nodes that share a trace are not slow at the same steps.
   size_t trace_start = 0;
   /// The device's peak rate in 10^12 FLOP/s; 0 for a step time that does not
   /// follow from FLOPs.
@@ -72,13 +73,14 @@ struct compute_model {
   double total_tflops() const;
 
   /// Returns the memory of all the node's GPUs; 0 if they are not named.
+  /// Planning only warns if the target model exceeds it.
   double memory_bytes() const;
 
   /// Loads the trace file, if any.
   /// @throws input_error see `read_times`
   void read_trace();
 
-  /// Samples the simulated time of one gradient.
+  /// Samples the simulated time of one gradient, including `slowdown`.
   /// @param gradients number of gradients the node has computed before
   /// @param batches accumulated mini-batches; a trace already includes them
   duration draw_step_time(random_stream& stream, size_t gradients,

@@ -6,7 +6,8 @@
 
 namespace caps {
 
-/// Handles of the actors of a run.
+/// Handles of the actors of a run, through which the engine starts, supervises
+/// and stops it.
 struct actor_handles {
   /// The node actors, indexed by node id; null for the nodes of other
   /// processes.
@@ -17,8 +18,9 @@ struct actor_handles {
   caf::actor membership;
   /// The `network_injector`, or a node process's client of it.
   caf::actor network;
-  /// The actor in front of the evaluator. On the real clock all reports pass
-  /// through it, so `evaluator` is then a handle to the same actor.
+  /// Limits the backlog of models that the evaluator has yet to score. On the
+  /// real clock all reports pass through it, so `evaluator` is then a handle to
+  /// the same actor.
   caf::actor evaluation_queue{};
 };
 

@@ -39,8 +39,9 @@ struct host_state {
   bool over = false;
 };
 
-/// The actor that represents a node process to the head's `hub`. It sends the
-/// local nodes their peer tables once all processes have joined, and shuts the
+/// The actor that represents a node process to the head's `hub`. Despite its
+/// name, there is one per process, and not one per machine. It sends the local
+/// nodes their peer tables once all processes have joined, and shuts the
 /// process down when the run ends.
 host_actor::behavior_type host(host_actor::stateful_pointer<host_state> self,
                                host_config config);

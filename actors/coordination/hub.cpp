@@ -3,8 +3,10 @@
 // the head, and starts the run. Afterward it handles processes that are lost,
 // rejoin or ask to leave, and collects their shares of run snapshots.
 //
-// A process is `wired` once its nodes can reach their peers. It is `late` if it
-// was lost before the start; a run with elastic membership starts without it.
+// `config.membership` is set only with elastic membership, under which nodes
+// may leave and join during the run. A process is `wired` once its nodes can
+// reach their peers. It is `late` if it was lost before the start; a run with
+// elastic membership starts without it.
 
 #include "actors/coordination/hub.hpp"
 

@@ -26,7 +26,8 @@ public:
     }
   }
 
-  /// Returns whether this view is the `limit`-th without progress.
+  /// Returns whether this view is the `limit`-th without progress. The
+  /// coordinator then fails the run.
   [[nodiscard]] bool record_view() { return ++views_ == limit_; }
 
   int64_t limit() const noexcept { return limit_; }

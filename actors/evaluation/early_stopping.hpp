@@ -43,6 +43,7 @@ private:
   const evaluator_config* config_ = nullptr;
   stopping_rule rule_;
   /// The `model_steps` of the previous cut, to recognize unchanged models.
+  /// With evaluations by time, scoring them again costs no patience.
   uint64_t model_steps_ = 0;
   std::optional<int64_t> stopped_at_;
   std::optional<int64_t> budget_spent_at_;

@@ -143,6 +143,7 @@ evaluator_actor::behavior_type evaluator(evaluator_pointer self,
     [self](const node_online& message) {
       self->state.cuts().set_online(message.stamp.source, message.position);
     },
+    // Answers whether early stopping has ended the run.
     [self](caf::get_atom) {
       return self->state.parts.stopping.stopped_at().has_value();
     },

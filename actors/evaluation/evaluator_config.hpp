@@ -21,11 +21,13 @@ namespace caps {
 
 struct evaluator_state;
 
-/// Configuration of the evaluator actor and its parts.
+/// Configuration of the evaluator, the actor that scores the models that nodes
+/// report during training. The engine fills it in from the run's plan.
 struct evaluator_config {
   std::shared_ptr<const task> model;
   /// The dtype and device of the models that are scored.
   at::TensorOptions options;
+  /// Whose models are the run's result, and the samples to score them on.
   result_models result;
   /// Samples per job of the pool.
   int64_t chunk = evaluation_batch_size;
@@ -35,6 +37,7 @@ struct evaluator_config {
   bool mean_model = true;
   /// Whether the nodes also report their initial models, before the first step.
   bool at_start = false;
+  /// The run's duration and evaluation interval, if these are given as times.
   time_plan times;
   stopping_config stopping;
   /// Set by an observer, such as a callback, to end the run with the current or
@@ -49,7 +52,8 @@ struct evaluator_config {
   /// workers and edges with activity then get rows.
   bool has_idle_nodes = false;
   /// Whether nodes may restart with their traffic counters at 0, which is so
-  /// whenever membership is elastic.
+  /// whenever membership is elastic. The evaluator then adds a node's earlier
+  /// traffic, drops its repeated reports, and expects that it may return.
   bool tracks_counter_resets = false;
   /// Outlive the evaluator.
   compute_pool* pool = nullptr;

@@ -10,7 +10,7 @@ namespace caps {
 metric_set to_metric_set(const evaluation& scores);
 
 /// Scores models on validation and test data, using the whole compute pool and
-/// no simulated time.
+/// no simulated time. The evaluator calls it for each reported model.
 ///
 /// If a task throws, the scorer fails the run and returns no further metrics.
 /// Reporting continues, so that the final weights are saved.

@@ -37,6 +37,8 @@ metrics_row unscored_row(const evaluation_report& report) {
   row.time = to_seconds(std::chrono::nanoseconds{report.time});
   row.train.set(loss_metric, unless_nan(report.train_loss));
   row.train.set(accuracy_metric, unless_nan(report.train_accuracy));
+  // A launched program evaluates its own model, and reports those results among
+  // its training metrics.
   for (const auto& [name, mean] : report.train_metrics)
     if (name.starts_with(test_metric_prefix))
       row.test.set(name.substr(test_metric_prefix.size()), mean);

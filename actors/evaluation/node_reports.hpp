@@ -6,7 +6,9 @@
 #include <map>
 #include <vector>
 
-// Turns the reports of nodes into rows and whole models.
+// The evaluator's helpers that turn the reports of nodes into rows of
+// metrics.csv and edges.csv, and into whole models that it can score. A
+// position is the number of an epoch, step, round or time interval.
 
 namespace caps {
 
@@ -18,7 +20,8 @@ metrics_row unscored_row(const evaluation_report& report);
 edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
                      const std::vector<edge_record>* receiver);
 
-/// Returns the first server's report, with the parameters of all servers.
+/// Returns the first server's report, with the whole model in place of the
+/// slice of the parameters that each server holds.
 /// @param reports one report of each server
 evaluation_report
 join_slices(const std::map<node_id, evaluation_report>& reports);

@@ -10,8 +10,8 @@
 
 namespace caps {
 
-/// Collects the cuts of a decentralized run. A cut is the models of all peers
-/// at one position, such as the end of epoch 3.
+/// Collects the cuts of a run without servers, for the evaluator actor. A cut
+/// is the models of all peers at one position, such as the end of epoch 3.
 ///
 /// Each model is scored on arrival. The cut's rows are reported once all live
 /// nodes have reached its position, because the consensus distance and the

@@ -46,6 +46,7 @@ struct result_models {
   scoring_samples validation;
   scoring_samples test;
 
+  /// Whether the model of `node` is scored as a result.
   bool includes(node_id node) const {
     return !server || (are_personal ? node < *server : node == *server);
   }

@@ -187,6 +187,8 @@ void server_cuts::add_slice(const evaluation_report& report) {
   if (stopping().stopped_at())
     return;
   notify(whole);
+  // Under elastic membership, time may run out while a server is down. `flush`
+  // then saves this model instead.
   if (config().times.has_duration() && config().tracks_counter_resets)
     fallback_ = whole.final ? evaluation_report{} : whole;
   // Close the cut now, unless it has to wait for the workers' personal models.

@@ -37,7 +37,8 @@ private:
   void report_rows(const evaluation_report& report, metrics_row row);
   /// Reports the workers' models that have waited for `server_model_`.
   void complete_personal_models();
-  /// Returns the row of the servers' model if that is not the result.
+  /// Returns the servers' row in a run with personal models. Their own scores
+  /// go to its `mean_model`, because they are not the result.
   metrics_row score_beside_result(const evaluation_report& whole);
   /// Reports the servers' row, which ends a cut, and may stop the run.
   void close(evaluation_report whole);
@@ -45,7 +46,8 @@ private:
   /// final model does not count, because it waits for `flush`.
   bool awaits_workers() const;
 
-  /// Positions that some servers have not reached yet.
+  /// The slices so far, by position and server, until all servers have reached
+  /// that position.
   std::map<int64_t, std::map<node_id, evaluation_report>> slices_;
   /// If the workers hold the result: the servers' latest model while its row
   /// waits for theirs, and the reports of workers that wait for that model.

@@ -26,7 +26,9 @@ struct stopping_config {
 };
 
 /// Tracks the best value of a metric and decides when training ends. Patience
-/// and `min_delta` mean the same as in PyTorch Lightning's `EarlyStopping`.
+/// and `min_delta` mean the same as in PyTorch Lightning's `EarlyStopping`. The
+/// evaluator keeps one for the whole run, and gives it the mean over all
+/// evaluated models.
 class stopping_rule {
 public:
   /// Counts an evaluation, unless it lacks the monitored metric.

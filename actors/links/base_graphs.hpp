@@ -9,6 +9,8 @@ namespace caps {
 /// The Base-(k+1) Graph (Takezawa et al., "Beyond exponential graph", NeurIPS
 /// 2023): a sequence of graphs with maximum degree k that reaches exact
 /// consensus for any number of nodes n, in at most about 2 log_{k+1} n steps.
+/// The `base_k` exchange schedule uses one graph per step, and its topology is
+/// their union.
 class base_graphs {
 public:
   struct partner {

@@ -108,10 +108,13 @@ struct exchange_plan {
   /// when nodes leave or join.
   double mean_degree = 0;
   /// Whether all nodes give their neighbors the same total mixing weight in a
-  /// round, until the view changes. Planned only if buffers are averaged.
+  /// round, until the view changes. If not, mixing would bias the averaged
+  /// buffers, so the nodes correct them. Planned only if buffers are averaged.
   bool has_equal_self_weights = true;
   /// Whether a compressor may keep the parts of a pseudo-gradient that are too
-  /// small to change the sender's weights for a later round.
+  /// small to change the sender's weights for a later round. False if the outer
+  /// optimizer could magnify them, or if a sampled client might never take part
+  /// again.
   bool may_defer_small_updates = true;
 };
 

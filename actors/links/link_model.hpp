@@ -37,7 +37,8 @@ struct link_model {
   std::string trace{};
   /// The latencies loaded by `read_trace`.
   std::shared_ptr<const std::vector<duration>> trace_latencies{};
-  /// Trace index of the first message.
+  /// Trace index of the first message. The trace repeats, and planning starts
+  /// the links that share one at different points.
   size_t trace_start = 0;
 
   /// Whether delivery is immediate and reliable.

@@ -24,6 +24,9 @@ send_outcome link_traffic::send(duration now, size_t bytes, bool may_be_lost) {
   return result;
 }
 
+/// Like `send`, for a message that also crosses the simulated network. The time
+/// at the link's bandwidth is kept apart from the delays, because it overlaps
+/// with the network's transmission.
 void link_traffic::apply_to(transfer& message, duration now, size_t bytes,
                             bool may_be_lost) {
   message.request.edge_time = leave(now, bytes);

@@ -11,9 +11,9 @@ namespace caps {
 
 class state_visitor;
 
-/// Computes the delay, loss and duplication of each message on one link. The
-/// result depends only on the link model, the random stream, and the send times
-/// and sizes.
+/// Computes the delay, loss and duplication of each message on one link, the
+/// edge between two nodes that [link] or [[edge]] describes. The result depends
+/// only on the link model, the random stream, and the send times and sizes.
 class link_traffic {
 public:
   using duration = link_model::duration;
@@ -24,9 +24,11 @@ public:
   /// Models sending `bytes` at time `now`, which must not decrease. The delay
   /// is the sum of queueing, transmission and latency. Dropped messages still
   /// consume bandwidth.
+  /// @param may_be_lost false exempts it from loss, as for a state transfer
   send_outcome send(duration now, size_t bytes, bool may_be_lost = true);
 
-  /// Like `send`, for a message that also crosses the simulated network.
+  /// Like `send`, for a message that also crosses the simulated network. Stores
+  /// the result in `message`, whose arrival the network then computes.
   /// @param bytes the full size, even if the network carries less
   void apply_to(transfer& message, duration now, size_t bytes,
                 bool may_be_lost = true);

@@ -89,7 +89,8 @@ struct membership_record {
   std::vector<std::set<node_id>> senders;
   /// The view in which each node last joined.
   std::map<node_id, int64_t> joined_in;
-  /// Nodes that turned out to have no saved state.
+  /// Nodes that turned out to have no saved state. They rejoin with a copy of
+  /// another node's state (the donor's) instead.
   std::set<node_id> stateless;
   std::map<node_id, unreachable_node> unreachable;
   /// The last reported step of each worker.

@@ -55,6 +55,7 @@ public:
   }
 
   /// Whether such a partition may have dropped messages between the nodes.
+  /// The next view then resets their edge, unless the protocol tolerates drops.
   bool dropped_messages(node_id a, node_id b) const;
 
   void clear_drops() { undetected_.clear(); }

@@ -1,4 +1,6 @@
-// Derives the communication graph of the live nodes after a membership change.
+// Derives the communication graph of the live nodes after a membership change,
+// for the membership actor and for checks during planning. A partition here is
+// an injected network fault.
 
 #pragma once
 

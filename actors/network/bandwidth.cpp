@@ -1,4 +1,5 @@
-// Parses and formats bandwidths such as "20Mbit/s".
+// Parses and formats bandwidths such as "20Mbit/s". Numeric bandwidths are in
+// bytes per second.
 
 #include "actors/network/bandwidth.hpp"
 

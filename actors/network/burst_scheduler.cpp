@@ -99,6 +99,8 @@ bool burst_scheduler::is_running(size_t id) const noexcept {
   return id < transmissions_.size() && transmissions_[id].now != phase::idle;
 }
 
+/// Returns what is left of a message, all as one stream, so that it can be
+/// started again after the network has changed.
 transmission_plan burst_scheduler::remainder(size_t id, duration now) const {
   const auto& [current, plan] = transmissions_[id];
   auto left = [&](part x) { return flows_.remaining(flow_of(id, x), now); };

@@ -2,9 +2,10 @@
 // and Gallager, "Data Networks", section 6.5), as SimGrid's flow model does
 // (Velho et al. 2013).
 //
-// When a flow starts or ends, only the flows that it affects get new rates. A
-// flow's bytes and rates are stored divided by its weight, so fair rates are
-// equal.
+// The simulated network starts a flow for each transfer of bytes along a route,
+// and asks when the next one finishes. When a flow starts or ends, only the
+// flows that it affects get new rates. A flow's bytes and rates are stored
+// divided by its weight, so fair rates are equal.
 
 #include "actors/network/flow_model.hpp"
 

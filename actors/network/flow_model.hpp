@@ -21,7 +21,7 @@ class state_visitor;
 /// Shares links among concurrent flows by weighted max-min fairness (Bertsekas
 /// and Gallager, "Data Networks", section 6.5), as SimGrid's flow model does
 /// (Velho et al. 2013). Rates are constant between the starts and ends of
-/// flows.
+/// flows. The simulated network uses it through `burst_scheduler`.
 ///
 /// A change is solved locally: rates are recomputed for the flows next to it,
 /// and then for every further flow that has lost its bottleneck link.

@@ -79,7 +79,8 @@ private:
     node_id from = 0;
     node_id to = 0;
     uint64_t bytes = 0;
-    /// When the message has passed the limit of its edge.
+    /// When the message has passed its edge's own `link.bandwidth`. That
+    /// overlaps with the transmission, and the later of the two counts.
     duration edge_finish{0};
     /// When its host has prepared it.
     duration ready{0};
@@ -141,7 +142,8 @@ private:
   std::map<std::pair<size_t, size_t>, size_t> connection_index_;
   /// When each host has prepared all its messages.
   std::vector<duration> busy_until_;
-  /// The last `transfer_request::round` of each node.
+  /// The last `transfer_request::round` of each node. Only its first tensors in
+  /// a round pay the host's cost per synchronization.
   std::vector<int64_t> rounds_;
   /// The connections whose first message is not ready, by that time.
   std::set<std::pair<duration, size_t>> preparing_;

@@ -5,7 +5,8 @@
 
 namespace caps {
 
-/// Returns the actor object behind a handle, for direct access.
+/// Returns the actor object behind a handle, for access without messages. The
+/// engine uses it to save, restore and inspect actors while they are idle.
 /// @pre the actor is not processing a message
 /// @throws std::bad_cast if the actor is not a `T`
 template <class T, class Handle>

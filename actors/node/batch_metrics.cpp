@@ -1,5 +1,6 @@
 // Accumulates a node's training loss, accuracy, task metrics and compute time
-// between two reports to the evaluator.
+// between two reports to the evaluator. A batch's weight in the means is its
+// number of samples, unless the task counts something else, such as tokens.
 
 #include "actors/node/batch_metrics.hpp"
 

@@ -3,6 +3,10 @@
 // collects its digests of messages, gradient and parameters, which a replay
 // compares, and tags the messages and timers that it causes. Without a sink, no
 // event is traced and `event_` stays empty.
+//
+// `replaced` means that the event has changed the weights. A message is
+// `versioned` if its sender has stated the version of the parameters that it is
+// based on.
 
 #include "actors/node/event_tracer.hpp"
 
@@ -63,6 +67,8 @@ void event_tracer::add_gradient(std::optional<double> loss,
   event_->digest = digest_.of_vector(values);
 }
 
+/// Traces a local step whose model may still be in the Python executor. Its
+/// digests cover only these numbers, so that no tensor has to be fetched.
 void event_tracer::add_inner_step(int64_t step, std::optional<double> loss,
                                   double norm) {
   event_->loss = loss;

@@ -4,8 +4,9 @@
 // instead compute only the loss, or run a function of the protocol.
 //
 // Personal parameters are those that a node trains for itself and never sends.
-// `private_batch` is set under DP-SGD. `flat_buffer::target` returns the tensor
-// for a vector's next version.
+// `private_batch` is set under DP-SGD. `missing` flags the parameter tensors
+// that got no gradient. `flat_buffer::target` returns the tensor for a vector's
+// next version.
 
 #include "actors/node/gradient_job.hpp"
 
@@ -24,7 +25,8 @@ namespace caps {
 namespace {
 
 /// Call when a forward pass has modified the parameters. Throws at a worker
-/// that sends only gradients, because the servers would overwrite the change.
+/// that sends only gradients (no local steps, and not a federated client, which
+/// idles between rounds), because the servers would overwrite the change.
 void require_own_weights(const node_environment& environment) {
   if (!environment.servers.empty() && environment.protocol->local_steps() == 1
       && !environment.has_idle_nodes)
@@ -177,10 +179,12 @@ void gradient_job::compute_gradient() {
       derive_seed(batches.front().dropout_seed, no_node, "attack"));
 }
 
+/// The gradient's weight in a mean over several batches.
 double gradient_job::count() const {
   return environment->describe_model().sums_loss ? 1 : summary.weight();
 }
 
+/// `updates_buffers` is false if the protocol does not train on this result.
 void gradient_job::commit(parameter_vector& target, bool updates_buffers) {
   auto held = std::exchange(tensors, {});
   auto before = std::exchange(buffers_before, {});

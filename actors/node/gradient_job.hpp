@@ -55,7 +55,8 @@ struct gradient_job {
   /// Includes the job's own copy of the buffers.
   gradient_tensors tensors;
   /// The node's averaged buffers and their version when the job started;
-  /// undefined if the model has no buffers.
+  /// undefined if the model has no buffers. `commit` needs them because the
+  /// protocol may change the node's buffers while the job runs.
   at::Tensor buffers_before;
   uint64_t buffers_version = 0;
   /// More than one with gradient accumulation.

@@ -71,6 +71,7 @@ gradient_runner::gradient_runner(
     assignment_ = std::move(first);
 }
 
+/// Returns the number of inherited samples if the view changes them.
 std::optional<size_t>
 gradient_runner::inherit(int64_t view, const std::vector<node_id>& live_nodes) {
   if (!environment_->shared)
@@ -282,6 +283,7 @@ void gradient_runner::submit(compute_service::completion done) {
   ticket_ = environment_->compute->submit(std::move(work), std::move(done));
 }
 
+/// Submits a computation of a launched program, which has no mini-batches.
 gradient_job& gradient_runner::start(caf::scheduled_actor* self,
                                      const program_work& work) {
   CAF_ASSERT(!pending_);

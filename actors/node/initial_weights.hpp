@@ -16,8 +16,8 @@ public:
   /// with the configured dtype and device. Thread-safe.
   preset_weights of(const training_config& training, node_id id);
 
-  /// Returns a shared, read-only vector of zeros like the parameters.
-  /// Thread-safe.
+  /// Returns a shared, read-only vector of zeros like the parameters. Federated
+  /// clients hold it in place of a gradient between their rounds. Thread-safe.
   at::Tensor zeros(const training_config& training);
 
   /// Drops the common initialization, so that it is freed once all nodes have

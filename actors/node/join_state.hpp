@@ -26,7 +26,8 @@ public:
     : id_(config.id), device_(*config.device), training_(training),
       protocol_(running), messenger_(messenger) {}
 
-  /// Returns an unstamped message for a node that joins in `view`.
+  /// At the donor: returns its state for a node that joins in the membership
+  /// view `view`. Sending the message fills in its header.
   state_transfer make_transfer(int64_t view);
 
   /// Loads a donor's state. If shape or dtype differ, fails the node and

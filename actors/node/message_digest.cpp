@@ -3,6 +3,8 @@
 // that collects a message's fields in `bytes_` and hashes them. A tensor
 // contributes its own digest instead of its bytes. That digest is cached by
 // address, because a node often sends one vector to several neighbors.
+// `pieces_` lists the digests of the current message's large tensors. They
+// travel with a local message, so that its receiver need not hash them again.
 
 #include "actors/node/message_digest.hpp"
 

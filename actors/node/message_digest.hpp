@@ -50,7 +50,8 @@ public:
   /// The digest of the message.
   uint64_t result() const;
 
-  /// The digests of the message's large memory blocks.
+  /// The digests of the message's large memory blocks. A receiver in the same
+  /// process passes them to `forget`, and so need not hash the blocks again.
   const std::vector<cached_digest>& pieces() const noexcept { return pieces_; }
 
   caf::error begin_object(uint16_t& number, std::string& name) override;

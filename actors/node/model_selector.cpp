@@ -142,12 +142,16 @@ reported_model model_selector::select(bool is_by_time) {
   return model.weights.defined() ? model : own_model();
 }
 
+/// Whether a peer's `model` lacks so many steps that its protocol has probably
+/// not declared the length of its rounds. The reporter then warns.
 bool model_selector::omits_undeclared_round(const reported_model& model) const {
   return config_.role == node_role::peer
          && training_.step() - model.step
               > std::max(model.step, environment_.protocol->local_steps());
 }
 
+/// Whether the protocol reports weights of its own but no buffers for them. The
+/// node's buffers are then used, with a warning.
 bool model_selector::lacks_reported_buffers() {
   return protocol_ && !has_outer_model_
          && environment_.layout().averaged_numel() > 0

@@ -39,6 +39,8 @@ bool training_config::is_synchronous() const {
          && !protocol->has_asynchronous_peers();
 }
 
+/// Fills in the defaults: a node that is not given a server's slice (`part`)
+/// holds all parameters, and uses the run's device.
 node_config complete(node_config config, const node_environment& environment) {
   if (config.part.numel == 0)
     config.part = {0, environment.layout().numel()};

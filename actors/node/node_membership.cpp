@@ -99,6 +99,7 @@ std::vector<observed_message> node_membership::take_deferred() {
 
 // -- views --------------------------------------------------------------------
 
+/// Returns the node's bound: the earliest step at which it can enter the view.
 int64_t node_membership::accept_proposal(const view_proposal& proposal) {
   auto& views = parts_.views;
   views.lose(proposal.number, proposal.gone);

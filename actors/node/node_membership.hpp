@@ -132,7 +132,8 @@ private:
   std::vector<observed_message> deferred_;
   /// Whether a view was entered since the last `take_deferred`.
   bool entered_ = false;
-  /// Whether the node lost its training state in a crash.
+  /// Whether the node lost its training state in a crash, or gave it up after a
+  /// non-finite gradient. It then rejoins without its retained state.
   bool lost_state_ = false;
   /// Number of non-finite gradients so far.
   int64_t rejected_updates_ = 0;

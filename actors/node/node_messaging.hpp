@@ -39,7 +39,7 @@ public:
   /// handles a message.
   virtual duration now() const = 0;
 
-  /// Counts a neighbor's message that timed out.
+  /// Counts a neighbor's message that timed out, for the edge statistics only.
   virtual void count_missed(node_id from) = 0;
 
   /// Returns the actor system, which is needed to serialize messages.

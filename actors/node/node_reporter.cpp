@@ -4,7 +4,8 @@
 //
 // A report's position is the number of the epoch, step, round or time interval
 // that it ends. The evaluator combines the reports of one position into a cut.
-// A node that `idles` is a federated client.
+// A node that `idles` is a federated client. `gate_` counts the reports that
+// the evaluator has yet to confirm.
 //
 // `evaluation_queue_` is an actor in front of the evaluator. It has final
 // models saved at once, even while the evaluator is busy, and forwards all

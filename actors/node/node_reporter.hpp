@@ -99,9 +99,11 @@ public:
   /// Makes `position` that of the next report.
   void skip_cuts_before(int64_t position) { reported_ = position - 1; }
 
+  /// The gate suspends training while the evaluator is behind.
   evaluation_gate& gate() noexcept { return gate_; }
 
-  /// Sends the parameters every `training_config::report_every` rounds.
+  /// Sends the parameters every `training_config::report_every` communication
+  /// rounds, only for the consensus distance in rounds.csv.
   void send_round_if_due();
 
   void send_offline();

@@ -23,7 +23,7 @@ public:
     : parts_(parts), stepper_(stepper), membership_(membership) {}
 
   /// Whether no membership change, pause or network partition involves the
-  /// node. See `node::is_settled`.
+  /// node. Only then can it be saved; a launched program never can.
   bool is_settled() const noexcept;
 
   /// Saves or restores all state needed to resume the node. See

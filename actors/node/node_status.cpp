@@ -1,5 +1,6 @@
 // A node's lifecycle phase, and the failure that ended it, if any. `conclude`
-// ends training, but leaves the final reports to the end of the current event.
+// ends training, but leaves the final reports to the end of the current event,
+// so that they count its messages. After `crash`, the caller sends them itself.
 // `disclosures_.release` replaces an error text that must not leave the node,
 // as under [privacy].
 

@@ -43,7 +43,8 @@ public:
   /// Changes the phase without a report.
   void enter(phase next) noexcept { phase_ = next; }
 
-  /// Whether the node holds its messages until `resume_node`.
+  /// Whether the node buffers incoming messages until `resume_node`. A "pause"
+  /// fault causes that, as does restoring the node from a snapshot.
   bool is_paused() const noexcept { return is_paused_; }
   void set_paused(bool value) noexcept { is_paused_ = value; }
 

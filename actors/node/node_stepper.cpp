@@ -5,7 +5,9 @@
 //
 // A node that `idles` is a federated client. A view is a numbered list of the
 // live nodes. A cut is one evaluation of all nodes, and its position here is
-// the number of a time interval.
+// the number of a time interval. A computation may also be a function of a
+// Python protocol, or the simulated work of a launched program. With [privacy],
+// `has_batch_statistics` may be false, and losses are then withheld.
 
 #include "actors/node/node_stepper.hpp"
 

@@ -63,7 +63,9 @@ public:
   /// @returns the symptom, if the result is not finite and was discarded
   std::optional<std::string> complete_computation();
 
-  /// Starts a deferred computation if it is no longer blocked.
+  /// Starts a deferred computation if it is no longer blocked. A computation is
+  /// deferred while the node awaits a membership view for this step, or while
+  /// an abandoned computation is still running.
   void compute_if_held();
 
   /// Discards a pending or deferred computation.
@@ -86,7 +88,7 @@ public:
   /// Ends training between any two events.
   void stop();
 
-  /// Whether no computation is deferred or abandoned.
+  /// Whether no computation is deferred or abandoned, as a run snapshot needs.
   bool is_settled() const noexcept;
 
   /// Saves or restores the training state, the samplers and the metrics.
@@ -212,7 +214,8 @@ private:
   /// Whether a gradient computation is deferred.
   bool compute_held_ = false;
   model_work model_work_;
-  /// What the deferred or pending computation does in place of a gradient.
+  /// What the deferred or pending computation does in place of a gradient, if
+  /// the node runs a launched program.
   std::optional<program_work> program_work_;
 };
 

@@ -27,7 +27,8 @@ inline bool has_neighbor(const std::vector<neighbor>& all, node_id id) {
 enum class node_role : uint8_t {
   /// Trains and keeps parameters of its own.
   peer,
-  /// Computes gradients for the parameter servers.
+  /// Computes gradients for the parameter servers. Federated clients and site
+  /// aggregators also have this role.
   worker,
   /// Holds all parameters or a slice of them; has no data.
   parameter_server,

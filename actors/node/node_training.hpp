@@ -204,7 +204,7 @@ public:
   /// must then stop computing.
   virtual void finish() = 0;
 
-  /// Adds a batch whose gradient was received to this node's training metrics.
+  /// At a server: adds a worker's batch to this node's training metrics.
   /// @param correct the correctly classified samples; 0 for regression
   virtual void count_gradient(double loss, int64_t correct, int64_t samples)
     = 0;

@@ -54,7 +54,7 @@ struct objective_traits {
   /// staleness.
   int64_t staleness = 0;
   /// Whether steps use a running mean of the duals, which needs two steps to
-  /// follow an exchange.
+  /// follow an exchange. Planning then warns of exchanges in consecutive steps.
   bool averages_duals = false;
   /// The outer optimizer with which a server applies stale pseudo-gradients:
   /// `outer_optimizer_choice::dynamics`.

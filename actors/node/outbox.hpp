@@ -33,7 +33,7 @@ public:
     delay_injector_actor injector{};
     uint64_t bytes_sent = 0;
     uint64_t messages_sent = 0;
-    /// Whether `extend` added the link.
+    /// Whether `extend` added the link during the run, as for a new neighbor.
     bool added = false;
   };
 
@@ -99,7 +99,8 @@ public:
                size_t repeated, bool may_be_lost, int64_t round);
 
   /// Sends an uncounted control message over all links without a delay
-  /// injector, ordered after earlier messages.
+  /// injector, ordered after earlier messages. It announces a snapshot or the
+  /// end of this node.
   void broadcast_control(const caf::message& content) const;
 
   /// Counts a neighbor's message that timed out.

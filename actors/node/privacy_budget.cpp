@@ -1,10 +1,10 @@
 // Enforces a node's differential privacy budget. Before each noised gradient,
 // aggregate or upload, the node calls `spend`.
 //
-// A real run enters the step in ledger files: that of the run, and that of the
-// host if it has a budget of its own. Its randomness is secret. A simulation
-// only counts the steps, and derives the randomness from the seed. An event is
-// a number of steps with one noise multiplier and sampling rate.
+// A run on the real clock enters the step in ledger files: that of the run, and
+// that of the host if it has a budget of its own. Its randomness is secret. A
+// simulation only counts the steps, and derives the randomness from the seed.
+// An event is a number of steps with one noise multiplier and sampling rate.
 
 #include "actors/node/privacy_budget.hpp"
 

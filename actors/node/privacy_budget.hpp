@@ -17,6 +17,10 @@ class state_visitor;
 /// aggregate or upload, the node calls `spend`, which records the step in the
 /// ledgers and returns the randomness for its noise.
 ///
+/// A ledger is a file that counts the noised steps; the accountant converts
+/// such counts to epsilon. A simulation has no ledgers, and draws its noise
+/// from the seed instead of a secret source.
+///
 /// The decision depends only on the ledgers and the noise parameters. The
 /// functions throw `error` if a ledger or the accountant fails.
 class privacy_budget {

@@ -53,8 +53,9 @@ struct privacy_scope {
   /// The file that counts the steps. Empty in a simulation, which draws its
   /// noise from the seed.
   std::filesystem::path ledger{};
-  /// Identifies how the run divides the data among its nodes. If empty, all
-  /// nodes may have the same data.
+  /// Identifies how the run divides the data among its nodes. Nodes with
+  /// disjoint data count their steps separately. If it is empty, all nodes may
+  /// have the same data, so their steps add up in one account.
   std::string partition{};
   /// Null without a limit.
   epsilon_limit spare_steps{};

@@ -19,8 +19,8 @@ struct ledger_account {
   auto operator<=>(const ledger_account&) const = default;
 };
 
-/// Stands for privacy steps whose number is unknown. It has no noise, so its
-/// epsilon is infinite.
+/// Stands for privacy steps whose number is unknown, as when a node resumes on
+/// a host without its ledger. It has no noise, so its epsilon is infinite.
 inline constexpr privacy_event unknown_privacy_steps{0, 1, 1};
 
 /// Returns the steps that `events` has for the mechanism of `like`.
@@ -35,6 +35,9 @@ void add_steps(std::vector<privacy_event>& events, const privacy_event& more);
 /// snapshot can undo it. The file has one line for each account and mechanism:
 ///
 ///     partition node noise_multiplier sampling_rate steps
+///
+/// Planning opens the accounts, and each node's `privacy_budget` adds its
+/// steps.
 struct privacy_ledger {
   std::map<ledger_account, std::vector<privacy_event>> accounts;
 

@@ -62,6 +62,7 @@ gradient_summary private_gradient::compute(const training_config& training,
   if (random_)
     tensors.gradient.copy_(std::move(sum).release(
       noise_multiplier_, model.sums_loss ? 1 : expected_size_, *random_));
+  // The loss and the real batch size have no noise, so they are left out.
   return {.samples = std::llround(expected_size_)};
 }
 
@@ -71,6 +72,7 @@ void private_gradient::compute_for(std::span<const int64_t> samples,
                                    const training_config& training,
                                    gradient_tensors& tensors) {
   auto weights = tensors.weights;
+  // Planning allows DP-SGD no buffers other than personal parameters.
   auto personal = tensors.buffers;
   auto has_personal = personal.defined() && personal.numel() > 0;
   if (has_personal) // a task updates them in place

@@ -46,9 +46,12 @@ public:
   release_policy() = default;
 
   /// Creates the policy for the nodes with data in a run with [privacy].
+  /// @param is_simulated whether the run is on the virtual clock. Its seed
+  /// reveals as much as `trace` and `participation`, so these are allowed.
   release_policy(privacy_mode mode, bool is_simulated);
 
-  /// Narrows this policy for a host that has joined without --trust.
+  /// Narrows this policy for a host that has joined without --trust: it also
+  /// withholds `text` and `preprocessing`.
   release_policy on_guarded_host() const;
 
   /// Returns the policy of one node of the run.

@@ -10,7 +10,7 @@
 namespace caps {
 
 /// Owns a node's protocol instance, and migrates its state when options change
-/// mid-run.
+/// mid-run, as in a fork of a recorded run.
 class running_protocol {
 public:
   using factory_ptr = std::shared_ptr<const protocol_factory>;
@@ -21,7 +21,8 @@ public:
 
   /// If the factory differs from the current one, creates a new instance and
   /// transfers the state to it.
-  /// @returns why the state does not fit the new instance; empty if it does
+  /// @returns why the state does not fit the new instance, in which case the
+  ///   old one stays; empty if it fits
   /// @throws error if the state cannot be saved
   [[nodiscard]] std::string change(const factory_ptr& factory,
                                    node_context& node, c10::Device device);

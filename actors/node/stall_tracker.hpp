@@ -13,6 +13,8 @@ namespace caps {
 
 /// Measures how long membership changes stall a node: the longest gap between
 /// updates and the duration of a state transfer, in simulated or elapsed time.
+/// It triggers no timeout. The node reports these metrics, from which the run's
+/// summary takes its availability statistics.
 class stall_tracker {
 public:
   using duration = std::chrono::nanoseconds;

@@ -10,12 +10,15 @@
 
 namespace caps {
 
-/// Stores each node's latest state for recovery after a restart. Thread-safe.
+/// Stores each node's latest checkpoint for recovery after a restart. A node
+/// saves one after each epoch and each evaluated step. Run snapshots are a
+/// separate mechanism. Thread-safe.
 class state_store {
 public:
   virtual ~state_store() = default;
 
-  /// Replaces the node's saved state, a safetensors file.
+  /// Replaces the node's saved state: the bytes of a safetensors file, not a
+  /// path.
   virtual void save(node_id id, std::string state) = 0;
 
   /// Returns the node's saved state, if any.

@@ -3,6 +3,9 @@
 // thread calls `run`, which takes the steps ahead of the node and publishes a
 // record (loss, norm and time) of each. If the node needs the model after fewer
 // steps than have run, `commit` repeats those from the start.
+//
+// A step that throws or is not finite ends `run` silently, without a record.
+// The node then repeats that step as an ordinary job, which reports the error.
 
 #include "actors/node/step_sequence.hpp"
 

@@ -6,7 +6,11 @@
 //
 // A node that `idles_` is a federated client, which holds no model between its
 // rounds. The local vector has the tensors that protocols never send: the
-// buffers that are not averaged, and the personal parameters.
+// buffers that are not averaged, and the personal parameters. A `missing` mask
+// flags the parameter tensors that got no gradient.
+//
+// The schedule follows `step_`, except at a client, where it follows the round,
+// and at workers that share one step budget, where it follows `global_step_`.
 
 #include "actors/node/training_state.hpp"
 
@@ -127,6 +131,7 @@ void training_state::ensure_gradient() {
     vectors_.gradient().commit(at::zeros_like(vectors_.weights().read()));
 }
 
+/// The Python executor has updated its own copy of the weights.
 void training_state::note_remote_update(tensor_mask missing) {
   ++version_offset_;
   optimizer_->missing_gradients(std::move(missing));
@@ -339,6 +344,7 @@ double training_state::last_rate() const {
     base_rate_, position_after(std::max<int64_t>(0, schedule_step() - 1)));
 }
 
+/// Applies optimizer settings that have changed during the run, as in a fork.
 void training_state::change_optimizer() {
   catch_up();
   auto device = vectors_.weights().read().device();

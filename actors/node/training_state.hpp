@@ -17,7 +17,8 @@ namespace caps {
 class state_visitor;
 
 /// A node's parameters, optimizer and step counter. Applies the learning rate
-/// schedule.
+/// schedule. Personal parameters are those that the node trains but never
+/// shares, and local buffers those that nodes do not average.
 ///
 /// A federated client counts its local steps, but its position and learning
 /// rate follow the server's rounds. Between its rounds it holds no model: its

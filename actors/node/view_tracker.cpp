@@ -87,6 +87,8 @@ const node_view* view_tracker::joining_view() const {
   return !next_.empty() && next_.front().begins ? &next_.front() : nullptr;
 }
 
+/// Returns the nodes that proposals have reported as gone, but that are still
+/// in the current view. The protocol must not wait for them.
 std::set<node_id> view_tracker::lost() const {
   std::set<node_id> result;
   for (const auto& [number, gone] : lost_)

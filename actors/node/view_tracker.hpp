@@ -47,9 +47,10 @@ public:
   verdict classify(const message_stamp& stamp, const node_config& config,
                    bool is_joining) const;
 
-  /// Promises to pause after `step` updates until view `number` arrives. An
-  /// earlier promise for the same view takes precedence. Returns the bound in
-  /// effect.
+  /// Answers the proposal of view `number`: promises to pause after `step`
+  /// updates until that view arrives, so that the node cannot pass the step at
+  /// which the view takes effect. An earlier promise for the same view takes
+  /// precedence. Returns the bound in effect.
   int64_t promise(int64_t number, int64_t step) {
     if (!bound_ || promised_ != number)
       bound_ = step;

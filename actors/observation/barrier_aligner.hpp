@@ -29,7 +29,8 @@ public:
     waiting_.push_back(std::move(report));
   }
 
-  /// Whether more than two reports per node are buffered.
+  /// Whether more than two reports per node are buffered. The evaluator then
+  /// moves the models of further ones to disk.
   bool is_backlogged() const noexcept { return waiting_.size() > 2 * nodes_; }
 
   /// Counts a marker. The first marker of a newer snapshot abandons the current

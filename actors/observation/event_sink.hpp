@@ -196,7 +196,8 @@ public:
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
   virtual void save_node(saved_node /*saved*/) {}
 
-  /// Called when a node ends. Returns whether it must notify its neighbors.
+  /// Called when a node ends. Returns whether it must notify its neighbors, so
+  /// that run snapshots on the real clock stop waiting for its messages.
   virtual bool end_node(node_id) { return false; }
 
   /// Called when `to` learns that `from` has ended, after all other messages on
@@ -209,7 +210,8 @@ public:
                           int64_t /*number*/) {}
 
   /// Intercepts a message or timer for `to`. Returns true to take over its
-  /// delivery from the links and the clock.
+  /// delivery from the links and the clock, as a replay does to repeat the
+  /// recorded order.
   /// @param delay the timer's delay; 0 for a message
   virtual bool take(node_id /*to*/, const observed_message&,
                     std::chrono::nanoseconds /*delay*/) {

@@ -39,6 +39,7 @@ metric_set metric_statistics::mean() const {
   metric_set result;
   for (const auto& [name, total] : totals_)
     result.set(name, total.sum / total.weight);
+  // Derive perplexity from the mean loss, instead of averaging perplexities.
   if (auto loss = result.get(loss_metric);
       loss && result.get(perplexity_metric))
     result.set(perplexity_metric, std::exp(*loss));

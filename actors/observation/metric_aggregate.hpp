@@ -43,6 +43,7 @@ struct metric_aggregate {
   metric_statistics train;
   metric_statistics validation;
   metric_statistics test;
+  /// The test metrics of one model whose parameters are the mean of all nodes'.
   metric_set mean_model;
   /// The metrics of all splits.
   metric_names names{loss_metric};
@@ -72,8 +73,8 @@ metric_aggregate final_aggregate(const std::map<node_id, metrics_row>& last,
 /// was not recorded.
 double train_weight(const metrics_row& row);
 
-/// Returns "bytes_sent" and "learning_rate", which are plotted and
-/// averaged like metrics.
+/// Returns "bytes_sent" and "learning_rate", which the TensorBoard output plots
+/// and averages like metrics.
 metric_set progress_values(const metrics_row& row);
 
 } // namespace caps

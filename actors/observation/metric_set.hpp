@@ -21,7 +21,8 @@ inline constexpr auto epsilon_metric = "epsilon";
 inline constexpr auto privacy_steps_metric = "privacy_steps";
 
 /// Prefixes with which a node marks a metric that it has computed itself as a
-/// test or validation metric.
+/// test or validation metric. A launched program does so; otherwise the
+/// evaluator computes these metrics.
 inline constexpr std::string_view test_metric_prefix = "test:";
 inline constexpr std::string_view validation_metric_prefix = "val:";
 

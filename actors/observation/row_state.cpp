@@ -94,7 +94,7 @@ void visit_value(state_visitor& visitor, std::string_view name,
   }
   visit(visitor, name, packed);
   visit_named_values(visitor, fmt::format("{}.metrics", name), columns);
-  // Every snapshot saves all rows so far, so skip rebuilding them.
+  // Saving leaves the row unchanged, so skip the cost of rebuilding it.
   if (dynamic_cast<state_writer*>(&visitor) != nullptr)
     return;
   auto integer = packed.integers.begin();

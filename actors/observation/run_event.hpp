@@ -124,7 +124,8 @@ struct run_end {
   exit_code code = exit_code::success;
   /// One line for the user; empty on success.
   std::string text;
-  /// Whether a node was lost or given up, or the peers failed to agree.
+  /// Whether the result is in doubt, for example because a node was lost or the
+  /// peers failed to agree. It does not change `code`.
   bool degraded = false;
   /// One line each.
   std::vector<std::string> warnings{};
@@ -181,7 +182,8 @@ struct node_failure {
   node_event report;
 };
 
-/// A node's model has been evaluated. Not replayed on resume.
+/// A node's model has been evaluated; this is unrelated to run snapshots. Not
+/// replayed on resume.
 struct snapshot_evaluated {
   evaluation_report report;
   /// Lacks the cross-node columns. The complete row follows as its own event

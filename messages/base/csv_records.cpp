@@ -1,5 +1,6 @@
 // Splits CSV text (RFC 4180) into records, with libcsv. A space as the
-// delimiter stands for any run of spaces and tabs.
+// delimiter stands for any run of spaces and tabs. It reads datasets, traces
+// and the result files of runs.
 
 #include "messages/base/csv_records.hpp"
 

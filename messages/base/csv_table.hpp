@@ -7,8 +7,9 @@
 
 namespace caps {
 
-/// A rectangular CSV file in memory, as text. Columns are named as in pandas:
-/// "0", "1", ... without a header, and "Unnamed: 3" for an empty header field.
+/// A rectangular CSV file in memory, as text, such as a user's dataset. Columns
+/// are named as in pandas: "0", "1", ... without a header, and "Unnamed: 3" for
+/// an empty header field.
 class csv_table {
 public:
   static constexpr std::string_view unnamed_prefix = "Unnamed: ";

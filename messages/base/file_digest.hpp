@@ -17,7 +17,8 @@ public:
   void describe(option_visitor& visitor, std::string_view name,
                 std::string_view file_option, const std::string& file);
 
-  /// Throws `input_error` if `content` does not match the digest.
+  /// Throws `input_error` if `content` does not match the digest. Empty content
+  /// passes, because the caller reports an unreadable file.
   void check(std::string_view content, const std::string& file) const;
 
   const std::string& text() const noexcept { return value_; }

@@ -1,4 +1,5 @@
-// Lists names for a message: `"a", "b" and 7 more`, or `none`.
+// Lists names for an error or a warning: `"a", "b" and 7 more`, or `none`. The
+// names may come from untrusted files, so control characters are escaped.
 
 #include "messages/base/name_list.hpp"
 

@@ -6,8 +6,8 @@
 
 namespace caps {
 
-/// Lists names for a message: `"a", "b" and 7 more`, or `none`. Escapes control
-/// characters and invalid UTF-8.
+/// Lists names for an error or a warning: `"a", "b" and 7 more`, or `none`.
+/// Escapes control characters and invalid UTF-8.
 std::string name_list(const std::vector<std::string>& names,
                       size_t shown_max = 5);
 

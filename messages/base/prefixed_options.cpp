@@ -1,5 +1,5 @@
 // Forwards a nested component's options to another visitor, adding a prefix to
-// each name.
+// each name. For example, the `lr` of an outer optimizer becomes `outer_lr`.
 
 #include "messages/base/prefixed_options.hpp"
 

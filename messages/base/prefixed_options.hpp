@@ -7,7 +7,8 @@
 namespace caps {
 
 /// Forwards a nested component's options to another visitor, adding a prefix to
-/// each name.
+/// each name. The `lr` of a protocol's outer optimizer thus becomes the
+/// scenario key `outer_lr`.
 class prefixed_options final : public option_visitor {
 public:
   prefixed_options(std::string prefix, option_visitor& visitor)

@@ -1,7 +1,9 @@
 // Finds the regions (layers or blocks) of a vector that have changed, so that
 // the `caps` compressor can skip the rest. Values are compared after optional
 // rounding: to the precision in which they would be sent, and to a number of
-// decimal digits.
+// decimal digits. A region is skipped once the percentage of its unchanged
+// elements reaches a threshold. That percentage may be estimated from a sample
+// of the elements.
 
 #include "models/compression/change_detection.hpp"
 

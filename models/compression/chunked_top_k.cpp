@@ -2,7 +2,9 @@
 // tensor, as DeMo (Peng et al. 2024) and SparseLoCo (Sarfi et al. 2025) do. A
 // chunk is a rectangular tile of a matrix, optionally transformed by a DCT.
 // This file also packs the kept indices and values into bit fields, and
-// validates them at the receiver.
+// validates them at the receiver. Unpacked positions refer to a vector that
+// stores one chunk after another, which `from_chunks` turns back into the
+// parameters' order.
 
 #include "models/compression/chunked_top_k.hpp"
 

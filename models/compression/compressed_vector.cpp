@@ -153,7 +153,8 @@ void check_scales(const compressed_vector& compressed) {
                     scale[b]));
 }
 
-/// Validates levels of `bits` bits each. Blocks must be byte-aligned.
+/// Validates quantized values (levels) of `bits` bits each, with one scale per
+/// block. Blocks must be byte-aligned.
 void check_levels(const compressed_vector& compressed, int bits,
                   at::ScalarType type) {
   check_part(compressed, "values", compressed.values, at::kByte);
@@ -396,6 +397,8 @@ void decompress(const compressed_vector& compressed, const at::Tensor& target) {
   decode(compressed, /*add=*/false, /*weight=*/1, target);
 }
 
+/// Overwrites only the transmitted elements, whereas `decompress` sets the
+/// others to zero.
 void place_decompressed(const compressed_vector& compressed,
                         const at::Tensor& target) {
   flat_view view{target};

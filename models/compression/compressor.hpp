@@ -46,6 +46,7 @@ public:
 
   /// Estimates the fraction of the squared norm of a vector of `numel` elements
   /// that sparsification retains, in (0, 1]; 1 if every element is sent.
+  /// CHOCO-SGD derives its default consensus step size from it.
   virtual double retained_fraction(int64_t /*numel*/) const { return 1; }
 
   virtual compression_strength strength() const noexcept {

@@ -1,6 +1,7 @@
 // A compact encoding of the ascending indices of a sparse vector. Each index is
 // stored as a LEB128 varint of the number of elements skipped before it. At 1%
-// density, an index takes 1.3 bytes on average instead of 4.
+// density, an index takes 1.3 bytes on average instead of 4. Top-k messages use
+// it.
 
 #pragma once
 
@@ -40,7 +41,8 @@ at::Tensor pack_indices(std::span<const int32_t> indices);
 std::vector<int32_t> unpack_indices(const at::Tensor& bytes, int64_t count,
                                     int64_t numel);
 
-/// Throws as `unpack_indices` does, without keeping the indices.
+/// Validates received indices: throws as `unpack_indices` does, without keeping
+/// them.
 void check_packed_indices(const at::Tensor& bytes, int64_t count,
                           int64_t numel);
 

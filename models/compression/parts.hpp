@@ -1,4 +1,6 @@
-// Builds compressed vectors that hold only some ranges of the elements.
+// Builds compressed vectors that hold only some ranges of the elements. The
+// CaPS compressor sends the ranges that it has not skipped, and an all-reduce
+// of such vectors omits the zeros of its sums.
 
 #pragma once
 

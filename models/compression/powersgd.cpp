@@ -104,10 +104,10 @@ public:
 
   const at::Tensor& copy() const override { return copy_; }
 
-  /// Estimates the retained fraction for each matrix, and returns the lowest. A
-  /// rank that is the fraction s of the full rank retains more than s of the
-  /// squared norm, because the largest singular values are kept: about 2 s for
-  /// a matrix of noise.
+  /// Estimates the fraction of each matrix's squared norm that a message
+  /// retains, and returns the lowest. A rank that is the fraction s of the full
+  /// rank retains more than s, because the largest singular values are kept:
+  /// about 2 s for a matrix of noise.
   double retained_fraction() const override {
     double result = 1;
     for (const auto& matrix : matrices_)

@@ -1,6 +1,7 @@
-// A node's copy of one neighbor's parameters in compressed D-SGD. Updates of
-// kind `parts` overwrite ranges, so their order matters. All other kinds are
-// added as deltas.
+// A receiver's copy of a vector, such as another node's parameters, which
+// `replica_codec` keeps up to date from compressed messages. `step` is the
+// sender's number of a message. Updates of kind `parts` overwrite ranges, so
+// their order matters. All other kinds are added as deltas.
 
 #include "models/compression/replica.hpp"
 

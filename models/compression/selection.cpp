@@ -1,7 +1,8 @@
 // Chooses the elements that the top-k and random-k compressors send. Top-k is
 // exact but avoids a sort: a sample gives a threshold, one pass collects the
 // candidates above it, and only these are ranked. A key is an integer that
-// sorts like an element's magnitude.
+// sorts like an element's magnitude. Random-k depends only on a seed, so the
+// receiver draws the same indices again, and none are sent.
 
 #include "models/compression/selection.hpp"
 

@@ -35,6 +35,7 @@ void check(const skip_threshold_options& options) {
   require_count("history_length", options.history_length);
 }
 
+/// `step` counts the compressor's messages.
 bool adjusts_at(const skip_threshold_options& options, int64_t step) {
   return step > 0 && step % options.scheduling_freq == 0;
 }

@@ -21,7 +21,7 @@ struct skip_threshold_options {
   double lower_bound = 5;
   /// Maximum threshold.
   double max_bound = 50;
-  /// Steps between adjustments.
+  /// Messages between adjustments.
   int64_t scheduling_freq = 1000;
   /// Number of recent metric values that an adjustment considers.
   int64_t history_length = 10;
@@ -31,8 +31,8 @@ struct skip_threshold_options {
 /// wrong order, and a frequency or length below 1.
 void check(const skip_threshold_options& options);
 
-/// Whether the threshold is adjusted before the zero-based `step`. False for
-/// step 0.
+/// Whether the threshold is adjusted before the message with the zero-based
+/// number `step`. False for 0.
 bool adjusts_at(const skip_threshold_options& options, int64_t step);
 
 /// Returns the adjusted threshold. If the last `history_length` metrics never

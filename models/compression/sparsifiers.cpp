@@ -1,7 +1,7 @@
 // The top-k and random-k compressors, which send only a fraction of the
 // elements. `retained_fraction` estimates how much of the squared norm
-// survives. `strength` is a rough grade, from which the runtime warns of
-// settings that lose accuracy.
+// survives, which scales the consensus step of compressed gossip. `strength` is
+// a rough grade, from which the runtime warns of settings that lose accuracy.
 
 #include "models/compression/sparsifiers.hpp"
 

@@ -38,6 +38,7 @@ public:
   explicit stochastic_rounding(const seeds& first) : numbers_(first) {}
 
   /// Sets `level[i]` to values[i] * steps + 128, rounded.
+  /// @param steps levels per unit: just under 127 over the largest magnitude
   template <class T>
   void operator()(const T* values, int64_t n, T steps, uint8_t* level) {
     for (; n >= batch_size;
@@ -53,7 +54,8 @@ public:
     std::copy_n(rounded.begin(), n, level);
   }
 
-  /// Advances the generators as if `n` elements were rounded.
+  /// Advances the generators as if `n` elements were rounded. It is for a block
+  /// that is zero or not finite, and so is not rounded.
   void skip(int64_t n) {
     for (; n > 0; n -= batch_size)
       for (auto& number : numbers_)

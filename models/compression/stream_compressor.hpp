@@ -87,7 +87,8 @@ public:
   virtual const at::Tensor& copy() const = 0;
 
   /// Estimates the fraction of the squared difference to the replica that one
-  /// message removes, in (0, 1].
+  /// message removes, in (0, 1]. Compressed gossip derives its default
+  /// consensus step size from it.
   /// @pre `start` was called
   virtual double retained_fraction() const { return 1; }
 

@@ -13,7 +13,8 @@ struct stream_size {
   double message = 1;
 };
 
-/// Measures a compressor on a small gradient.
+/// Measures a compressor on a small gradient, for a protocol's estimate of its
+/// memory before a run.
 stream_size size_of_stream(const compressor_choice& choice);
 
 } // namespace caps

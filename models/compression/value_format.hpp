@@ -24,8 +24,8 @@ enum class wire_precision : uint8_t {
   bfloat16,
 };
 
-/// The option that selects a `wire_precision`. Error feedback treats the
-/// rounding error like any other compression error.
+/// A compressor's option that selects a `wire_precision`. Error feedback treats
+/// the rounding error like any other compression error.
 class value_format {
 public:
   value_format() = default;

@@ -13,6 +13,7 @@
 namespace caps {
 
 void check_finite_array(const file_array& array) {
+  // Only floating-point arrays can hold such values.
   if (!array.is_real())
     return;
   with_type_of(array, [&](auto type) {

@@ -10,8 +10,9 @@
 
 namespace caps {
 
-/// Reads a data file sequentially. A gzip file, detected by its magic bytes, is
-/// decompressed transparently, and its checksums are checked at the end.
+/// Reads a built-in dataset's file (IDX or CIFAR) sequentially. A gzip file,
+/// detected by its magic bytes, is decompressed transparently, and its
+/// checksums are checked at the end.
 ///
 /// Failures throw `data_error` with the file name and byte offset.
 class byte_source {

@@ -1,5 +1,7 @@
 // Maps the labels in a user's data to class indices, the positions of the
-// model's logits.
+// model's logits. This happens once, when a dataset's files are loaded.
+// `source.saved` is the preprocessing of the initial weights, whose logits must
+// keep their meaning.
 
 #pragma once
 

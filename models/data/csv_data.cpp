@@ -32,7 +32,7 @@ public:
     raw_data data;
     auto files = find_files(source.path, data.warnings);
     table_split train{files.front(), table_, /*train=*/nullptr, data.warnings};
-    train.require_clients();
+    train.require_clients(); // only if `data.client_id` names a column
     std::optional<table_split> test;
     if (files.size() > 1)
       test.emplace(files.back(), table_, &train, data.warnings);

@@ -193,7 +193,8 @@ public:
 
   /// Reads all samples at `source.path` as a single split, which is returned as
   /// `train`. The preprocessing is fitted on them, except for the parts of
-  /// `source.saved` that apply.
+  /// `source.saved` that apply. It serves data that each node has in its own
+  /// files.
   /// @param split "train" or "test", for formats that name their splits
   /// @throws input_error if the dataset cannot be read in parts (the default)
   virtual dataset_pair make_split(const data_source& source,

@@ -23,6 +23,7 @@ device_samples::device_samples(const dataset& samples, at::ScalarType type,
   std::iota(indices.begin(), indices.end(), 0);
   auto on_host = samples.gather(indices, type);
   all_ = {on_host.input.to(device), on_host.target.to(device)};
+  // Crops are padded with a black pixel's value after standardization.
   if (auto black = samples.black(); !black.empty())
     black_ = at::tensor(black).to(type).to(device).unsqueeze(1);
 }
@@ -84,6 +85,8 @@ at::Tensor device_samples::crop_and_flip(const at::Tensor& images,
     .view(images.sizes());
 }
 
+/// Each dataset has its own `device_copies`. Returns null if the dataset is too
+/// large to cache.
 const device_samples* device_copies::find(const dataset& samples,
                                           at::ScalarType type,
                                           c10::Device device) {

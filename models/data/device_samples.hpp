@@ -47,6 +47,7 @@ private:
 };
 
 /// Lazily created copies of one dataset, per device and dtype.
+/// Each `dataset` has one, from which `gather_on` serves batches on a GPU.
 class device_copies {
 public:
   /// Returns the copy, or null if the dataset is too large.

@@ -19,9 +19,9 @@ struct sample_targets {
   int64_t class_count = 0;
 };
 
-/// A dataset that reads samples on demand from an array. uint8
-/// images are normalized as in `image_dataset`, and other data as (x - mean) /
-/// standard deviation.
+/// A dataset of the user's own files. It keeps the raw samples in one array,
+/// and normalizes them for each batch. uint8 data becomes (byte / 255 - mean) /
+/// standard deviation, and other data (x - mean) / standard deviation.
 class file_dataset final : public dataset {
 public:
   /// @param rows indices into `source` of this dataset's samples
@@ -42,6 +42,7 @@ public:
                const augmentation& transform,
                random_stream* stream) const override;
 
+  /// The normalized value of a padding pixel, per channel.
   std::vector<double> black() const override;
 
   uint64_t digest() const override;

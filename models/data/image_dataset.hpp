@@ -48,9 +48,9 @@ channel_statistics statistics_of_bytes(const std::array<int64_t, 256>& counts);
 /// Computes the statistics of all channels in one pass.
 std::vector<channel_statistics> measure(const image_set& images);
 
-/// An in-memory dataset of uint8 images. Batches are normalized per channel as
-/// (byte / 255 - mean) / standard deviation. Random crops pad with black (byte
-/// 0) and precede the flip.
+/// An in-memory dataset of uint8 images, for MNIST, CIFAR and their variants.
+/// Batches are normalized per channel as (byte / 255 - mean) / standard
+/// deviation. Random crops pad with black (byte 0) and precede the flip.
 class image_dataset : public dataset {
 public:
   /// @pre `statistics` has one entry per channel, and the image set is
@@ -70,6 +70,7 @@ public:
                const augmentation& transform,
                random_stream* stream) const override;
 
+  /// The normalized value of a padding pixel, per channel.
   std::vector<double> black() const override;
 
   uint64_t digest() const override;

@@ -38,7 +38,8 @@ struct loading_options {
   /// Number of batches to announce in advance, so that they can be prefetched.
   int64_t lookahead = 0;
   /// Whether the nodes take the samples of one stream in turn. Their parts are
-  /// then equal, even if its length is unknown.
+  /// then equal, so planning allows weighting by samples even if its length is
+  /// unknown.
   bool shares_stream = false;
 
   bool has_unknown_sizes() const {

@@ -1,5 +1,6 @@
 // Divides a training set: into training and validation samples, and into one
-// shard per node.
+// shard per node. This file has the holdout splits and the case of data that
+// is already partitioned. The schemes of [partition] have their own files.
 
 #include "models/data/partition.hpp"
 

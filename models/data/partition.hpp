@@ -54,7 +54,8 @@ held_out hold_out(int64_t size, int64_t validation, random_stream& stream);
 held_out hold_out_fold(int64_t size, int64_t folds, int64_t fold,
                        random_stream& stream);
 
-/// Splits ascending `samples` at the boundaries of `dataset_pair::node_sizes`.
+/// For data that is already stored per node, so that no scheme applies: splits
+/// ascending `samples` at the boundaries of `dataset_pair::node_sizes`.
 /// @throws input_error if a shard would be empty
 shards partition_by_node(std::span<const int64_t> samples,
                          std::span<const int64_t> node_sizes);

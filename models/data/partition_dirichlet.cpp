@@ -149,6 +149,8 @@ class quantity_skew_partition : public skewed_partition {
 public:
   quantity_skew_partition() : skewed_partition("quantity_skew", /*alpha=*/1) {}
 
+  /// Only the sizes differ, so a protocol that favors some nodes gets no
+  /// warning.
   bool is_iid() const override { return true; }
 
 protected:

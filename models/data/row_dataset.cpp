@@ -1,4 +1,5 @@
-// An in-memory regression dataset of feature rows and targets.
+// An in-memory regression dataset of feature rows and targets. It holds the
+// generated least-squares problems; a user's files become a `file_dataset`.
 
 #include "models/data/row_dataset.hpp"
 

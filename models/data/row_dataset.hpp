@@ -8,7 +8,8 @@ namespace caps {
 
 /// An in-memory regression dataset of feature rows and targets. Values are
 /// stored in double precision without normalization, which preserves a
-/// least-squares problem exactly.
+/// least-squares problem exactly. It serves the generated `least_squares` data;
+/// CSV files use `file_dataset`.
 class row_dataset : public dataset {
 public:
   /// @param rows shape [n, features], any floating-point dtype

@@ -38,7 +38,7 @@ sampler::sampler(std::vector<int64_t> shard, const sampler_options& options,
   steps_per_epoch_ = samples_per_epoch() / batch_size_;
   last_batch_size_ = batch_size_;
   // Leftover samples are dropped, join the last full batch, or form a shorter
-  // one.
+  // one. A single sample may join, because batch normalization needs two.
   auto remainder = options.drop_last ? 0 : samples_per_epoch() % batch_size_;
   if (remainder == 1 && options.merge_single_sample) {
     ++last_batch_size_;

@@ -25,6 +25,9 @@ namespace {
 struct dtype_entry {
   std::string_view name;
   at::ScalarType dtype;
+  /// Set for the unsigned types that LibTorch lacks. `dtype` is then only the
+  /// signed type of the same size, and the reader must convert or refuse the
+  /// data.
   bool needs_widening = false;
 };
 

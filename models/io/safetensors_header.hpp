@@ -19,7 +19,8 @@ struct tensor_slot {
   int64_t begin = 0;
   int64_t end = 0;
   /// U16, U32 or U64, which LibTorch lacks; `dtype` is the signed type of that
-  /// size.
+  /// size. A dataset converts such values to a wider type, and weights are
+  /// refused.
   bool needs_widening = false;
 };
 

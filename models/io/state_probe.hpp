@@ -9,7 +9,8 @@
 
 // Helpers for measuring how much state an optimizer or compressor keeps: run it
 // on a small tensor, save its state, and count the elements. This also works
-// for plugins, which need not declare a size.
+// for plugins, which need not declare a size. The memory estimate before a run
+// uses the results.
 
 namespace caps {
 

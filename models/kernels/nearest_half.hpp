@@ -1,5 +1,7 @@
 // Rounds values to 16-bit precision without changing their type, so that a
-// fused pass can compute what a receiver would decode.
+// fused pass can compute what a receiver would decode. Compression uses this to
+// detect which elements have changed. The `whole_tensor` overloads serve passes
+// that run as tensor operations, as on a GPU.
 
 #pragma once
 

@@ -67,9 +67,9 @@ private:
 
 } // namespace detail
 
-/// Computes the norm of a range while it is written, without an extra pass. The
-/// result is bit-identical to `norm` if the blocks are those of
-/// `for_each_block`, in order.
+/// Computes the norm of a range while it is written, which saves an optimizer
+/// such as LARS an extra pass. The result is bit-identical to `norm` if the
+/// blocks are those of `for_each_block`, in order.
 class running_norm {
 public:
   explicit running_norm(element_range range);

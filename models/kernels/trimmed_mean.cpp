@@ -1,6 +1,7 @@
 // The coordinate-wise trimmed mean, for robust aggregation. For each
 // coordinate, it drops the non-finite values and then the `trim` smallest and
 // largest, which bounds the influence of Byzantine nodes.
+// The median rule uses it too, with the largest `trim`.
 
 #include "models/kernels/trimmed_mean.hpp"
 

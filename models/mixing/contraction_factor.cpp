@@ -1,6 +1,7 @@
 // Computes the second largest singular value and the smallest eigenvalue of a
 // mixing matrix W by deflated Lanczos iteration, for graphs with many thousands
-// of nodes.
+// of nodes. The former is the contraction factor; 1 minus it is the spectral
+// gap.
 //
 // Let p be the stationary distribution (p W = p) and P = diag(p). Then S =
 // P^(1/2) W P^(-1/2) has singular value 1 with left and right vector sqrt(p),

@@ -1,6 +1,7 @@
 // Mixing matrices: the weights with which each node averages its own and its
-// neighbors' models. This file builds and validates them. `graph[i]` lists the
-// nodes from which node i receives, and `neighbors[i]` their weights.
+// neighbors' models. This file builds and validates them, for planning and
+// again when the membership changes. `graph[i]` lists the nodes from which node
+// i receives, and `neighbors[i]` their weights.
 
 #include "models/mixing/mixing.hpp"
 

@@ -1,5 +1,5 @@
 // The default loss of models written in C++, and the summary of a model's size
-// and cost.
+// and cost for the reference documentation.
 
 #include "models/nets/net.hpp"
 

@@ -191,7 +191,7 @@ net_builder& net_builder::sum(const branch& body, const branch& shortcut) {
 
 std::shared_ptr<const net> net_builder::finish() {
   // The last weight belongs to the output layer, because layers register their
-  // parameters in the order in which they run.
+  // parameters in the order in which they run. Muon leaves that layer to AdamW.
   const auto& entries = layout_->entries();
   for (auto i = entries.size(); i-- > 0;)
     if (is_weight(entries[i].role)) {

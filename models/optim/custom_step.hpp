@@ -24,6 +24,8 @@ public:
   optimizer& rule() noexcept { return *rule_; }
 
   /// Returns a copy of the task's optimizer at the current learning rate.
+  /// The gradient computation steps that copy, so an abandoned computation
+  /// leaves this optimizer unchanged.
   std::unique_ptr<optimizer> copy_rule();
 
   /// Adopts the result of `copy_rule` after it has produced `pseudo_gradient`.
@@ -38,6 +40,7 @@ public:
   /// @throws input_error if the last pseudo-gradient was not passed to `step`
   void require_applied() const;
 
+  /// True, so that the node does not wrap this in a `per_tensor_optimizer`.
   bool skips_tensors() const noexcept override { return true; }
 
   void visit_state(state_visitor& visitor) override;

@@ -14,7 +14,7 @@ struct decay_range {
 };
 
 /// Splits the parameters into maximal ranges with and without weight decay, so
-/// that an optimizer needs one pass per range instead of one per tensor. With
+/// that SGD and Adam need one pass per range instead of one per tensor. With
 /// `weights_only`, only matrices, kernels and embeddings decay, not biases or
 /// normalization layers. Otherwise there is a single range.
 std::vector<decay_range> decay_ranges(const parameter_layout& layout,

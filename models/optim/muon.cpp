@@ -79,7 +79,8 @@ muon::muon(const muon_options& options, const matrix_shape& shape)
 
 void muon::step(const at::Tensor& weights, const at::Tensor& gradient,
                 const at::Tensor& next) {
-  count_passes(5, weights); // without the Newton-Schulz iteration
+  // Charge simulated time for memory traffic, without that of Newton-Schulz.
+  count_passes(5, weights);
   if (!velocity_.defined())
     velocity_ = at::zeros_like(weights);
   velocity_.lerp_(gradient, 1 - options_.momentum);

@@ -30,7 +30,8 @@ public:
   virtual void step(const at::Tensor& weights, const at::Tensor& gradient,
                     const at::Tensor& next) = 0;
 
-  /// Whether a step is exactly w - learning_rate g.
+  /// Whether a step is exactly w - learning_rate g. Only then may a protocol
+  /// bypass the optimizer without an error.
   virtual bool is_plain() const noexcept { return false; }
 
   /// Returns the hyperparameters from which the runtime warns of unstable

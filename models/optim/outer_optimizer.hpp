@@ -45,8 +45,8 @@ private:
   std::shared_ptr<optimizer_factory> factory_;
 };
 
-/// Saves or restores the state of an optimizer without a schedule, keeping its
-/// configured learning rate.
+/// Saves or restores an optimizer's state except for its learning rate, which
+/// thus stays as this node or run has set it, such as in a fork.
 void visit_state_except_lr(state_visitor& visitor, optimizer& rule);
 
 } // namespace caps

@@ -1,7 +1,8 @@
 // Applies an outer optimizer at the end of a round of local steps. `anchor_`
 // (theta) holds the parameters from the start of the round, and `weights`
-// arrives as the mean of the nodes' parameters. Their difference is the
-// pseudo-gradient.
+// arrives as the mean of the nodes' parameters. Their difference, times
+// `scale`, is the pseudo-gradient. Each peer takes this step itself, as in
+// DiLoCo and SlowMo; servers do not use this class.
 
 #include "models/optim/outer_step.hpp"
 

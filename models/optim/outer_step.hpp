@@ -7,8 +7,9 @@
 
 namespace caps {
 
-/// Applies an outer optimizer at the end of a round of local steps. With theta
-/// the parameters at the start of the round:
+/// Applies an outer optimizer at the end of a round of local steps. Each peer
+/// of DiLoCo or SlowMo has its own instance, and calls it after the average.
+/// With theta the parameters at the start of the round:
 ///
 ///     delta = theta - mean of all w         the pseudo-gradient
 ///     theta = outer(theta, delta)           a step of any optimizer

@@ -49,6 +49,8 @@ bool per_tensor_optimizer::is_plain() const noexcept {
   });
 }
 
+/// Planning uses this to warn of unstable settings, so it returns the worst
+/// case: the SGD rule with the highest momentum.
 std::optional<sgd_dynamics> per_tensor_optimizer::dynamics() const {
   std::optional<sgd_dynamics> result;
   for (const auto& part : members_)

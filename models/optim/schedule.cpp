@@ -1,7 +1,8 @@
 // The built-in learning rate schedules and their warm-up. A schedule is a pure
 // function of the position, the number of completed units (epochs, rounds,
 // steps or percent of the run). Its `goals` are the positions that a run must
-// reach for each option to take full effect.
+// reach for each option to take full effect; planning warns if a run is
+// shorter.
 
 #include "models/optim/schedule.hpp"
 

@@ -37,7 +37,7 @@ struct warm_up {
 };
 
 /// The position that a run must reach for a schedule option to take full
-/// effect.
+/// effect. Planning warns if the run is shorter.
 struct schedule_milestone {
   std::string option;
   int64_t position = 0;
@@ -63,8 +63,8 @@ public:
   /// Whether it decays over a `length`, which should be that of the run.
   bool needs_length() const;
 
-  /// Returns the learning rate after `position` completed units: 0 during the
-  /// first one.
+  /// Returns the learning rate after `position` completed units. The position
+  /// is 0 during the first unit.
   /// @pre position >= 0
   double rate(double base_rate, int64_t position) const;
 

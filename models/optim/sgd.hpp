@@ -40,10 +40,12 @@ public:
   void step(const at::Tensor& weights, const at::Tensor& gradient,
             const at::Tensor& next) override;
 
+  /// A protocol may bypass a plain optimizer, and compute w - lr g itself.
   bool is_plain() const noexcept override {
     return options_.momentum == 0 && options_.weight_decay == 0;
   }
 
+  /// For the runtime's warnings of unstable settings.
   std::optional<sgd_dynamics> dynamics() const override {
     return sgd_dynamics{learning_rate(), options_.momentum};
   }

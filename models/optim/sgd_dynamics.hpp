@@ -5,12 +5,13 @@
 namespace caps {
 
 /// The hyperparameters of an SGD-like optimizer, whose steps are linear in the
-/// gradients. They determine how stale its gradients may be, so the runtime
+/// gradients. They determine how stale its gradients may be, so planning
 /// uses them to warn of unstable settings.
 struct sgd_dynamics {
   double learning_rate = 0;
   double momentum = 0;
-  /// The number of steps that add up to one step with momentum.
+  /// The number of steps per update of the momentum. It is 1 except for
+  /// `delayed_nesterov`, which thereby tolerates staler gradients.
   int64_t delay = 1;
 };
 

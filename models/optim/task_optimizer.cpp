@@ -1,6 +1,7 @@
 // Lets an optimizer that a Python task defines follow its own learning rate
-// schedule. An outer optimizer needs this, because the node schedules only its
-// inner one. `position` returns the completed units of the schedule.
+// schedule. An outer optimizer (as in DiLoCo, or at a federated server) needs
+// this, because the node schedules only its inner one. `position` returns the
+// completed units of the schedule.
 
 #include "models/optim/task_optimizer.hpp"
 

@@ -8,7 +8,8 @@
 namespace caps {
 
 /// Calls `rule.step` and counts its memory traffic. An optimizer that reports
-/// none is charged the three passes of plain SGD.
+/// none is charged the three passes of plain SGD. The count determines how much
+/// simulated time the step takes.
 void counted_step(optimizer& rule, const at::Tensor& weights,
                   const at::Tensor& gradient, const at::Tensor& next);
 

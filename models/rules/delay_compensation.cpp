@@ -1,5 +1,7 @@
 // Corrects a stale gradient to first order (DC-ASGD: Zheng et al., ICML 2017).
-// The header gives the equation.
+// The parameter server of asynchronous SGD applies it to a worker's push.
+// `old_weights` are the parameters that the worker had pulled, and g * g stands
+// in for the Hessian.
 
 #include "models/rules/delay_compensation.hpp"
 

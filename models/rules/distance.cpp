@@ -1,6 +1,7 @@
 // Euclidean distances and means of flat vectors, summed in double precision.
 // The consensus distance is the mean distance of the nodes' parameters from
-// their average.
+// their average. The evaluator reports it, and scores the average as the mean
+// model.
 
 #include "models/rules/distance.hpp"
 

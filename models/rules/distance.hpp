@@ -6,6 +6,10 @@
 
 namespace caps {
 
+// Means and distances of parameter vectors. The evaluator uses them for the
+// mean model and the consensus distance, and robust aggregation for clipping.
+// Protocols average with faster kernels.
+
 /// Returns the mean of vectors of equal length and dtype, summed in order in
 /// double precision and rounded to that dtype. Returns an undefined tensor for
 /// empty input.

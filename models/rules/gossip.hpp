@@ -9,8 +9,8 @@ namespace caps {
 /// Applies the averaging step of gossip SGD (reference implementation of Niwa
 /// et al., KDD 2020): w = (w + received[j]) / 2 for each neighbor j in turn.
 /// Makes one pass over tensors of shape [P].
-/// @param sent `sent[j]` receives w after averaging with neighbor j; undefined
-///   tensors are skipped
+/// @param sent outputs: `sent[j]` is set to w after averaging with neighbor j,
+///   for the caller to send to j; undefined tensors are skipped
 /// @param next receives the final w; may alias `weights`
 /// @throws error if `sent` and `received` differ in size or the tensors do not
 ///   match

@@ -1,7 +1,8 @@
 // The update rule of gradient tracking, in which each node estimates the mean
 // gradient of all nodes. `mixed` is the weighted average of the node's and its
 // neighbors' estimates. Adding the change of the local gradient gives the new
-// estimate, `tracker`.
+// estimate, `tracker`. The same pass overwrites `previous` with `gradient`, for
+// the next step.
 
 #include "models/rules/gradient_tracking.hpp"
 

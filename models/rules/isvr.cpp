@@ -6,7 +6,9 @@
 //
 // The option `piw` is the weight of the duals, from which `isvr_eta` derives
 // eta. Gamma is 1 unless the option `use_gcoef` is set. `run` in dual_edge.cpp
-// applies the step.
+// applies the step. PDMM uses the last dual of each edge, and ADMM a running
+// average. The option `degree` replaces E in eta and gamma, so that all nodes
+// weigh their losses equally on an irregular graph.
 
 #include "models/rules/isvr.hpp"
 

@@ -17,6 +17,7 @@ namespace caps {
 
 namespace {
 
+/// The limit of the process's cgroup, which the program sets at its start.
 uint64_t external_memory_limit = std::numeric_limits<uint64_t>::max();
 
 } // namespace
@@ -25,6 +26,8 @@ void set_external_memory_limit(uint64_t bytes) {
   external_memory_limit = bytes;
 }
 
+/// Returns the total that `processes` processes may use together, whatever is
+/// free at the moment. Only the limit on address space applies per process.
 uint64_t memory_limit_bytes(uint64_t processes) {
   auto result = static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES))
                 * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));

@@ -1,5 +1,8 @@
 // Counts the bytes that optimizers and compressors read and write, from which
-// the simulator derives their duration.
+// the simulator derives their duration. A node opens a scope around each event.
+// Only the thread's innermost scope counts, and a null pointer discards the
+// counts. Compressed bytes are separate, because they are charged at the rates
+// of `network.compression_rates` instead of the memory bandwidth.
 
 #include "models/tensor/memory_traffic.hpp"
 

@@ -129,7 +129,8 @@ struct frozen_entry {
 /// The parameter vector, of shape [P], holds the shared parameters. The buffer
 /// vector, of shape [B], has three sections, in this order:
 /// - Averaged buffers, such as BatchNorm statistics.
-/// - Counters: the buffers whose policy is `local` by default.
+/// - Counters: the buffers whose policy is `local` by default, such as
+/// BatchNorm's `num_batches_tracked`.
 /// - Private buffers, which never leave their node. The personal parameters are
 ///   stored at the end of this section.
 class parameter_layout {

@@ -1,5 +1,6 @@
-// Splits the parameter vector into slices, for example one per parameter
-// server.
+// Splits the parameter vector into contiguous slices of about equal size: one
+// per parameter server, or the fragments of Streaming DiLoCo. `key` is the
+// option that sets their number, for error messages.
 
 #include "models/tensor/parameter_slices.hpp"
 

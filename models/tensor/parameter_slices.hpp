@@ -8,10 +8,10 @@
 
 namespace caps {
 
-/// Splits the parameter vector into slices, for example one per parameter
-/// server, and returns the `slice_count + 1` ascending offsets that delimit
-/// them. Slice sizes differ by at most one, unless `whole_tensors` moves each
-/// boundary to the nearest start of a tensor.
+/// Splits the parameter vector into slices, one per parameter server or per
+/// fragment that a ring averages, and returns the `slice_count + 1` ascending
+/// offsets that delimit them. Slice sizes differ by at most one, unless
+/// `whole_tensors` moves each boundary to the nearest start of a tensor.
 /// @pre slice_count > 0
 /// @param key the option of [protocol] that errors name
 /// @throws input_error if a slice would be empty

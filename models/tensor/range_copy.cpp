@@ -1,5 +1,6 @@
 // Copies between flat vectors with little overhead, for code that runs at every
-// training step.
+// training step, such as the copy of a model into the shared memory of a Python
+// executor. `from` and `to` are offsets in elements.
 
 #include "models/tensor/range_copy.hpp"
 

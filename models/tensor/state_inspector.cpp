@@ -1,4 +1,6 @@
-// Collects the fields of a component's state in order to show them to the user.
+// Collects the fields of a component's state in order to show them to the user,
+// as the debugger does. It is a `state_visitor` like those that save and
+// restore snapshots, but changes nothing.
 
 #include "models/tensor/state_inspector.hpp"
 

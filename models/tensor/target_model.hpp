@@ -11,7 +11,8 @@ namespace caps {
 /// times of this target.
 struct target_model {
   parameter_layout layout;
-  /// False if `layout` was made up from a parameter count.
+  /// False if `layout` was made up from a parameter count. Planning then
+  /// refuses compressors whose message sizes depend on the tensors' shapes.
   bool has_shapes = false;
   /// Bytes per parameter in messages.
   int64_t element_bytes = 4;

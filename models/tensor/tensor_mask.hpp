@@ -1,5 +1,6 @@
 // Selects a subset of a model's tensors, with one flag per tensor. Its main use
-// is to mark the tensors that got no gradient.
+// is to mark the tensors that got no gradient, which the optimizer then skips,
+// as torch.optim does, unless the protocol has added something to them.
 
 #pragma once
 

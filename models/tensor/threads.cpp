@@ -1,4 +1,6 @@
-// Controls how many threads the math libraries use within one operation.
+// Controls how many threads the math libraries use within one operation. Each
+// compute thread applies the count itself, because OpenMP's setting is per
+// thread.
 
 #include "models/tensor/threads.hpp"
 

@@ -12,7 +12,8 @@ constexpr int intra_op_threads_max = 128;
 /// nodes at once. Reductions round differently for each value.
 int intra_op_threads();
 
-/// Sets `intra_op_threads` for the whole process.
+/// Sets `intra_op_threads` for the whole process, to the scenario's key of that
+/// name or to the value that a replayed run used.
 /// @pre the value is unchanged, or no other thread has used LibTorch yet
 void set_intra_op_threads(int count);
 

@@ -1,5 +1,6 @@
 // The attacks with which a simulated malicious (Byzantine) node corrupts its
-// gradients.
+// gradients. The result is kept finite, so that the attacker can go on training
+// and compressing after its own model has diverged.
 
 #include "models/training/byzantine.hpp"
 

@@ -1,4 +1,5 @@
 // Runs a C++ model for inference, and compares its predictions with the labels.
+// Evaluations during a run use it, and so do the confusion matrices of reports.
 
 #pragma once
 

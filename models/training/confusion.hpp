@@ -1,4 +1,5 @@
 // The confusion matrix of a classifier, and the metrics that derive from it.
+// Reports compute it after a run, from the final models and the test set.
 
 #pragma once
 

@@ -1,6 +1,7 @@
 // Computes a model's loss and accuracy. The samples are split into chunks that
 // can run in parallel. Each chunk yields sums, which `combine` adds and
 // `to_evaluation` turns into means. `top` is the k of the top-k accuracy.
+// Python tasks compute their own sums, and share only these last two steps.
 
 #include "models/training/evaluation.hpp"
 

@@ -1,6 +1,7 @@
-// Computes a model's loss and accuracy. The samples are split into chunks that
-// can run in parallel. Each chunk yields sums, which are then added and
-// converted to means.
+// Computes a model's loss and accuracy. The functions that take a `net` serve
+// only the built-in models; the others also serve Python tasks. The samples are
+// split into chunks that can run in parallel. Each chunk yields sums, which are
+// then added and converted to means.
 
 #pragma once
 

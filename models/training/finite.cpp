@@ -1,4 +1,6 @@
 // Detects NaN and infinity in a model's buffers, such as BatchNorm statistics.
+// The training loss does not depend on those, so it would not reveal that such
+// a model has diverged.
 
 #include "models/training/finite.hpp"
 

@@ -47,6 +47,7 @@ gradient_summary by_autograd(const net& model, const gradient_tensors& tensors,
   gradient_summary result;
   result.loss = loss.item().toDouble();
   result.samples = data.target.size(0);
+  // Report the mean loss. The gradient remains that of the sum.
   if (model.sums_loss())
     result.loss /= static_cast<double>(result.samples);
   if (data.is_text())

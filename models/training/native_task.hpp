@@ -6,7 +6,9 @@
 
 namespace caps {
 
-/// Returns a task that runs a C++ model on the calling thread.
+/// Returns the `task` through which nodes train and evaluate a C++ model.
+/// Planning creates one for all nodes of a process, unless the scenario has a
+/// Python task. It computes on the thread that calls it.
 /// @param start initial values; by default those supplied with the model
 /// @param layout the model's layout with the overrides of
 /// `model.parameter_roles`; by default its own

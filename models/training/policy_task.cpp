@@ -318,7 +318,8 @@ private:
     if (!whole.weights.is_same(weights))
       keep_modified_weights(whole.weights, tensors);
     tensors.norm = whole.norm;
-    // Reorder the flags from the model's order of tensors to the node's.
+    // `missing` flags the tensors that got no gradient. Reorder the flags from
+    // the model's order of tensors to the node's.
     tensors.missing.clear();
     if (!whole.missing.empty())
       for (auto i : placement_.trained)

@@ -15,7 +15,8 @@ namespace caps {
 struct tensor_policies {
   /// For each parameter: shared, personal or frozen.
   std::vector<tensor_policy> parameters;
-  /// The model's buffers with their new `policy` and `is_private`.
+  /// The model's buffers with their new `policy` and `is_private`. A private
+  /// buffer never leaves its node; this is not differential privacy.
   std::vector<buffer_entry> buffers;
   /// Whether `task::state_dict` includes the frozen parameters. Otherwise its
   /// metadata has their checksum, which `task::load_state_dict` checks.
@@ -27,7 +28,8 @@ struct tensor_policies {
 /// protocols work without knowing about policies. Its buffers are ordered by
 /// policy and end with the personal parameters. The task itself stores the
 /// frozen parameters, once for all nodes.
-/// @param weights initial values of all parameters of `model`, in host memory
+/// @param weights initial values of all parameters of `model`, in host memory;
+///   the frozen parameters keep them
 /// @param saved_start path of a checkpoint that omits the frozen parameters and
 ///   gives the initial values of all other tensors; empty for none
 std::shared_ptr<const task>

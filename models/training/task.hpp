@@ -38,7 +38,7 @@ struct task_description {
   /// Whether a step may modify parameters or leave some without a gradient; see
   /// `task::gradient`.
   bool is_dynamic = false;
-  /// Whether a forked copy of this process can use the task.
+  /// Whether a copy of this process, made by fork(2), can use the task.
   bool is_fork_safe = true;
   /// Whether `task::whole_set_metrics` returns any.
   bool has_whole_set_metrics = false;

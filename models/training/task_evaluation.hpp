@@ -8,7 +8,9 @@
 namespace caps {
 
 /// The evaluation of one model on a set of samples, divided into jobs that may
-/// run concurrently and in any order without changing the result.
+/// run concurrently and in any order without changing the result. The evaluator
+/// runs them in its thread pool. Job 0 computes the metrics that need all
+/// samples at once, such as macro-F1, and each other job evaluates one batch.
 class task_evaluation {
 public:
   /// `model`, `data` and `samples` must outlive this object.

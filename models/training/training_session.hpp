@@ -88,7 +88,8 @@ struct training_request {
   step_correction correction{};
   unshared_parameters unshared{};
   /// Whether the steps are taken ahead of time, so that the node may not need
-  /// them. A failure then has no effect on other kinds of requests.
+  /// them. If they crash the executor for good, only later speculative requests
+  /// fail at once.
   bool is_speculative = false;
 };
 

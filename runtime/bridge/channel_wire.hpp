@@ -37,7 +37,8 @@ struct done {};
 /// Reports a Python exception. An executor may send it in place of any message.
 struct failure {
   std::string text{};
-  /// Whether the executor has become unusable.
+  /// Whether the executor has become unusable, so that the runtime treats it as
+  /// lost. Otherwise the failure is an error in the user's input.
   bool is_fatal = false;
 };
 

@@ -64,6 +64,8 @@ executor_channel::executor_channel(executor_role role, int memory,
     forked_executor_options{role_name(role), remote.get(), memory, timeout});
   if (process_->timed_out())
     fail_with_timeout();
+  // A replay or resumed run must execute the Python files as the earlier run
+  // saved them, so send those first.
   post(channel_wire::kept_sources{sources_->kept(), sources_->run().string()},
        timeout);
 }
@@ -146,6 +148,7 @@ void executor_channel::await(short events) {
        waited += interval) {
     if (process_->wait({})) // its children may keep the socket open
       fail_with_exit_status();
+    // Some requests may take any time, as long as the executor uses the CPU.
     if (limits_only_idle_time_) {
       auto used_ticks = cpu_ticks_of(process_tree_of(process_->pid()));
       if (std::exchange(earlier_ticks, used_ticks) != used_ticks)

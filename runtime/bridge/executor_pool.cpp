@@ -68,6 +68,9 @@ void python_executor_pool::run(
   release(taken);
 }
 
+/// Keeps a node on one GPU, unless there are more nodes than executors. It also
+/// notes the addresses of the node's vectors: an optimizer does not know its
+/// node, so the other overload finds it by them.
 std::optional<int64_t>
 python_executor_pool::device_affinity(int64_t node, at::TensorList vectors) {
   std::lock_guard lock{mutex_};

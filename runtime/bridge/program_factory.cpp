@@ -16,6 +16,7 @@ namespace caps {
 
 namespace {
 
+/// The descriptor that receives the program's standard output.
 std::atomic<int> program_output{STDERR_FILENO};
 
 } // namespace

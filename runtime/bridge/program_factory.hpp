@@ -13,7 +13,8 @@
 #include <string>
 #include <vector>
 
-// Protocols whose nodes run an unmodified program of the user. The adapters are
+// Protocols whose nodes run an unmodified program of the user, a
+// `torch.distributed` script or a Flower app, in a simulation. The adapters are
 // in runtime/python/caps_runtime/_launch.
 
 namespace caps {

@@ -42,6 +42,8 @@ protected:
   /// threads was computing.
   virtual void count_wait(int64_t /*operation*/, duration /*time*/) {}
 
+  /// For a Flower server: the clients that are currently unavailable. The
+  /// answer to each "wait" lists them.
   virtual std::vector<node_id> absent_clients() const { return {}; }
 
   /// Keeps an operation's result for the answer to the current or next "wait".

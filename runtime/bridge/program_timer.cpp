@@ -21,8 +21,8 @@ program_timer::duration program_timer::modeled(double steps, double flops) {
 }
 
 program_timer::duration program_timer::time_of_steps(double steps) {
-  // Work often comes in thirds of a step. Count it in integer ticks, so that
-  // rounding errors do not add up over many steps.
+  // Work often comes in thirds of a step, the share of a forward pass. Count it
+  // in integer ticks, so that rounding errors do not add up over many steps.
   constexpr int64_t ticks_per_step = 3'000'000;
   duration result{0};
   auto time_of = [this](int64_t ticks) {

@@ -33,6 +33,8 @@ private:
   duration time_of_steps(double steps);
 
   node_context& node_;
+  /// The original run's measured times, which a replay passes in as the compute
+  /// model's trace.
   std::shared_ptr<const std::vector<duration>> recorded_;
   /// Steps or computations begun so far.
   size_t count_ = 0;

@@ -207,6 +207,7 @@ struct client_result {
   /// Unset if the ClientApp has raised an exception.
   std::optional<at::Tensor> state{};
   workload work{};
+  /// The time that the ClientApp has spent in `time.sleep`.
   double slept = 0;
   int64_t completed_steps = 0;
   /// The FLOPs of a step; 0 if it took none.

@@ -230,6 +230,8 @@ void protocol_class::use_executor(
   }
 }
 
+/// `reads_` remembers which tensors a method read last time, so that the next
+/// call can send them in advance. Each peer has its own entries.
 named_values protocol_class::invoke(method_call& call, uint64_t seed,
                                     bool returns, node_id peer) const {
   call.prepare(configuration_, seed, returns);

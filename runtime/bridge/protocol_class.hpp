@@ -123,8 +123,9 @@ private:
   /// Set once the executor is lost permanently. Other nodes then fail at once,
   /// instead of each waiting for a timeout.
   mutable std::optional<executor_lost_error> loss_;
-  /// The labels that each method last read; see `method_call::run`. Each peer
-  /// has its own entries, because labels contain the ids of its neighbors.
+  /// The labels of the values that each method last read. Its next call gets
+  /// these values in advance; see `method_call::run`. Each peer has its own
+  /// entries, because labels contain the ids of its neighbors.
   mutable std::map<std::pair<node_id, std::string>, method_call::read_labels>
     reads_;
   mutable std::mutex mutex_;

@@ -95,6 +95,7 @@ struct message_field {
   /// An unset extent is the number of parameters.
   std::vector<std::optional<int64_t>> shape{};
   std::optional<at::ScalarType> dtype{};
+  /// Whether `shape` is only an upper limit for each dimension.
   bool is_bounded = false;
   bool is_optional = false;
 };

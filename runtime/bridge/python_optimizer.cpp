@@ -155,6 +155,7 @@ void python_optimizer::step_in(python_executor& executor,
   heap.copy(next, executor.gather(*layout_, target.tensor));
 }
 
+/// Counts a step's memory traffic, from which its simulated time follows.
 void python_optimizer::count_step(int64_t element_size) const {
   // A step reads the gradient, and reads and writes the weights and the state.
   auto bytes = static_cast<double>(layout_->numel() * element_size);

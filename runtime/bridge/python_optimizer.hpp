@@ -43,7 +43,8 @@ public:
                    std::shared_ptr<const parameter_layout> layout);
 
   /// Copies the state to the shared heap. The caller must send the result in
-  /// the executor's next request, because this updates `last_structure`.
+  /// the executor's next request, because this notes that the executor has the
+  /// state's structure, which later requests then omit.
   exported_state export_state(python_executor& executor) const;
 
   /// Returns the settings of the next step.

@@ -268,6 +268,8 @@ void python_role::enter_view(const edge_changes& changes) {
   schedule_callback("enter_view");
 }
 
+/// Returns false, because nothing is reported here; the loss therefore marks
+/// the run as degraded.
 bool python_role::lose(node_id peer, const std::string&, error_code) {
   schedule_callback("lose", peer);
   return false;

@@ -30,6 +30,8 @@ private:
     return true;
   }
 
+  /// Keeps the worker from counting as idle between the merge and the
+  /// continuation.
   bool awaits_group() const override { return is_merging_; }
 
   void offer_group(method_call& call, const event& cause) override {

@@ -180,6 +180,8 @@ private:
   }
 
   std::shared_ptr<shared_heap> heap_;
+  /// While it exists, LibTorch allocates all model-sized CPU tensors in
+  /// `heap_`, so that requests need not copy weights and gradients.
   shared_allocation allocation_;
   mutable python_executor_pool pool_;
 };

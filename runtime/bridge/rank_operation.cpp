@@ -1,7 +1,9 @@
-// Simulates one rank's part in a `torch.distributed` call: a ring all-reduce,
-// or a schedule of sends and receives. `advance` continues as far as messages
-// have arrived, and returns whether the call is complete. A slot is a named
-// tensor of the call. A send without a peer answers the last sender, and a
+// Runs one rank's part in a `torch.distributed` call of a script under
+// `caps_runtime launch`: a ring all-reduce, or a schedule of sends and
+// receives. The script's real tensors travel over the simulated network.
+// `advance` continues as far as messages have arrived, and returns whether the
+// call is complete. A slot is a named tensor of the call; a transfer without
+// one only synchronizes. A send without a peer answers the last sender, and a
 // receive without one accepts any.
 
 #include "runtime/bridge/rank_operation.hpp"

@@ -13,7 +13,9 @@
 namespace caps {
 
 /// One rank's part in a `torch.distributed` call: a ring all-reduce,
-/// or a schedule of sends and receives. See _launch/schedules.py.
+/// or a schedule of sends and receives. See _launch/schedules.py. Under
+/// `caps_runtime launch`, the script describes the call, and the rank's
+/// simulated node executes it through this class as messages arrive.
 class rank_operation {
 public:
   struct incoming {
@@ -58,6 +60,7 @@ private:
   std::string kind_;
   std::string call_site_;
   std::optional<int64_t> group_;
+  /// The tensors that the schedule refers to, by name.
   std::map<std::string, at::Tensor> slots_;
   std::vector<program_wire::transfer> schedule_;
   size_t next_ = 0;

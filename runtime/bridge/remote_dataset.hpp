@@ -14,7 +14,9 @@
 namespace caps {
 
 /// The metadata of a dataset split whose samples exist only in the Python
-/// subprocesses of a task.
+/// subprocesses of a task (its executors). It lets planning partition and
+/// sample the data by index. The executors read the samples, so `gather` always
+/// throws.
 class remote_dataset final : public dataset {
 public:
   /// Requests to an executor; empty for the test split.

@@ -1,7 +1,7 @@
 // The operations that every node of a Python protocol has, such as `node.train`
 // and `node.send`. `define` and `define_query` offer them to one call of a
 // Python handler, which runs in a subprocess. An operation's `then` names the
-// handler that gets its result.
+// handler that gets its result. A read-only call gets only the queries.
 
 #include "runtime/bridge/role_operations.hpp"
 

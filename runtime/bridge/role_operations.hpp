@@ -1,5 +1,7 @@
 // The operations that every node of a `caps_runtime.Protocol` has, such as
-// `node.train` and `node.send`. `python_role` defines them in each call.
+// `node.train` and `node.send`. This is their C++ side. A `method_call` runs
+// one handler in a Python subprocess, which sends each operation back as a
+// request. `python_role` defines them in each call.
 
 #pragma once
 
@@ -17,6 +19,7 @@ continuation continuation_of(method_call& call,
 wait_options with_limits(const protocol_wire::wait_limits& limits,
                          wait_options defaults = {});
 
+/// Returns the node's step and other progress, as Python's `RoleNode` shows it.
 protocol_wire::progress progress_of(const dynamic_role& owner);
 
 /// Lets `call` perform the operations that all roles have. Python's `RoleNode`

@@ -1,5 +1,7 @@
-// A growing memory file through which tensors pass to and from a Python
-// subprocess.
+// A growing memory file through which tensors pass to and from the Python
+// subprocess (executor) of a protocol or compressor. A task uses `shared_heap`
+// instead. Growing remaps the file, so an address is valid only until the next
+// call of `at`.
 
 #include "runtime/bridge/shared_arena.hpp"
 

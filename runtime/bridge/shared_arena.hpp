@@ -8,7 +8,7 @@ namespace caps {
 
 /// A memory file through which tensors pass to and from the Python subprocess
 /// (executor) of a protocol or compressor. It grows as either process needs it.
-/// Not thread-safe.
+/// A task's executors use a `shared_heap` instead. Not thread-safe.
 class shared_arena {
 public:
   /// @param name labels the file in /proc

@@ -127,6 +127,7 @@ private:
 
 } // namespace
 
+/// The file begins with a count of the bytes that had to be copied.
 shared_heap::shared_heap() : file_(make_memory_file("Python task")) {
   copied_bytes_ = reinterpret_cast<uint64_t*>(take_block(heap_alignment));
 }
@@ -166,6 +167,7 @@ shared_vector shared_heap::input(const at::Tensor& vector,
   return result;
 }
 
+/// Unlike `input`, does not copy the values of a vector outside the heap.
 shared_vector shared_heap::output(const at::Tensor& vector,
                                   at::ScalarType dtype) {
   if (vector.is_cpu() && vector.is_contiguous()

@@ -101,6 +101,7 @@ struct optimizer_description {
   std::string name{};
   /// The base learning rate.
   double rate = 1;
+  /// Whether a step is exactly w - rate g, so that a protocol may bypass it.
   bool is_plain = false;
   /// `Task.scheduler_interval`, if there is a scheduler.
   std::optional<std::string> interval{};

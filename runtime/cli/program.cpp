@@ -1,5 +1,6 @@
-// The body of `main`: prepares the process, executes the command line, and
-// exits with the command's code.
+// The body of `main` for `caps_runtime`: prepares the process, executes the
+// command line, and exits with the command's code. A command that prints
+// results must itself ignore SIGPIPE and flush its output.
 
 #include "runtime/cli/program.hpp"
 
@@ -31,6 +32,7 @@ void run_program(int argc, char** argv) {
   install_terminate_handler();
   ignore_sigxfsz();
   exit_immediately(run_guarded_main([&cli] {
+    // Fail now, with a clear error, if the limits leave no room for threads.
     ensure_threads(/*computing=*/0, /*others=*/available_cores());
     init_math_threads();
     use_batch_scheduling();

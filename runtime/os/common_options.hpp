@@ -21,7 +21,8 @@ struct common_options {
   std::vector<std::filesystem::path> plugins;
   /// Run the code that a scenario or recording names, without asking (--trust).
   bool trust = false;
-  /// Without `trust`: ask the user before running such code.
+  /// Without `trust`: ask the user before running such code. If both are false,
+  /// a recording's code is refused, but that of a scenario file runs.
   bool asks_before_code = false;
 
   /// Returns `threads`, or the number of cores by default.

@@ -1,7 +1,8 @@
 // Reports the crash of a process that has loaded a plugin. It prints which
 // plugin crashed and where, calls the listeners, and exits. The `call_site`
 // says what the thread was doing: its node, step and handler. Memory may be
-// corrupt, so the message is built without the heap.
+// corrupt, so the message is built without the heap. The listeners close the
+// recording and, in a node process, tell the head.
 
 #include "runtime/os/crash_handler.hpp"
 

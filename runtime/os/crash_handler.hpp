@@ -22,7 +22,8 @@ void watch_plugin_for_crashes(const std::string& path);
 void report_crash_if_watched(std::string_view cause);
 
 /// While it exists, a crash in any thread calls a function, in the order of
-/// construction. Other threads keep running meanwhile.
+/// construction. Other threads keep running meanwhile. The recorder uses one to
+/// close its file, and a node process to tell the head.
 class crash_listener {
 public:
   /// Receives the crashed thread's site and the error message.

@@ -36,7 +36,8 @@ struct flock whole_file_lock() {
 }
 
 /// Returns false if another process holds the lock, or has just removed the
-/// file to release it.
+/// file to release it. On a file system without locks, returns true, so that
+/// the command runs unprotected.
 bool try_lock_file(const unique_fd& file, const std::filesystem::path& path) {
   auto request = whole_file_lock();
   // Any error but these three means that the file system has no locks.

@@ -7,7 +7,8 @@
 
 namespace caps {
 
-/// Computes the heartbeat timeout after which a peer is considered failed.
+/// Computes the heartbeat timeout after which another process is considered
+/// failed. It has no timer: the caller compares the silence with `limit`.
 /// Until the first heartbeat it is one minute, because a loaded machine starts
 /// programs slowly. Afterward it is fixed or adaptive: the median heartbeat
 /// interval plus a multiple of the median absolute deviation, clamped to a

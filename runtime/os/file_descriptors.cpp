@@ -42,6 +42,8 @@ unique_fd make_memory_file(const std::string& name, std::string_view content) {
   return result;
 }
 
+/// Seals the size, so that no other process can shrink the file under a
+/// mapping.
 unique_fd make_sealed_memory_file(const std::string& name, size_t bytes) {
   unique_fd result{
     ::memfd_create(name.c_str(), MFD_CLOEXEC | MFD_ALLOW_SEALING)};
@@ -80,6 +82,8 @@ pipe_ends make_pipe(std::string_view purpose) {
   return {unique_fd{ends[0]}, unique_fd{ends[1]}};
 }
 
+/// Returns the number up to which a new child process must close descriptors in
+/// order to inherit none.
 int descriptor_bound() {
   // Covers what other threads open until the child starts, because they get the
   // lowest free numbers.

@@ -1,5 +1,6 @@
 // Exchanges heartbeats with another process over a socket and detects its
-// failure.
+// failure. A parent and its child, such as a node process, watch each other
+// this way.
 
 #include "runtime/os/heartbeat.hpp"
 
@@ -21,7 +22,7 @@ using namespace std::chrono_literals;
 constexpr heartbeat::duration beat_interval = 100ms;
 
 /// A longer gap between two heartbeats means that this process or the machine
-/// was suspended.
+/// was suspended. Only this much of a gap counts as the peer's silence.
 constexpr heartbeat::duration heartbeat_gap_max = 1s;
 
 } // namespace

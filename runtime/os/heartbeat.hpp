@@ -10,8 +10,9 @@
 
 namespace caps {
 
-/// Exchanges heartbeats with another process over a socket and detects its
-/// failure. Uses a dedicated thread, so that long computations and slow disks
+/// Exchanges heartbeats between a child process and its parent over a socket,
+/// and detects the other's failure. Hosts watch each other with actor messages
+/// instead. Uses a dedicated thread, so that long computations and slow disks
 /// do not cause false positives.
 class heartbeat {
 public:

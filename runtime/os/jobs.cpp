@@ -1,5 +1,6 @@
 // Runs independent jobs on several threads, each with single-threaded math
-// libraries.
+// libraries. Reports and analysis commands use it; training has `compute_pool`.
+// After an exception or an interrupt, no further job starts.
 
 #include "runtime/os/jobs.hpp"
 

@@ -86,6 +86,7 @@ size_t open_files() {
 
 } // namespace
 
+/// Only tests that the threads can be created, and leaves none running.
 void ensure_threads(size_t computing, size_t others) {
   computing *= static_cast<size_t>(intra_op_threads());
   auto count = computing + others;

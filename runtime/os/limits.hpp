@@ -7,8 +7,8 @@
 
 namespace caps {
 
-/// Checks that resource limits allow the given threads. Libraries would
-/// otherwise abort or hang when they run out.
+/// Checks that resource limits allow the given threads. Call it before starting
+/// them, because libraries abort or hang when they run out.
 /// @param computing compute threads, including the caller
 /// @param others all other threads
 /// @throws error if the threads or their address space are unavailable

@@ -1,7 +1,8 @@
 // Finds a Python interpreter, and runs commands of the Python package with it.
 // These are commands such as reports and studies. One can replace this process,
 // run to its end with captured output, or keep running as a `python_service`
-// that answers line by line.
+// that answers line by line. `python_interpreter` is for the user's code. A
+// command may fall back on another interpreter that has the libraries it needs.
 
 #include "runtime/os/python_command.hpp"
 

@@ -10,7 +10,9 @@ namespace caps {
 /// A process that has imported PyTorch and forks Python executors on request;
 /// see caps_runtime/_executor/process/fork_server.py. Its socket has no
 /// address, so only the process that started it, and children that inherit the
-/// socket, can reach it.
+/// socket, can reach it. It saves each executor the time to import PyTorch, and
+/// is unrelated to forks of a run. This struct is only a handle: the bridge
+/// starts the server when it needs its first executor.
 struct python_fork_server {
   /// Tells a child about an inherited server, as "socket,inode,pid".
   static constexpr auto variable = "CAPS_FORK_SERVER";

@@ -6,7 +6,8 @@ namespace caps {
 
 /// A private temporary directory that is deleted on destruction. A lock file
 /// marks it as in use; the constructor deletes unlocked directories left by
-/// killed processes.
+/// killed processes. The viewer and the host service, among others, keep their
+/// working files in one.
 class scratch_directory {
 public:
   /// @throws error if the directory cannot be created

@@ -30,7 +30,9 @@ constexpr auto setup_interrupt_grace = 300ms;
 constexpr std::chrono::steady_clock::duration first_on_terminal = 1s;
 constexpr std::chrono::steady_clock::duration first_in_log = 10s;
 
-/// Number of runs in this process that are past their setup.
+/// Number of runs in this process that are past their setup. While there is
+/// one, an interrupt must not end the process, because that run has results to
+/// save.
 std::atomic<int> active_run_count{0};
 
 } // namespace
@@ -73,6 +75,8 @@ void setup_phase::end() {
   thread_.join();
 }
 
+/// Stops the thread while `f` runs, because forking the process requires a
+/// single thread.
 void setup_phase::without_thread(const std::function<void()>& f) {
   {
     std::lock_guard lock{mutex_};

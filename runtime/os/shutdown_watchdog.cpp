@@ -1,5 +1,7 @@
 // Forces the process to exit if teardown after a run takes too long, typically
-// because an actor system waits for threads or connections.
+// because an actor system waits for threads or connections. Each process of a
+// real-clock run arms one when the run ends. The forced exit keeps the run's
+// own exit code.
 
 #include "runtime/os/shutdown_watchdog.hpp"
 

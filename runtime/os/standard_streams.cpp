@@ -1,5 +1,9 @@
 // Console output for all commands. A failed write does not abort a run: the
 // error is kept until `flush_standard_output`.
+//
+// Only `ensure_standard_streams` is called for every command, at startup. Each
+// command must itself call `flush_standard_output`, or its write errors are
+// lost, and `ignore_sigpipe` if it should survive a closed pipe.
 
 #include "runtime/os/standard_streams.hpp"
 

@@ -16,7 +16,8 @@ namespace caps {
 void ensure_standard_streams();
 
 /// Makes writing to a closed pipe an error instead of a fatal signal, so that a
-/// run survives the reader of its output.
+/// run survives the reader of its output. Each command that needs this calls
+/// it; the program's entry point does not.
 void ignore_sigpipe();
 
 /// Writes to standard output. Errors are deferred to `flush_standard_output`,
@@ -29,7 +30,8 @@ void print(fmt::format_string<Args...> format, Args&&... args) {
   print_text(fmt::format(format, std::forward<Args>(args)...));
 }
 
-/// Flushes standard output.
+/// Flushes standard output. A command that prints must call this itself before
+/// it returns, or its write errors go unreported.
 /// @throws error if this or an earlier write failed
 void flush_standard_output();
 

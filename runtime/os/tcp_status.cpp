@@ -1,5 +1,6 @@
 // Reads the state of a TCP connection from the kernel (TCP_INFO). The cluster's
-// transport uses it to count retransmissions and to judge a silent peer.
+// transport uses it to count retransmissions and to detect a stalled
+// connection. If the query fails, all fields are zero.
 
 #include "runtime/os/tcp_status.hpp"
 

@@ -5,7 +5,9 @@
 
 namespace caps {
 
-/// The state of a TCP connection, as the kernel reports it (TCP_INFO).
+/// The state of a TCP connection, as the kernel reports it (TCP_INFO). A
+/// `session` between two hosts uses it to detect a broken connection, and to
+/// report retransmissions.
 struct tcp_status {
   /// Time since data last arrived.
   std::chrono::milliseconds silent_for{0};

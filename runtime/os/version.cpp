@@ -1,4 +1,6 @@
-// Reports the versions of the runtime and its libraries.
+// Reports the versions of the runtime and its libraries. `version_text` also
+// serves to detect a mismatch: hosts of one cluster run must have the same
+// text, and a recording stores it.
 
 #include "runtime/os/version.hpp"
 

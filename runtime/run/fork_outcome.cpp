@@ -1,6 +1,9 @@
 // The result that `caps_runtime fork` reports to the debugger that started it.
 // A fork is a new run that branches off a recording. Its outcome is passed as
-// JSON in a memory file that both processes have open.
+// JSON in a memory file that both processes have open, so that the debugger can
+// read it even if the fork is killed. It holds no metrics: it says whether a
+// run was written, whether the settings are valid only in a fork at the start,
+// and any error that the fork has not printed.
 
 #include "runtime/run/fork_outcome.hpp"
 

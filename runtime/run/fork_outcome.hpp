@@ -11,7 +11,7 @@ struct fork_outcome {
   /// Whether the output directory holds a new run, which may have failed.
   bool has_run = false;
   /// Whether the settings cannot change during a run, but a fork at the start
-  /// of the recording would accept them.
+  /// of the recording would accept them. The debugger then offers that fork.
   bool needs_start = false;
   /// An error that the fork has not printed; may be empty.
   std::string failure{};

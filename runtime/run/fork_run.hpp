@@ -20,7 +20,8 @@ struct fork_options : common_options {
   std::string at = "start";
   /// Scenario overrides (key=value).
   std::vector<std::string> settings;
-  /// Re-execute from the first event instead of restoring a run snapshot.
+  /// Reach `at` by re-executing from the first event instead of restoring a run
+  /// snapshot. Unlike `at = "start"`, it does not apply `settings` earlier.
   bool from_start = false;
   /// Output directory; empty for a new one in runs/.
   std::filesystem::path out;

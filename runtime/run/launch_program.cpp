@@ -71,6 +71,7 @@ exit_code launch_program(const launch_options& options,
     run.settings.emplace_back("protocol.emulate_cuda=true");
   // The user's overrides come last, so that they take precedence.
   std::ranges::copy(options.settings, std::back_inserter(run.settings));
+  // With --json, the program prints to standard error, its default.
   if (!options.json)
     send_program_output_to(STDOUT_FILENO);
   return run_scenario(run, registry);

@@ -1,4 +1,7 @@
-// The outputs that `run_and_report` writes only if [report] asks for them.
+// The outputs that `run_and_report` writes only if [report] asks for them: the
+// HTML report, which Python renders after the run, and TensorBoard event files.
+// Those are written during the run, except for the staleness histogram, which
+// is read from the finished recording.
 
 #include "runtime/run/optional_outputs.hpp"
 

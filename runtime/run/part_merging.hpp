@@ -22,7 +22,8 @@ std::vector<std::string> part_file_names(const recording_part_paths& parts,
                                          size_t processes);
 
 /// Merges the per-process recording parts of a run into `to` and reports the
-/// outcome. Keeps the parts if one is missing or the merge fails.
+/// outcome. Deletes the parts, unless one is missing or the merge fails. A
+/// failed merge is reported in the outcome instead of thrown.
 recording_outcome merge_run_parts(const recording_part_paths& parts,
                                   size_t processes,
                                   const std::filesystem::path& to,

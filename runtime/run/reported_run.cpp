@@ -178,7 +178,7 @@ std::vector<std::string> released_warnings(const run_plan& plan,
 /// earlier results. A new run deletes it once the nodes have started. A resumed
 /// run waits until it has caught up with the earlier results, so that stopping
 /// it loses no progress. `report_options::caught_up` is set only for a resumed
-/// run.
+/// run, and `original` for any run that restores a snapshot, also a fork.
 class output_committer final : public run_observer {
 public:
   output_committer(output_directory& folder, const report_options& options,

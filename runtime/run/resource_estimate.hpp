@@ -7,9 +7,11 @@
 #include <span>
 #include <string>
 
-// Predicts the traffic, memory, disk space and time of a run. Protocols declare
-// what their nodes send and hold (`protocol_factory::cost` and `memory`); the
-// task is measured. With a duration, totals follow from `estimated_steps`.
+// Predicts the traffic, memory, disk space and time of a run before it starts,
+// for `caps_runtime check` and to refuse a run that cannot fit into memory.
+// Protocols declare what their nodes send and hold (`protocol_factory::cost`
+// and `memory`); the task is measured. With a duration, totals follow from
+// `estimated_steps`.
 
 namespace caps {
 

@@ -45,6 +45,7 @@ loaded_scenario load_run(const run_options& options,
                                     : "--clock virtual",
                                   options.on_hosts() ? "hosts" : "processes"));
   check_process_count(options, scenario);
+  // Warn only in the head. Node processes have a `launch_spec_fd`.
   if (options.launch_spec_fd < 0 && options.threads > 0
       && options.threads < options.processes)
     result.locations.warn(fmt::format(

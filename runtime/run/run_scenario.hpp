@@ -7,7 +7,8 @@
 
 namespace caps {
 
-/// Trains a scenario and writes its results to the output directory.
+/// Trains a scenario and writes its results to the output directory. This is
+/// the `run` command, which studies and comparisons also call.
 ///
 ///     run_options options;
 ///     options.scenario = "scenarios/ring3.toml";

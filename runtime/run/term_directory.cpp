@@ -1,5 +1,7 @@
 // Manages the output directories `term-N` of a run with an elected head. A term
-// is the time in office of one head.
+// is the time in office of one head. A new head resumes from a copy of an
+// earlier term's directory, because the deposed head may still write to the
+// original. The link `final` names the term that finished the run.
 
 #include "runtime/run/term_directory.hpp"
 

@@ -1,5 +1,6 @@
 // Controls what a scenario may access, because loading it can execute the
-// plugins and Python files that it names.
+// plugins and Python files that it names. The parser calls a policy for each
+// file and piece of code before using it. These policies refuse by throwing.
 
 #include "runtime/scenario/access_policy.hpp"
 

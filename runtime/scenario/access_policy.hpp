@@ -6,6 +6,8 @@
 
 // Loading a scenario can execute the plugins and Python files that it names.
 // A command picks one of these policies to decide whether that is allowed.
+// The parser calls it for each file and piece of code before using it. These
+// policies refuse by throwing, and never return false.
 
 namespace caps {
 

@@ -19,7 +19,8 @@ struct availability_trace {
   file_digest digest;
   /// Run time per unit of time in the file.
   std::chrono::nanoseconds unit = std::chrono::seconds{1};
-  /// The earliest time in the file, in its own unit, at which training starts.
+  /// The time in the file, in its own unit, at which training starts. If no
+  /// node is available then, training starts when the first one is.
   double start = 0;
 
   void describe(option_visitor& visitor);

@@ -9,7 +9,8 @@ namespace caps {
 
 /// The keys of [network] that set host costs: the simulated time that a host's
 /// software spends on sending and compressing, apart from the transfer itself.
-/// Rates are text for `parse_bandwidth`, such as "1GB/s".
+/// Rates are text for `parse_bandwidth`, such as "1GB/s". The keys of `profile`
+/// and `rate` are `host_profile` and `host_rate`.
 struct host_cost_options {
   /// Supplies the defaults of the other members: "ideal" (no costs), or the
   /// measured costs of "caps", "gloo" or "hivemind".

@@ -1,7 +1,7 @@
 // Parses, checks and generates the `key=value` settings that override a
 // scenario. They come from `--set`. `settings_between` generates them from the
-// difference of two scenarios, so that the runtime can suggest a change as a
-// command line.
+// difference of two scenarios, so that a report can show the faster hardware
+// that it has tried as a command line.
 
 #include "runtime/scenario/overrides.hpp"
 

@@ -32,7 +32,7 @@ void reject_settings(const std::vector<std::string>& settings,
 
 /// Returns the settings that turn the scenario `before` into `after`. They have
 /// the same effect on the user's original files, from which `before` was
-/// resolved.
+/// resolved. Reports suggest changes that would speed up a run in this form.
 /// @param before, after scenarios as TOML text with all keys explicit. Both
 ///   have the same keys; only the entries of arrays of tables may be missing
 ///   from `after`.

@@ -4,7 +4,8 @@
 // the tables are read, if the access policy allows it.
 //
 // A recorded scenario is one that a run has saved, and may be somebody else's.
-// [target] describes a large model whose costs the run simulates.
+// It is thus read more strictly: it may include no files, and by default runs
+// no code. [target] describes a large model whose costs the run simulates.
 
 #include "runtime/scenario/reader.hpp"
 

@@ -69,7 +69,9 @@ public:
     return warnings_;
   }
 
-  /// Whether the scenario was written by a run instead of a user.
+  /// Whether the scenario was written by a run instead of a user. That makes
+  /// loading and planning stricter: such a scenario may not include files or
+  /// measure its step time, and by default its code is refused.
   bool recorded() const noexcept { return recorded_; }
 
   void mark_recorded() noexcept { recorded_ = true; }

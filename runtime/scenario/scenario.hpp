@@ -80,9 +80,10 @@ struct node_fault {
   bool is_byzantine() const { return kind == "byzantine"; }
 };
 
-/// The configuration of one distributed training run. `visit` declares and
-/// documents every field, and drives the parser, the writer and the reference
-/// documentation.
+/// The configuration of one distributed training run, as the user wrote it in
+/// TOML. `make_plan` derives the `run_plan` from it, from which the run is
+/// built. `visit` declares and documents every field, and drives the parser,
+/// the writer and the reference documentation.
 struct scenario {
   explicit scenario(const components& registry);
 

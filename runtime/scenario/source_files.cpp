@@ -32,6 +32,8 @@ constexpr size_t source_digest_length = 64;
 /// Bounds what an untrusted index can make this process read.
 constexpr uintmax_t source_bytes_max = 256 << 20;
 
+/// Lets factories, which see only their own keys, reach the files of the
+/// scenario that this thread is parsing.
 thread_local std::shared_ptr<source_files> sources_being_parsed;
 
 /// Whether a path is absolute, fits on a line of the index, and is safe to

@@ -47,7 +47,8 @@ std::string range_text(const interval<T>& range) {
 /// absent. Then call `finish` to refuse the keys that nobody declared.
 class table_reader final : public option_visitor {
 public:
-  /// @param policy checks each path and all code that the table sets
+  /// @param policy checks each path and all code that the table sets. It throws
+  ///   to refuse one, and returns false to skip code without running it.
   table_reader(const toml::table& source, std::string path, std::string place,
                source_map& locations, access_policy policy = trust_all)
     : source_(source), path_(std::move(path)), place_(std::move(place)),

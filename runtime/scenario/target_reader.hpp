@@ -23,6 +23,7 @@ void resolve_target(loaded_scenario& loaded);
 target_model make_target(const target_options& options);
 
 /// Counts the parameters that `make_target` omits, because they are frozen.
+/// They cause no traffic, but count toward FLOPs and GPU memory.
 /// @throws input_error if a shape is invalid
 int64_t frozen_parameters(const target_options& options);
 

@@ -81,6 +81,7 @@ std::string read_config_file(const std::filesystem::path& file,
   if (std::filesystem::is_directory(file, problem))
     throw input_error(fmt::format("{}{}: is a directory, expected {}",
                                   wanted_by, file.string(), expected));
+  // A pipe can be read only once, so later reads use a cached copy.
   auto source = cached_path_of(file);
   std::ifstream in{source, std::ios::binary};
   if (!in) {

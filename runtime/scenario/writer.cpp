@@ -1,6 +1,7 @@
 // Writes a scenario back as TOML with every key explicit, as a run saves it in
 // scenario.toml. The same traversal also looks up the value of one key, and
-// lists the files that a scenario names.
+// lists the files that a scenario names, so that hosts can compare their
+// copies.
 
 #include "runtime/scenario/writer.hpp"
 

@@ -33,7 +33,8 @@ T resolved_value(scenario scenario, std::string_view table,
                  std::string_view key, T absent);
 
 /// Returns the files and directories in the keys that are declared as paths or
-/// code, by key, such as "edge[0].trace".
+/// code, by key, such as "edge[0].trace". A cluster run pins these files by
+/// their digests.
 std::map<std::string, std::string> declared_paths(scenario scenario);
 
 /// A TOML float, always with a fraction or an exponent.

@@ -37,7 +37,8 @@ public:
   /// The node cannot continue.
   virtual void handle_failure(error_code code, const std::string& text) = 0;
 
-  /// Whether a computation is pending.
+  /// Whether a computation is pending, in which case the node is not
+  /// deadlocked.
   virtual bool is_computing() const = 0;
 
 protected:

@@ -130,6 +130,7 @@ void channel::time_out(pending_wait& wait) {
   // counts against the late nodes.
   if (is_deadline)
     return;
+  // With a `missed_max` of 0, the first miss ends the run.
   if (plan().missed_max == 0 && !late.empty()) {
     listener_.handle_failure(
       error_code::deadline_passed,

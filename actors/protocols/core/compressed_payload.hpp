@@ -10,7 +10,8 @@ namespace caps {
 /// Wraps a compressed vector as a message payload without copying.
 compressed_payload to_payload(const compressed_vector& encoded);
 
-/// The inverse of `to_payload`, without validation.
+/// The inverse of `to_payload`, without validation. It suits a payload that is
+/// only measured or stored, and not yet decompressed.
 compressed_vector to_unchecked(const compressed_payload& payload);
 
 /// Validates a message payload and wraps it as a compressed vector without

@@ -52,6 +52,7 @@ void batch_totals::add_to(named_values& values) const {
   values.set({"samples", static_cast<double>(samples)});
 }
 
+/// Omits `is_withheld`, which is set whenever a handler receives the totals.
 void batch_totals::visit_state(state_visitor& visitor) {
   visit_value(visitor, "steps", steps);
   visit_value(visitor, "samples", samples);

@@ -43,6 +43,7 @@ void declared_state::enter_view(const edge_changes& changes) {
   for (size_t i = 0; i < out.size(); ++i)
     if (changes.out[i] && !has_neighbor(in, out[i]))
       neighbors_.insert(old.extract(out[i]));
+  // This restarts only the values that are declared `reset_on_view_change`.
   node_.enter_view(context_.parameters());
   for (auto& [id, table] : neighbors_)
     table.enter_view(context_.parameters());

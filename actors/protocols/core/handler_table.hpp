@@ -36,8 +36,8 @@ struct caller_location {
 };
 
 /// The member function to call when an operation completes, with the values
-/// kept for it and the place that named it. `continuation_for` checks its
-/// types.
+/// kept for it. `continuation_for` checks its types. `site` serves only the
+/// error for a function that the role has not declared.
 struct member_continuation {
   member_key key{};
   named_values kept{};

@@ -16,7 +16,8 @@ class state_table;
 
 /// Detects in-place operations on tensors that messages may share, such as
 /// `node.weights().add_(x)`. They would change other nodes' data in one process
-/// but not across processes.
+/// but not across processes. The runtime watches the tensors before it calls a
+/// protocol's code, and checks them right after, by comparing version counters.
 class in_place_guard {
 public:
   /// Watches a copy-on-write tensor, which must outlive the call of `check`.

@@ -37,6 +37,8 @@ bool is_declined(struct_fields fields, const named_values& values) {
                                 &struct_field::type);
 }
 
+/// Returns the fields that are not members of the struct: those that the
+/// sender's group has added, such as the model's buffers.
 named_values other_fields(struct_fields fields, const named_values& values) {
   named_values result;
   for (const auto& field : values.fields()) {

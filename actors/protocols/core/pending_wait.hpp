@@ -43,7 +43,9 @@ struct wait_options {
   bool takes_later_rounds = false;
 };
 
-/// The probing state for one node whose message a wait still lacks.
+/// The probing state for one node whose message a wait still lacks. A probe
+/// asks a silent node about that message. The answers reveal lost messages,
+/// failed nodes and deadlocks.
 struct awaited_member {
   /// The request's fields for this node alone, kept while the request may have
   /// to be repeated.

@@ -1,7 +1,8 @@
-// The members of a role that change during a run, by name. Snapshots save all
-// of them (`visit`). A joining node copies some from another node
-// (`visit_copied`), and an evicted node that has not crashed keeps some
-// (`visit_retained`). The debugger displays only those passed to `show`.
+// The data members of a role (a protocol's code on one node) that change during
+// a run, by name. Snapshots save all of them (`visit`). A joining node copies
+// some from another node (`visit_copied`), and a node that was evicted from the
+// membership without crashing keeps some (`visit_retained`). The debugger
+// displays only those passed to `show`.
 
 #include "actors/protocols/core/state_list.hpp"
 

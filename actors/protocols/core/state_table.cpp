@@ -110,6 +110,7 @@ double state_table::scalar(std::string_view name) const {
 
 void state_table::set(std::string_view name, at::Tensor value) {
   auto& [field, storage] = entries_[index_of(name)];
+  // A state that starts empty may take any shape and dtype.
   if (value.defined() && field.start == initial::empty) {
     storage = flat_buffer{value.contiguous()};
     return;
@@ -143,6 +144,7 @@ void state_table::visit_state(state_visitor& visitor) {
     visit_entry(visitor, item);
 }
 
+/// Visits the states that a joining node copies from a live node.
 void state_table::share_state(state_visitor& visitor) {
   for (auto& item : entries_)
     if (item.field.copied_on_join.value_or(false))

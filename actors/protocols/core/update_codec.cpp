@@ -1,8 +1,14 @@
 // Applies `protocol.compressor` to gradients and other updates, which receivers
 // add up. Each receiver and field has its own compressor (a "stream"), which
 // carries its error into the next message. A parameter server gets only its
-// slice ("part") of the vector. The optional `quantity_` separates different
-// vectors that are sent under the same field name.
+// slice of the vector. `part_` is something else: a ring sets it to the
+// fragment of the parameters that all messages of this codec cover. The
+// optional `quantity_` separates different vectors that are sent under the same
+// field name.
+//
+// A "missing" tensor is one without a gradient, such as an unused layer. It is
+// decoded as exact zeros. Fields that start with '@' belong to the runtime, and
+// are never compressed.
 
 #include "actors/protocols/core/update_codec.hpp"
 
@@ -46,6 +52,7 @@ stream_compressor& update_codec::compressor_of(node_id to,
   if (!result) {
     auto [offset, numel] = part_of_receiver(to);
     const auto& whole = node_.parameters().layout();
+    // With `shares_samples_`, all nodes' compressors sample the same elements.
     random_stream shared{node_.shared_seed("compressor")};
     result = factory_.make(
       numel == whole.numel() ? whole : part_of(whole, offset, numel),

@@ -20,7 +20,8 @@ namespace caps {
 ///
 /// Adaptive compressors see the fields "loss", "correct" and "samples" if the
 /// message has them (`batch_totals::add_to`), and otherwise the last batch.
-/// The tensors in a message's `missing_field` are decoded as exact zeros.
+/// A message's `missing_field` lists the tensors that have no gradient. They
+/// are decoded as exact zeros.
 class update_codec final : public codec {
 public:
   /// @param node, factory must outlive this object
@@ -36,7 +37,7 @@ public:
   void share_samples() noexcept { shares_samples_ = true; }
 
   /// Makes all messages, in both directions, cover this range of the
-  /// parameters.
+  /// parameters. A ring sets it to a fragment. A server's slice needs no call.
   void restrict_to(element_range part) noexcept { part_ = part; }
 
   /// Names the vector that the following messages carry, if a protocol sends
@@ -81,6 +82,7 @@ private:
   std::optional<element_range> part_;
   std::string quantity_;
   gradient_ready last_batch_;
+  /// The compressors with their errors, by receiver.
   std::map<node_id, compressors> streams_;
   /// EF21 only, by sender.
   std::map<node_id, named_values> sums_;

@@ -40,7 +40,8 @@ public:
     server.optimizer_step(server.mean(scaled));
   }
 
-  /// An empty correction declares that clients take plain optimizer steps.
+  /// An empty correction declares that clients take plain optimizer steps,
+  /// which a Python executor can then run without calling the protocol.
   std::optional<step_correction>
   correction(const federated_client&) const override {
     return step_correction{};
@@ -60,7 +61,8 @@ public:
     return result;
   }
 
-  /// Message sizes and order do not depend on gradients or losses.
+  /// Message sizes and order do not depend on gradients or losses, so
+  /// `target.timing_only` need not warn.
   bool data_independent() const override { return true; }
 
 private:

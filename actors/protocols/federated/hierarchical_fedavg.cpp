@@ -135,7 +135,7 @@ private:
   }
 
   void upload(const tier_round& kept) {
-    if (rounds_ == 0) // no client has answered
+    if (rounds_ == 0) // no client has answered, so decline the round
       model_.reply(no_fields{});
     else
       model_.upload(tier_upload{kept.start - weights()}, batches_);
@@ -156,6 +156,7 @@ public:
     : role(node, method.name()), sites_(*this, method.group_options()),
       outer_(node.make_outer_optimizer(method.group_options().outer)) {
     declare<&hierarchical_server::average>();
+    // Save the outer optimizer in snapshots, and show it in the debugger.
     declared_state().add_visited("outer",
                                  [this](state_visitor& visitor) {
                                    visit_state_except_lr(visitor, *outer_);

@@ -257,7 +257,8 @@ public:
   }
 
   /// After a network partition, a new membership view ends the wait for a
-  /// dropped request or answer long before a retransmission would.
+  /// dropped request or answer long before a retransmission would. Returning
+  /// false makes that view reset the edges that have dropped messages.
   bool tolerates_drops() const override { return false; }
 
   std::unique_ptr<protocol> make(node_context& node) const override {

@@ -1,6 +1,7 @@
 // Gossip SGD as published by Niwa et al. (KDD 2020). After a local step, a node
 // averages pairwise with each neighbor in turn. Each neighbor is sent the
-// intermediate result of its own average.
+// intermediate result of its own average. These averages have fixed weights, so
+// the topology's mixing weights have no effect.
 
 #include "actors/protocols/gossip/gossip.hpp"
 

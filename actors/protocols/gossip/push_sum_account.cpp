@@ -51,6 +51,8 @@ void push_sum_account::substitute(const mass_sum& mass, double own_weight) {
   is_sender_alive_ = false;
 }
 
+/// Notes lost messages of about this weight. Their substitutes count as
+/// received, so that the next running sum recovers only the difference.
 void push_sum_account::count_gap(double weight) {
   ++gaps_;
   if (!has_substitutes())
@@ -61,6 +63,8 @@ void push_sum_account::count_gap(double weight) {
 }
 
 void push_sum_account::reconcile(mass_sum sent) {
+  // On a lossy link, the lost mass consists of outdated parameters, so keep the
+  // substitutes instead.
   if (gaps_ > reconciled_gaps_max) {
     restart(std::move(sent));
     return;
@@ -83,6 +87,8 @@ void push_sum_account::restart(mass_sum sent) {
 }
 
 mass_sum push_sum_account::take_installment(double limit, double own_weight) {
+  // A negative balance waits while the node's weight is unusually low, because
+  // the surplus may still be queued at a sender that lags behind.
   if (!is_sender_alive_ || (balance_.y < 0 && own_weight < usual_weight_ / 2))
     return {};
   return take(has_substitutes() ? limit / substituted_ : 1);

@@ -28,6 +28,7 @@ struct sparta_message {
 CAPS_MESSAGE(sparta_message, weights)
 
 struct sparta_protocol : neighbor_protocol {
+  /// `aggregates` lets `protocol.aggregation` replace the mean.
   sparta_protocol() : neighbor_protocol("sparta", {.aggregates = true}) {}
 
   void options(option_visitor& visitor) override {

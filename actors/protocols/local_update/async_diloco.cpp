@@ -72,6 +72,7 @@ struct async_diloco_protocol : parameter_server_protocol {
       outer.check();
   }
 
+  /// Lets planning warn of a bias on non-IID data, or of oscillation.
   std::optional<objective_traits>
   objective(const node_setting& node) const override {
     return objective_traits{.weighting = serving.weighting,
@@ -133,6 +134,7 @@ public:
     declare<&async_diloco_server::apply, &async_diloco_server::end_grace>();
     state("speeds", speeds_);
     state("deferred", deferred_);
+    // Save the outer optimizer in snapshots, and show it in the debugger.
     declared_state().add_visited("outer",
                                  [this](state_visitor& visitor) {
                                    visit_state_except_lr(visitor, *outer_);

@@ -72,6 +72,7 @@ struct easgd_protocol : parameter_server_protocol {
                                    static_cast<double>(replicas));
   }
 
+  /// Lets planning warn that fast workers count more, a bias on non-IID data.
   std::optional<objective_traits>
   objective(const node_setting&) const override {
     return objective_traits{.weighting = serving.weighting,

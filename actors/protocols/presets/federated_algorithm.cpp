@@ -1,6 +1,7 @@
 // Base class of federated algorithms that override only the steps of a round:
 // broadcast, local step, upload and aggregation. The defaults here are FedAvg.
-// `attributed` adds the names of the protocol and a function to any error.
+// `attributed` adds the names of the protocol and a function to any error that
+// a user's code raises.
 
 #include "actors/protocols/presets/federated_algorithm.hpp"
 

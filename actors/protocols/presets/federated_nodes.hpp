@@ -80,6 +80,7 @@ protected:
 
   node_context& context_;
   in_place_guard guard_;
+  /// Detects an algorithm that would silently ignore the optimizer's options.
   bool used_optimizer_ = false;
 
 private:

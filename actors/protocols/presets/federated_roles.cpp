@@ -58,6 +58,8 @@ public:
     after({}, "proceed");
   }
 
+  /// Returning false, here and in `regain`, leaves the reporting to the base
+  /// class. It marks a run that has lost a client as degraded.
   bool lose(node_id, const std::string&, error_code) override {
     has_changed_ = true;
     return false;

@@ -92,6 +92,7 @@ memory_cost peer_algorithm::memory(const node_setting& node) const {
   auto fields = state();
   auto degree = static_cast<double>(node.in_neighbors.size());
   auto per_edge = count_vectors(fields, /*per_neighbor=*/true);
+  // To keep the zero sum after a timeout, the node records each edge's flow.
   auto flows = own.zero_sum.empty() ? 0 : degree;
   auto kept = 2 + count_vectors(fields, /*per_neighbor=*/false)
               + per_edge * degree + flows;

@@ -1,7 +1,8 @@
 // The base classes for the factory of a protocol that consists of roles (one
-// class per kind of node), one for each way to communicate. They declare the
-// common options, check a scenario, say which of its settings they use, and
-// estimate traffic and memory before a run.
+// class per kind of node), one for each way to communicate. A protocol
+// overrides `options` and `validate`. The base classes declare the common
+// options, check a scenario, say which of its settings they use, and estimate
+// traffic and memory before a run.
 
 #include "actors/protocols/presets/role_protocol.hpp"
 

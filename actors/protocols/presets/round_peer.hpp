@@ -43,9 +43,12 @@ private:
   void end_round(const averaged& result);
 
   round_options options_;
+  /// Whether the protocol has an outer optimizer. If so, evaluations during the
+  /// run score the round's starting parameters instead of the local ones.
   bool has_outer_model_;
   std::unique_ptr<collective> group_;
-  /// Whether the group averages pseudo-gradients instead of parameters.
+  /// Whether the group averages pseudo-gradients instead of parameters, as on a
+  /// ring that compresses, rounds or clips.
   bool averages_updates_ = false;
   std::optional<outer_step> outer_;
   double outer_rate_ = 1;

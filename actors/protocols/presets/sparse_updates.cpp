@@ -86,6 +86,8 @@ void sparse_ring_factory::describe(option_visitor& visitor) {
   updates_.aggregation.describe(visitor);
 }
 
+/// The options that a fork or a resumed run must not change, because messages
+/// in flight depend on them.
 std::map<std::string, int64_t> sparse_ring_factory::fixed_options() const {
   const auto& format = updates_.compression;
   auto result = updates_.route.fixed_options(local_steps());

@@ -11,7 +11,8 @@
 #include <vector>
 
 // Overloads of `visit_value` that let a plugin's role pass a vector, deque or
-// map to `role_base::state`, so that snapshots include it.
+// map to `role_base::state`, so that snapshots include it. Each both saves and
+// restores, depending on the visitor.
 
 namespace caps {
 

@@ -1,7 +1,8 @@
 // The worker and the parameter server of synchronous protocols. The server,
 // which sync_sgd also uses, waits for one push per worker, updates the
 // parameters, and then replies to all. Its step is the version of the
-// parameters. With b backup workers, it does not wait for the b slowest pushes.
+// parameters, which advances by the local steps of a round. With b backup
+// workers, it does not wait for the b slowest pushes.
 
 #include "actors/protocols/presets/synchronous_roles.hpp"
 

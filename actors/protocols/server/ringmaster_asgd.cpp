@@ -43,7 +43,8 @@ struct ringmaster_protocol : parameter_server_protocol {
   }
 
   bool elastic_membership() const override { return true; }
-  /// Message sizes and order do not depend on gradients or losses.
+  /// Message sizes and order do not depend on gradients or losses, so the run's
+  /// timing can be simulated without training.
   bool data_independent() const override { return true; }
 
   int64_t threshold = 8;

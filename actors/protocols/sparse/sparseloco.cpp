@@ -32,6 +32,7 @@ public:
     train(local_steps_, &sparseloco_peer::synchronize);
   }
 
+  /// Evaluations and checkpoints use the shared model, not the local one.
   at::Tensor reported_weights() override { return anchor_; }
 
 private:
@@ -94,6 +95,8 @@ public:
 
   bool elastic_membership() const override { return true; }
 
+  /// Names the entry of `network.compression_rates` that sets the simulated
+  /// time of its compression.
   timing_traits timing() const override { return {.compressor = "sparseloco"}; }
 
   std::optional<objective_traits>

@@ -16,7 +16,8 @@ namespace caps {
 c10::Device find_device(const std::string& name);
 
 /// Whether forked children can run autograd. If LibTorch has non-CPU devices,
-/// the first backward pass starts threads that do not survive a fork.
+/// the first backward pass starts threads that do not survive a fork. A run
+/// then starts its node processes without a fork server.
 bool autograd_is_fork_safe();
 
 /// Number of GPUs available to LibTorch.

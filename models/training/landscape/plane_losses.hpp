@@ -11,8 +11,10 @@
 
 namespace caps {
 
-/// Evaluates a model's loss on a plane in parameter space. Buffers
-/// (BatchNorm statistics) are fixed across the plane.
+/// Evaluates a model's loss on a plane in parameter space, for the grid that
+/// `caps_runtime landscape` plots after a run. Every point uses the same
+/// samples, the `indices` of `data`, and the same buffers (BatchNorm
+/// statistics).
 class plane_losses {
 public:
   plane_losses(std::shared_ptr<const task> model, parameter_plane plane,

@@ -29,7 +29,9 @@ public:
   virtual std::filesystem::path find_part(const stop_request&) { return {}; }
 
   virtual void on_process_exited(const process_exited&) {}
+  /// Receives the head's list of revoked certificates.
   virtual void on_revocations(const std::string&) {}
+  /// Called for the head's last request, once it has stored the recording part.
   virtual void on_release(const release_request&) {}
 
   /// Called if the agent exits because it has lost the head, with a reason such

@@ -1,8 +1,9 @@
 // Decides which messages each process of a run may send, so that a faulty or
 // malicious host cannot pose as another host's nodes or as the head. Each check
-// returns the reason for a refusal, or an empty string. The hub is the head's
-// actor that tracks the node processes, and the host actor is its counterpart
-// in each of them.
+// returns the reason for a refusal, or an empty string. The receiving process
+// checks each message on arrival, and a refusal ends the connection. The hub is
+// the head's actor that tracks the node processes, and the host actor is its
+// counterpart in each of them.
 
 #include "runtime/cluster/control/authorization.hpp"
 

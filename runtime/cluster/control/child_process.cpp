@@ -80,11 +80,12 @@ child_process::child_process(const std::vector<std::string>& arguments,
     fail_to_start();
   // Close the child's end here, so that the socket closes when the child exits.
   there = {};
-  pause_ = suspend_forwarder{pid_};
+  pause_ = suspend_forwarder{pid_}; // passes Ctrl-Z on to the child
   heartbeat_ = std::make_unique<heartbeat>(
     here.release(), std::function<void()>{}, std::move(detector), pid_);
 }
 
+/// Adopts a child that is already running, such as one from the fork server.
 child_process::child_process(pid_t pid, int heartbeat_fd,
                              failure_detector detector)
   : pid_(pid), pause_(pid),

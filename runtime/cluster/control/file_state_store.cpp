@@ -1,7 +1,8 @@
 // Keeps each node's state in a file, so that the node can rejoin the run after
 // its process restarts. The file holds the latest periodic `save`, or else the
 // state that the node handed over when it withdrew because its process lost the
-// head.
+// head. The destructor deletes the files of `nodes_`. A handed-over state is
+// not among them, because the next process needs it.
 
 #include "runtime/cluster/control/file_state_store.hpp"
 

@@ -12,7 +12,8 @@
 
 namespace caps {
 
-/// The fork server has not answered, so the process may or may not exist.
+/// The fork server has not answered, so the process may or may not exist. The
+/// caller must therefore not start another one with the same sockets.
 class fork_timeout_error : public error {
 public:
   using error::error;

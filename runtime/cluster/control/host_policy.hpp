@@ -9,7 +9,8 @@
 #include <vector>
 
 // Protects a host that has joined without `--trust` from the head: limits what
-// a run may read and execute.
+// a run may read and execute. `caps_runtime join` makes the policy, and each
+// node process of that host enforces it when it reads the head's scenario.
 
 namespace caps {
 

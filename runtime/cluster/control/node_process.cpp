@@ -406,7 +406,8 @@ run_end run_node_process(const run_plan& plan, const run_settings& settings,
       = report_links(*over, *plane, spec, plan.training.disclosures, hub_proxy);
     // A reason in `end.text` means that this process was cut off, because the
     // head gives none when it ends the run. Save the nodes' state for a
-    // restart, unless the run is local: such a process is never restarted.
+    // restart, unless the run is on one host, where no restart follows the loss
+    // of the head.
     if (!end.text.empty() && plan.membership != nullptr && spec.network)
       withdraw_nodes(nodes, states);
     return run_end{static_cast<exit_code>(end.code), end.text};

@@ -14,7 +14,8 @@
 namespace caps {
 
 /// Connects a node process to the processes on other hosts. Each pair of
-/// incarnations has one session, which the head relays whenever it has no
+/// processes has one session, and a restarted process gets new ones. The head
+/// (the process that coordinates the run) relays a session whenever that has no
 /// working direct connection (see `session_stream`).
 ///
 /// A session with a neighbor begins when the head announces that process. Any

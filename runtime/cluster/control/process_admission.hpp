@@ -12,13 +12,15 @@
 
 namespace caps {
 
-/// Builds the connection request that a process sends to another's listener.
-/// The incarnation number grows with each restart.
+/// Builds the connection request that a process sends to the listener of the
+/// head or of another node process. The incarnation number grows with each
+/// restart.
 nlohmann::json process_request(const std::string& run, uint32_t process,
                                uint32_t incarnation);
 
-/// Admits connections from the processes of a run: once per incarnation, and
-/// only from the host that the process was placed on. Thread-safe.
+/// Admits the connections of a run's node processes to the head: once per
+/// incarnation, and only from the host that the process was placed on.
+/// Thread-safe.
 class process_admission {
 public:
   using receiver

@@ -17,7 +17,8 @@ namespace caps {
 /// Returns the detector for a heartbeat timeout; zero selects an adaptive one.
 failure_detector make_failure_detector(caf::timespan timeout);
 
-/// Starts the node processes of one host and kills them on destruction.
+/// Starts the node processes of one host, for that host's agent, and kills them
+/// on destruction. It reports exits, but the head decides about restarts.
 ///
 /// If all processes of the run are on this host, it connects them in a full
 /// mesh of unnamed Unix sockets, so no other process can connect or eavesdrop.

@@ -1,6 +1,7 @@
 // An etcd lease that a thread keeps alive. etcd deletes the keys attached to
 // the lease when it expires or is revoked, which removes a dead head candidate
-// from the `leader_election`.
+// from the `leader_election`. Once `valid` is false, it stays false: the
+// candidate no longer leads, and needs a new lease to campaign again.
 
 #include "runtime/cluster/election/etcd_lease.hpp"
 

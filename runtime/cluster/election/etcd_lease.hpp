@@ -24,7 +24,8 @@ public:
   int64_t id() const noexcept { return id_; }
 
   /// Whether the lease cannot have expired yet, according to the local clock.
-  /// Once false, it stays false. Thread-safe, and never blocks.
+  /// A head leads only while this holds. Once false, it stays false.
+  /// Thread-safe, and never blocks.
   bool valid() const noexcept;
 
 private:

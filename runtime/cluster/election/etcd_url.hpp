@@ -9,7 +9,8 @@
 
 namespace caps {
 
-/// Locates a run in an etcd cluster:
+/// The argument of `--rendezvous`. It locates a run in the etcd cluster through
+/// which hosts elect their head (the coordinating process):
 ///
 ///     etcd://HOST[:PORT],.../RUN[?cacert=FILE&cert=FILE&key=FILE&ttl=SECONDS]
 struct etcd_url {

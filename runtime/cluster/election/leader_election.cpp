@@ -1,7 +1,9 @@
 // Elects the head of a run through etcd (`--rendezvous`), and stores one value
 // that only this leader can change. Each candidate creates a key that is
 // attached to its lease. The oldest key leads, and the revision that created it
-// is the leader's term.
+// is the leader's term. The stored value names the term from whose directory a
+// successor resumes. The leader also proclaims its address, so that hosts find
+// it.
 
 #include "runtime/cluster/election/leader_election.hpp"
 

@@ -16,8 +16,10 @@ struct elected_leader {
   std::string value;
 };
 
-/// Elects the leader of a run, and stores one value that only the leader can
-/// change. Uses these keys in etcd:
+/// Elects the head of a run with `--rendezvous`, and stores one value that only
+/// this leader can change. The head proclaims its address, which lapses with
+/// its term, and commits a `run_commit`, which tells its successor where to
+/// resume. Uses these keys in etcd:
 ///
 ///     /caps/RUN/leader/LEASE  one per candidate, attached to its lease
 ///     /caps/RUN/committed     the committed value

@@ -1,6 +1,8 @@
 // Coordinates a run on several hosts, with this process as the head. It listens
 // for the hosts, starts them over SSH if asked to, waits until enough have
-// joined, and places the nodes on them.
+// joined, and places the nodes on them. An unlisted entry of the hosts file may
+// be taken by any enrolled host. A late host is one that the run starts
+// without.
 
 #include "runtime/cluster/hosts/cluster_head.hpp"
 
@@ -233,6 +235,8 @@ void check_placement(const run_plan& plan, const hosts_file& hosts) {
                       "per pair; remove this key, or simulate the run");
 }
 
+/// Tells hosts to retry while the head loads the scenario. They thus wait for a
+/// slow head, but not for one that has failed.
 std::unique_ptr<tls_listener> postpone_hosts(const hosts_file& hosts) {
   tls_listener::settings settings;
   settings.tls
@@ -258,6 +262,7 @@ run_end run_on_hosts(const run_plan& plan, const run_settings& settings,
     settings.setup->begin("waiting for the hosts");
   auto end
     = run_head(plan, settings, services, launcher.group(), launcher.gather());
+  // Report the processes whose host never joined.
   std::ranges::for_each(launcher.group().unlaunched(), on_unused);
   return end;
 }

@@ -33,7 +33,7 @@ std::unique_ptr<tls_listener> postpone_hosts(const hosts_file& hosts);
 /// @param memory receives the peak memory of the other hosts
 /// @param status returns the reply to status requests from cluster hosts
 /// @param on_unused called after the run for each process whose host never
-///   joined
+///   joined, so that the caller can write an empty recording part for it
 /// @throws error if a host does not join in time
 run_end run_on_hosts(const run_plan& plan, const run_settings& settings,
                      const hosts_file& hosts,

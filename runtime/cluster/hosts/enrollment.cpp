@@ -1,4 +1,6 @@
 // Enrolls a host in a cluster: exchanges a one-time token for a certificate.
+// This is the host's side, which `caps_runtime join --token-file` runs. The
+// identity is the directory with the host's key and certificates.
 
 #include "runtime/cluster/hosts/enrollment.hpp"
 
@@ -68,6 +70,7 @@ void enroll_this_host(const host_service_settings& settings,
   try {
     issued = redeem_at_head(settings, token, key.get());
   } catch (const error& e) {
+    // A restarted service presents its used token again, which is rejected.
     if (!enrolled)
       throw;
     print_diagnostic("warning: {}; keeping the identity in {}\n", e.what(),

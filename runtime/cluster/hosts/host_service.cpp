@@ -105,7 +105,8 @@ public:
     log("node process " + exited.reason);
   }
 
-  /// Saves the head's list where this host's processes check their peers.
+  /// Saves the head's list where this host's processes check their peers. A
+  /// host that has a head's identity keeps its own list.
   void on_revocations(const std::string& text) override {
     warn_on_error("cannot save the revocation list: ", [&] {
       if (own_.subject.role != cluster_role::head)

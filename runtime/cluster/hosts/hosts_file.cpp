@@ -146,7 +146,9 @@ void read_hosts(const toml::node& value, hosts_file& result) {
 }
 
 /// Reads `max_hosts` and `min_hosts`. If no host is listed, `min_hosts`
-/// defaults to `max_hosts`.
+/// defaults to `max_hosts`. If the run may start without some hosts,
+/// `late_hosts_key` locates the key that allows this. The run then requires
+/// elastic membership.
 void read_host_counts(known_keys& keys, hosts_file& result) {
   constexpr int64_t hosts_max = 100'000;
   auto listed = static_cast<int64_t>(result.hosts.size());

@@ -2,6 +2,10 @@
 // their certificates, gives each joining host a process index (a slot), admits
 // that host's node process, and serves `leave` and `status`. It is unrelated to
 // the option `--rendezvous`, which elects a head.
+//
+// An agent is a host's `join` command, which starts the node process there. A
+// slot `is_unlisted` if any enrolled host that the hosts file does not name may
+// take it.
 
 #include "runtime/cluster/hosts/rendezvous.hpp"
 
@@ -97,6 +101,7 @@ connection_decision rendezvous::admit_agent(const connection_request& request) {
     return refused(
       fmt::format("version mismatch: host {} runs {}, the head runs {}", name,
                   version, version_text()));
+  // A term numbers the heads that an election has chosen in succession.
   if (auto term = hosts_.term.number;
       request.request.value("term", term) != term)
     return refused_temporarily(fmt::format("this head is in term {}", term));

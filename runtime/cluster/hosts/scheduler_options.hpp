@@ -15,7 +15,9 @@ namespace caps {
 inline constexpr std::chrono::minutes job_join_timeout{2};
 
 /// Selects the scheduler (Slurm, MPI or Kubernetes) that has started this
-/// program on every host.
+/// program on every host. All hosts get the same command line. Each learns from
+/// the scheduler's environment whether it becomes the head, which coordinates
+/// the run, or joins that head.
 struct scheduler_options : common_options {
   bool slurm = false;
   /// MPI hostfile.

@@ -193,6 +193,8 @@ std::string fingerprint_of(X509* certificate) {
   return hexadecimal(std::span{bytes}.first(length));
 }
 
+/// Undoes the backdating by `clock_tolerance`, because the revocation list
+/// compares this time with that of a revocation.
 std::time_t issue_time_of(X509* certificate) {
   std::tm not_before{};
   ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &not_before);

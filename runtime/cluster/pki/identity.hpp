@@ -54,7 +54,8 @@ void store_identity(const std::filesystem::path& folder,
                     const std::string& certificate_pem, EVP_PKEY* key);
 
 /// Creates a host identity in the empty directory `folder`, without a token.
-/// Requires read access to the CA key in `cluster` (see `make_cluster`).
+/// Requires read access to the CA key in `cluster` (see `make_cluster`). The
+/// hosts of a scheduler job enroll themselves this way.
 /// @throws input_error if the name is invalid or a directory is unusable
 void create_host_identity(const std::filesystem::path& cluster,
                           const std::string& host_name,

@@ -1,6 +1,8 @@
 // The revoked host certificates of a cluster. An entry revokes all certificates
 // that were issued to a host name up to a point in time, except those for its
-// current key. The list is a JSON file that every call reads anew.
+// current key. Enrolling a host again thus revokes its older certificates. The
+// list is a JSON file that every call reads anew. The head changes it and sends
+// it to the hosts; a head's own certificate is never revoked.
 
 #include "runtime/cluster/pki/revocation_list.hpp"
 

@@ -1,4 +1,6 @@
-// Helpers for asynchronous sockets and timers, on top of Boost.Asio.
+// Helpers for asynchronous sockets and timers, on top of Boost.Asio. Asio still
+// runs a handler that was queued before its operation was canceled. The weak
+// pointers drop such a handler, so that a callback may refer to its owner.
 
 #include "runtime/cluster/transport/async_io.hpp"
 

@@ -1,5 +1,6 @@
 // The request and the reply that open a connection are each a 32-bit length
-// followed by a JSON object.
+// followed by a JSON object. The streams do not block, so both ends call these
+// functions repeatedly, with a buffer that keeps the progress.
 
 #include "runtime/cluster/transport/handshake_message.hpp"
 
@@ -19,6 +20,8 @@ std::string encode_handshake_message(const nlohmann::json& message) {
   return text.insert(0, reinterpret_cast<const char*>(&length), sizeof length);
 }
 
+/// Returns whether nothing is left to send. That is also so if the peer has
+/// disconnected, so true does not mean that the message has arrived.
 bool send_handshake_message(byte_stream& stream, std::string& rest) {
   while (!rest.empty() || stream.unsent()) {
     iovec part{rest.data(), rest.size()};

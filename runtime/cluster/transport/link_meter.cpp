@@ -1,6 +1,8 @@
 // Collects traffic and latency statistics for each node-to-node edge between
-// processes. `take` counts a message into a link's send queue, and `leave` out
-// of it. `replace` counts one that was dropped for a newer one.
+// processes, on the real transport. Node processes report them to the head, for
+// edges.csv and the live status. `take` counts a message into a link's send
+// queue, and `leave` out of it. `replace` counts one that was dropped for a
+// newer one.
 
 #include "runtime/cluster/transport/link_meter.hpp"
 

@@ -33,7 +33,8 @@ private:
 };
 
 /// Collects traffic and latency statistics for each node-to-node edge between
-/// processes. Control messages are not counted. Thread-safe.
+/// processes. The links of a process's data plane feed it with measurements of
+/// the real network. Control messages are not counted. Thread-safe.
 class link_meter {
 public:
   /// Records that a message was queued.

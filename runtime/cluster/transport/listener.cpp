@@ -1,4 +1,5 @@
-// Accepts and authenticates TLS connections from other hosts.
+// Accepts and authenticates TLS connections from other hosts. One thread runs
+// all handshakes, and also the owner's `decide`, which answers each request.
 
 #include "runtime/cluster/transport/listener.hpp"
 

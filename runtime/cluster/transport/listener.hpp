@@ -28,8 +28,9 @@ struct connection_request {
 /// The response to a `connection_request`.
 struct connection_decision {
   nlohmann::json reply;
-  /// Receives the `session_stream` of a client with a certificate. If empty,
-  /// the connection goes to `session` or is closed after the reply.
+  /// Accepts a new session, which is a byte stream that survives reconnections.
+  /// Receives its `session_stream`; only for a client with a certificate. If
+  /// empty, the connection goes to `session` or is closed after the reply.
   std::function<void(std::unique_ptr<byte_stream>)> take;
   /// A session that exists already.
   session_handle session{};

@@ -1,5 +1,7 @@
 // Protects a listener against floods of connections. At the limit, a new
-// connection displaces the oldest one of the source that has the most.
+// connection displaces the oldest one of the source that has the most. The
+// quotas cover only connections that have not completed their handshake. `add`
+// returns the displaced one, which the caller must close.
 
 #include "runtime/cluster/transport/listener_limits.hpp"
 
@@ -12,6 +14,7 @@ namespace caps {
 
 namespace {
 
+/// An IPv6 client can choose any address in its /64, so that is one source.
 connection_quota::address source_of(const connection_quota::address& client) {
   if (client.is_v4() || client.to_v6().is_v4_mapped())
     return client;

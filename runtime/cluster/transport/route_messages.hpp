@@ -44,7 +44,8 @@ struct relayed_bytes {
   tensor_payload bytes{};
 };
 
-/// Tells the head whether the sender's direct route to a peer is cut.
+/// Tells the head whether the sender's direct route to a peer is cut. The head
+/// only informs the user; the node processes choose the route themselves.
 struct route_report {
   uint32_t peer = 0;
   bool is_cut = false;

@@ -1,5 +1,8 @@
 // Serves an accepted connection asynchronously: completes the TLS handshake,
-// answers one request, and passes the connection to its session, if any.
+// answers one request, and passes the connection to its session (a byte stream
+// that survives reconnections), if any. `tls_listener` creates one per
+// connection. TLS starts only once the first record is complete, so that idle
+// clients do not count against the limit on handshakes.
 
 #include "runtime/cluster/transport/server_handshake.hpp"
 

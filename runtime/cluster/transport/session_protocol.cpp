@@ -1,5 +1,7 @@
 // One end of a sliding-window protocol that carries an application's bytes over
-// successive connections, in order and exactly once.
+// successive connections, in order and exactly once. It lets a link between two
+// hosts survive the loss of its TCP connection. A route is either that direct
+// connection or a relay through a third process; data goes on the selected one.
 
 #include "runtime/cluster/transport/session_protocol.hpp"
 
@@ -30,6 +32,7 @@ std::array<iovec, 2> segment_buffers(segment_header& header,
 
 } // namespace
 
+/// Prepares to send all unacknowledged segments again, on a new connection.
 void session_protocol::rewind() {
   state_of(session_route::direct) = {.next_to_transmit = acknowledged_};
 }

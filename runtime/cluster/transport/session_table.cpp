@@ -1,6 +1,7 @@
 // The sessions that a listener has accepted. A session is a byte stream that
 // outlives its TCP connection; the client that opened it can resume it on a new
-// one.
+// one. The listener's owner supplies `decide_`, which accepts a new session by
+// setting `take`, the function that receives the stream.
 
 #include "runtime/cluster/transport/session_table.hpp"
 

@@ -138,6 +138,7 @@ int connect_to(const endpoint& address, clock::time_point deadline,
   }
   auto text = fmt::format("cannot connect to {}: {}", address.text(),
                           problem.message());
+  // Distinct error types let callers retry while the peer is still starting.
   if (problem == asio::error::connection_refused)
     throw retryable_error(text);
   if (problem == asio::error::connection_reset
@@ -157,6 +158,7 @@ bool wait_for_socket(int socket, bool to_write, clock::time_point deadline) {
   return ready;
 }
 
+/// Makes `close` discard unsent data and send a TCP reset.
 void reset_on_close(int socket) {
   ::linger none{.l_onoff = 1, .l_linger = 0};
   ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &none, sizeof none);

@@ -24,6 +24,9 @@ namespace caps {
 //     header | message without payload bytes | one entry per payload |
 //     bytes of the payloads that are neither in shared memory nor cached
 //
+// A payload is the bytes of one tensor. A slot is a piece of shared memory
+// that carries a payload between processes of one host.
+//
 // Both ends run the same program version, so fields use their little-endian
 // in-memory layout.
 static_assert(std::endian::native == std::endian::little);
@@ -61,7 +64,8 @@ struct wire_entry {
   static constexpr uint32_t no_slot = UINT32_MAX;
   uint64_t bytes = 0;
   uint32_t slot = no_slot;
-  /// Applies only to payloads without a slot.
+  /// Whether the receiver caches the payload, or has it cached so that its
+  /// bytes are omitted. Applies only to payloads without a slot.
   payload_reuse reuse = payload_reuse::none;
 };
 

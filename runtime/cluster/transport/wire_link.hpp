@@ -63,7 +63,9 @@ struct wire_events {
 
 /// A message connection between two processes: a byte stream plus, within one
 /// host, shared-memory slots in each direction. Messages from one thread arrive
-/// in order.
+/// in order. A process's `data_plane` has one link per other process. A payload
+/// that is sent repeatedly stays in the receiver's cache, so that later
+/// messages only refer to it.
 ///
 /// Node addresses start at 0; other actors have addresses below `no_node`.
 class wire_link : public std::enable_shared_from_this<wire_link> {

@@ -8,7 +8,8 @@
 namespace caps {
 
 /// Interface for dictating the order and times of the first events of a
-/// virtual-clock run, for example to replay a recorded prefix.
+/// virtual-clock run. `replay_prefix` implements it, so that a fork can repeat
+/// recorded events before it continues as a simulation.
 class event_sequencer {
 public:
   virtual ~event_sequencer() = default;

@@ -15,6 +15,7 @@ class real_compute final : public compute_service {
 public:
   explicit real_compute(size_t threads) : pool_(threads) {}
 
+  /// Starts timing a computation of node `self`. Pass the result to `submit`.
   completion begin(caf::scheduled_actor* self, const cost& step_cost) override;
 
   compute_pool::ticket submit(compute_work work, completion done) override;

@@ -1,5 +1,6 @@
 // One process of a real-clock run: its actor system, and the services that must
-// outlive its actors.
+// outlive its actors. A single-process run has one. With several processes, the
+// head and each node process have their own.
 
 #include "runtime/engine/execution/real_process.hpp"
 
@@ -14,7 +15,8 @@ void configure_actors(caf::actor_system_config& config, size_t threads,
   add_messages(config);
   plan.scenario.messages.configure(config);
   config.set("scheduler.max-threads", threads);
-  // Idle work-stealing threads poll about 20,000 times per second.
+  // Avoid CAF's default, work stealing, whose idle threads poll about 20,000
+  // times per second.
   config.set("scheduler.policy", caf::atom("sharing"));
 }
 

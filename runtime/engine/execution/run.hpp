@@ -55,9 +55,12 @@ struct run_settings {
   const run_snapshot* from = nullptr;
   /// Recording parts of a multi-process run.
   recording_part_paths parts = {};
-  /// Whether the run has started before, even if it has no snapshot.
+  /// Whether the run has started before, even if it has no snapshot. Only
+  /// privacy accounting uses this, because the ledgers then have steps of this
+  /// run.
   bool resumes = false;
-  /// Whether nodes may run on other machines.
+  /// Whether nodes may run on other machines, whose privacy ledgers this
+  /// process cannot read.
   bool has_remote_hosts = false;
 };
 

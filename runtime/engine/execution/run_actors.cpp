@@ -32,6 +32,8 @@ make_node_environment(const run_plan& plan, compute_service& compute,
   auto result = std::make_shared<node_environment>(node_environment{
     plan.training, &compute, events, saves_states ? &states : nullptr,
     std::make_shared<initial_weights>(), nullptr});
+  // A plan may be executed several times. A protocol whose nodes share mutable
+  // resources, such as processes, needs a separate factory each time.
   if (auto own = result->protocol->for_execution())
     result->protocol = std::move(own);
   return result;

@@ -19,6 +19,7 @@ void schedule_computed(compute_service::duration time,
                               computed_message()));
 }
 
+/// Returns no completion callback, because the clock notifies the node.
 compute_service::completion virtual_compute::begin(caf::scheduled_actor* self,
                                                    const cost& step_cost) {
   schedule_computed(step_cost.step_time + step_cost.delay, self);

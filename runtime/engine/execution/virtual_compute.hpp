@@ -11,7 +11,8 @@ void schedule_computed(compute_service::duration time,
 
 /// Runs gradient computations under the virtual clock. A result is delivered at
 /// the simulated time given by the compute model, regardless of when the thread
-/// pool finishes it. Computations that overlap in simulated time run in
+/// pool finishes it. If the pool is not done by then, the node blocks, and no
+/// simulated time passes. Computations that overlap in simulated time run in
 /// parallel without affecting the event order.
 class virtual_compute final : public compute_service {
 public:

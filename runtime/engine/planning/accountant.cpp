@@ -49,6 +49,8 @@ nlohmann::json ask_accountant(const accountant& settings, const char* method,
 
 } // namespace
 
+/// Starts the subprocess with a dummy request. That takes seconds, which should
+/// not delay a later step.
 void accountant::start() {
   accountant{"rdp", 1}.epsilon({});
 }

@@ -1,5 +1,6 @@
 // Plans `evaluation.per_client`, which scores the result on each client's own
-// test samples.
+// test samples. With `client_holdout`, these are removed from the client's
+// training shard. Otherwise they are the test samples with the client's id.
 
 #include "runtime/engine/planning/client_data.hpp"
 

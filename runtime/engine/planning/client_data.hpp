@@ -15,7 +15,7 @@ void plan_client_test_sets(run_plan& plan, const source_map& locations);
 
 /// Loads the nodes' own data files into this process, if per-client evaluation
 /// reads held-out samples from them.
-/// @throws error if it is on another host
+/// @throws error if one of these files is on another host
 void load_client_test_sets(const run_plan& plan);
 
 } // namespace caps

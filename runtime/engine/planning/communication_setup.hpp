@@ -18,9 +18,10 @@ namespace caps {
 std::pair<graph, exchange_plan> plan_communication(scenario& scenario,
                                                    const source_map& locations);
 
-/// Resolves a scenario's communication mode and resets its unused keys in
-/// place, as `make_plan` would, but without loading data. Used by studies,
-/// chaos tests and conformance tests.
+/// Resolves a scenario's privacy settings and communication mode, and resets
+/// its unused keys in place, as `make_plan` would, but without loading data.
+/// The result can be compared with the scenario that a run has saved. Used by
+/// studies, chaos tests and conformance tests, and by hosts that approve a run.
 /// @throws input_error like `plan_communication`
 void normalize_scenario(loaded_scenario& loaded);
 

@@ -213,6 +213,7 @@ void measure_step_time(run_plan& plan, const source_map& locations) {
   if (plan.scenario.target.is_set())
     throw input_error("measure: would time the proxy, not the target; set "
                       "step_time or peak_tflops instead");
+  // A scenario that a run has written must already hold the measured time.
   if (locations.recorded())
     throw input_error("measure: cannot measure during a recorded run, because "
                       "a replay would differ; set step_time instead");

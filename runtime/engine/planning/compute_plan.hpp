@@ -21,12 +21,13 @@ bool measures_step_time(const scenario& scenario);
 /// @throws input_error with the source location of an invalid key
 void plan_compute(run_plan& plan, const source_map& locations);
 
-/// Returns the key of `network.compression_rates` that applies to a scenario;
-/// empty if it compresses nothing.
+/// Returns the compressor whose time the nodes are charged, as a key of
+/// `network.compression_rates`; empty if the scenario compresses nothing.
 std::string charged_compressor(const scenario& scenario);
 
 /// Estimates how far a node may fall behind the fastest one within `steps`
-/// steps of a target model and one exchange. Needs no data.
+/// steps of a target model and one exchange, so that planning can choose a
+/// communication timeout that is long enough. Needs no data.
 /// @throws input_error with the source location of an invalid key
 double straggler_seconds(const scenario& scenario, const target_model& target,
                          int64_t steps, const source_map& locations);

@@ -1,5 +1,7 @@
 // Stores data digests and preprocessing with checkpoints and recordings, to
-// detect when they are later used with different data.
+// detect when they are later used with different data. There is no digest for
+// generated data, which the scenario determines, or if [privacy] withholds it.
+// A file without one passes the check.
 
 #include "runtime/engine/planning/data_metadata.hpp"
 

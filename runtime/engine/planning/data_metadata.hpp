@@ -31,13 +31,15 @@ std::shared_ptr<const preprocessing>
 saved_preprocessing(const std::string& file);
 
 /// Explains why the weights in `file` do not apply to `data`; empty if they do.
+/// It compares only the preprocessing, so weights may be used on other samples.
 std::string weights_mismatch(const std::string& file, const dataset_pair& data);
 
 /// Names the split of `plan` that no longer has the saved digest; empty if
 /// there is none, or if `saved_digest` is empty.
 std::string data_change(const run_plan& plan, const std::string& saved_digest);
 
-/// Throws `data_error` naming `origin` if `data_change` finds a change.
+/// Throws `data_error` naming `origin` if `data_change` finds a change. Replays
+/// and reports use it, because they need the run's own samples.
 void check_data_digest(const run_plan& plan, const std::string& saved_digest,
                        const std::string& origin);
 

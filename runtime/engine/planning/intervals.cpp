@@ -1,6 +1,7 @@
 // Resolves how often a run evaluates, writes checkpoints and takes snapshots. A
 // scenario gives these intervals in epochs or steps, and the results count the
-// run's own unit: epochs, steps or rounds.
+// run's own unit: epochs, steps or rounds. The recorder may skip snapshots that
+// are close together, unless their interval `is_required`.
 
 #include "runtime/engine/planning/intervals.hpp"
 
@@ -18,6 +19,7 @@ int64_t in_run_units(const run_plan& plan, int64_t epochs, int64_t steps) {
   if (steps > 0)
     return steps;
   const auto& training = plan.training;
+  // An epoch of unknown length cannot be converted, so use a fixed interval.
   if (training.unit == progress_unit::step && !has_known_epochs(plan))
     return epochs > 0 ? default_interval_steps : 0;
   auto units_per_epoch = training.steps_per_epoch / training.steps_per_unit();

@@ -1,8 +1,8 @@
-// Validation across scenario keys: finds keys that conflict or have no effect.
-// A key that the protocol does not use is refused or reset to its default; a
-// key that merely changes nothing in this run gets a warning. Also has the
-// helpers with which other planning steps read [protocol] and word their
-// errors.
+// Validation across scenario keys, during planning: finds keys that conflict or
+// have no effect. A key counts as changed if it differs from its default. A key
+// that the protocol does not use is refused or reset to its default; a key that
+// merely changes nothing in this run gets a warning. Also has the helpers with
+// which other planning steps read [protocol] and word their errors.
 
 #include "runtime/engine/planning/key_checks.hpp"
 

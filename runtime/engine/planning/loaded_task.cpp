@@ -172,6 +172,7 @@ loaded_task load_whole_task(const scenario& scenario,
 }
 
 /// Returns the initial parameters that all nodes have with `model.shared_init`.
+/// Frozen parameters take these values even without that key.
 at::Tensor common_weights(const scenario& scenario, const task& model) {
   if (const auto& preset = model.describe().start.weights; preset.defined())
     return preset;

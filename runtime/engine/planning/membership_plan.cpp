@@ -318,6 +318,8 @@ make_resharding_data(const run_plan& plan) {
 
 } // namespace
 
+/// Called before planning, and only for a run with several processes, so that a
+/// lost process can rejoin.
 void default_to_elastic_membership(loaded_scenario& loaded) {
   auto& [scenario, locations] = loaded;
   if (scenario.is_elastic() || locations.is_set("membership.elastic"))

@@ -24,6 +24,8 @@ stopping_config stopping_of(const run_plan& plan) {
           !plan.validation_samples.empty()};
 }
 
+/// Returns the metrics that follow from the data's shape, without running the
+/// model. A Python task may report more, which `probe_metrics` finds.
 metric_names declared_metrics(const run_plan& plan) {
   auto shape = plan.training.train_shape();
   metric_names result{loss_metric};
@@ -164,6 +166,8 @@ std::string describe_directions(const run_plan& plan) {
   return result;
 }
 
+/// May evaluate the model, so it is not a regular part of planning. Commands
+/// call it before they train.
 void check_selected_metrics(const run_plan& plan) {
   check_reported(plan, "evaluation.metric",
                  plan.metrics.primary(declared_metrics(plan)).name);

@@ -7,7 +7,9 @@
 
 namespace caps {
 
-/// Builds the simulated network of a scenario.
+/// Builds the simulated network of a scenario: its hosts, sites and shared
+/// links, not the graph of which nodes communicate. Never returns null: without
+/// [network] settings, the result delays no message.
 /// @param nodes number of nodes, including parameter servers
 /// @throws input_error with the location of an invalid key or matrix entry
 std::shared_ptr<const network_topology>

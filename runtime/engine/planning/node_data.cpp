@@ -79,6 +79,8 @@ void check_private_data_keys(const scenario& scenario,
          "private samples cannot move to other nodes; use \"keep\"");
 }
 
+/// Reads the private data of `nodes` before they train, in the process that
+/// runs them. Returns warnings about it.
 std::vector<std::string> load_node_data(const run_plan& plan,
                                         std::span<const node_id> nodes) {
   std::vector<std::string> result;

@@ -14,6 +14,7 @@ bool has_iid_shards(const run_plan& plan);
 
 /// Whether all nodes give their own model the same mixing weight, and none is
 /// absent or scheduled to crash; see `exchange_plan::has_equal_self_weights`.
+/// If not, peers correct the bias that mixing then adds to the model's buffers.
 /// @pre membership is planned
 bool has_equal_self_weights(const run_plan& plan);
 

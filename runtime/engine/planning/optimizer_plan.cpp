@@ -1,8 +1,8 @@
-// Combines the optimizers and schedulers of a Python task with the scenario.
-// The inner optimizer takes the nodes' local steps, and the outer one takes a
-// step per round, as in DiLoCo. An optimizer's `unit` is set only if it has a
-// scheduler. Also checks the schedule's unit and gradient clipping, for any
-// task.
+// A planning step: lets the optimizers and schedulers of a Python task replace
+// those of the scenario, or refuses the combination. The inner optimizer takes
+// the nodes' local steps, and the outer one takes a step per round, as in
+// DiLoCo. An optimizer's `unit` is set only if it has a scheduler. Also checks
+// the schedule's unit and gradient clipping, for any task.
 
 #include "runtime/engine/planning/optimizer_plan.hpp"
 
@@ -88,6 +88,7 @@ void adopt_inner(run_plan& plan, const task_optimizer& inner,
       "{}: Task.optimizer: {} applies no optimizer; remove it, or use another "
       "protocol",
       locations.location("task.python"), scenario.protocol.name()));
+  // Unless the workers apply this optimizer, each server does, to its slice.
   if (!training.protocol->servers().workers_update)
     require_one_slice(plan, inner, locations);
   if (inner.couples_tensors && plan.training.describe_model().personal)

@@ -830,6 +830,8 @@ run_plan make_plan(loaded_scenario loaded, setup_phase* setup) {
   return result;
 }
 
+/// Returns `plan` with the node, host and link speeds of `changed`, without
+/// loading its data again. Reports use it to try faster hardware.
 run_plan with_speeds_of(run_plan plan, const scenario& changed) {
   const source_map unknown;
   plan.scenario = changed;

@@ -67,6 +67,8 @@ struct run_plan {
   /// Empty without `evaluation.per_client`.
   client_test_sets client_tests{};
   run_facts facts{};
+  /// Which nodes' models count as the run's result, and which samples score
+  /// them.
   result_models result{};
   /// The optimizers that the task brings; `training` has them ready to use.
   task_optimizers optimizers{};
@@ -95,6 +97,7 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
 run_plan make_plan(loaded_scenario loaded, setup_phase* setup = nullptr);
 
 /// Returns the plan of `changed` without loading its data and code again.
+/// Calibration and a report's speedup table use it to simulate other hardware.
 /// @param changed differs from `plan.scenario` only in the speed of its nodes,
 ///   hosts and links
 /// @throws input_error if one of these is invalid

@@ -1,7 +1,9 @@
 // A privacy ledger is a file that counts the noised steps of each node across
 // real-clock runs, so that resuming or repeating a run cannot reset its
 // epsilon. These functions choose a run's ledger, and check before training
-// that its differential-privacy budget is not spent.
+// that its differential-privacy budget is not spent. `continues` means that the
+// run was resumed or the process restarted. `spare_steps` is set only with a
+// budget, and returns nothing for steps that exceed it.
 
 #include "runtime/engine/planning/privacy_ledgers.hpp"
 

@@ -17,7 +17,8 @@ namespace caps {
 /// @throws input_error if there is no directory for the ledger
 privacy_scope run_privacy_scope(const run_plan& plan);
 
-/// Opens a ledger account for each node that runs on this machine. A node
+/// Opens a ledger account for each of `nodes`, those on this machine. It is
+/// called when a run or node process starts, and not by planning. A node
 /// without an account takes no step. Does nothing unless the run is private and
 /// on the real clock.
 /// @param continues whether the nodes have run before. If the ledger does not

@@ -8,7 +8,8 @@
 
 namespace caps {
 
-/// Returns what may leave the nodes of a run.
+/// Returns which metrics, warnings and error texts the nodes may report. Under
+/// [privacy], others could reveal samples, because they have no noise.
 release_policy release_policy_of(const scenario& scenario);
 
 /// Checks the keys, and sets those that privacy implies: uniform weights, the

@@ -8,12 +8,14 @@
 
 namespace caps {
 
-/// Tells the protocol of `scenario` about the hosts.
+/// Takes the place of loading a task. Checks the scenario and the program's
+/// files, and tells the protocol which nodes share a simulated host.
 /// @throws input_error if the program is missing, or the scenario sets a key
 ///   that cannot affect a program
 void plan_program(scenario& scenario, const source_map& locations);
 
-/// Lets the program decide when the run ends.
+/// Sets the number of steps to its maximum, so that the program decides when
+/// the run ends.
 void plan_open_ended_training(training_config& training);
 
 /// Refuses a launched program, for a command that rewrites the scenario before

@@ -1,5 +1,5 @@
-// Decides which models are the result of a run, and on which samples they are
-// scored.
+// Decides during planning which models are the result of a run, and on which
+// samples the evaluator will score them.
 
 #include "runtime/engine/planning/result_plan.hpp"
 

@@ -1,5 +1,7 @@
 // Orders the nodes of a ring all-reduce, so that the ring crosses slow links
-// rarely.
+// rarely. Planning does this once, and only if the protocol asks for an order
+// by latency or for a hierarchical all-reduce. Otherwise the ring follows the
+// ids.
 
 #include "runtime/engine/planning/ring_plan.hpp"
 

@@ -44,6 +44,7 @@ run_facts derive_facts(const run_plan& plan) {
   result.has_model = result.can_save_state = !runs_program;
   result.has_weights = !runs_program && !scenario.target.timing_only;
   result.measures_each_step = runs_program && scenario.compute.measure;
+  // Unless this is set, a run that only measures time computes no gradients.
   result.timing_needs_gradients
     = !protocol.data_independent()
       || !protocol.compression_traits().value_or(no_compression).fixed_size

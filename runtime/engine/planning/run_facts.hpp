@@ -30,11 +30,13 @@ struct run_facts {
   bool has_model = true;
   /// Whether the run yields trained weights; see `run_plan::result`.
   bool has_weights = true;
-  /// Whether the nodes' state can be saved in a snapshot.
+  /// Whether the nodes' state can be saved in a snapshot; false for a launched
+  /// program.
   bool can_save_state = true;
   /// Whether each computation's time is measured, so a replay must look it up.
   bool measures_each_step = false;
-  /// Whether its messages or steps may depend on the values of gradients.
+  /// Whether the run's messages or steps may depend on the values of gradients.
+  /// If not, a run that only measures time skips computing them.
   bool timing_needs_gradients = false;
   /// Set if the totals are extrapolated. The run itself is then shortened to
   /// the first of these lengths.

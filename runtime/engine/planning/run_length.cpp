@@ -271,6 +271,8 @@ void warn_of_link_backlog(const run_plan& plan, source_map& locations) {
                   bytes / 1e9));
 }
 
+/// Returns a warning at the end of a run, from the bytes that it has really
+/// sent. There is none if planning has already warned.
 std::optional<std::string> measured_link_backlog(const run_plan& plan,
                                                  const latest_edge_rows& edges,
                                                  double seconds) {
@@ -410,6 +412,7 @@ void plan_extrapolation(run_plan& plan, const source_map& locations) {
                                extrapolation_events);
   if (!chosen)
     return;
+  // The plan becomes the first short run. The others are simulated from it.
   set_length(plan, chosen->lengths.front());
   plan.facts.outline.target_note
     += fmt::format(" The totals of {} {} are extrapolated from runs of {}; all "

@@ -1,6 +1,8 @@
 // A short description of a run, for reports and the viewer: its model, data and
 // nodes. It is saved with the results as JSON, and validated when it is read,
-// because it may come from another user's run.
+// because it may come from another user's run. Node ids count the training
+// nodes first, then the servers, then the sites (intermediate aggregators of a
+// federated run). `schema` is the version of the saved format.
 
 #include "runtime/engine/planning/run_outline.hpp"
 

@@ -276,6 +276,8 @@ change_schedule::change_schedule(const std::string& scenario_text,
                 [](const std::string& x) { return !x.starts_with("--set"); });
 }
 
+/// Applies all changes up to the event `sequence`, as after restoring a
+/// snapshot. `after` applies only the change at exactly that event.
 void change_schedule::up_to(int64_t sequence,
                             node_environment& environment) const {
   for (const auto& [position, change] : changes_)

@@ -6,7 +6,9 @@
 
 #include <cmath>
 
-// Warns if delayed updates may keep a run from converging.
+// Warns during planning if delayed updates may keep a run from converging. It
+// judges from the settings and the protocol's `objective_traits`, and never
+// refuses a run.
 //
 // The functions named `..._instability` return a cause and its remedy, or an
 // empty string.

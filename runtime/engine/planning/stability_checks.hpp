@@ -5,7 +5,9 @@
 namespace caps {
 
 /// Warns if delayed updates may keep the run from converging, and names a
-/// setting that is stable. See "Unstable runs" in actors/protocols/rules.md.
+/// setting that is stable. `make_plan` calls it before training. It judges only
+/// the settings, by empirical limits, and only adds to `plan.warnings`. See
+/// "Unstable runs" in actors/protocols/rules.md.
 void warn_of_instability(run_plan& plan);
 
 } // namespace caps

@@ -3,7 +3,9 @@
 // point in the order of events at which it is taken; messages that cross the
 // cut are saved as in flight. Snapshots are numbered, and `states` is always
 // the number of the latest one that a process or a message's sender has begun.
-// With several processes, each saves its own share.
+// With several processes, each saves its own share. The class observes the
+// nodes' events and messages, and passes them on to `next_`, the event sink
+// that records the run.
 
 #include "runtime/engine/snapshots/distributed_snapshot.hpp"
 

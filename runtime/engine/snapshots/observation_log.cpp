@@ -1,5 +1,6 @@
 // Forwards events to another observer and buffers the metrics for run
-// snapshots, so that a resumed run can re-emit them.
+// snapshots, so that a resumed run can re-emit them. A snapshot holds only the
+// events since the previous one, so the owner clears the buffer in between.
 
 #include "runtime/engine/snapshots/observation_log.hpp"
 

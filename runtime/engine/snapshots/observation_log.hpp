@@ -12,12 +12,14 @@
 namespace caps {
 
 /// Forwards events to another observer and buffers the metrics for run
-/// snapshots, so that a resumed run can re-emit them.
+/// snapshots, so that a resumed run can re-emit them. The owner clears it after
+/// each snapshot, which thus holds only the results since the previous one.
 class observation_log final : public run_observer {
 public:
   explicit observation_log(run_observer& next) : next_(next) {}
 
-  /// Clears the buffer and stops buffering.
+  /// Clears the buffer and stops buffering, for a run that takes no further
+  /// snapshots. Forwarding continues.
   void stop() {
     stopped_ = true;
     clear();

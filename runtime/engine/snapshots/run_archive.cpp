@@ -150,6 +150,8 @@ std::vector<due_delivery> deliveries_of(const run_snapshot& state,
   return result;
 }
 
+/// Repeats the results from before the snapshot, so that the outputs of a
+/// resumed run are complete.
 void replay_observations(const run_snapshot& state, caf::actor_system& system,
                          run_observer& observer) {
   observation_log log{observer};
@@ -164,7 +166,7 @@ void replay_observations(const run_snapshot& state, caf::actor_system& system,
 
 void restore(node& restored, const run_snapshot& state) {
   const auto& bytes = state.nodes.at(static_cast<size_t>(restored.id()));
-  if (bytes == absent_node_state) {
+  if (bytes == absent_node_state) { // its process was down, so it must rejoin
     restored.mark_restarted();
     return;
   }

@@ -71,7 +71,8 @@ struct due_delivery {
 void visit_due(state_visitor& visitor, caf::actor_system& system,
                std::vector<due_delivery>& due);
 
-/// Saves or restores the actors of the head, on either clock.
+/// Saves or restores the actors of the head, on either clock. A run of one
+/// process is its own head.
 /// @param membership null if membership is fixed
 /// @param nodes number of nodes in the run
 void visit_head(state_visitor& visitor, caf::actor_system& system,
@@ -83,7 +84,8 @@ void visit_head(state_visitor& visitor, caf::actor_system& system,
 std::vector<due_delivery> deliveries_of(const run_snapshot& state,
                                         caf::actor_system& system);
 
-/// Reads `state.run`.
+/// Reads `state.run`, which holds all but the nodes' states: the clock, the
+/// messages in flight, the links and the head's actors.
 state_reader reader_of_run(const run_snapshot& state);
 
 /// Re-emits the metrics and events recorded before a snapshot.

@@ -1,6 +1,10 @@
 // Splits and joins the run snapshots of a multi-process run. Each process saves
 // a share of a snapshot, and the head joins the shares that have the same
 // number. To resume, it splits a snapshot again.
+//
+// A share's `views` hold each node's membership view number, and `observed` the
+// metrics since the previous snapshot. The head's process index follows those
+// of the node processes.
 
 #include "runtime/engine/snapshots/snapshot_assembler.hpp"
 

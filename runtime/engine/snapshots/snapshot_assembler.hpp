@@ -57,7 +57,8 @@ private:
   std::mutex mutex_;
   /// The shares of the incomplete snapshots, keyed by snapshot number.
   std::map<int64_t, share_map> pending_;
-  /// The head's observations that no complete snapshot holds yet.
+  /// The head's observations (its reported metrics and other results) that no
+  /// complete snapshot holds yet.
   std::multimap<int64_t, std::string> observed_;
   /// Numbers of the last complete snapshot and of the head's last share.
   int64_t completed_ = 0;

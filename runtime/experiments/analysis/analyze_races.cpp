@@ -1,6 +1,7 @@
 // Implements `caps_runtime race`. A race is a pair of recorded events that a
 // node could have received in the opposite order. Prints the races, and
 // simulates the effect of reordering them.
+// In the JSON output, "decided" means that a pair's order changes the state.
 
 #include "runtime/experiments/analysis/analyze_races.hpp"
 

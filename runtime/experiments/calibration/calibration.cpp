@@ -1,5 +1,6 @@
 // Finds the step times and network settings with which the simulator best
-// reproduces a recorded run.
+// reproduces a recorded run, for `caps_runtime calibrate`. A rate is fitted as
+// its inverse, in seconds per byte, so 0 means unlimited.
 
 #include "runtime/experiments/calibration/calibration.hpp"
 

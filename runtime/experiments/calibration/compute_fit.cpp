@@ -35,6 +35,7 @@ public:
                 > std::max(0.15 * other.mean_, 3 * standard_error);
   }
 
+  /// Converts to the time of one mini-batch. A step accumulates `batches`.
   compute_model per_batch(double batches) const {
     auto microseconds = [](double x) {
       return std::chrono::microseconds{std::llround(std::max(0.0, x) / 1e3)};

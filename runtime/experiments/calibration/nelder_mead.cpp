@@ -1,4 +1,5 @@
-// Finds a local minimum without derivatives (Nelder and Mead 1965).
+// Finds a local minimum without derivatives (Nelder and Mead 1965). Calibration
+// uses it to fit the simulated network to the timing of a real run.
 
 #include "runtime/experiments/calibration/nelder_mead.hpp"
 

@@ -12,6 +12,7 @@ struct search_point {
 };
 
 /// Finds a local minimum without derivatives (Nelder and Mead 1965).
+/// `calibrate` uses it to fit the network's settings to measured times.
 /// @param steps the edges of the first simplex, of the same shape as `start`.
 ///   The search ends when the simplex has shrunk to 1 % of them, or after 30
 ///   iterations per dimension.

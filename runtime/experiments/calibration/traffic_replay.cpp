@@ -3,6 +3,9 @@
 // message until it and all earlier messages with the same sending or receiving
 // host have arrived. Real TCP shares a link less evenly than the model, but
 // drains it at the same time.
+//
+// A message that is not `is_scored`, such as one during warm-up, loads the
+// links but has no weight in the error.
 
 #include "runtime/experiments/calibration/traffic_replay.hpp"
 

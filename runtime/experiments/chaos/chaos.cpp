@@ -1,7 +1,8 @@
 // Tests a scenario's protocol and topology under random faults on the virtual
 // clock. Each seed draws faults and trains a tiny test problem. If a run
 // violates an invariant, its faults are reduced to fewer that still cause a
-// violation.
+// violation. A run that aborts cleanly because it has lost nodes is counted,
+// but is no violation.
 
 #include "runtime/experiments/chaos/chaos.hpp"
 

@@ -1,5 +1,7 @@
-// Runs `chaos` until it completes or is interrupted, and prints each invariant
-// violation with a command that reproduces it.
+// The command `caps_runtime chaos`, which simulates a protocol under random
+// faults, one run per seed. It prints each invariant violation with a command
+// that reproduces it. A run that aborts cleanly because nodes were lost is no
+// failure. A view is one change of the live nodes.
 
 #include "runtime/experiments/chaos/run_chaos.hpp"
 

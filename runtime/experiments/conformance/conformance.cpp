@@ -404,8 +404,11 @@ private:
     if (!models.empty() && disagreement <= convergence_tolerance
         && goal_distance <= convergence_tolerance)
       pass(check, finding);
+    // The nodes agree but are far from the minimizer. A step along the
+    // gradient's sign moves only by the learning rate, so retry with a higher
+    // one.
     else if (speed == 1 && used_.optimizer && disagreement == 0)
-      check_convergence(20); // a sign step moves only by the learning rate
+      check_convergence(20);
     else
       fail(
         check,

@@ -1,6 +1,6 @@
 // Concatenates the deterministic outputs in a run directory: weights and CSV
-// files, without wall-clock times. The conformance suite compares the results
-// to check that two runs were identical.
+// files, without wall-clock times. The conformance suite (`caps_runtime
+// test-protocol`) compares the results to check that two runs were identical.
 
 #include "runtime/experiments/conformance/fingerprint.hpp"
 

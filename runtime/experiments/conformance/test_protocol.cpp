@@ -73,7 +73,7 @@ exit_code test_protocol(const protocol_test_options& options,
     throw input_error("name the protocol to test: --protocol NAME, or "
                       "file.py:Class");
   if (!names_python_protocol(name))
-    registry.protocols->at(name);
+    registry.protocols->at(name); // throws if the name is unknown
   else
     name.erase(0, name.rfind(':') + 1);
   select_kernels(conformance_settings, registry);

@@ -1,6 +1,7 @@
 // Implements `caps_runtime new protocol`: writes a project with a working
 // protocol, a scenario that runs it and a baseline scenario, and prints the
-// commands to build, run and test it.
+// commands to build, run and test it. The protocol is a preset for peers or for
+// federated learning or, with `is_role`, a C++ role with messages of its own.
 
 #include "runtime/experiments/scaffold/new_protocol.hpp"
 

@@ -1,6 +1,7 @@
 // Answers the queries of a Python study, such as a sweep, about its scenarios
 // and runs. One helper process serves them all over a socket, because starting
-// the program for each would be too slow.
+// the program for each would be too slow. No query trains. The answer to
+// "evaluation" is null if only a run can tell which metrics there are.
 
 #include "runtime/experiments/study/study_queries.hpp"
 

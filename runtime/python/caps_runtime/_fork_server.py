@@ -1,7 +1,8 @@
 """Starts the fork server, which saves each run of a script the time to import PyTorch.
 
 The server imports PyTorch once, and Python executors are then forked from it. It is implemented in
-_executor/process/fork_server.py.
+_executor/process/fork_server.py. This module runs in the user's script, which passes the server's
+socket to each `caps_runtime` process that it starts.
 """
 
 from __future__ import annotations

@@ -5,6 +5,7 @@ have shapes but no memory.
 
 `describe-target config FILE [LENGTH]` and `describe-target python ENTRY_POINT [LENGTH]` print a
 JSON object with the keys of [target]: name, shapes, and for a sequence length, flops_per_token.
+The runtime runs this command while it reads a scenario with `target.config` or `target.python`.
 """
 
 from __future__ import annotations

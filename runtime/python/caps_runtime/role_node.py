@@ -84,6 +84,8 @@ class RoleNode(Node):
     nodes: int
     steps_total: int
     is_late_joiner: bool
+    # `_role.operate` differs from `_link.call` only in that it drops the cached progress (step,
+    # round, learning rate, time and status), because the operation may change it.
     _role: RoleLink
     _attribute: str
 

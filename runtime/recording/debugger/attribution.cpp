@@ -2,7 +2,7 @@
 // debugger's `blame` command. One event may apply several messages and the
 // node's own gradient, by a rule that only the protocol knows. So the change is
 // fitted by least squares to those vectors. An event has a `state` if it wrote
-// the node's parameters.
+// the node's parameters. A `part` of a `node_state` is one named tensor.
 
 #include "runtime/recording/debugger/attribution.hpp"
 

@@ -110,6 +110,8 @@ query event_query::ask(std::string_view columns, std::string_view tail) const {
                              enclosed(clauses_.condition), tail)};
 }
 
+/// Lists the values that the condition's columns take in the recording, as a
+/// hint after a search has found nothing.
 std::string event_query::describe_columns() const {
   std::string result;
   for (const auto& name : event_query_columns(file_)) {
@@ -215,6 +217,8 @@ std::string event_query::error_with_hint(const std::string& problem) const {
   return fmt::format("invalid expression '{}': {}{}", text, problem, hint);
 }
 
+/// Evaluates a predicate without any rows. A condition on the weights uses it,
+/// after it has replaced its terms by their values.
 bool is_true(recording_file& file, const std::string& predicate) {
   check_sql_text(predicate);
   table_restriction guarded{file.guard()};

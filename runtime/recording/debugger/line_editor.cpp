@@ -1,5 +1,5 @@
-// Reads lines from the terminal on standard input, with editing, history and
-// completion.
+// Reads the commands of the replay debugger's prompt from the terminal, with
+// editing, history and completion.
 
 #include "runtime/recording/debugger/line_editor.hpp"
 

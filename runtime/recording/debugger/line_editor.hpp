@@ -9,8 +9,9 @@
 
 namespace caps {
 
-/// Reads lines from the terminal on standard input, with editing, history and
-/// completion. Uses libedit and honors ~/.editrc.
+/// Reads the commands of the replay debugger's prompt from the terminal on
+/// standard input, with editing, history and completion. Uses libedit and
+/// honors ~/.editrc.
 class line_editor {
 public:
   /// Returns the completions for the last word of a line.

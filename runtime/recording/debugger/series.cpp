@@ -1,4 +1,5 @@
-// Reads the curves of metrics, event columns and protocol state for plots.
+// Reads the curves of metrics, event columns and protocol state from a
+// recording, for the plots of the command-line debugger.
 
 #include "runtime/recording/debugger/series.hpp"
 
@@ -24,7 +25,8 @@ constexpr std::array axes{std::pair{"time", plot_axis::time},
                           std::pair{"step", plot_axis::step},
                           std::pair{"epoch", plot_axis::epoch}};
 
-/// Numeric event columns. NULL values produce no point.
+/// Numeric event columns. NULL values produce no point. "waited" is not stored,
+/// but computed from the timeline.
 constexpr std::array plottable_event_columns{"loss", "norm", "staleness",
                                              "bytes", "waited"};
 

@@ -32,8 +32,8 @@ struct series {
   std::vector<plot_point> points;
 };
 
-/// Reads a metric from a recording for plotting, as one series per node in id
-/// order. Long series are downsampled by averaging adjacent points.
+/// Reads a metric from a recording for the debugger's `plot`, as one series per
+/// node in id order. Long series are downsampled by averaging adjacent points.
 /// @param name a metric, or one of the event columns loss, norm, staleness,
 ///   bytes and waited
 /// @param nodes the nodes to include; empty for all

@@ -1,6 +1,7 @@
 // Provides node parameters and buffers from the periodic snapshots in a
 // recording. The debugger and the viewer use them unless "exact" mode
-// re-executes the run. A position is an event's sequence number.
+// re-executes the run. A position is an event's sequence number. An event's
+// `state` column is set only if the event replaced the node's parameters.
 
 #include "runtime/recording/debugger/snapshot_states.hpp"
 

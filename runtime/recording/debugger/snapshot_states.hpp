@@ -10,7 +10,9 @@ namespace caps {
 
 /// Provides node parameters and buffers from the periodic snapshots in a
 /// recording. `find` returns the latest one up to the event `position`, without
-/// re-executing the run. Each snapshot's checksum is verified when it is read.
+/// re-executing the run, so the debugger may get older values than the node had
+/// at that event. The result is `exact` only if no event has written the
+/// parameters since. Each snapshot's checksum is verified when it is read.
 class snapshot_states final : public node_states {
 public:
   explicit snapshot_states(recording_file& file);

@@ -1,4 +1,6 @@
-// Checks and splits the SQL fragments that a user types into the debugger.
+// Checks and splits the SQL fragments that a user types into the debugger. A
+// fragment is pasted into a larger statement, in parentheses, so it must not be
+// able to close them or to hide the rest.
 
 #include "runtime/recording/debugger/sql_text.hpp"
 

@@ -1,4 +1,6 @@
-// A table with named columns that renders as aligned text or as JSON.
+// A table with named columns that renders as aligned text or as JSON. The
+// debugger's commands build their answers with it. Strings may come from an
+// untrusted recording, so the text has their control characters replaced.
 
 #include "runtime/recording/debugger/table.hpp"
 

@@ -7,7 +7,8 @@
 
 namespace caps {
 
-/// A table with named columns that renders as aligned text or as JSON.
+/// A table with named columns that renders as aligned text or as JSON. The
+/// debugger's commands build both forms of their answers with it.
 class table {
 public:
   explicit table(std::vector<std::string> columns);

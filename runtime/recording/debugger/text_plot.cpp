@@ -1,5 +1,6 @@
 // Renders series as an ASCII plot, with a digit or letter per node and '*'
-// where they overlap.
+// where they overlap. The debugger's `plot` prints it unless an image file is
+// given. A mark is the index of a series, not the id of its node.
 
 #include "runtime/recording/debugger/text_plot.hpp"
 

@@ -1,4 +1,7 @@
-// Compresses a snapshot losslessly, as its difference from another snapshot.
+// Compresses a recorded snapshot, such as a node's weights, losslessly as its
+// difference from another one, the base. An empty base counts as zeros. The
+// recording's writer selects the base by `distance`, which estimates the
+// compressed size.
 
 #include "runtime/recording/format/delta_codec.hpp"
 

@@ -1,5 +1,6 @@
 // Detects whether another process has an unfinished recording open, in which
-// case its run may still be active.
+// case its run may still be active. `resume` checks this before it touches a
+// run.
 
 #include "runtime/recording/format/lock_probe.hpp"
 
@@ -23,6 +24,8 @@ lock_probe::lock_probe(const std::filesystem::path& recording)
     descriptor_ = ::open(recording.c_str(), O_RDONLY | O_CLOEXEC);
 }
 
+/// Closing the file releases all POSIX locks that this process holds on it, so
+/// the probe must outlive the process's own connections to the recording.
 lock_probe::~lock_probe() {
   if (descriptor_ >= 0)
     ::close(descriptor_);

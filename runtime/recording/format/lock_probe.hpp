@@ -12,7 +12,8 @@ namespace caps {
 inline constexpr std::chrono::milliseconds recording_lock_timeout{3000};
 
 /// Detects whether another process has an unfinished recording open, in which
-/// case its run may still be active.
+/// case its run may still be active. The viewer uses it to tell a live run from
+/// a killed one, and `resume` to refuse a run that is still going.
 ///
 /// The destructor closes the file, which releases all POSIX locks that this
 /// process holds on it. The probe must therefore outlive every connection to

@@ -146,7 +146,8 @@ public:
     return {};
   }
 
-  /// Returns a simulator of variants of the run, valid as long as this object.
+  /// Returns a simulator of variants of the run, with which the diagnosis tests
+  /// suspected causes. It is valid as long as this object.
   /// @throws input_error if the implementation does not re-execute the run
   virtual std::shared_ptr<run_forks> forks();
 };

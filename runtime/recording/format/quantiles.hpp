@@ -4,7 +4,8 @@
 
 namespace caps {
 
-/// Registers two SQL aggregate functions on a connection:
+/// Registers two SQL aggregate functions. Every connection that reads a
+/// recording gets them, so users' queries in the debugger can call them:
 ///
 ///     median(x)         the middle value, or the mean of the middle two
 ///     percentile(x, p)  the p-th percentile, 0 <= p <= 100, with linear

@@ -26,7 +26,7 @@ public:
   bool next();
 
   /// Reads a column of the current row by zero-based index. Returns `nullopt`
-  /// for NULL or a value of another type.
+  /// for NULL or a value of another type, but `real` also accepts an integer.
   std::optional<int64_t> integer(int column);
   std::optional<double> real(int column);
   std::string text(int column);

@@ -10,7 +10,7 @@ namespace caps {
 /// Sandboxes an SQLite connection against untrusted recordings and
 /// user-supplied SQL. Forbids writes, access to other files, functions with
 /// side effects, unbounded strings and schemas that execute code, and aborts
-/// queries that exceed a time limit.
+/// queries that exceed a time limit. Each `recording_file` has one.
 ///
 /// The connection must not outlive its guard.
 class read_guard {

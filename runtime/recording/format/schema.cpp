@@ -3,7 +3,8 @@
 // schema.hpp documents the columns. In short: an event is one message handled
 // by one node; `chain` and `checksum` hash a row together with the previous
 // one; and a `seal` row ends each transaction with the last hash of every
-// table.
+// table. The `epoch` columns count the run's unit, which may also be steps or
+// rounds.
 
 #include "runtime/recording/format/schema.hpp"
 

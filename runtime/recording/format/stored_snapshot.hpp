@@ -43,6 +43,9 @@ struct stored_snapshot {
   int64_t step = 0;
   /// The `epoch` column: an epoch or global step.
   int64_t position = 0;
+  /// "parameters" or "buffers" for one vector of a node. The other kinds are
+  /// the parts of a run snapshot, in which `step` and `position` have other
+  /// meanings; see schema.hpp.
   std::string kind;
   /// Format of `bytes`; see `snapshot_encoding::content`.
   std::string content;

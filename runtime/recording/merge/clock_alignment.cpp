@@ -295,6 +295,7 @@ part_clock_offsets(const recording_part_list& parts,
     if (!first[i])
       continue; // the host has no events
     if (found[i]) {
+      // Only a run with `training.duration` schedules by time.
       if (found[i]->drift != 0 && parts.front()->file.meta("duration"))
         leave_drift_uncorrected(*found[i], *first[i]);
       remarks.push_back(describe_offset(*found[i], hosts.name(i)));

@@ -28,7 +28,9 @@ struct clock_offset {
   int64_t corrected(int64_t time) const;
 };
 
-/// Estimates clock offsets and drift between hosts from message timestamps.
+/// Estimates clock offsets and drift between hosts from recorded message
+/// timestamps. It runs afterward, when the recordings of a run's processes are
+/// merged into one timeline.
 ///
 /// Within each second, the fastest message in each direction bounds the offset
 /// from one side, as in NTP (RFC 5905) but without probe messages. A

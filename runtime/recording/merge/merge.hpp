@@ -1,4 +1,5 @@
 // Merges the recording parts that a run's processes wrote into one recording.
+// A multi-process run does this when it ends; so do `resume` and `merge`.
 
 #pragma once
 

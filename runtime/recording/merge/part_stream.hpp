@@ -56,7 +56,8 @@ struct part_stream {
   /// Offset from the reference clock: that of the first part with events.
   clock_offset clock;
   /// Whether a plugin crashed the process. The part then lacks the event that
-  /// crashed.
+  /// crashed. The merged recording ends before any event that this one caused,
+  /// because no replay could reproduce it.
   bool has_crashed;
   std::optional<prefetcher> rows;
   std::optional<event_row> next;

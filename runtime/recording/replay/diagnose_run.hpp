@@ -24,7 +24,8 @@ struct reexecution_options {
   bool verifies_outliers = true;
 };
 
-/// Opens a recording and diagnoses it.
+/// Opens a recording and finds out why its run diverged or degraded. The
+/// command line, reports and the end of a run use it.
 /// @throws data_error if the recording is missing or corrupt
 diagnosis diagnose_run(const std::filesystem::path& recording,
                        const reexecution_options& options);

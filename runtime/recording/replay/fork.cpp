@@ -84,6 +84,8 @@ int64_t last_before_stop(recording_file& file) {
   return crash.integer(0).value_or(first) - 1;
 }
 
+/// Returns the event from which `resume` continues a run that has failed with
+/// `error_text`.
 int64_t last_before_failure(recording_file& file,
                             const std::string& error_text) {
   auto last = last_before_stop(file);
@@ -160,6 +162,9 @@ fork_point find_fork_point(recording_file& file, const run_plan& plan,
   }
 }
 
+/// Returns the latest event up to `at` after which `settings` reach all nodes
+/// of a ring in the same step. Otherwise their replicas of the model would
+/// drift apart.
 int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
                                  int64_t at,
                                  const std::vector<std::string>& settings) {

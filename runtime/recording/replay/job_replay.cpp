@@ -102,6 +102,7 @@ public:
 
   std::optional<gradient_mismatch> verify() const override {
     auto used = in_double_precision(used_);
+    // A task's own training step has no plain gradient to compare with.
     if (environment_->model->describe().has_custom_step
         || std::isinf(length_of(used)))
       return std::nullopt;

@@ -111,6 +111,7 @@ int64_t pending_deliveries::copies_of(const in_flight_key& key) const {
   return found == inputs_.counts->end() ? 0 : found->second;
 }
 
+/// Buffers a message or timer that a replayed node has just sent.
 void pending_deliveries::take(node_id to, const observed_message& message,
                               std::chrono::nanoseconds delay) {
   auto key = in_flight_key_of(to, message.origin);
@@ -136,6 +137,7 @@ bool pending_deliveries::restore(const due_delivery& delivery) {
   return true;
 }
 
+/// Discards the timers and the computation of a node that has terminated.
 void pending_deliveries::forget(node_id id) {
   computations.erase(id);
   std::erase_if(messages, [id](const auto& entry) {

@@ -41,7 +41,8 @@ struct rerun_inputs {
 in_flight_key key_of(const event_row& event);
 
 /// Holds messages, timers and computations during a replay until their recorded
-/// events deliver them.
+/// events deliver them. The nodes compute the messages again; the recording
+/// dictates their order, and supplies only the membership messages.
 class pending_deliveries {
 public:
   struct computation {

@@ -79,8 +79,9 @@ struct after_race {
   at::Tensor weights;
 };
 
-/// Executes both events. Returns `nullopt` if this order is impossible: a
-/// mismatch without `now` means that the event could not be delivered.
+/// Executes both events. Returns `nullopt` if this order is impossible. Results
+/// may differ from the recording, but a mismatch without a replayed event
+/// (`now`) means that the event could not be delivered.
 std::optional<after_race> handle(rerun& replay, const pair_of_events& events) {
   for (const auto& event : events)
     if (auto found = replay.handle(event); found && !found->now)

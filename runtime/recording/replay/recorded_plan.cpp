@@ -160,7 +160,8 @@ bool has_lossy_links(const run_plan& plan) {
 
 rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan) {
   rerun_inputs result;
-  // Under elastic membership, messages to absent nodes are dropped.
+  // The counts tell the replay which messages never arrived, so that it does
+  // not hold them forever. Elastic membership drops those to absent nodes.
   if (has_lossy_links(plan) || plan.membership != nullptr || plan.changes)
     result.counts = counts_of(file);
   if (plan.membership != nullptr)

@@ -14,7 +14,8 @@
 
 namespace caps {
 
-/// Returns the scenario changes applied during the recorded run.
+/// Returns the scenario changes applied during the recorded run; only a fork
+/// has any.
 std::vector<scenario_change> changes_of(recording_file& file);
 
 /// Builds a schedule that applies `changes` to the recorded scenario. Returns
@@ -50,13 +51,15 @@ run_plan plan_without_events_of(recording_file& file,
                                 const components& registry,
                                 setup_phase* setup = nullptr);
 
-/// Makes the nodes repeat their recorded compute times.
+/// Makes the nodes repeat their recorded compute times. `plan_of` does so
+/// itself for a launched program whose times were measured.
 void adopt_measured_times(recording_file& file, run_plan& plan);
 
 /// Whether a link can drop or duplicate messages.
 bool has_lossy_links(const run_plan& plan);
 
-/// Loads the data that a `rerun` needs in addition to the events.
+/// Loads what a `rerun` needs from the recording in addition to the events,
+/// such as how often each message was delivered over a lossy link.
 rerun_inputs load_rerun_inputs(recording_file& file, const run_plan& plan);
 
 /// Returns the layout of the parameters that `node` holds.

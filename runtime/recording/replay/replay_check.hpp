@@ -1,4 +1,5 @@
-// Verifies a recording by re-executing it and comparing the events.
+// Verifies a recording by re-executing it and comparing the events. A
+// divergence here is a difference from the recording, not a loss that explodes.
 
 #pragma once
 

@@ -55,7 +55,8 @@ bool replay_prefix::dispatch_next(const actor_handles& actors,
                                  + std::chrono::nanoseconds{event->time}};
   clock.now(std::max(clock.now(), time));
   // Results may differ, as when race analysis swaps two events. But a mismatch
-  // without `now` means that the event could not be delivered at all.
+  // without a replayed event (`now`) means that the event could not be
+  // delivered at all.
   if (auto found = driver_.execute(*event, actors.nodes); found && !found->now)
     throw error(fmt::format("{}: {}: {}", file_.path().string(),
                             event_text(*event), found->differences.front()));

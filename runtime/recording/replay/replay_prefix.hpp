@@ -11,7 +11,8 @@
 namespace caps {
 
 /// Returns the number of leading events of a recorded run that were ordered by
-/// another recording instead of by the clock.
+/// another recording instead of by the clock. That is nonzero for a fork of a
+/// real-clock run.
 int64_t replay_prefix_length(recording_file& file);
 
 /// Orders the first events of a `resimulation` as recorded, then hands
@@ -27,7 +28,7 @@ public:
   /// Starts after the current position of `driver`.
   /// @param until the last event to replay as recorded
   /// @param extra_events extra events to replay after `until`, numbered
-  ///   consecutively
+  ///   consecutively; the race analysis passes events in a swapped order
   replay_prefix(recording_file& file, replay_driver& driver,
                 rerun_inputs inputs, int64_t until,
                 std::vector<event_row> extra_events);

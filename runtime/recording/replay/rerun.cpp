@@ -288,7 +288,8 @@ size_t rerun::size_bytes(const snapshot& snapshot) {
 }
 
 bool rerun::is_same(const snapshot& left, const snapshot& right) {
-  // Cause numbers are bookkeeping, not state, so ignore them.
+  // Race analysis compares the states after two orders of the same events. The
+  // event numbers of causes differ between these, so ignore them.
   auto same_tensor = [](const named_tensor& a, const named_tensor& b) {
     return a.name == b.name
            && (a.name.ends_with(".cause")

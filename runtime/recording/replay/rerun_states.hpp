@@ -20,9 +20,9 @@ namespace caps {
 /// bookkeeping (see `state_list::inspect_own`). Empty if the node runs no role.
 std::vector<state_inspector::field> own_protocol_state(node& owner);
 
-/// Provides the exact state of any node at any event by re-executing the
-/// recording as far as needed. A `position` is the sequence number of the last
-/// handled event.
+/// Gives the debugger and the viewer the exact state of any node at any event
+/// by re-executing the recording as far as needed. A `position` is the sequence
+/// number of the last handled event.
 ///
 /// Intermediate states are cached, older ones as parameters only, so stepping
 /// back is free. A cache miss re-executes from the nearest run snapshot, either

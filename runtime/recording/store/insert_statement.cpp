@@ -1,4 +1,6 @@
-// A reusable prepared SQLite statement for inserting rows.
+// A reusable prepared SQLite statement for inserting rows into a recording.
+// Each `<<` binds the next column, and `put` inserts the row. Text and blobs
+// are not copied, so they must live until `put`.
 
 #include "runtime/recording/store/insert_statement.hpp"
 

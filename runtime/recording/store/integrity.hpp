@@ -41,7 +41,8 @@ struct intact_prefix {
 };
 
 /// Runs the checks of `check_integrity` and returns the prefix that passes
-/// them. Later rows must not be trusted.
+/// them. Later rows must not be trusted. `resume` thus continues from a damaged
+/// recording.
 /// @throws data_error if even the initial metadata is corrupt
 intact_prefix find_intact_prefix(recording_file& file);
 

@@ -130,6 +130,8 @@ recorder::recorder(recorder_options options, recording_metadata metadata)
     give_up(e.what());
     return;
   }
+  // A node process may be killed. It also logs each event at once to a file of
+  // its own (not SQLite's WAL), from which uncommitted events are recovered.
   if (!options_.nodes.empty())
     wal_.emplace(options_.file);
   thread_ = std::thread{[this] { work(); }};

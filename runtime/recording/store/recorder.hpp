@@ -54,7 +54,7 @@ struct recorder_options {
   std::string part{};
   /// Whether to append to the existing part after a process restart.
   bool resumes = false;
-  /// The nodes whose events are recorded; empty for all.
+  /// In a node process's part, the nodes of that process; otherwise empty.
   std::vector<node_id> nodes{};
   /// For a node process's part of a resumed run: the elapsed time of its first
   /// event, in nanoseconds.
@@ -187,7 +187,7 @@ private:
   recorder_options options_;
   clock::time_point created_ = clock::now();
   std::unique_ptr<recording_writer> writer_;
-  /// Used only for parts, whose processes can be killed individually.
+  /// Used only in node processes, which can be killed individually.
   std::optional<write_ahead_log> wal_;
   /// Events that finished ahead of a lower-numbered event. Writer thread only.
   std::map<int64_t, full_event> reorder_buffer_;

@@ -40,7 +40,8 @@ public:
   /// Adds `bytes` to the total size of the run snapshots. Returns whether they
   /// may still be stored in the recording: the total must fit into a quarter of
   /// the budget, and each snapshot into an SQLite row. Once false, the result
-  /// stays false. Pass 0 to ask without adding.
+  /// stays false. Pass 0 to ask without adding. From then on, the recorder
+  /// keeps only the latest run snapshot, in a file next to the recording.
   bool admit_run_snapshots(size_t bytes);
 
   /// Registers that a snapshot of `node` was stored at `step`.
@@ -82,7 +83,8 @@ public:
   static constexpr size_t assumed_vectors_per_node = 4;
 
   /// @param snapshot_nodes number of nodes whose parameters are snapshotted
-  /// @param is_required lifts the bound on the write time
+  /// @param is_required whether the user has set the interval between
+  ///   snapshots, which lifts the bound on the write time
   run_snapshot_policy(int64_t snapshot_nodes, bool is_required)
     : snapshot_nodes_(snapshot_nodes), is_required_(is_required) {}
 

@@ -5,7 +5,10 @@
 
 namespace caps {
 
-/// Builds the initial `meta` and `node` rows for a recording of `plan`.
+/// Builds the initial `meta` and `node` rows for a recording of `plan`. They
+/// describe the run, so that it can be reported on and re-executed from the
+/// recording alone. A run writes them at its start, and a replay builds them
+/// again to check that the parameter layout is the same.
 recording_metadata recording_metadata_of(const run_plan& plan);
 
 } // namespace caps

@@ -2,6 +2,9 @@
 // stores a checksum (`chain`) of its columns and the previous row's checksum.
 // An event's wall-clock time is hashed separately, in `walls_`, so that equal
 // runs have equal chains.
+//
+// A run writes with SQLite's WAL, so that its recording survives a crash. Only
+// the merge of a multi-process run writes a disposable file, without a journal.
 
 #include "runtime/recording/store/recording_writer.hpp"
 

@@ -38,7 +38,8 @@ struct recording_metadata {
 enum class recording_durability : uint8_t {
   /// All committed transactions remain readable.
   readable,
-  /// No guarantee. Journaling is disabled, which makes writing faster.
+  /// No guarantee. Journaling is disabled, which makes writing faster. Merging
+  /// uses it, because the parts remain if the merge fails.
   disposable,
 };
 
@@ -85,7 +86,8 @@ public:
   void add_payload(int64_t sequence, node_id node,
                    std::span<const std::byte> bytes);
 
-  /// Writes a `seal` row and commits the current transaction, if there is one.
+  /// Commits the current transaction, if there is one. Its last row is a
+  /// `seal`, with the row counts and the latest checksum of each table.
   void commit();
 
   /// Commits the final metadata and makes the recording a self-contained file.
@@ -137,6 +139,8 @@ private:
   uint64_t note_chain_ = 0;
   uint64_t snapshot_chain_ = 0;
   uint64_t payload_chain_ = 0;
+  /// Hashes the events' wall-clock times since the last seal. They are not part
+  /// of `event_chain_`, so that equal runs have equal chains.
   uint64_t walls_ = 0;
   uint64_t seal_chain_ = 0;
 };

@@ -30,6 +30,8 @@ public:
   };
 
   /// Compresses the snapshot that will be stored with row id `id`.
+  /// @param kind what it holds, such as "parameters"; a base has the same kind
+  /// @param content the element type of `bytes`, or "safetensors"
   /// @param owner keeps `bytes` alive and unchanged; if null, a base is a copy
   result delta_encode(int64_t id, node_id node, const std::string& kind,
                       const std::string& content,

@@ -2,7 +2,8 @@
 // killed. This log is separate from SQLite's. It alternates between two files,
 // which are never synced: the operating system keeps them when the process
 // dies. An event is logged when it begins and again when it ends.
-// `recover_recording` later appends the logged rows to the recording.
+// `recover_recording` appends the logged rows to the recording of a killed
+// process, before that is merged or reopened.
 
 #include "runtime/recording/store/write_ahead_log.hpp"
 
@@ -279,6 +280,7 @@ void write_ahead_log::discard() {
   give_up();
 }
 
+/// Disables the log and deletes its files. The run continues without it.
 void write_ahead_log::give_up() {
   for (auto& segment : segments_) {
     if (segment.file >= 0)

@@ -13,7 +13,8 @@
 namespace caps {
 
 /// Preserves the uncommitted events of a recording in case the process is
-/// killed.
+/// killed. Each node process of a multi-process run has one for its own
+/// recording (a part). It is separate from SQLite's log.
 ///
 /// The log alternates between two small files next to the recording. They are
 /// never synced, but the operating system retains their contents when the

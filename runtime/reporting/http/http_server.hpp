@@ -42,7 +42,9 @@ using http_responder = std::function<void(http_response)>;
 using http_handler = std::function<void(const http_request&, http_responder)>;
 
 /// An HTTP/1.1 server on the loopback interface, for the viewer and the metrics
-/// endpoint. Limits request sizes, idle times and the number of connections.
+/// endpoint. Limits request sizes, idle times and the number of connections. It
+/// authenticates nobody: checking `host`, `origin` and `authorization` is up to
+/// the handler.
 class http_server {
 public:
   /// @param io runs `handler`, on one thread; stop it before destroying the

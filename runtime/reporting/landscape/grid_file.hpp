@@ -16,7 +16,8 @@ namespace caps {
 /// Returns the names of all output files of a landscape.
 std::vector<std::string> landscape_file_names();
 
-/// Saves a loss grid row by row, so that an interrupted computation can resume.
+/// Saves the grid of the `landscape` command (the loss at points of a plane in
+/// parameter space) row by row, so that an interrupted computation can resume.
 /// `grid.csv` holds the rows in completion order, and `landscape.json`
 /// identifies the inputs.
 class grid_file {

@@ -22,8 +22,9 @@ namespace caps {
 //
 //   origin + alpha * first direction + beta * second direction
 //
-// for a grid of alpha and beta. `plan_landscape` chooses the plane and the
-// grid, and `compute_landscape` evaluates the loss.
+// for a grid of alpha and beta. The origin is the final parameters of the first
+// run given to the `landscape` command. `plan_landscape` chooses the plane and
+// the grid, and `compute_landscape` evaluates the loss.
 
 /// The directions that span the plane of a loss landscape.
 enum class landscape_directions : uint8_t {
@@ -90,6 +91,7 @@ struct landscape_outcome {
   std::optional<loss_grid> grid;
   /// Loss and accuracy at the origin.
   evaluation center;
+  /// The rows of the grid that an earlier invocation saved, and the new ones.
   int64_t rows_before = 0;
   int64_t rows_computed = 0;
 };

@@ -27,7 +27,9 @@ struct grid_axis {
   bool operator==(const grid_axis&) const = default;
 };
 
-/// A model's loss and accuracy on a 2-D grid in parameter space.
+/// A model's loss and accuracy on a 2-D grid in parameter space, from which a
+/// loss landscape is drawn after a run. `alpha` and `beta` are the coordinates
+/// along two directions, from the final parameters.
 struct loss_grid {
   grid_axis alpha;
   grid_axis beta;

@@ -1,5 +1,7 @@
 // Reads the path of the parameters during training from the snapshots in a
-// recording, so that a loss landscape can show it.
+// recording, so that a loss landscape can show it. Peers give one path for
+// their mean, unless `whose` selects one node or each. A run with parameter
+// servers has only the path of their joined slices.
 
 #include "runtime/reporting/landscape/trajectory.hpp"
 

@@ -23,6 +23,7 @@ struct trajectory_point {
 };
 
 /// The path of the parameters during training, from the start of the run.
+/// `caps_runtime landscape` draws it on the loss surface after the run.
 struct trajectory {
   std::string name;
   std::vector<trajectory_point> points;

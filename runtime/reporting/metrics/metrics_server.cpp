@@ -1,5 +1,6 @@
 // Serves Prometheus metrics at `GET /metrics` on the loopback interface, from a
-// dedicated thread.
+// dedicated thread. It runs only during a run with `--metrics`, and reads the
+// run's live status anew for each request.
 
 #include "runtime/reporting/metrics/metrics_server.hpp"
 

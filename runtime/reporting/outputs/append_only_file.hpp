@@ -8,6 +8,7 @@
 namespace caps {
 
 /// An unbuffered, append-only file that other processes can read during a run.
+/// CSV files and TensorBoard event files are written through it.
 class append_only_file {
 public:
   /// Creates an empty file, in place of any existing one.

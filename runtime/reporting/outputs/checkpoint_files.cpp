@@ -216,7 +216,7 @@ bool checkpoint_files::is_due(int64_t position) const {
 
 void checkpoint_files::save(const evaluation_report& report,
                             const metrics_row& row) {
-  // Workers keep no parameters of their own.
+  // A report may have no model, such as that of a parameter server's worker.
   if (report.weights.empty())
     return;
   if (report.position > 0 && is_due(report.position)) {

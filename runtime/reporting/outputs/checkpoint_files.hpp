@@ -32,7 +32,8 @@ struct checkpoint_options {
   /// Interval between checkpoints, which are written at evaluations; 0 disables
   /// them.
   int64_t every = 0;
-  /// Interval between evaluations.
+  /// Interval between evaluations. A checkpoint that falls between two of them
+  /// is written at the later one.
   int64_t measured_every = 1;
   /// Number of recent checkpoints to keep; 0 keeps all.
   int64_t keep = 0;
@@ -60,8 +61,8 @@ public:
   /// Subdirectory of the output directory.
   static constexpr auto folder_name = "checkpoints";
 
-  /// @param earlier the output directory of the resumed run, or empty. Its
-  ///   checkpoints from before the resume point are kept.
+  /// @param earlier the output directory of the run that this one resumes or
+  ///   forks, or empty. Its checkpoints from before that point are copied.
   /// @param run_metadata saved in every file
   checkpoint_files(const std::filesystem::path& results,
                    std::filesystem::path earlier,
@@ -99,7 +100,7 @@ private:
   /// Step counts and finished nodes at the resume point.
   std::map<node_id, int64_t> steps_;
   std::set<node_id> ended_;
-  /// Positions with checkpoints.
+  /// The epochs, steps or other units at which checkpoints exist.
   std::set<int64_t> saved_positions_;
   /// Best score of each node; larger is better.
   std::map<node_id, double> best_;

@@ -85,6 +85,7 @@ void client_report::notify(const run_event& event) {
 }
 
 const evaluation_report* client_report::model_of(size_t client) const {
+  // A client that appears only in the test data has no node, and so no model.
   if (!config_.server && client >= config_.shard_sizes.size())
     return nullptr;
   auto i = models_.find(config_.server.value_or(static_cast<node_id>(client)));

@@ -1,4 +1,6 @@
-// An append-only CSV file that can be read during a run.
+// An append-only CSV file among a run's results, such as metrics.csv. Other
+// programs can read it during the run. A metric that first appears mid-run
+// needs a new column, for which the whole file is rewritten.
 
 #include "runtime/reporting/outputs/csv_file.hpp"
 

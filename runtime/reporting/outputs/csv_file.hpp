@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// An append-only CSV file that can be read during a run.
+/// An append-only CSV file among a run's results, such as metrics.csv. Other
+/// programs can read it during the run.
 class csv_file {
 public:
   /// Creates the file with a header line; throws `error` naming the file when

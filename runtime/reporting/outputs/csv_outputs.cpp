@@ -20,6 +20,8 @@
 
 namespace caps {
 
+/// The columns from `waiting` on describe the real transport. They are empty
+/// unless the edge joins two processes.
 void add_edges_csv(observers& all, const std::filesystem::path& file,
                    progress_unit unit) {
   auto out = std::make_shared<csv_file>(

@@ -1,5 +1,5 @@
 // Writes CSV files of a run's results, such as edges.csv, rounds.csv and
-// views.csv.
+// views.csv. The writers observe the run, and append rows while it trains.
 
 #pragma once
 

@@ -10,6 +10,7 @@ json_object json_number(const std::optional<double>& value) {
   return value ? json_object(*value) : json_object(nullptr);
 }
 
+/// Summarizes one value of several runs, such as those of different seeds.
 json_object json_sample(const sample& values) {
   std::optional<double> mean, deviation;
   if (!values.empty())

@@ -19,7 +19,8 @@ inline metrics_row with_earlier_metrics(metrics_row row,
 
 /// Updates `last`, the row that holds a node's final metrics, with the node's
 /// newest `row`.
-/// A second row of the same step keeps the training metrics of the first.
+/// A second row of the same step has seen no new batches, so it keeps the
+/// training metrics of the first.
 /// @param has_model false for a launched program, whose model the runtime does
 ///   not see
 inline void update_last_row(metrics_row& last, const metrics_row& row,

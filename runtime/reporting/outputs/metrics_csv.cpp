@@ -1,4 +1,6 @@
 // Writes metrics.csv incrementally, with one row per node and evaluation.
+// `virtual_time` is the run's own time, on either clock. `on_row_` passes each
+// written row to the user's Python callbacks, which may then end the run.
 
 #include "runtime/reporting/outputs/metrics_csv.hpp"
 

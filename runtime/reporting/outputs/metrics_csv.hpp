@@ -14,7 +14,8 @@ namespace caps {
 
 /// Writes metrics.csv incrementally, with one row per node and evaluation.
 /// Times are in seconds and accuracies in [0, 1]; unmeasured values are empty
-/// fields. A new metric gets its columns when it is first reported.
+/// fields. A new metric gets its columns when it is first reported, which
+/// rewrites the file.
 class metrics_csv final : public run_observer {
 public:
   /// Receives each written row as text by column; fields may be empty.

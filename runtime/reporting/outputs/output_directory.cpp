@@ -189,6 +189,8 @@ output_directory::~output_directory() {
     trim();
 }
 
+/// Lists files in the manifest before they are written, so that a killed
+/// command leaves no unlisted results. `trim` drops those never written.
 void output_directory::claim(const std::vector<std::string>& names) {
   std::vector<std::string> fresh;
   for (const auto& name : names) {

@@ -49,11 +49,12 @@ public:
   /// Commits the new results and deletes the earlier ones.
   void commit() noexcept;
 
-  /// Like `commit`, but for new results that are still incomplete. An earlier
-  /// file in `names` that has no replacement yet is carried over: it stays in
-  /// the directory until `drop_carried`. Syncs the directory to disk before it
-  /// deletes the backup.
-  /// On failure, prints an error, keeps the backup and returns false.
+  /// Like `commit`, but for a run in progress. A resumed run lists the files
+  /// that it writes only at its end, such as its weights. An earlier file in
+  /// `names` that has no replacement yet is carried over: it stays in the
+  /// directory until `drop_carried`. Syncs the directory to disk before it
+  /// deletes the backup. On failure, prints an error, keeps the backup and
+  /// returns false.
   bool commit_carrying(const std::vector<std::string>& names) noexcept;
 
   /// Removes carried-over files that were not replaced.

@@ -21,7 +21,9 @@ struct run_plan;
 class privacy_report final : public run_observer {
 public:
   /// Starts the accountant. The references must outlive this object.
-  /// @param has_remote_hosts whether ledgers may be on other machines
+  /// @param has_remote_hosts whether ledgers, the files in which nodes count
+  ///   their noisy steps, may be on other machines. Otherwise the steps of a
+  ///   node without a final report are read from its ledger.
   /// @pre `plan.training.privacy` is set
   privacy_report(const run_plan& plan, bool has_remote_hosts,
                  run_observer& next);

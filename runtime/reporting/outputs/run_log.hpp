@@ -18,7 +18,7 @@ std::shared_ptr<spdlog::logger> open_log(const std::filesystem::path& file,
                                          const std::string& level);
 
 /// Adds an observer to `all` that writes a run's progress, warnings and outcome
-/// to `log`.
+/// to `log`. `unit` is what the positions of its evaluations count.
 void add_run_log(observers& all, const std::shared_ptr<spdlog::logger>& log,
                  progress_unit unit);
 

@@ -1,7 +1,7 @@
-// Estimates the time, steps and traffic of a long run from a few short ones,
-// whose lengths are `plan.lengths`, in ascending order. It extends the straight
-// line through the shortest and the longest, so that the fixed costs of
-// starting and ending count only once.
+// Estimates the time, steps and traffic of a long run from a few short ones of
+// the same scenario, whose lengths are `plan.lengths`, in ascending order. It
+// extends the straight line through the shortest and the longest, so that the
+// fixed costs of starting and ending count only once.
 
 #include "runtime/reporting/outputs/run_totals.hpp"
 

@@ -19,7 +19,8 @@ struct run_totals {
   double bytes_between_sites = 0;
 };
 
-/// The totals of a long run, as estimated from short runs.
+/// The totals of a long run, as estimated from short runs. This extrapolates
+/// only the run's length, not the size of its model.
 struct extrapolated_totals {
   run_totals totals;
   /// The time if the rest of the run had the pace of the fastest, or of the

@@ -5,7 +5,8 @@
 
 namespace caps {
 
-/// Sample statistics of one metric across runs.
+/// Sample statistics of one metric across runs, such as the seeds of a scenario
+/// in `caps_runtime compare`. It is unrelated to the samples of a dataset.
 class sample {
 public:
   void add(double x) { values_.push_back(x); }

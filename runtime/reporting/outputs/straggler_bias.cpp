@@ -1,6 +1,8 @@
 // Detects that a parameter server's model lost accuracy while late workers
 // finished alone. On non-IID data, their last updates pull the model toward
-// their own data. Ids from `workers_` on are servers.
+// their own data. The check runs on the real clock, where planning cannot know
+// the hosts' speeds. Its warning marks the finished run as degraded. Ids from
+// `workers_` on are servers.
 
 #include "runtime/reporting/outputs/straggler_bias.hpp"
 

@@ -10,7 +10,8 @@ namespace caps {
 
 /// Detects that a parameter server's model lost accuracy while late workers
 /// finished alone. On non-IID data, their last updates pull the model toward
-/// their own shards.
+/// their own shards. It corrects nothing: at the end of a run on the real
+/// clock, `status_tracker` reports the warning and marks the run as degraded.
 class straggler_bias {
 public:
   /// @param workers number of workers; nodes with higher IDs are servers

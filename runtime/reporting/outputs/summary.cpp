@@ -112,6 +112,8 @@ json_object count_json(double count) {
   return count < 0x1p63 ? json_object(std::llround(count)) : json_object(count);
 }
 
+/// Replaces the totals by those of the full run, of which only short runs were
+/// simulated. The estimate extends the run's length, not the model's size.
 void add_extrapolation(json_object& out, const extrapolated_totals& estimate) {
   out["steps"] = count_json(estimate.totals.steps);
   out["bytes_sent"] = count_json(estimate.totals.bytes);

@@ -1,7 +1,7 @@
-// Measures how well a run uses its devices and the links between its sites. A
-// site is a group of hosts behind one link, such as a data center. If a long
-// run is extrapolated, the observed run is the shortest of several, and
-// `longer_runs_` has the totals of the others.
+// Measures how well a run uses its devices and the links between its sites, for
+// the console and summary.json. A site is a group of hosts behind one link,
+// such as a data center. If a long run is extrapolated, the observed run is the
+// shortest of several, and `longer_runs_` has the totals of the others.
 
 #include "runtime/reporting/outputs/throughput.hpp"
 

@@ -1,4 +1,6 @@
-// Reads a run's CSV file row by row, with columns accessed by name.
+// Reads a run's CSV file row by row, with columns accessed by name, for reports
+// and landscapes. A column that the file lacks reads as empty or 0, unless it
+// is `required`.
 
 #include "runtime/reporting/report/csv_reader.hpp"
 

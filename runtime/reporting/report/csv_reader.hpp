@@ -26,7 +26,8 @@ public:
   std::vector<std::string> columns() const;
 
   /// Advances to the next row. Returns false after the last newline-terminated
-  /// row.
+  /// row. An unterminated one may be incomplete, because the run is still
+  /// writing it or was killed.
   bool next();
 
   /// Returns a field of the current row; empty if the column is missing.

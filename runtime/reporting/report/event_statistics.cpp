@@ -113,6 +113,8 @@ std::vector<step_loss> step_losses(recording_file& file) {
   return result;
 }
 
+/// Returns each training node's total idle time up to each evaluation. The
+/// column `sent` of a `gradient_ready` event is the start of the computation.
 std::vector<idle_time> idle_times(recording_file& file,
                                   const finished_run& run) {
   // Assign each computation to the evaluation interval in which it ended.

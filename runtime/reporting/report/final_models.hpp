@@ -26,12 +26,14 @@ struct final_model {
 /// recording. Skips nodes that have none.
 /// @throws data_error if a file is corrupt or a snapshot belongs to another
 ///   model
-/// @throws input_error if a checkpoint belongs to another model
+/// @throws input_error if a checkpoint belongs to another model, or if the
+///   server lacks tensors that its workers never share
 std::vector<final_model> read_final_models(const run_plan& plan,
                                            const run_reader& reader);
 
 /// Like `read_final_models`, but loads the workers' personal models if those
-/// are the run's result.
+/// are the run's result. They are meant to differ from worker to worker, and
+/// only a run directory has them.
 std::vector<final_model> read_result_models(const run_plan& plan,
                                             const run_reader& reader);
 

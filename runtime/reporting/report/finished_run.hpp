@@ -82,7 +82,7 @@ struct finished_run {
   /// bytes_between_sites, as far as summary.json has them.
   std::map<std::string, double> throughput;
   /// The virtual_seconds and bytes_sent of summary.json, if they are
-  /// extrapolated beyond the rows.
+  /// extrapolated from short runs to the full length. Otherwise empty.
   std::map<std::string, double> extrapolated;
   /// The differential privacy guarantee, if it was computed.
   std::optional<double> epsilon;

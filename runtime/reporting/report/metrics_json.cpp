@@ -71,6 +71,9 @@ json_object final_json(const finished_run& run, const final_metrics& results) {
     {"bytes_sent", results.bytes_sent},
     {unit_plural(run.unit), results.length},
     {"virtual_seconds", json_real(results.seconds)}};
+  // A long run may be shortened, and its totals extrapolated to the full
+  // length. Only then is `extrapolated` set, and its totals replace the
+  // measured ones.
   for (const auto& [key, value] : run.extrapolated)
     result[key] = value;
   if (!run.extrapolated.empty() && run.length > 0)
@@ -213,6 +216,7 @@ json_object roles_json(const node_roles& roles) {
 
 } // namespace
 
+/// JSON has no NaN or infinity, so these become {"$real": "nan"} and the like.
 json_object json_real(const std::optional<double>& value) {
   if (!value || std::isfinite(*value))
     return json_number(value);

@@ -319,6 +319,7 @@ exit_code print_report_data(const report_data_options& options,
   return exit_code::success;
 }
 
+/// For the report that a run writes when it ends, whose plan still exists.
 json_object report_data(const report_data_options& options,
                         const run_plan& plan, setup_phase& progress) {
   return run_analyzer{options, progress}.finish(&plan);

@@ -1,4 +1,6 @@
-// The communication graph of a run, as shown in its report.
+// The communication graph of a run, as shown in its report. It comes from the
+// rebuilt plan. If that fails, the edges come from the recording or the run's
+// results instead, without mixing weights.
 
 #include "runtime/reporting/report/run_graph.hpp"
 

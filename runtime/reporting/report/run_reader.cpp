@@ -197,6 +197,8 @@ void read_summary(const fs::path& folder, finished_run& to) {
        {"compute_utilization", "tokens_per_second", "bytes_between_sites"})
     if (auto value = saved->number(key))
       to.throughput[key] = *value;
+  // Only a long run that was replaced by a few short ones has this key. Its
+  // summary has the totals of the full length, unlike its other files.
   if (saved->number("extrapolated_seconds_min"))
     for (auto key : {"virtual_seconds", "bytes_sent"})
       to.extrapolated[key] = saved->number(key).value_or(0);

@@ -1,5 +1,6 @@
 // Reads a parameter or buffer snapshot as a 1-D CPU tensor of the recorded
-// dtype.
+// dtype, for the final models of a report and the trajectories of a loss
+// landscape. `id` is a row of the recording's `snapshot` table.
 
 #include "runtime/reporting/report/snapshot_vector.hpp"
 

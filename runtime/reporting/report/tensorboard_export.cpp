@@ -1,4 +1,6 @@
-// Converts the results of earlier runs to TensorBoard event files.
+// Converts the results of earlier runs to TensorBoard event files, for
+// `caps_runtime report --tensorboard`. A run that writes such files itself uses
+// only `staleness_in`, after it has ended.
 
 #include "runtime/reporting/report/tensorboard_export.hpp"
 

@@ -31,7 +31,8 @@ struct tensorboard_export_options : common_options {
 exit_code export_tensorboard(const tensorboard_export_options& options);
 
 /// Returns the staleness histogram (message count by staleness) of the run in
-/// `folder`; empty if staleness was not measured.
+/// `folder`; empty if staleness was not measured. A run with live TensorBoard
+/// output also calls this, to add the histogram to its own event files.
 /// @throws data_error if the results are corrupt
 std::map<int64_t, int64_t> staleness_in(const std::filesystem::path& folder);
 

@@ -48,6 +48,7 @@ public:
   int64_t position() const noexcept { return position_; }
 
 private:
+  /// Gives the time of the evaluation's latest row.
   cut_times<double> cuts_;
   int64_t step_ = 0;
   bool trains_ = false;

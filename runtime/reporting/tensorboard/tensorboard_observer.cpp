@@ -52,6 +52,8 @@ void tensorboard_observer::notify(const run_event& event) {
     [&](const run_end& end) {
       if (!events_)
         return;
+      // Only the first call has an effect, so this one is for a run without
+      // test metrics.
       events_->describe_columns({});
       events_->write_means();
       events_->end(end.code == exit_code::success, unix_time_seconds());

@@ -1,6 +1,6 @@
 // Explains the time of a run by experiment: simulates it again with one class
 // of resources improved at a time, as in causal profiling (Curtsinger and
-// Berger, "Coz", 2015).
+// Berger, "Coz", 2015). The report of a finished run lists the savings.
 
 #include "runtime/reporting/timing/speedups.hpp"
 
@@ -108,6 +108,7 @@ void rethrow_interruption(const error& e) {
 }
 
 /// Whether one of the `parts` of `combined` saves about as much on its own.
+/// The parts are the names of the single improvements that it combines.
 bool is_redundant(const speedup& combined,
                   const std::vector<std::string>& parts,
                   const std::vector<speedup>& rows) {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-// Explains the time of a run by experiment: simulates it again with one class
-// of resources improved at a time, as in causal profiling (Curtsinger and
-// Berger, "Coz", 2015).
+// Explains the time of a finished run by experiment, for its report: simulates
+// it again with one class of resources improved at a time, as in causal
+// profiling (Curtsinger and Berger, "Coz", 2015).
 
 namespace caps {
 

@@ -10,7 +10,8 @@
 
 namespace caps {
 
-/// The time of each node and the load of each link in a recorded run.
+/// The time of each node and the load of each link in a recorded run. The
+/// report and the viewer show it to explain where a run's time went.
 struct time_breakdown {
   /// How each node spent its time, indexed by node id; empty if the recording
   /// has no events.

@@ -1,7 +1,8 @@
 // Simulates a run again only to measure its duration, for the time savings in a
-// report. `for_timing` strips evaluation and early stopping from the plan.
-// Unless the protocol's timing depends on the values of gradients, it also
-// replaces the model by a stub that computes none (`is_timing_only`).
+// report and for calibration. `for_timing` strips evaluation and early stopping
+// from the plan. Unless the protocol's timing depends on the values of
+// gradients, it also replaces the model by a stub that computes none
+// (`is_timing_only`).
 
 #include "runtime/reporting/timing/timing_run.hpp"
 

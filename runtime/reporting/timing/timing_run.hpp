@@ -1,5 +1,5 @@
 // Simulates a run again only to measure its duration, for the time savings in a
-// report.
+// report and for calibration.
 
 #pragma once
 

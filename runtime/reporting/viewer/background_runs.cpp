@@ -1,6 +1,7 @@
 // Manages the runs started from the viewer, forks and the demo of the guided
 // tour, each in a child process. `begin` returns as soon as the new recording
-// is readable, so that the page can follow the run live.
+// is readable, so that the page can follow the run live. Only for the tour does
+// it wait until the run has ended.
 
 #include "runtime/reporting/viewer/background_runs.hpp"
 

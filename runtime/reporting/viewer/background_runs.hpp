@@ -11,7 +11,8 @@
 
 namespace caps {
 
-/// Manages the runs started from the viewer, each in a child process.
+/// Manages the runs started from the viewer (forks and the demo run of the
+/// tour), each in a child process.
 class background_runs {
 public:
   /// Shuts down unfinished runs gracefully.

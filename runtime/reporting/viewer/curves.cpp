@@ -1,4 +1,5 @@
 // Reads, caches and downsamples the data for the browser viewer's line charts.
+// NaN means "no value", so infinity stands for every non-finite value.
 
 #include "runtime/reporting/viewer/curves.hpp"
 
@@ -131,6 +132,7 @@ void curves::use_history(std::shared_ptr<const state_history> history) {
   history_ = std::move(history);
 }
 
+/// Call when more of the recording has been loaded.
 void curves::follow() {
   cache_.clear();
   std::erase_if(absent_fields_, [&](const std::string& name) {

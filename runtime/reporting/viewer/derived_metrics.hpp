@@ -1,4 +1,5 @@
 // Metrics that the viewer computes from a recording's events and snapshots.
+// They are computed in memory when a chart first asks for them.
 
 #pragma once
 

@@ -1,5 +1,6 @@
 // Embeds the viewer's page in the executable, so that serving it needs no
-// installed files.
+// installed files. The build sets `CAPS_PAGE` to ui/page, which holds the
+// bundle made from ui/src.
 
 #include "runtime/reporting/viewer/embedded_assets.hpp"
 

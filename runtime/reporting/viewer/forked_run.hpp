@@ -9,8 +9,9 @@
 
 namespace caps {
 
-/// Forks a recording in the background after event `after`, with new settings,
-/// and returns the path of the new recording. Throws like
+/// Starts a fork for the viewer: a new run, in a child process, that repeats a
+/// recording up to event `after` and then continues with `settings`. Returns
+/// the path of the new recording as soon as it is readable. Throws like
 /// `background_runs::begin`.
 /// @param plugins the `--plugin` and `--trust` arguments to forward
 std::filesystem::path begin_fork(background_runs& runs,

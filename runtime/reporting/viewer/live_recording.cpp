@@ -1,7 +1,8 @@
 // Lets the viewer follow a recording that may still be growing. In a
 // multi-process run, each process records its own file (a part). The viewer
 // then reads the part of the head, which has the metrics, until the merged
-// recording appears at `path_`. `written_here_` means that this process is the
+// recording appears at `path_`. `lock_probe_` detects a writer in another
+// process by its file lock. `written_here_` means that this process is the
 // writer, whose lock the probe cannot see.
 
 #include "runtime/reporting/viewer/live_recording.hpp"

@@ -10,10 +10,10 @@
 
 namespace caps {
 
-/// Follows a recording that may still be growing. When the run ends, closes the
-/// file briefly so that the writer can finalize it. In a multi-process run,
-/// reads the head's part (metrics only) until the merged recording replaces
-/// it.
+/// Lets the viewer follow a recording that may still be growing. When the run
+/// ends, closes the file briefly so that the writer can finalize it. In a
+/// multi-process run, reads the head's part (metrics only) until the merged
+/// recording replaces it.
 class live_recording {
 public:
   /// The change since the previous poll.
@@ -27,7 +27,8 @@ public:
 
   /// Opens the recording. Throws like `recording_file`.
   /// @param canceled aborts long operations when set
-  /// @param written_here whether this process is the writer
+  /// @param written_here whether this process is the writer. Another process is
+  ///   recognized by its file lock, but a process cannot see its own.
   live_recording(std::filesystem::path path, const std::atomic<bool>& canceled,
                  bool written_here);
 

@@ -20,9 +20,9 @@ struct time_window {
   int64_t to = 0;
 };
 
-/// Computes the JSON data for the viewer's timeline, graph and charts,
-/// downsampled to screen resolution. See ui/src/api.ts for
-/// the fields.
+/// Computes the JSON data for the viewer's timeline, graph and charts from a
+/// recording, downsampled to screen resolution. See ui/src/api.ts for the
+/// fields.
 class run_panels {
 public:
   /// Reads nothing yet. `file` must outlive this object.
@@ -40,7 +40,7 @@ public:
   int64_t pace() const;
 
   /// Returns the time in nanoseconds at which the first few steps, or federated
-  /// rounds, have ended.
+  /// rounds, have ended. This and `pace` set the viewer's initial time window.
   int64_t opening() const;
 
   /// Returns the nodes whose computations take much longer than the median

@@ -97,6 +97,7 @@ bool viewed_run::refresh_debugger() {
   if (polled != live_recording::poll_result::unchanged) {
     // The debugger's caches refer to the old file contents.
     reset_debugger();
+    // Marks and breakpoints survive only if the file has merely grown.
     if (polled == live_recording::poll_result::appended) {
       debugger_->commands.marks() = std::move(marks);
       debugger_->commands.breakpoints() = std::move(breakpoints);

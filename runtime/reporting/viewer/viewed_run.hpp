@@ -24,7 +24,9 @@ public:
   /// Opens the recording. Throws like `recording_file`.
   /// @param helpers must outlive this object
   /// @param canceled aborts long operations when set
-  /// @param written_here whether this process is the writer
+  /// @param time_limit applies to each debugger command
+  /// @param written_here whether this process is the writer, whose lock would
+  ///   otherwise show that the recording is live
   viewed_run(const std::filesystem::path& path, const viewer_hooks& helpers,
              const std::atomic<bool>& canceled,
              std::chrono::nanoseconds time_limit, bool written_here = false);

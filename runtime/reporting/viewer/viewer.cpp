@@ -1,4 +1,6 @@
-// Starts the browser viewer for a recording or a live run.
+// Starts the browser viewer for a recording or a live run. `serve_viewer`
+// implements `caps_runtime viewer`. A run that shows itself while it trains
+// starts that command as a child process, a `viewer_process`.
 
 #include "runtime/reporting/viewer/viewer.hpp"
 

@@ -303,6 +303,7 @@ json layers_endpoint(viewer_api& api, const fields& in) {
   return layers_of(own, other ? &*other : nullptr, in.text("layer"));
 }
 
+/// Lists the fields of the protocol's own state that the charts can plot.
 json states_endpoint(viewer_api& api, const fields& in) {
   auto history = run_of(api, in).load_history();
   auto norms = json::array();

@@ -25,7 +25,8 @@ class viewer_api {
 public:
   struct options {
     std::vector<std::filesystem::path> recordings;
-    /// The recordings that this process is writing.
+    /// The recordings that this process is writing. The viewer recognizes a
+    /// live recording by its writer's lock, but cannot see its own locks.
     std::set<std::filesystem::path> written_here{};
     viewer_hooks helpers{};
     /// Time limit per debugger command.

@@ -15,7 +15,8 @@
 namespace caps {
 
 /// Callbacks for the viewer features that need the training runtime. Each may
-/// be empty, and throws `input_error` for errors that the user can fix.
+/// be empty, which turns its feature off. Each throws `input_error` for errors
+/// that the user can fix.
 struct viewer_hooks {
   /// Provides exact node states at any event by re-execution. The result must
   /// not outlive the recording.
@@ -32,7 +33,7 @@ struct viewer_hooks {
   std::function<std::filesystem::path()> tour{};
 
   /// Returns the model's predictions on a few test samples, given parameters
-  /// and buffers. See ui/src/api.ts for the fields.
+  /// and buffers (null if none are recorded). See ui/src/api.ts for the fields.
   std::function<nlohmann::ordered_json(recording_file&, const node_state&,
                                        const node_state*)>
     predict{};

@@ -74,7 +74,9 @@ http_response asset_response(const http_request& request,
 
 /// One I/O thread accepts and authenticates requests. Three further threads
 /// answer them (see `viewer_api::thread`), so that a slow debugger command or
-/// fork does not block the charts.
+/// fork does not block the charts. The indexer loads events and serves the
+/// charts, the debugger inspects states, and the launcher starts forks and the
+/// tour's run.
 class web_server::state {
 public:
   state(viewer_api::options options, uint16_t port)

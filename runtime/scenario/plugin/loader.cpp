@@ -145,7 +145,8 @@ const plugin_entry& load(const std::filesystem::path& file) {
   return *reinterpret_cast<const plugin_entry* (*)()>(symbol)();
 }
 
-/// Adds the protocols that `to` lacks, marked with the name of their plugin.
+/// Adds the protocols that `to` lacks, marked with the name of their plugin so
+/// that a crash report can name it.
 void add_plugin_protocols(const registry<protocol_factory>& all,
                           const std::string& file_name,
                           registry<protocol_factory>& to) {

@@ -6,7 +6,8 @@
 
 namespace caps {
 
-/// Loads a plugin and returns `registry` extended with its components. The
+/// Loads a plugin, a shared library that `--plugin` or a scenario names, and
+/// returns `registry` extended with its components, such as protocols. The
 /// plugin is never unloaded. Loading it again has no effect.
 /// @throws input_error if the file is unreadable, is not a plugin, has an
 ///   incompatible ABI or unresolved symbols, or fails to register its

@@ -1,7 +1,8 @@
 #pragma once
 
 // The random graphs that `topology.kind` can select. They draw from a seeded
-// stream, so the same scenario always gets the same graph.
+// stream, so the same scenario always gets the same graph. Each is resampled
+// until it is connected.
 
 #include "runtime/scenario/topology/graph.hpp"
 
@@ -9,7 +10,7 @@
 
 namespace caps {
 
-/// An Erdos-Renyi graph G(n, p), resampled until it is connected.
+/// An Erdos-Renyi graph G(n, p).
 std::unique_ptr<topology_factory> erdos_renyi();
 
 /// A connected random graph in which all nodes have the same degree.

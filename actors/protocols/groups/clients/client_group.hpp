@@ -167,9 +167,10 @@ private:
   int64_t late_clients_ = 0;
   std::map<int64_t, pending_gather> pending_;
   /// For each client, the number of the last request that it has answered in
-  /// time with an upload.
+  /// time with an upload. The next request carries it, so that the client can
+  /// undo the state of a round that missed its deadline.
   std::map<int64_t, int64_t> accepted_;
-  /// The last results of `mean`, if the rule needs them.
+  /// The last results of `mean`, from which centered clipping starts.
   named_values centers_;
   bool has_started_ = false;
   /// Caches `weight` by node id until the next view.

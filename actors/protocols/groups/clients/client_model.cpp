@@ -159,6 +159,8 @@ void client_model::upload(const event& done, named_values values) {
          privacy_permit{});
 }
 
+/// Answers with values that the server does not aggregate as an upload: no
+/// statistics, buffers, compression or noise are added.
 void client_model::reply(const event& done, named_values values) {
   require_own_fields(values);
   answer(done, std::move(values), "reply", std::nullopt);

@@ -25,8 +25,8 @@ server_requirements federated_factory::servers() const {
   auto own = traits();
   auto concurrency = common_.concurrency * std::max<int64_t>(1, common_.sites);
   return {.servers = 1,
-          .shared_steps = true,
-          .workers_update = true,
+          .shared_steps = true,   // the run ends with the server's last round
+          .workers_update = true, // the clients apply [optimizer]
           .rounds = federated_rounds{
             .concurrency = concurrency,
             .uploads = own.asynchronous ? common_.buffer_size : concurrency,
@@ -43,6 +43,8 @@ std::optional<double> federated_factory::outer_optimizer_vectors() const {
   return optimizer_vectors_of(common_.outer);
 }
 
+/// Lists the scenario keys that have no effect, so that planning can warn of
+/// them. `consensus` stands for `evaluation.rounds`.
 used_settings federated_factory::uses(const exchange_plan&) const {
   return {.topology = false,
           .mixing = false,

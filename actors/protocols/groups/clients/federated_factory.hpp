@@ -9,8 +9,8 @@ namespace caps {
 
 /// Base class for the factory of a federated protocol, whose roles use
 /// `client_group` and `client_model`. It has the common options, and derives
-/// the run's setup, cost and checks from them. A subclass implements `make`;
-/// see `tier_of`.
+/// the run's setup, cost and checks from them. A subclass implements `make`,
+/// which asks `tier_of` whether a node is a client, a site or the server.
 class federated_factory : public protocol_factory {
 public:
   /// @param name the value of `protocol.name`; errors quote it
@@ -33,6 +33,7 @@ public:
     return common_.compression.traits();
   }
 
+  /// Planning calls this for client-level privacy.
   void weight_uniformly() final { common_.weighting = "uniform"; }
 
   void describe(option_visitor& visitor) override;

@@ -29,7 +29,8 @@ struct hierarchy {
 
   node_id server() const noexcept { return static_cast<node_id>(clients); }
 
-  /// Returns the node that calls a client or a site.
+  /// Returns the site or server that starts the rounds of a client or a site,
+  /// and receives its uploads.
   node_id parent_of(int64_t node) const noexcept {
     return sites == 0 || node >= clients
              ? server()

@@ -21,10 +21,11 @@ inline const char* upload_kind(tier sender) {
   return sender == tier::site ? "site_upload" : "upload";
 }
 
+/// Checks the fields that a protocol wants to send.
 /// @throws error if the name of a field starts with '@'
 void require_own_fields(const named_values& values);
 
-/// Returns the fields whose names do not start with '@'.
+/// Returns the protocol's own fields: those whose names do not start with '@'.
 named_values own_fields(named_values values);
 
 /// Adds the node's averaged buffers, if its model has any.

@@ -124,6 +124,8 @@ void neighbor_group::send(int64_t schedule_step,
                             options_.kind, sent_step_));
   if (options_.corrects_buffers && node_.averages_buffers())
     sent_buffers_ = node_.parameters().buffers().read();
+  // A node that has joined in the middle of a round neither sends nor waits
+  // until it has reached the others' step.
   if (owner_.is_catching_up())
     return;
   const auto& plan = node_.communication();

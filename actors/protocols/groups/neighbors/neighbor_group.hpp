@@ -180,7 +180,7 @@ public:
   void mix_buffers(const buffer_mixer& mix);
 
   /// Whether the node has a compressor and neighbors, but has compressed
-  /// nothing.
+  /// nothing. A Python protocol then warns at the end of the run.
   bool is_codec_unused() const noexcept {
     return codec_ && !only_tag_ && !node_.out_neighbors().empty();
   }

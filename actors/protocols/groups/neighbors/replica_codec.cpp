@@ -2,7 +2,10 @@
 // keeps a replica of them, and a message carries only the compressed difference
 // (delta) to it. A stream is the numbered sequence of messages to one neighbor,
 // or to all if it is shared. After a lost delta, the receiver requests a full
-// copy.
+// copy. That request takes the place of its own next delta to the sender.
+//
+// `options_.delivers` selects what the protocol then sees in a message: the
+// replica itself, a `corrected` vector for mixing, or nothing.
 
 #include "actors/protocols/groups/neighbors/replica_codec.hpp"
 

@@ -1,7 +1,8 @@
 // Failure detector for a neighbor that the node does not wait for. Silence is
 // counted in the node's own exchanges. It is overdue at `tolerance` times the
 // longest earlier silence, so a steadily slow neighbor raises no suspicion. The
-// pace is known after two messages.
+// pace is known after two messages. The node leaves a `suspected` neighbor out
+// of its updates, and declares a `failed` one lost.
 
 #include "actors/protocols/groups/neighbors/silence_detector.hpp"
 

@@ -1,7 +1,8 @@
 // Detects a neighbor that responds but has stopped training. In `async` mode,
 // such a node keeps answering with the parameters of the same step, and
 // averaging with them would pull its neighbors back. Its pace is the number of
-// messages that it has recently sent per step.
+// messages that it has recently sent per step. `neighbor_group` has one
+// detector per edge, and excludes a stalled neighbor from its updates.
 
 #include "actors/protocols/groups/neighbors/stall_detector.hpp"
 

@@ -18,7 +18,8 @@ public:
   using duration = std::chrono::nanoseconds;
 
   /// Records a message that the neighbor sent after `step` steps. Returns
-  /// whether the neighbor is stalled.
+  /// whether the neighbor is stalled. `neighbor_group` then drops the message,
+  /// and excludes the neighbor from its updates.
   bool record_message(int64_t step, duration now) noexcept;
 
   void visit_state(state_visitor& visitor);

@@ -113,6 +113,8 @@ void bucketed_allreduce::start_early_bucket() {
     timer_ = owner_.after(ready - now, "ring.bucket");
     return;
   }
+  // On the virtual clock, the real gradient is available before its simulated
+  // computation ends.
   auto gradient = owner_.node().pending_gradient();
   if (!gradient)
     return;

@@ -44,6 +44,7 @@ private:
   void reduce(allreduce_term bucket);
   void start_next_bucket();
   void start_early_bucket();
+  /// @param missing the tensors for which no node has a gradient
   void finish_bucket(at::Tensor mean, tensor_mask missing);
 
   role_base& owner_;

@@ -2,7 +2,8 @@
 // 2021). Each node owns one chunk of the vector. It gets that chunk directly
 // from all nodes, and sends them the mean, so the all-reduce takes two hops.
 // `missing_` ends as the set of parameter tensors that have a gradient on no
-// node.
+// node. A node abstains if it has joined during the operation, and so has
+// nothing to contribute.
 
 #include "actors/protocols/groups/ring/butterfly_reducer.hpp"
 
@@ -53,7 +54,7 @@ void butterfly_reducer::start(allreduce_term term) {
 }
 
 void butterfly_reducer::reduce(const event& terms) {
-  listener_.on_sum();
+  listener_.on_sum(); // all nodes have started, so the last result can be freed
   auto place = chunk_of(owner_.node().id());
   const auto& layout = owner_.node().parameters().layout();
   // Sum all nodes' versions of this chunk. Abstaining nodes have sent zeros, so

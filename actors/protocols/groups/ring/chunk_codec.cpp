@@ -96,6 +96,8 @@ at::Tensor chunk_codec::take_error() {
 
 // -- values -------------------------------------------------------------------
 
+/// Whether a chunk is sent at reduced precision. Chunks within a site never
+/// are.
 bool chunk_codec::rounds(const chunk_place& place) const {
   return place.may_round && (quantizes() || options_.allreduce.rounds());
 }

@@ -4,7 +4,8 @@
 // quantity (a fragment of the parameters, or the vector for one handler) has
 // its own error feedback. `count_passes` and `count_compression` charge
 // simulated time, and `growth` scales the traffic to that of a simulated larger
-// model.
+// model. The `appended` elements at the end of a term, such as the model's
+// buffers, are never compressed.
 
 #include "actors/protocols/groups/ring/compressed_allreduce.hpp"
 

@@ -69,7 +69,8 @@ element_range ring_allreduce::range_in(int64_t numel, int64_t hops) const {
   // Adding 2n keeps the dividend positive in all hops.
   auto hop = hop_ + hops;
   auto index = (position_.rank + 2 * position_.size - hop) % position_.size;
-  // Multiplying first spreads the remainder evenly over the chunks.
+  // Multiplying first spreads the remainder evenly over the chunks. If the ring
+  // has more nodes than `chunks_`, the remaining chunks are empty.
   auto begin_of
     = [&](int64_t i) { return numel * std::min(i, chunks_) / chunks_; };
   return {begin_of(index), begin_of(index + 1) - begin_of(index)};

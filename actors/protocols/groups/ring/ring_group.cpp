@@ -4,6 +4,10 @@
 // membership change (a new view), the pending operation is completed or
 // repeated. A node that has copied it from another node abstains: it
 // contributes nothing, but gets the result.
+//
+// A tensor is "missing" if it has no gradient, such as an unused layer. A
+// center is the previous result, which centered clipping needs. State that is
+// `never_copied` is in snapshots, but is not sent to a joining node.
 
 #include "actors/protocols/groups/ring/ring_group.hpp"
 

@@ -12,6 +12,7 @@
 
 namespace caps {
 
+/// Lets the count and the model's buffers travel in the same all-reduce.
 void ring_operation::append(const at::Tensor& values) {
   own.set({ring_term_field, at::cat({own[ring_term_field], values})});
   numel += values.numel();

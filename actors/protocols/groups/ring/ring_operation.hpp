@@ -38,6 +38,8 @@ struct ring_operation {
   /// The step in which it began, unless it did so during a computation.
   std::optional<int64_t> step{};
 
+  /// Whether this is the empty operation that ends training under elastic
+  /// membership.
   bool is_barrier() const { return id.use == collective_id::type::barrier; }
 
   /// Whether this node has copied the operation from another, such as on

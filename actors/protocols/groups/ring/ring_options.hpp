@@ -44,6 +44,7 @@ struct allreduce_options {
 
   bool is_butterfly() const { return collective == "butterfly"; }
 
+  /// Whether partial sums are rounded to a smaller format before they are sent.
   bool rounds() const { return dtype != "full"; }
 
   /// For `protocol_factory::ring`.

@@ -3,7 +3,8 @@
 // node lists itself first, and then its predecessors. A member is in phase if
 // its role has started or has copied another's pending operations. `terms` sums
 // the ring sizes of all operations that it has applied, so more terms mean a
-// newer model.
+// newer model. A member has `abstained` if it has copied its pending operation,
+// as on joining, and so has no input for it.
 
 #include "actors/protocols/groups/ring/ring_roster.hpp"
 
@@ -63,6 +64,7 @@ void ring_member::visit_state(state_visitor& visitor) {
   });
 }
 
+/// This node's distance from the member with the lowest id, which has rank 0.
 int64_t ring_roster::rank() const {
   return std::ranges::min_element(members, {}, &ring_member::id)
          - members.begin();
@@ -72,6 +74,8 @@ int64_t ring_roster::lowest_id() const {
   return members.at(static_cast<size_t>(rank())).id;
 }
 
+/// Whether all members are linked, so that they can exchange directly, as in a
+/// butterfly all-reduce. `edges` counts a member's out-neighbors.
 bool ring_roster::is_complete_graph() const {
   return size() > 2
          && std::ranges::count(members, size() - 1, &ring_member::edges)

@@ -12,7 +12,9 @@
 
 namespace caps {
 
-/// Options common to all parameter server protocols.
+/// Options common to all parameter server protocols. Most are keys of the
+/// scenario's [protocol] table. `servers_min`, `supports_compression`,
+/// `asynchronous` and `workers_update` are set by the protocol itself.
 struct parameter_server_options {
   /// Number of servers that the parameters are split across.
   int64_t servers = 1;
@@ -29,7 +31,8 @@ struct parameter_server_options {
   bool supports_compression = true;
   /// Whether each gradient is applied on arrival, without a barrier.
   bool asynchronous = false;
-  /// Whether workers take local steps between pushes.
+  /// Whether workers take local steps between pushes. They then apply the
+  /// scenario's optimizer, instead of the servers.
   bool workers_update = false;
   /// Asynchronous protocols only: whether workers share one step budget, so
   /// that faster workers take more steps.
@@ -84,7 +87,7 @@ memory_cost parameter_server_memory(const parameter_server_options& options,
                                     const node_setting& node,
                                     double server_vectors = 0);
 
-/// Sentinel version that marks the end of training.
+/// The parameter version with which a server replies once training has ended.
 constexpr auto final_version = std::numeric_limits<uint64_t>::max();
 
 } // namespace caps

@@ -1,7 +1,9 @@
 // Lets a worker pull parameters from the parameter servers and push updates to
 // them. Each server holds one slice of the parameters, whose version is that
 // server's step; `final_version` means that it has finished. A round is one
-// pull or push to all servers, whereas `push_to` addresses one.
+// pull or push to all servers, whereas `push_to` addresses one. The replies of
+// a round replace the worker's parameters, unless the protocol names a handler
+// `merge` that combines the two.
 
 #include "actors/protocols/groups/servers/server_group.hpp"
 

@@ -161,6 +161,7 @@ private:
   void continue_after(size_t index, named_values fields);
   void end_round();
   bool resume_training();
+  /// Gives a server that has restarted its last known parameters.
   void send_slice(const event& request);
   void visit_state(state_visitor& visitor);
 
@@ -170,8 +171,8 @@ private:
   std::vector<slice> slices_;
   std::vector<link> links_;
   round round_;
-  /// The missing tensors and the `gradient_ready::count` of this node's last
-  /// gradient.
+  /// The tensors without a gradient, and the `gradient_ready::count`, of this
+  /// node's last gradient computation.
   tensor_mask missing_;
   double count_ = 0;
   /// The lowest step at which the servers let this worker continue.

@@ -112,6 +112,7 @@ slice_codecs::slice_codecs(node_context& node,
     pushed_updates = std::make_unique<update_codec>(node, factory);
   if (options.compress_pulls)
     pulls = std::make_unique<parameter_codec>(node, factory, "parameters");
+  // Such a push can be decoded only after all earlier ones of its stream.
   pushes_are_deltas = pushed_parameters != nullptr || factory.sums_gradients();
 }
 

@@ -127,6 +127,8 @@ void worker_group::serve(event request) {
                  "the pushed buffers");
     from.buffers = *buffers;
   }
+  // Counters are buffers that are not averaged, such as BatchNorm's batch
+  // count.
   if (auto counters = fields.find(counters_field)) {
     require_like(*counters, node.parameters().counters(),
                  "the pushed counters");
@@ -147,7 +149,7 @@ void worker_group::serve(event request) {
 /// Decompresses a push. Returns false if it is a delta to earlier pushes that
 /// this server has lost in a restart.
 bool worker_group::decode(worker& from, message& push) {
-  if (push.values.contains("first")) {
+  if (push.values.contains("first")) { // the worker has begun its deltas anew
     codecs_.restart_pushes(from.id);
     from.has_stream = true;
   }
@@ -160,6 +162,7 @@ bool worker_group::decode(worker& from, message& push) {
 
 void worker_group::take_gradient_fields(worker& from, named_values& fields) {
   auto& node = owner_.node();
+  // `missing` marks the tensors for which the worker has no gradient.
   from.missing = missing_in(fields, node.parameters().layout());
   node.optimizer().missing_gradients(from.missing);
   if (options_.weights_by_count())

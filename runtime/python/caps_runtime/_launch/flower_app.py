@@ -1,4 +1,8 @@
-"""Loads a Flower app, and serializes its messages and state, for the server and the clients."""
+"""Loads a Flower app, and serializes its messages and state, for the server and the clients.
+
+Under `caps_runtime launch`, these run in Python subprocesses of the runtime. The runtime carries
+messages and state as byte tensors, and does not interpret them.
+"""
 
 from __future__ import annotations
 

@@ -125,6 +125,7 @@ class ClientAppRunner:
         )
 
     def _prepare(self, request: wire.RunClientApp) -> tuple[Any, Context]:
+        """Returns the ClientApp and its context. A script's ClientApp comes with each request."""
         settings = request.settings
         state = RecordDict() if request.state is None else decode_state(request.state)
         if request.client_app is None:

@@ -40,6 +40,7 @@ class Rounds:
         self.is_open, self._has_received, self._group = True, False, group
 
     def receive(self) -> None:
+        """Notes that the server has waited for its clients' replies."""
         self._has_received = True
 
     def close(self) -> None:

@@ -1,4 +1,8 @@
-"""Seeds, saves and restores the global random number generators of a launched program."""
+"""Seeds, saves and restores the global random number generators of a launched program.
+
+That is a script or Flower app under `caps_runtime launch`. It repeats exactly even if it sets no
+seed, because the launcher seeds these generators for each rank and for each call of a client.
+"""
 
 from __future__ import annotations
 

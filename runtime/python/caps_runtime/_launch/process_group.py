@@ -1,4 +1,8 @@
-"""A torch.distributed backend that replaces Gloo, NCCL and MPI with the simulated network."""
+"""A torch.distributed backend that replaces Gloo, NCCL and MPI with the simulated network.
+
+Each rank of a script under ``caps_runtime launch`` gets it in place of the backend that it asks
+for. A call also carries `step_flops`, only so that the runtime can warn of unequal steps.
+"""
 
 from __future__ import annotations
 

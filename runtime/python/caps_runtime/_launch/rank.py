@@ -57,6 +57,7 @@ def run_rank(node: Node) -> None:
     pending.finish_collectives()
     _warn_of_idle_rank(node, pending)
     node.meter.finish()
+    # Advance the simulated clock by the work that has not been charged yet.
     node.charge()
     node.exit(uncounted_steps=node.meter.steps - node.steps)
 

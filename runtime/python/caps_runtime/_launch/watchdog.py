@@ -62,6 +62,7 @@ class Watchdog:
             thread = self._scheduler.running
             # A thread that talks to the node is not stuck, and a single thread cannot starve
             # another.
+            # `activity` is odd during a send or receive.
             is_active = activity % 2 or activity != self._link.activity
             if is_active or not thread or not self._scheduler.is_concurrent:
                 silent, spins, self._loop_state = 0, 0, []

@@ -102,7 +102,7 @@ class PendingWork(Background):
     Attributes:
         is_waiting_in_cpp: Whether DDP will wait for each future as soon as it has got it.
         largest_training_tensor: The bytes of the largest tensor sent or received since the first
-            backward pass.
+            backward pass. If it is too small to be a model, the rank gets a warning.
     """
 
     def __init__(self, node: Node) -> None:
@@ -137,6 +137,7 @@ class PendingWork(Background):
             result.tensors.clear()
 
     def with_callbacks(self) -> list[int]:
+        """Returns the operations whose callbacks the calling thread may run while it is idle."""
         if self.node.meter.thread.is_in_backward:
             return []
         others = set(self.node.scheduler.threads) - {threading.current_thread()}

@@ -1,4 +1,7 @@
-"""Renders self-contained HTML pages that are also well-formed XML and use no scripts."""
+"""Renders the HTML pages of `caps_runtime report` and `study`.
+
+They are self-contained, are also well-formed XML, and use no scripts.
+"""
 
 from __future__ import annotations
 

@@ -22,7 +22,8 @@ _LINES_MAX = 12
 def protocol_charts(run: RunData, analysis: Analysis) -> list[LineChart]:
     """Return the charts for which the run has data."""
     names = {row["name"] for row in run.protocol_metrics}
-    # The waiting time has a chart of its own, and a launched script's calls have a table.
+    # The waiting time has a chart of its own, and a launched script's calls have a table. A
+    # server's version only counts its updates.
     names -= {"waiting_seconds", "server_version", *CALL_METRICS}
     charts = [
         _waiting_chart(run, analysis.idle_times),

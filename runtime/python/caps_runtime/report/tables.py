@@ -1,4 +1,9 @@
-"""Builds the tables of a report from the data of runs, for the HTML page and for export."""
+"""Builds the tables of a report from the data of runs, for the HTML page and for export.
+
+The runtime has already computed the metrics, so this module mostly selects and formats them.
+"Mean test" is the mean of the nodes' scores, whereas "mean model" is the score of their averaged
+model, or of the server's.
+"""
 
 from __future__ import annotations
 

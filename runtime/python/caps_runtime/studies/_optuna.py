@@ -1,6 +1,7 @@
 """Creates Optuna studies. Importing Optuna takes a second, so only searches import this.
 
 They are throwaway objects that draw the rows of a random search or decide on early stopping.
+Optuna runs no trials here. A caller that minimizes must negate its values.
 """
 
 from __future__ import annotations

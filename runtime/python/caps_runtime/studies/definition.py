@@ -30,7 +30,7 @@ class Line:
 
 @dataclass(frozen=True)
 class Published:
-    """The published results of a cell: scaled values, and the number of runs that diverged."""
+    """A paper's results for a cell, to compare with: scaled values, and how many runs diverged."""
 
     values: tuple[float, ...] = ()
     diverged: int = 0
@@ -187,5 +187,5 @@ def metric_of_field(field: str) -> str | None:
 
 
 def is_evaluated(field: str) -> bool:
-    """Return whether every evaluation measures a field of summary.json."""
+    """Return whether every evaluation measures a field of summary.json, as early stopping needs."""
     return field.startswith(_EVALUATED_PREFIXES)

@@ -1,7 +1,8 @@
 """Executes trials in processes of the runtime, several at a time.
 
 A trial is one run of a study. A `Schedule` says which trials are due, and may stop poor ones early.
-A position is a trial's progress in its unit, such as epoch 3.
+A position is a trial's progress in its unit, such as epoch 3. A trial `awaits_verdict` while early
+stopping cannot yet compare it, because other trials have not reached its position.
 """
 
 from __future__ import annotations

@@ -49,7 +49,11 @@ class Finished:
     is_interrupted: bool
 
     def failure(self) -> tuple[int, str]:
-        """Return the exit code and its reason. Divergence counts only if no trial completed."""
+        """Return the exit code and its reason. Divergence counts only if no trial completed.
+
+        A trial is selected unless `--only` excludes it. Its result is final if it has completed or
+        diverged; any other result is a failure.
+        """
         if self.is_interrupted:
             return INTERRUPTED, "interrupted"
         ended = {trial: trial.result for trial in self.trials if trial.is_selected and trial.result}

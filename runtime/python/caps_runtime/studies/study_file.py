@@ -1,6 +1,8 @@
 """Parses and validates the TOML file of a study, a sweep whose tables vary a base scenario.
 
-runtime/experiments/study/README.md lists the keys.
+runtime/experiments/study/README.md lists the keys. A `Line` is a name with scenario overrides. A
+cell combines those of its table, row and column, and runs once per seed and fold. The key
+``target`` is a score to reach, unrelated to a scenario's [target].
 """
 
 from __future__ import annotations

@@ -1,6 +1,8 @@
 """What a study prints: progress lines, the tables as Markdown, and JSON.
 
-A study is a sweep whose runs are called trials. In its tables, "NC" marks a run that diverged.
+A study is a sweep whose runs are called trials. In its tables, "NC" marks a run that diverged. A
+trial's `outcome` says how its process ended. Its `result` is the outcome to tabulate, which is None
+if early stopping ended it at a finite value.
 """
 
 from __future__ import annotations

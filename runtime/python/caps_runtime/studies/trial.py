@@ -63,7 +63,9 @@ class Outcome:
 class Trial:
     """One run of a study: a cell with one seed and one fold.
 
-    A *position* is the progress of the run in its `unit`, such as epoch 3.
+    A *cell* is one combination of the study's settings. A *position* is the progress of the run in
+    its `unit`, such as epoch 3. Early stopping here is the study's: it ends trials that do worse
+    than others, unlike the scenario's own [stopping].
 
     Attributes:
         settings: All overrides of the base scenario.

@@ -10,7 +10,9 @@
 
 namespace caps {
 
-/// A command of the replay debugger.
+/// A command of the replay debugger (`caps_runtime replay`). The `session`
+/// looks it up by the first word of a line, and passes the remaining words to
+/// `run`. The answer holds both text and JSON, for the viewer and Python too.
 struct replay_command {
   std::string_view name;
   /// The syntax, e.g. "step [n] [event|step|round|epoch]".

@@ -18,11 +18,13 @@ namespace caps {
 /// @throws input_error if the id is missing or unknown
 const recorded_node& read_node(session& debugger, words& in);
 
-/// Returns the state of a node at the session's current position.
+/// Returns the state of a node at the session's current event. Unless the
+/// result is `exact`, it comes from the latest snapshot before that event.
 /// @throws input_error if no state is available
 node_state state_of(session& debugger, state_kind kind, int64_t node);
 
 /// Describes when a state was captured, e.g. "step 12, after event #118".
+/// @param start the event number that is shown as "the start"
 std::string origin_text(const node_state& state, int64_t start);
 
 nlohmann::ordered_json origin_json(const node_state& state);

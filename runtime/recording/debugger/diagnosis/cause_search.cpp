@@ -19,7 +19,8 @@ namespace caps {
 
 namespace {
 
-/// Samples whose excesses are this factor apart are separate suspects.
+/// A sample's excess is the factor by which it exceeds the limit for normal
+/// samples. Samples whose excesses are this factor apart are separate suspects.
 constexpr double sample_gap = 10;
 
 /// More extreme samples than this are likely the worst of a larger group.

@@ -22,7 +22,7 @@ struct cause_candidate : suspect_setting {
 /// What is known of a run before its suspects are tried.
 struct cause_evidence {
   const gradient_history& history;
-  /// The result of `fork_judge::run_control`.
+  /// The fork without any change, which has reproduced the anomaly.
   const fork_result& control;
   /// The most extreme samples of an abnormal batch.
   std::set<int64_t> samples{};

@@ -40,7 +40,9 @@ struct diagnosis_options {
   /// the states is reported in `diagnosis::remark`.
   std::function<node_states&()> reexecute;
   /// Whether to examine nodes with unusually large gradients even if the loss
-  /// falls, and all nodes if it has stalled. Healthy runs may have either.
+  /// falls, and all nodes if it has stalled. Healthy runs may have either, so
+  /// the automatic diagnosis at the end of a run sets this only if the run has
+  /// diverged.
   bool verifies_outliers = true;
 };
 

@@ -56,6 +56,8 @@ fork_result fork_judge::run(intervention change, size_t gradients) {
   return forks_.run(change, gradients);
 }
 
+/// Runs a fork without any change, which must reproduce the fault. `is_exact`
+/// means that the recorded run was a simulation.
 fork_result fork_judge::run_control(bool is_exact) {
   const auto& records = history_.records();
   auto shared = symptoms_.onset ? *symptoms_.onset + 1 : records.size();
@@ -67,6 +69,7 @@ fork_result fork_judge::run_control(bool is_exact) {
     = std::ranges::mismatch(records, control.gradients, has_same_loss);
   auto expected
     = symptoms_.onset ? fork_verdict::abnormal : fork_verdict::no_better;
+  // Verdicts are ordered from worst to best.
   if (is_exact ? differs.in1 < records.begin() + static_cast<ptrdiff_t>(shared)
                : judge(control).first > expected)
     throw error("a simulation without any change does not reproduce the run");

@@ -113,6 +113,7 @@ private:
                                    bool allows_noise = true) const;
   /// Whether a spike is moderate, and its node's next values are normal again.
   bool is_isolated(size_t position, const batch_result& normal) const;
+  /// Finds a spike at the lower threshold, for a run whose loss never fell.
   std::optional<size_t> find_burst() const;
   void find_trend();
   std::optional<size_t> find_rise() const;

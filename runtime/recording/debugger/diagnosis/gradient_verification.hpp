@@ -22,8 +22,10 @@ struct verification {
   gradient_mismatch mismatch{};
 };
 
-/// Recomputes the gradients at `positions`. Assumes that a node with a wrong
-/// gradient stays wrong, and finds its first one by bisection.
+/// Recomputes the gradients at `positions`, which index
+/// `gradient_history::records`, by re-executing the run through `states`.
+/// Assumes that a node with a wrong gradient stays wrong, and finds its first
+/// one by bisection.
 verification verify_gradients(const gradient_history& history,
                               node_states& states,
                               std::vector<size_t> positions);

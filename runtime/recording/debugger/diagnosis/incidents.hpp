@@ -7,9 +7,10 @@
 
 namespace caps {
 
-/// Adds the first network partition and the first node failure that the run's
-/// failure detectors logged, as observations. If the run ended diverged or
-/// degraded and there is still no finding, adds one that says so.
+/// Adds to the findings of `diagnose` the first network partition and the first
+/// node failure that the run's failure detectors logged. They are observations,
+/// not confirmed causes. If the run ended diverged or degraded and there is
+/// still no finding, adds one that says so.
 void add_incidents(recording_file& file, std::vector<finding>& findings);
 
 } // namespace caps

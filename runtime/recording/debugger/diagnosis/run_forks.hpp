@@ -97,12 +97,14 @@ struct intervention {
   /// Whether to look for a `weight_jump`.
   bool watches_weights = false;
   /// Whether the first changes of the weights count as normal, however large.
+  /// Small initial weights make even a good first step look like a jump.
   bool has_normal_start = false;
   /// Indices into `run_suspects::settings`.
   std::set<size_t> dropped_settings{};
   /// A factor on the learning rate, and its upper limit.
   double rate_factor = 1;
   std::optional<double> rate_max{};
+  /// If set, the fork trains one model instead of running the protocol.
   std::optional<single_training> single{};
 };
 
@@ -118,9 +120,10 @@ struct fork_result {
   double rate_max = 0;
 };
 
-/// Runs the experiments of the diagnosis. Each fork simulates a variant of the
-/// recorded run from its start, without outputs. All functions throw `error` at
-/// the time limit of the recording's `read_guard`.
+/// Runs the experiments of the diagnosis, which finds out why a recorded run
+/// diverged or degraded. Each fork simulates a variant of the recorded run from
+/// its start, without outputs. All functions throw `error` at the time limit of
+/// the recording's `read_guard`.
 class run_forks {
 public:
   virtual ~run_forks() = default;

@@ -88,7 +88,9 @@ public:
     if (onset_ || options.verifies_outliers || !history_.trend().has_fallen())
       outliers_ = history_.outliers();
     auto buffers = onset_ ? std::nullopt : find_buffer_anomaly(file_);
-    // Some faults show only as a lack of progress.
+    // Some faults show only as a lack of progress. `verifies_outliers` is off
+    // only in the automatic diagnosis at the end of a run that has not
+    // diverged.
     const auto& trend = history_.trend();
     is_doubtful_ = options.verifies_outliers && !std::isnan(trend.last)
                    && (!trend.has_fallen() || trend.has_relapsed()

@@ -1,7 +1,8 @@
 // An in-memory index of a recording's events (about 50 bytes each), so that the
 // viewer can draw any time range quickly. The time breakdown and the debugger
 // use it too. An event has a sequence `number` in the recording, and a `place`
-// in this index, counted from 0.
+// in this index, counted from 0. An indexed event names its cause by place, and
+// its nodes by their index in the recording's list of nodes, not by id.
 
 #include "runtime/recording/format/timeline/event_index.hpp"
 
@@ -48,6 +49,8 @@ event_index::event_index(recording_file& file) : first_(file.first()) {
     positions_[file.nodes()[i].id] = static_cast<int32_t>(i);
 }
 
+/// Loads further events for at most `time` of wall-clock time. Returns whether
+/// some are left. A corrupt event ends the index instead of throwing.
 bool event_index::read(recording_file& file, std::chrono::nanoseconds time) {
   if (!problem_.empty())
     return false;

@@ -111,7 +111,8 @@ public:
   size_t common_prefix_length(const event_index& other) const;
 
   /// The longest time that a message was in flight, in nanoseconds and in
-  /// events.
+  /// events. A message's event is its arrival, so these bound how far ahead the
+  /// viewer must search for messages in flight.
   int64_t max_latency() const noexcept { return max_latency_; }
   size_t max_event_gap() const noexcept { return max_event_gap_; }
 

@@ -1,5 +1,6 @@
 // Derives from a recording when each node computed, and when it waited for
-// which other node. A span is a period with one such activity.
+// which other node. A span is a period with one such activity. The viewer draws
+// the spans, and the debugger's queries read waits through SQL functions.
 
 #include "runtime/recording/format/timeline/run_timeline.hpp"
 

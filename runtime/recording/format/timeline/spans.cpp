@@ -25,6 +25,7 @@ void node_spans::add(int64_t end, uint32_t last, node_activity activity,
   last_ = last;
 }
 
+/// A federated client counts as waiting until its upload has arrived.
 void node_spans::wait_for_upload(uint32_t limit) {
   auto arrival = rounds_->upload_arrival(last_computation_);
   if (!arrival || last_ != last_computation_)
@@ -88,6 +89,7 @@ void node_spans::add_event(uint32_t event) {
   }
 }
 
+/// Extends the spans by the events that were loaded since the last call.
 void node_spans::follow() {
   // Only later events reveal where an aggregator's waits ended.
   if (rounds_->is_aggregator(node_))

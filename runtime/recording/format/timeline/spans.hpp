@@ -1,5 +1,6 @@
 // Divides a node's recorded time into spans: periods with one activity, such as
-// computing or waiting.
+// computing or waiting. A recording stores no spans. The viewer and the
+// debugger infer them from its events, also while it grows.
 
 #pragma once
 

@@ -90,6 +90,7 @@ bool weight_watch::is_abnormal(double change, double norm) {
   // synchronization may span all local steps so far, so compare with their sum.
   // `trusted_changes_` exempts the first changes of a run that is known to
   // start well.
+  // Without shared initial weights, a first average is large by itself.
   return trusted_changes_ == 0 && plan_.training.shared_init && norm > 0
          && change
               > std::max(2 * std::ranges::max(paths_), early_jump_share * norm);

@@ -1,4 +1,4 @@
-"""Reads batches ahead of time, in processes that are forked from the executor.
+"""Reads batches ahead of time for ``Task.prefetch``, in processes forked from the executor.
 
 Threads would not do, because they would share the global random generators and the interpreter lock
 with the model.

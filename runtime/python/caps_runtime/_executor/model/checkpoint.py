@@ -1,7 +1,8 @@
 """Saves and loads a model's checkpoints, including those that omit its frozen tensors.
 
-Frozen tensors are those that training never changes, such as the base model of LoRA. A file that
-omits them stores their digest, so that loading it into a model with other frozen values fails.
+The task's executor calls this module for the runtime. Frozen tensors are those that training never
+changes, such as the base model of LoRA. A file that omits them stores their digest, so that loading
+it into a model with other frozen values fails.
 """
 
 from __future__ import annotations

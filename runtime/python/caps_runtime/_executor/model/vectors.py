@@ -72,7 +72,10 @@ class SharedVectors:
         return self._heap.vector(self.dtype, self._numel, offset)
 
     def read(self, model: ModelVectors) -> None:
-        """Loads a model whose weights must stay as they are in the runtime."""
+        """Loads a model whose weights must stay as they are in the runtime.
+
+        The user's code may still write to them, but that changes only a private copy.
+        """
         self.point_at(self.input_weights.open(model.weights))
         self._buffer_vector = self._buffers_of(model)
         self.load()

@@ -1,4 +1,8 @@
-"""Lets one decoded optimizer state serve all nodes whose states have the same structure."""
+"""Lets one decoded optimizer state serve all nodes whose states have the same structure.
+
+An executor steps the task's optimizer for many nodes in turn. The runtime keeps each node's state
+as flat vectors, and as a structure that says how to build the Python objects from them.
+"""
 
 from __future__ import annotations
 
@@ -58,7 +62,8 @@ class LoadedState:
     def store(self, vectors: Mapping[str, torch.Tensor]) -> bool:
         """Writes the tensors that are copies back to `vectors`.
 
-        Returns False and writes nothing if the structure of the state may have changed.
+        Returns False and writes nothing if the structure of the state may have changed. The caller
+        must then encode the whole state.
         """
         if not (
             self._sizes == list(map(len, self._containers))

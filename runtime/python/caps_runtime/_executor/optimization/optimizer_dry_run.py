@@ -2,6 +2,7 @@
 
 One optimizer serves many nodes, so its state must survive being saved and restored between steps.
 The dry run also measures the size of that state, and whether one tensor's update depends on others.
+If it does, planning refuses to split the model among servers, or into shared and personal tensors.
 """
 
 from __future__ import annotations

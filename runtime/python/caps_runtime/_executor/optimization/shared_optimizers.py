@@ -2,6 +2,8 @@
 
 A state consists of one flat vector in shared memory per kind of tensor, such as "exp_avg.F32", and
 of its structure: all the rest, as JSON. The other side is runtime/bridge/python_optimizer.cpp.
+
+An optimizer `is_stock` if its step runs only PyTorch's own code, without hooks or replaced methods.
 """
 
 from __future__ import annotations

@@ -69,8 +69,8 @@ class ForkRequest(NamedTuple):
     directory_fd: int
     #: The client's standard error.
     output_fd: int
-    #: The supervisor writes the executor's process id here, and later its wait status. Closing it
-    #: without a report refuses the request.
+    #: The executor's parent (its supervisor) writes the executor's process id here, and later its
+    #: wait status. Closing it without a report refuses the request.
     reports_fd: int
     #: A pipe whose other end the client holds for as long as it wants the executor.
     lifeline_fd: int

@@ -5,9 +5,10 @@
         supervisor         one per executor; reports how it ended, which only a parent can
           executor         in a process group of its own
 
-The kernel kills the server when its owner dies, and an executor's group when its client does.
-Executors do not depend on the server. It can thus replace itself whenever a request needs another
-interpreter or environment, or the installed packages have changed.
+A client is the process of the runtime that has requested an executor. The kernel kills the server
+when its owner dies, and an executor's group when its client does. Executors do not depend on the
+server. It can thus replace itself whenever a request needs another interpreter or environment, or
+the installed packages have changed.
 """
 
 from __future__ import annotations

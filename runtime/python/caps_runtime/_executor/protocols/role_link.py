@@ -34,7 +34,7 @@ class RoleLink:
         return self._progress
 
     def operate(self, operation: wire.Operation[wire.Result]) -> wire.Result:
-        """Like `NodeLink.call`, for an operation that may change the progress."""
+        """Like `NodeLink.call`, but drops the cached progress, which the operation may change."""
         self._progress = None
         return self.link.call(operation)
 

@@ -1,7 +1,8 @@
 """Loss scaling (Micikevicius et al. 2018), which keeps small gradients within float16's range.
 
 Unlike ``torch.amp.GradScaler``, it has no state and skips no step: the scale depends only on the
-weights and the batch, so any executor computes the same gradient.
+weights and the batch, so any executor computes the same gradient. The task's executor uses it for a
+``Task.loss`` that computes in float16. A custom ``Task.step`` gets no scaling, only a warning.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Computes gradients and local steps. The C++ side is runtime/bridge/python_training.cpp.
 
 The results are bit for bit the same whether the model stays in the executor for several steps, or
-returns to its node after each.
+returns to its node after each. ``vectors.absorb`` takes over what the user's code has assigned to
+parameters, and ``commit`` makes an in-place change of a parameter's ``value`` take effect.
 """
 
 from __future__ import annotations

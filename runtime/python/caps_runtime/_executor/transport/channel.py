@@ -1,6 +1,7 @@
 """An executor's end of the socket to the runtime, and the dispatch of requests to its methods.
 
-Each message is a record, a dataclass that `codec` encodes. The other end is `executor_channel`.
+An executor is a Python subprocess in which the runtime runs the user's code. Each message is a
+record, a dataclass that `codec` encodes. The other end is `executor_channel`.
 """
 
 from __future__ import annotations

@@ -37,5 +37,5 @@ class Failure:
     """A Python exception, which the executor may send in place of any message."""
 
     text: str
-    #: Whether the executor has become unusable.
+    #: Whether the executor has become unusable, so that the runtime must replace it.
     is_fatal: bool

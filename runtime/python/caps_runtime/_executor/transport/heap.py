@@ -103,7 +103,7 @@ class ReadOnlyInput:
             self._copy_on_write = None
 
     def has_changed(self) -> bool:
-        """Whether the open vector now has other bits than the runtime's."""
+        """Whether the user's code has changed the values that `open` returned."""
         self.note_writes()
         return self._copy_on_write is None and not have_same_memory(self._shown, self._original())
 

@@ -101,6 +101,8 @@ class RankCall:
 
 @dataclass
 class SimulationStart:
+    """A Flower script has started its simulation. `client_app` is the pickled ClientApp."""
+
     client_app: torch.Tensor
 
 
@@ -176,6 +178,8 @@ class Resume:
 
 @dataclass
 class FileReport:
+    """A node's file accesses, from which the runtime warns if nodes exchange data through files."""
+
     written: list[str]
     #: Maps each file to the source line that has read it.
     read: dict[str, str]
@@ -194,6 +198,7 @@ class ClientResult:
     message: torch.Tensor
     state: Optional[torch.Tensor]
     work: Workload
+    #: The simulated seconds that the ClientApp has spent in `time.sleep`.
     slept: float
     completed_steps: int
     step_flops: float

@@ -3,7 +3,8 @@
 These are not the messages between nodes. The runtime sends `Load` and `Configure` to learn what the
 class declares, and `CallMethod` for each call of a method. The method sends any number of
 `Operation`s to its node, gets an `Answer` to each, and ends with `Returned`. Tensors pass through
-the arena, a file of shared memory, so a message holds only their `Place`.
+the arena, a file of shared memory, so a message holds only their `Place`. A string `options` has
+the user's keys and values as JSON, and selects the instance of the class.
 
 Each dataclass mirrors a struct of runtime/bridge/protocol_wire.hpp. The methods in nodes.py,
 role_node.py and groups.py document the operations.

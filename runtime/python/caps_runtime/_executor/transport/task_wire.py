@@ -81,7 +81,9 @@ class SplitDescription:
 class LoaderDescription:
     has_sampler: bool
     has_batch_sampler: bool
+    #: For streams, each node's samples per pass, or 0 if unknown; empty for other data.
     stream_sizes: list[int]
+    #: The number of batches that the runtime announces in advance, for prefetching.
     lookahead: int
     shares_stream: bool
 
@@ -248,6 +250,7 @@ class OptimizerStep:
     gradient: int
     optimizer_state: OptimizerInput
     rates: StepRates
+    #: For each parameter of the optimizer, whether it has no gradient.
     skipped: list[bool]
 
 
@@ -301,6 +304,7 @@ class TrainingStep:
     number: int = 0
     max_grad_norm: float = 0
     measures_norm: bool = False
+    #: The indices of the parameters that the node trains but never shares.
     personal: list[int] = field(default_factory=list)
     frozen: list[int] = field(default_factory=list)
     rates: Optional[StepRates] = None
@@ -324,6 +328,7 @@ class StepReport:
 @dataclass
 class ComputedGradient:
     report: StepReport
+    #: Whether the model has changed its own weights. The runtime then sends `StoreModel`.
     has_new_weights: bool
     optimizer_state: Optional[OptimizerOutput]
 

@@ -1,7 +1,8 @@
 """Finds, seeds, saves and restores the random generators that the user's code may draw from.
 
-A batch must get the same random numbers in any executor, whatever ran there before. Seeding the
-global generators is not enough, because a dataset or transform may own one.
+Executors are the Python processes that compute for the nodes, and each serves many nodes. A batch
+must get the same random numbers in any executor, whatever ran there before. Seeding the global
+generators is not enough, because a dataset or transform may own one.
 """
 
 from __future__ import annotations

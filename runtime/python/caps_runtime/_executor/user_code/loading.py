@@ -23,7 +23,7 @@ from .sources import SOURCES, is_library_file, source_directory
 
 
 def load_task(settings: Settings) -> tuple[Task, list[bytes]]:
-    """Returns the task and the source code of its own modules."""
+    """Returns the task, and the source code of its own modules for the task's digest."""
     source, _, name = settings.entry_point.rpartition(":")
     if not source or not name:
         raise TaskError(

@@ -40,7 +40,7 @@ def install_for_node(node: Node, gpus: int) -> Callable[[], None]:
 
 
 def install_machine(settings: Settings, warn: Callable[[str], None], gpus: int) -> None:
-    """Installs the patches that every process needs, including that of Flower's clients."""
+    """Installs the patches that every process needs. Flower's client processes have no `Node`."""
     compiler.install(settings, warn)
     entropy.install(warn)
     if settings.emulate_cuda:
@@ -48,7 +48,10 @@ def install_machine(settings: Settings, warn: Callable[[str], None], gpus: int) 
 
 
 def install_meter(meter: WorkMeter, settings: Settings, is_simulated: Callable[[], bool]) -> None:
-    """Reports the work of the threads for which `is_simulated` holds."""
+    """Reports the work of the threads for which `is_simulated` holds.
+
+    Simulated time follows from the operators' FLOPs, unless it is measured as CPU time.
+    """
     training.install(meter, is_simulated)
     if not settings.measure:
         operators.install(meter, is_simulated)

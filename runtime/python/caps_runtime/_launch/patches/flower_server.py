@@ -62,6 +62,7 @@ def _group_call(
         )
         results: list[tuple[Any, Any]] = []
         failures: list[tuple[Any, Any] | Exception] = []
+        # The grid returns one reply per message, in order; a timeout becomes an error reply.
         for (client, _), reply in zip(client_instructions, replies):
             if reply.has_error():
                 failures.append(ValueError(f"node {client.node_id}: {reply.error.reason}"))
@@ -107,5 +108,5 @@ def _wait_for(manager: ClientManager, num_clients: int, timeout: float = float("
     while manager.num_available() < num_clients:
         if time.monotonic() >= end:
             return False
-        time.sleep(1)
+        time.sleep(1)  # `launch` has patched `time`, so this waits in simulated time
     return True

@@ -28,6 +28,7 @@ def install(grid: SimulatedGrid) -> None:
     start_grid = FLOWER.require(app, "start_grid")
 
     def start_simulation(*, client_fn: Any, num_clients: int, **options: Any) -> History:
+        # Flower's legacy API gives a client its partition id as a string.
         clients = ScriptClientApp(ClientApp(client_fn=client_fn), partition_type=str)
         grid.begin_simulation(clients, num_clients)
         parts = {

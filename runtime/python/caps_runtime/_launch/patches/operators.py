@@ -109,7 +109,10 @@ def _density(tensors: list[torch.Tensor]) -> float:
 
 
 def _records_gradients(tensors: list[torch.Tensor], meter: WorkMeter) -> bool:
-    """Whether an operator is part of a forward pass of training, unlike evaluation and set-up."""
+    """Whether an operator is part of a forward pass of training, unlike evaluation and set-up.
+
+    All FLOPs take simulated time. The meter needs this only to tell which belong to training steps.
+    """
     # Within an autograd.Function, such as a checkpoint, both modes of autograd are off.
     is_in_function = not getattr(_C, "_is_fwd_grad_enabled", lambda: True)()
     if torch.is_inference_mode_enabled() or not (torch.is_grad_enabled() or is_in_function):

@@ -22,7 +22,8 @@ export enum LoadState {
 
 /** The properties that change while a recording loads or grows. */
 export interface RunProgress {
-  /** Changes when the recording parts of a multi-process run are merged. */
+  /** Changes when the recording's file is replaced, as when the parts of a
+   * multi-process run are merged. The page then reloads the `Run`. */
   edition: number;
   state: LoadState;
   events: number;
@@ -80,7 +81,7 @@ export interface Recording {
   } | null;
 }
 
-/** Optional features of the server. */
+/** Optional features of the viewer's HTTP server. */
 export interface Capabilities {
   /** Whether it can re-execute a run, to get the state between snapshots. */
   exact: boolean;

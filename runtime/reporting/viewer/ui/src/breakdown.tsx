@@ -7,6 +7,9 @@ import { formatBytes, formatNumber, formatTime } from "./format";
 import { useStore } from "./hooks";
 import type { Store } from "./store";
 
+/** "transfer" and "latency" are waits for the network, and "waiting" is for
+ * other nodes' computations. "unsampled" is a federated client's time outside
+ * its rounds. */
 const parts = [
   "compute",
   "transfer",

@@ -67,7 +67,8 @@ export class Cursor {
   }
 
   /** Like `scrub`, but for playback. It does not round the time, so that the
-   * small advances of slow playback add up. */
+   * small advances of slow playback add up. It is unrelated to the state
+   * `following`, which tracks the end of a live run. */
   follow(time: number): void {
     const { recording, colorMetric } = this.store.state;
     this.store.set({ time });

@@ -1,5 +1,10 @@
 // The graph panel. groups.ts and layout.ts position the nodes, and
 // node_shapes.ts and label.ts draw them.
+//
+// A node is an index into `run.nodes`, not an id. `moment` is the state of all
+// nodes at the playhead; for each, it lists the activity, the node waited for,
+// the step, the messages in flight to it and its last event. `chain` holds the
+// events that caused the selected one.
 
 import {
   CoalescingClient,

@@ -185,6 +185,7 @@ export function drawTraffic(
       ctx.lineTo(x, geometry.y(to));
       ctx.stroke();
     }
+    // Draw no dots if the server has sent only a sample of the events.
     if (!complete) continue;
     ctx.globalAlpha = 0.8;
     ctx.fillStyle =
@@ -196,7 +197,7 @@ export function drawTraffic(
   ctx.globalAlpha = 1;
 }
 
-/** Draws the causal chain. */
+/** Draws the chain of events that led to the one whose causes are shown. */
 export function drawChain(
   ctx: Context,
   geometry: LaneGeometry,

@@ -45,6 +45,7 @@ export function NodeCard({ store, cursor }: { store: Store; cursor: Cursor }) {
   const info = run.nodes[node];
   const state = moment?.nodes[node];
   if (!info) return null;
+  // `state` continues with the node's step and its messages in flight.
   const [activity, waitedFor] = state ?? [Activity.idle, -1];
   const slowdown = slowdownOf(run, node);
   return (

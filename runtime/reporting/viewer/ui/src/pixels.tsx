@@ -2,7 +2,8 @@ import { useEffect, useRef } from "preact/hooks";
 import { colormap } from "./theme";
 
 /** Renders values of shape [C, H, W] without interpolation: RGB or grayscale in
- * [0, 255] or, if `signed`, a colormap centered on zero. */
+ * [0, 255] or, if `signed`, a colormap centered on zero. The viewer shows
+ * sample images with it, and a layer's tensor as `signed`. */
 export function Pixels({
   values,
   width,

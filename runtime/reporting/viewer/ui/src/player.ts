@@ -24,7 +24,8 @@ interface Chunk {
   spans: Map<number, Span[]>;
 }
 
-/** Plays a recording, prefetching messages and spans in chunks. */
+/** Plays a recording, prefetching messages and spans in chunks. Times are the
+ * recording's nanoseconds, and `speed` is those per second of playback. */
 export class Player {
   #chunks: Chunk[] = [];
   #requestedFrom = Number.NEGATIVE_INFINITY;

@@ -14,7 +14,8 @@ export function toggleFollow(store: Store): void {
   });
 }
 
-/** Polls for new events while a recording loads or grows. */
+/** Polls the viewer's server for new events, while the server is `reading` a
+ * recording or a live run's recording is `growing`. */
 export class ProgressPoller {
   #busy = false;
   /** Whether the recording was still loading when the page opened. The server
@@ -66,6 +67,7 @@ export class ProgressPoller {
   async #poll(): Promise<void> {
     const { recording, run } = this.store.state;
     const progress = await request<RunProgress>("growth", { recording });
+    // The edition changes when the parts of a multi-process run are merged.
     const needsReload =
       progress.state === LoadState.complete || progress.edition !== run.edition;
     // Totals, such as edge traffic, need the complete recording.

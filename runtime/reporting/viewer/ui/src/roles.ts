@@ -1,4 +1,5 @@
-// Groups and orders nodes by their roles, for the graph and the timeline.
+// Groups and orders nodes by their roles, for the graph and the timeline. A
+// site is a node that aggregates some federated clients for the server.
 
 import type { Run, RunNode } from "./api";
 

@@ -2,7 +2,8 @@ import { useState } from "preact/hooks";
 import type { Run } from "./api";
 import { Dialog } from "./dialog";
 
-/** A finished run's status and warnings; nothing for a clean run. */
+/** A button in the header with a finished run's status, which opens a dialog
+ * with its warnings. Shows nothing for a live run, or for a clean one. */
 export function RunStatus({ ended }: Pick<Run, "ended">) {
   const [open, setOpen] = useState(false);
   if (!ended?.status) return null;

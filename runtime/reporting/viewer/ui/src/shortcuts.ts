@@ -23,6 +23,8 @@ export function installShortcuts(
       selected === null ? Math.min(delta, 0) : order.indexOf(selected) + delta;
     store.set({ node: order.at(lane % order.length) ?? null });
   };
+  // `cursor.go` runs a debugger command. Its "step" and "back" move by one
+  // event, not by a training step.
   const actions: Record<string, (shift: boolean) => void> = {
     " ": () => player.toggle(),
     ArrowRight: (shift) => void cursor.go(shift ? "step round" : "step"),

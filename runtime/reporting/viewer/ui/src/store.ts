@@ -12,6 +12,7 @@ export type TimeWindow = [from: number, to: number];
 export interface State {
   recordings: Recording[];
   capabilities: Capabilities;
+  /** The displayed recording, as an index into `recordings`. */
   recording: number;
   /** Mutated in place as events arrive. Subscribe to `revision`, which each
    * such update increments. */
@@ -30,6 +31,7 @@ export interface State {
   window: TimeWindow;
   /** The time under the pointer in the chart or timeline. */
   hover: number | null;
+  /** The selected node, as an index into `run.nodes`. */
   node: number | null;
   /** Event numbers of the displayed causal chain, ascending. */
   chain: number[];
@@ -66,7 +68,8 @@ const initialSteps = 12;
 /** Playback time per training step at the initial speed. */
 const secondsPerStep = 1.5;
 
-/** Returns the initial timeline window and playback speed. */
+/** Returns the initial timeline window and playback speed. `run.pace` is the
+ * median time per gradient, and `run.opening` the end of the first steps. */
 export function initialView(run: Run): Pick<State, "window" | "speed"> {
   const steps = Math.max(run.pace * initialSteps, run.opening);
   const isShort = run.state === LoadState.complete && run.end < 2 * steps;

@@ -1,5 +1,7 @@
 // The timeline panel: fetches the visible time range, and handles seeking,
-// zooming and tooltips. lanes.ts draws its contents.
+// zooming and tooltips. lanes.ts draws its contents. A `TrafficEvent` is
+// [number, kind, source, node, begin, end, cause]. `Traffic.whole` is false if
+// the range has so many events that the server sent only a sample.
 
 import {
   CoalescingClient,

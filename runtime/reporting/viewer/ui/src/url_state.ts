@@ -10,6 +10,7 @@ export interface UrlState {
   node?: number;
   metrics?: string[];
   colorMetric?: string;
+  /** The timeline's visible range, in nanoseconds. */
   from?: number;
   to?: number;
 }
