@@ -10,7 +10,6 @@
 
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/errors.hpp"
-#include "messages/base/registry.hpp"
 #include "messages/payload_chunks.hpp"
 #include "models/compression/external_compressor.hpp"
 #include "models/compression/packed_ranges.hpp"
@@ -96,38 +95,6 @@ double checked_growth(const field_size& size, double growth) {
     "a function of the shapes (in C++, return field_size::fixed(\"{2}\") from "
     "field_sizes())",
     what, fmt::join(shape, ", "), key));
-}
-
-/// Refuses an entry of `sizes` that looks like a misspelling of `name`, a field
-/// of `message` that has no entry. The runtime could otherwise infer a growth
-/// for that field, and silently ignore the declared one.
-void refuse_misspelled_entry(std::span<const field_size> sizes,
-                             const protocol_message& message,
-                             const std::string& name) {
-  // Short names, such as "m" and "v", all resemble each other.
-  constexpr size_t length_min = 4;
-  if (name.size() < length_min)
-    return;
-  auto has_field = [](const auto& fields, const std::string& wanted) {
-    return std::ranges::any_of(
-      fields, [&](const auto& field) { return field.name == wanted; });
-  };
-  for (const auto& size : sizes) {
-    auto entry = size.name.starts_with(message.kind + '/')
-                   ? size.name.substr(message.kind.size() + 1)
-                   : size.name;
-    // Skip patterns, other kinds of messages, and the runtime's own fields.
-    if (entry.find_first_of("*?[/@") != std::string::npos
-        || has_field(message.body.tensors, entry)
-        || has_field(message.body.compressed, entry))
-      continue;
-    if (!nearest(name, {entry}).empty())
-      throw input_error(fmt::format(
-        "target: field_sizes has an entry '{0}', but none for the field '{1}' "
-        "of the protocol's message '{2}'; correct the spelling, or add an "
-        "entry for '{1}' too",
-        size.name, name, message.kind));
-  }
 }
 
 /// Removes the scalars with `growth_prefix`, and returns them by field.
@@ -235,7 +202,7 @@ message_projection::message_projection(const parameter_layout& proxy,
                                        const target_model& target,
                                        const std::map<node_id, part>& by_server,
                                        std::vector<field_size> sizes)
-  : sizes_(std::move(sizes)), proxy_type_(proxy_type),
+  : sizes_(std::move(sizes)), is_used_(sizes_.size()), proxy_type_(proxy_type),
     element_bytes_(target.element_bytes) {
   for (const auto& size : sizes_)
     if (size.elements && size.needs_shapes && !target.has_shapes)
@@ -285,6 +252,16 @@ double message_projection::relative_share(node_id node) const {
   return part_between(node, node).scale() / whole_.scale();
 }
 
+std::vector<std::string> message_projection::unused_entries() const {
+  std::vector<std::string> result;
+  for (size_t i = 0; i < sizes_.size(); ++i)
+    if (const auto& size = sizes_[i];
+        !is_used_[i] && !size.is_optional
+        && (has_projected_state_ || !size.name.starts_with("state/")))
+      result.push_back(size.name);
+  return result;
+}
+
 // -- growth -------------------------------------------------------------------
 
 double message_projection::growth_of_average(const std::string& handler,
@@ -324,8 +301,10 @@ message_projection::declared_growth(const std::string& path,
     const auto& size = sizes_[i];
     auto has_kind = size.name.find('/') != std::string::npos;
     if ((has_kind && declares_field(size, path))
-        || (!name.empty() && declares_field(size, name)))
+        || (!name.empty() && declares_field(size, name))) {
+      is_used_[i] = true;
       return checked_growth(size, model.growths[i]);
+    }
   }
   return std::nullopt;
 }
@@ -368,10 +347,8 @@ message_projection::take_growths(protocol_message& message,
     if (numel == 0 || result.contains(name))
       return;
     auto growth = declared_growth(message.kind + '/' + name, name, model);
-    if (!growth) {
-      refuse_misspelled_entry(sizes_, message, name);
+    if (!growth)
       growth = evident_growth(name, shape, model, is_whole);
-    }
     if (!growth)
       refuse_unknown_size(
         fmt::format("the field '{}' of the protocol's message '{}'", name,
@@ -482,6 +459,7 @@ message_projection::archive_bytes(const std::vector<tensor_payload>& pieces,
                                   const sized_part& model) const {
   if (pieces.empty())
     return 0;
+  has_projected_state_ = true;
   auto result = static_cast<double>(bytes_in_payloads(pieces));
   auto state = from_safetensors(bytes_in(pieces), "the state of a node");
   for (const auto& [name, tensor] : state.tensors) {

@@ -6,6 +6,7 @@
 #include "models/tensor/field_size.hpp"
 #include "models/tensor/target_model.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -31,7 +32,7 @@ struct payload_sizes {
 
 /// Computes the sizes that messages would have if the nodes trained the large
 /// target model instead of the small proxy model. `node_messenger` uses these
-/// sizes for traffic counters and the simulated network. Immutable.
+/// sizes for traffic counters and the simulated network. Thread-safe.
 ///
 /// The growth of a field is the ratio of its element counts for the two models.
 ///
@@ -80,6 +81,11 @@ public:
   /// the proxy; 1 unless it is the server of a slice.
   double relative_share(node_id node) const;
 
+  /// Returns the names of the `field_size` entries that no field has matched so
+  /// far, except for optional ones. Entries for state count only once a node
+  /// has sent its state.
+  std::vector<std::string> unused_entries() const;
+
 private:
   struct sized_part : part {
     /// The growth of each entry of `sizes_` for this part.
@@ -119,6 +125,9 @@ private:
                        const sized_part& model) const;
 
   std::vector<field_size> sizes_;
+  /// For `unused_entries`. Atomic, because concurrent runs may share a plan.
+  mutable std::vector<std::atomic<bool>> is_used_;
+  mutable std::atomic<bool> has_projected_state_ = false;
   sized_part whole_;
   std::map<node_id, sized_part> slices_;
   element_type proxy_type_;

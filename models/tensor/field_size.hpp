@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
@@ -27,6 +28,9 @@ struct field_size {
   /// Whether `elements` reads the shapes of tensors. If so, a target model that
   /// is given only by its parameter count is refused.
   bool needs_shapes = true;
+  /// Whether the field is sent only with some options. Otherwise, a run warns
+  /// if no field had this name, because the name is then probably misspelled.
+  bool is_optional = false;
 
   /// The field has the same bytes for every model, like counts per class.
   static field_size fixed(std::string field) {
@@ -38,5 +42,12 @@ struct field_size {
     return {std::move(field), &parameter_layout::numel, false};
   }
 };
+
+/// Returns `sizes` with `is_optional` set.
+inline std::vector<field_size> as_optional(std::vector<field_size> sizes) {
+  for (auto& size : sizes)
+    size.is_optional = true;
+  return sizes;
+}
 
 } // namespace caps

@@ -5,6 +5,7 @@
 #include "runtime/run/reported_run.hpp"
 
 #include "actors/node/initial_weights.hpp"
+#include "actors/node/message_projection.hpp"
 #include "messages/base/files.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "models/kernels/norms.hpp"
@@ -465,6 +466,18 @@ bool may_change_capacity(const scenario_change& change) {
   return false;
 }
 
+/// Warns of entries of the protocol's `field_sizes` that had no effect. If one
+/// is misspelled, the runtime may have inferred another size for its field.
+void warn_of_unused_field_sizes(const run_plan& plan, status_tracker& status) {
+  if (plan.training.projection == nullptr)
+    return;
+  for (const auto& name : plan.training.projection->unused_entries())
+    status.warn(fmt::format(
+      "target: the entry '{}' of field_sizes matched nothing that the nodes "
+      "sent; if it is misspelled, the projected traffic may be wrong",
+      name));
+}
+
 /// Enables the warnings that depend on how the run goes.
 void watch_run(const run_plan& plan, const report_options& options,
                status_tracker& status) {
@@ -657,7 +670,13 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   // evaluator are part of run snapshots.
   if (recording != nullptr && (recording->wants_events() || settings.parts))
     services.events = recording;
-  auto end = all.assess(execute(services, memory));
+  auto end = execute(services, memory);
+  // A run that restores a snapshot or changes its protocol sees only some
+  // fields.
+  if (end.code == exit_code::success && settings.from == nullptr
+      && options.changes.empty())
+    warn_of_unused_field_sizes(plan, all);
+  end = all.assess(std::move(end));
 
   // Write the outputs that need the whole run.
   if (settings.parts && recording != nullptr)

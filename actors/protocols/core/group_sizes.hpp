@@ -22,14 +22,14 @@ namespace caps {
 /// "node/" and "state/" name what a joining node copies. Buffers keep their
 /// size, because a target model describes none.
 inline std::vector<field_size> group_field_sizes() {
-  return {field_size::fixed(buffers_field),
-          field_size::fixed(counters_field),
-          field_size::fixed(missing_field),
-          field_size::fixed(std::string{"*"} + typed::text_suffix),
-          field_size::fixed("node/buffers"),
-          field_size::fixed("state/ring_result.value.buffers"),
-          field_size::proportional("node/optimizer.*"),
-          field_size::proportional("state/outer.*")};
+  return as_optional({field_size::fixed(buffers_field),
+                      field_size::fixed(counters_field),
+                      field_size::fixed(missing_field),
+                      field_size::fixed(std::string{"*"} + typed::text_suffix),
+                      field_size::fixed("node/buffers"),
+                      field_size::fixed("state/ring_result.value.buffers"),
+                      field_size::proportional("node/optimizer.*"),
+                      field_size::proportional("state/outer.*")});
 }
 
 /// Sets the factor by which a field of an outgoing message would be larger for

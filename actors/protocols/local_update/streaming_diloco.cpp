@@ -329,7 +329,7 @@ public:
                   {field_size::proportional("average/receive_mean"),
                    field_size::proportional("state/transfers.*.delta"),
                    field_size::fixed("state/transfers.*.buffers")});
-    return result;
+    return as_optional(std::move(result));
   }
 
   std::optional<double> outer_optimizer_vectors() const override {

@@ -130,7 +130,7 @@ std::vector<field_size> sparse_ring_factory::field_sizes() const {
     result.push_back(
       {.name = name, .elements = elements, .needs_shapes = false});
   }
-  return result;
+  return as_optional(std::move(result));
 }
 
 void sparse_ring_factory::check(const node_setting& node) const {

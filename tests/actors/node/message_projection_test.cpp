@@ -102,15 +102,17 @@ TEST_CASE("a size is never guessed", "[message_projection]") {
                   input_error);
 }
 
-TEST_CASE("a misspelled entry is not ignored", "[message_projection]") {
-  named_values values{{"scores", at::ones({50})}};
-  for (auto entry : {"socres", "score", "report/scroes"})
-    CHECK_THROWS_AS(charged(values, {field_size::fixed(entry)}), input_error);
-  // These entries are meant for other fields.
-  for (auto entry : {"counts", "other/score"})
-    CHECK(charged(values, {field_size::fixed(entry)}) == 10'000);
-  values.set({"score", at::ones({10})});
-  CHECK(charged(values, {field_size::fixed("score")}) == 10'040);
+TEST_CASE("entries that match nothing are listed", "[message_projection]") {
+  auto projection = projection_with(
+    {field_size::fixed("socres"), field_size::fixed("counts"),
+     field_size::fixed("average/adpot"), field_size::fixed("state/history")});
+  protocol_message content{
+    .kind = "report",
+    .body = to_body({{"scores", at::ones({50})}, {"counts", at::ones({10})}})};
+  projection.project(0, 1, content);
+  projection.growth_of_average("adopt", 50);
+  CHECK(projection.unused_entries()
+        == std::vector<std::string>{"socres", "average/adpot"});
 }
 
 TEST_CASE("a chunk grows like its averaged vector", "[message_projection]") {

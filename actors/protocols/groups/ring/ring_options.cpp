@@ -163,7 +163,7 @@ std::vector<field_size> ring_options::field_sizes() const {
       return power_iteration{part, *rank}.second_numel();
     });
   }
-  return result;
+  return as_optional(std::move(result));
 }
 
 round_cost ring_options::cost(const node_setting& node, int64_t steps) const {

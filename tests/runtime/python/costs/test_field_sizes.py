@@ -54,6 +54,12 @@ def test_a_constant_shape_is_fixed(box):
     assert PAYLOAD < sent < PAYLOAD + 6 * 200
 
 
+@pytest.mark.parametrize(("entry", "warns"), [("x", False), ("X", True)])
+def test_a_misspelled_entry_gets_a_warning(box, entry, warns):
+    output = box.train("s", "protocol.python='sized.py:Weights'", f"protocol.field={entry}", TARGET)
+    assert ("field_sizes matched nothing" in output) == warns
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("sender", SENDERS)
 def test_declared_sizes(box, sender):

@@ -54,6 +54,13 @@ class Peer(Sized, caps.PeerProtocol):
         node.optimizer_step(node.gradient)
 
 
+class Weights(Peer):
+    """Sends the model instead, whose growth the runtime can infer."""
+
+    def message(self, node, neighbor):
+        return {"x": node.weights}
+
+
 class Head(Sized, caps.Compressor):
     def compress(self, value):
         return {"x": value[:10]}
