@@ -193,6 +193,9 @@ std::vector<packed_part> list_packed_parts(const tensor_payload& packed) {
 } // namespace
 
 double message_projection::part::scale() const {
+  // If the nodes share no parameters, as in FedMD, nothing grows with them.
+  if (proxy.numel() == 0)
+    return 1;
   return static_cast<double>(target.numel())
          / static_cast<double>(proxy.numel());
 }

@@ -1,6 +1,7 @@
 """`field_sizes`: the traffic of fields that are not the model, under [target]."""
 
 import json
+from pathlib import Path
 
 import pytest
 from pytest import approx
@@ -58,6 +59,16 @@ def test_a_constant_shape_is_fixed(box):
 def test_a_misspelled_entry_gets_a_warning(box, entry, warns):
     output = box.train("s", "protocol.python='sized.py:Weights'", f"protocol.field={entry}", TARGET)
     assert ("field_sizes matched nothing" in output) == warns
+
+
+@pytest.mark.long
+def test_a_protocol_that_shares_no_parameters_keeps_its_traffic(box):
+    fedmd = Path(__file__).parents[4] / "scenarios/examples/protocols/fedmd"
+    sent = [
+        traffic(box, "training.rounds=2", *target, scenario=fedmd)
+        for target in ([], ["target.parameters=1e8"])
+    ]
+    assert sent[0] == sent[1]
 
 
 @pytest.mark.long
