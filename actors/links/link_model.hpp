@@ -41,6 +41,8 @@ struct link_model {
   /// the links that share one at different points.
   size_t trace_start = 0;
 
+  bool operator==(const link_model&) const = default;
+
   /// Whether delivery is immediate and reliable.
   bool ideal() const noexcept;
 

@@ -54,6 +54,8 @@ struct fault {
   /// Mean interval of a recurring fault (a Poisson process).
   std::optional<duration> gap;
 
+  bool operator==(const fault&) const = default;
+
   /// Whether the nodes are missing from the first view.
   bool starts_offline() const {
     return kind == fault_kind::join

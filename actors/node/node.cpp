@@ -255,8 +255,13 @@ void node::apply_config_change() {
   auto& own = parts_.config;
   const auto& next = applied_config_->at(static_cast<size_t>(id()));
   auto has_crash_moved = next.crash_at != own.crash_at;
+  auto have_links_changed
+    = next.links != own.links || next.new_link != own.new_link;
   own.copy_changeable_settings(next);
-  parts_.messenger.links().change(own.links, own.new_link);
+  // Changing the links wakes their actors, which can reorder simultaneous
+  // messages. So leave unchanged links alone.
+  if (have_links_changed)
+    parts_.messenger.links().change(own.links, own.new_link);
   parts_.training.change_optimizer();
   parts_.status.guarded([this] {
     auto problem = parts_.protocol.change(parts_.environment->protocol,

@@ -5,6 +5,7 @@
 
 #include "runtime/run/fork_run.hpp"
 
+#include "actors/membership/membership.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/metric_probe.hpp"
@@ -13,6 +14,7 @@
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/debugger/position.hpp"
+#include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/replay/calibrated_plan.hpp"
 #include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/replay/fork_parent.hpp"
@@ -89,6 +91,10 @@ run_plan plan_fork_at_start(const scenario& parent,
   auto loaded = parse_recorded_scenario(text, "scenario", settings, same_code);
   reject_overridden_keys(loaded);
   return make_plan(std::move(loaded));
+}
+
+bool changes_faults(const std::string& setting) {
+  return std::ranges::count(tables_of_setting(setting), "fault") > 0;
 }
 
 /// Prepares and runs one fork.
@@ -233,10 +239,36 @@ private:
     }
     simulate_real_clock();
     reports_.changes = fork_changes(file_, after, changes);
+    auto parent_rules = final_rules();
     plan_ = with_changes(std::move(plan_), reports_.changes, registry_);
+    if (parent_rules && std::ranges::any_of(changes, changes_faults))
+      warn_of_repeated_fault(*parent_rules, after);
     if (plan_.changes)
       for (const auto& text : plan_.changes->warnings())
         warn(text);
+  }
+
+  /// Returns the faults of an elastic run after all changes; otherwise null.
+  std::shared_ptr<const membership_rules> final_rules() const {
+    auto changed = plan_.changes ? plan_.changes->final_rules() : nullptr;
+    return changed ? changed : plan_.membership;
+  }
+
+  /// A fault whose time has passed happens at once. That is a surprise if the
+  /// user has copied the parent's list of faults in order to add one.
+  void warn_of_repeated_fault(const membership_rules& parent, int64_t after) {
+    auto event = find_event(file_, after);
+    auto rules = final_rules();
+    if (!event || !rules)
+      return;
+    for (const auto& fault : rules->faults)
+      if (fault.at.count() <= event->time
+          && std::ranges::count(parent.faults, fault) > 0)
+        warn(fmt::format(
+          "fault: the parent has already had the {} at {}, and it happens "
+          "again "
+          "at the fork point; list only the faults that are still to come",
+          to_string(fault.kind), time_text(fault.at.count())));
   }
 
   /// Replaces a real clock by the virtual one, with the measured times.

@@ -53,6 +53,11 @@ public:
   std::shared_ptr<const membership_rules>
   rules_in(const node_environment& environment) const;
 
+  /// The same once all changes are applied.
+  std::shared_ptr<const membership_rules> final_rules() const {
+    return changes_.empty() ? nullptr : changes_.rbegin()->second.rules;
+  }
+
   /// Returns the network of the last change applied to `environment`; null if
   /// there is none.
   std::shared_ptr<const network_topology>

@@ -326,6 +326,23 @@ def test_edges_that_a_view_adds_after_a_change_have_the_default_link(sandbox):
     assert results(sandbox, "again") == results(sandbox, "out")
 
 
+def test_a_change_of_another_setting_keeps_the_order_on_a_shared_uplink(sandbox):
+    settings = ["protocol={name='scaffold', local_steps=8}", "training={batch_size=10, rounds=4}"]
+    settings += ["checkpoint.every_steps=0", "network.uplink=300kbit/s"]
+    sandbox.train("tiny", *settings, "link={latency='3ms', message_loss=1e-9}")
+    # The server acknowledges the last upload of a round, and broadcasts in the same event.
+    uploads = "SELECT sequence FROM event WHERE kind = 'upload' ORDER BY sequence"
+    fork(sandbox, query(sandbox.path / "out/run.caps", uploads)[4] - 1, "compute.delay=0s")
+    assert results(sandbox, "fork") == results(sandbox, "out")
+
+
+def test_a_fork_warns_if_it_repeats_a_fault_of_its_parent(sandbox):
+    restart = 'fault=[{kind="restart", node=1, at="300ms", duration="50ms"}]'
+    sandbox.train("tiny", restart)
+    assert "happens again" not in fork(sandbox, "200ms", restart)
+    assert "happens again" in fork(sandbox, "400ms", restart)
+
+
 def test_a_fork_saves_the_last_model_of_a_server_that_stays_down(sandbox):
     settings = ["protocol.name=sync_sgd", "training={duration='1s', batch_size=20}"]
     settings += [
