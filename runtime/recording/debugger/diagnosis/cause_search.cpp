@@ -124,13 +124,24 @@ private:
       found_.push_back(
         {{area::training, cause_kind::data,
           listed_set("training sample", dropped), label(),
-          suspects_.has_own_task
-            ? "no fork tells corrupt data from code that fails on valid data"
-            : ""},
+          doubt_of_samples(dropped)},
          {.dropped_samples = dropped},
          "Repair or remove these samples, unless they are valid and only "
          "unusual."});
     return verdict;
+  }
+
+  /// Returns why samples whose removal helps may still be valid, or "".
+  std::string doubt_of_samples(const std::set<int64_t>& samples) const {
+    if (suspects_.has_own_task)
+      return "no fork tells corrupt data from code that fails on valid data";
+    // Removing a node's data lowers the loss of any run with non-IID data.
+    if (auto node = forks_.node_dominated_by(samples))
+      return fmt::format(
+        "they are most of the shard of node {}, whose data may "
+        "only differ from that of the other nodes",
+        *node);
+    return {};
   }
 
   /// Removes all Byzantine faults. If that helps, restores them one by one, so

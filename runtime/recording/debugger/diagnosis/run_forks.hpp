@@ -147,6 +147,11 @@ public:
 
   /// Like `extreme_samples`, for all training samples. Costs a few epochs.
   virtual sample_excesses all_extreme_samples() = 0;
+
+  /// Returns a node of whose shard `samples` are more than half, if there is
+  /// one and it is not the only node with data.
+  virtual std::optional<int64_t>
+  node_dominated_by(const std::set<int64_t>& samples) const = 0;
 };
 
 } // namespace caps

@@ -196,6 +196,19 @@ public:
     return result;
   }
 
+  std::optional<int64_t>
+  node_dominated_by(const std::set<int64_t>& samples) const override {
+    if (plan_.facts.outline.roles.training_nodes < 2)
+      return std::nullopt;
+    for (const auto& node : plan_.nodes)
+      if (2
+            * std::ranges::count_if(
+              node.shard, [&](int64_t id) { return samples.contains(id); })
+          > std::ssize(node.shard))
+        return node.id;
+    return std::nullopt;
+  }
+
 private:
   fork_result train_single_model(const run_plan& plan,
                                  const single_training& how,

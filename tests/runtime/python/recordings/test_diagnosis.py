@@ -236,6 +236,25 @@ def test_sample_is_no_cause_if_the_run_fails_without_it(blobs):
     assert causes(blobs) == ["learning_rate"]
 
 
+def test_a_node_with_other_targets_is_not_blamed(sandbox):
+    # The run reaches the optimum, which is the mean of all targets.
+    rows = [f"c{node},{x},{0.5 if node else 10.5}\n" for node in range(6) for x in (-1, 1)]
+    (sandbox.path / "data").mkdir()
+    for split in "train", "test":
+        (sandbox.path / f"data/{split}.csv").write_text("client,x,y\n" + "".join(rows))
+    settings = [
+        "nodes.count=6",
+        "data={name='csv', path='data', client_id='client', regression=true}",
+        "model.name=least_squares",
+        "training={steps=400, batch_size=0}",
+        "optimizer.lr=0.02",
+        "protocol.name=pdmm_sgd",
+    ]
+    (sandbox.path / "s.toml").write_text("topology.kind = 'star'")
+    train(sandbox, *settings, scenario="s")
+    assert "most of the shard of node 0" in " ".join(only_finding(sandbox, "unknown").evidence)
+
+
 def test_sample_is_no_cause_if_the_run_recovers(blobs):
     train(blobs, "data.path=larger.npz", "training.max_grad_norm=1")
     found = only_finding(blobs, "unknown")
