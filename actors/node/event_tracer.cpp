@@ -53,13 +53,13 @@ std::optional<snapshot_frequency> event_tracer::snapshots() const {
 }
 
 void event_tracer::add_gradient(std::optional<double> loss,
-                                const at::Tensor& values) {
+                                const at::Tensor& values, bool may_be_sent) {
   event_->loss = loss;
   if (loss)
     event_->norm = caps::norm(values, {0, values.numel()});
-  if (role_ == node_role::peer) {
-    // Bypass the cache: a peer does not send its gradient, and reuses the
-    // memory for the next one.
+  if (!may_be_sent) {
+    // The cache would keep the tensor until the end of the event, so the node
+    // could not reuse its memory for the next gradient.
     event_->digest = checksum_of(values);
     return;
   }

@@ -90,7 +90,11 @@ public:
 
   /// Records a locally computed gradient. Without a loss, as under [privacy],
   /// it records only the digest.
-  void add_gradient(std::optional<double> loss, const at::Tensor& values);
+  /// @param may_be_sent whether a message of this event may carry `values`,
+  /// whose
+  ///   digest is then cached
+  void add_gradient(std::optional<double> loss, const at::Tensor& values,
+                    bool may_be_sent);
 
   /// Records a local step whose tensors may have stayed in the Python executor
   /// (see `local_trainer`). Those cannot be hashed here, so a hash of the

@@ -251,7 +251,9 @@ void node_stepper::trace_gradient(const gradient_job& job, double loss,
   if (job.is_inner_step && parts_.protocol->trains_on_gradient())
     parts_.events.add_inner_step(step(), released, norm);
   else
-    parts_.events.add_gradient(released, parameters().gradient().read());
+    parts_.events.add_gradient(
+      released, parameters().gradient().read(),
+      /*may_be_sent=*/!parts_.config.duties.applies_optimizer);
 }
 
 void node_stepper::complete_function(gradient_job& job) {

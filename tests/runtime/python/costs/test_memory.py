@@ -58,6 +58,7 @@ LONG_CASES = {
     "sync_sgd top_k": [STEPS, "protocol.compressor=top_k"],
     "async_sgd": [STEPS],
     "fedavg": CLIENTS,
+    "fedavg many": [*CLIENTS, "nodes.count=18"],
     "fedbuff": [*CLIENTS, "protocol.buffer_size=3"],
     "fedavg one step": ["training.rounds=3", "protocol.local_steps=1", ADAMW],
     "scaffold": CLIENTS,
