@@ -27,7 +27,7 @@ void file_digest::describe(option_visitor& visitor, std::string_view name,
       value_ = sha256_text(content);
   visitor.text(name, value_,
                fmt::format("expected SHA-256 of {}, as sha256sum prints it; "
-                           "empty: accept any content",
+                           "empty: that of its content when the run starts",
                            file_option));
   if (file.empty())
     visitor.mark_conflicting(name, fmt::format("{} is not set", file_option));

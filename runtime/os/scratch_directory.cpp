@@ -62,6 +62,8 @@ scratch_directory::scratch_directory() {
       || ::rename(unnamed.c_str(), (path_ / lock_name).c_str()) != 0) {
     std::error_code ignored;
     fs::remove_all(path_, ignored);
+    if (lock_ >= 0)
+      ::close(lock_);
     throw error(
       fmt::format("{}: cannot lock the temporary directory", path_.string()));
   }

@@ -215,8 +215,9 @@ void measure_step_time(run_plan& plan, const source_map& locations) {
                       "step_time or peak_tflops instead");
   // A scenario that a run has written must already hold the measured time.
   if (locations.recorded())
-    throw input_error("measure: cannot measure during a recorded run, because "
-                      "a replay would differ; set step_time instead");
+    throw input_error(
+      "measure: the scenario of a recorded run cannot measure "
+      "again, because a replay would differ; set step_time instead");
   auto tensors = probe_tensors(plan);
   gradient_seconds(plan, tensors); // a first call may load or compile code
   auto time = step_time_of(gradient_seconds(plan, tensors));
