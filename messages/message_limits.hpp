@@ -9,7 +9,8 @@
 
 // The limits of a message between nodes. They bound the memory that another
 // host can claim. Senders check them on both clocks, so a protocol that works
-// in a simulation also works across processes.
+// in a simulation also works across processes. Sending a message beyond a
+// limit throws; nothing is truncated.
 
 namespace caps {
 

@@ -155,7 +155,8 @@ std::string to_string(const tensor_payload& payload);
 /// Returns the serialized size of `payload` in bytes.
 size_t wire_size(const tensor_payload& payload) noexcept;
 
-/// Maximum number of dimensions of a payload.
+/// Maximum number of dimensions of a payload. Sending one with more throws, and
+/// deserializing it fails.
 constexpr size_t payload_rank_max = 8;
 
 /// The largest payload that can be deserialized, in bytes. Defaults to 1 GiB; a

@@ -24,8 +24,9 @@ struct coordinator_config {
   std::vector<node_handle> nodes;
   /// The `evaluation_queue`.
   caf::actor evaluator;
-  /// The parameter servers, which decide whether the run survives the loss of a
-  /// worker. Without servers, losing a node ends the run.
+  /// The parameter servers. With fixed membership, they decide whether the run
+  /// survives the loss of a worker, and without servers, losing a node ends the
+  /// run.
   std::vector<node_id> servers;
   /// Whether the workers share one step budget, and so train until a server
   /// tells them to stop. See `server_requirements`.

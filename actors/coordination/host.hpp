@@ -20,8 +20,9 @@ struct host_config {
   std::vector<std::pair<caf::actor, peer_table>> peer_tables;
   /// Proxy for the run's hub.
   caf::actor hub;
-  /// Called once, from the actor, when the run ends for this process. The text
-  /// is set only if no other process can report the reason.
+  /// Called once, from the actor, when the run ends for this process, so that
+  /// the node process stops waiting and shuts down. The text is set only if no
+  /// other process can report the reason.
   std::function<void(const run_over&)> on_over;
   /// Restores the local nodes from a serialized run snapshot, after they have
   /// been sent their peer tables. Must not block, and calls `on_success` from

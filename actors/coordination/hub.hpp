@@ -39,6 +39,7 @@ struct hub_config {
   /// Prints a warning and adds it to the results.
   std::function<void(std::string)> warn{};
   /// Called when the nodes of a process can be reached, in each incarnation.
+  /// The head then no longer counts that process as loading.
   std::function<void(uint32_t process)> on_connected{};
   /// Returns the serialized snapshot from which a process resumes; empty for a
   /// new run.

@@ -90,7 +90,9 @@ public:
   int64_t steps_total() const noexcept { return training_.steps_total(); }
   bool is_last_step() const noexcept { return training_.is_last_step(); }
   void set_global_step(int64_t step) { training_.set_global_step(step); }
+  /// Percent of `training.duration`; 0 unless a learning rate follows the time.
   int64_t elapsed_percent() const { return training_.elapsed_percent(); }
+  /// The percentage at which a learning rate schedule by time stands.
   int64_t schedule_percent() const { return training_.schedule_percent(); }
   void set_schedule_percent(int64_t percent) {
     training_.set_schedule_percent(percent);
@@ -128,6 +130,7 @@ public:
   void send(node_id to, protocol_message content) {
     messaging_.send(to, std::move(content));
   }
+  /// The factor by which [target] enlarges a vector that is averaged.
   std::optional<double> growth_of_average(const std::string& handler,
                                           int64_t numel) {
     return messaging_.growth_of_average(handler, numel);

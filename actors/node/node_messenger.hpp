@@ -46,12 +46,13 @@ public:
   outbox& links() noexcept { return outbox_; }
   const outbox& links() const noexcept { return outbox_; }
 
-  /// Sets the time of the current event, as `now` returns it.
+  /// Makes `now` return `elapsed` for the current event. The node calls it when
+  /// it starts, so that a late joiner also counts from the start of the run.
   void set_time(duration elapsed) { started_ = events_.time() - elapsed; }
 
   /// Skips to the sequence numbers of a membership view (a numbered list of
   /// live nodes), from which a receiver can tell the view that a message was
-  /// sent in.
+  /// sent in. View n starts at n * `view_tracker::sequences_per_view`.
   void enter_view(int64_t number);
 
   /// The sequence number of the last stamp.
@@ -90,6 +91,7 @@ public:
   // -- implementation of node_messaging ---------------------------------------
 
   void send(node_id to, protocol_message content) override;
+  /// The factor by which [target] enlarges a vector that is averaged.
   std::optional<double> growth_of_average(const std::string& handler,
                                           int64_t numel) override;
   void set_timer(duration delay) override;
@@ -126,8 +128,8 @@ private:
   node_status& status_;
   device_timeline& device_;
   outbox outbox_;
-  /// The model size from which the limits on messages follow. Unset for a
-  /// launched program, whose messages never leave the process and have no
+  /// The model size from which the limits in message_limits.hpp follow. Unset
+  /// for a launched program, whose messages never leave the process and have no
   /// limit.
   std::optional<size_t> vector_bytes_;
   /// The queued messages, sorted by `due`. Messages that are due at the same

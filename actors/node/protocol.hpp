@@ -73,7 +73,8 @@ public:
   /// Called once for each `node_context::set_timer`.
   virtual void process_timer() = 0;
 
-  /// Called when a node is permanently lost in a run with fixed membership.
+  /// Called when a node is permanently lost in a run with fixed membership. A
+  /// role stops waiting for it at once, as it would after unanswered probes.
   virtual void process_loss(node_id peer, const std::string& reason) = 0;
 
   // -- membership -------------------------------------------------------------

@@ -61,7 +61,8 @@ double random_stream::uniform() {
 }
 
 uint64_t random_stream::below(uint64_t bound) {
-  // Rejects the incomplete last block of the 64-bit range.
+  // Reject the lowest 2^64 mod `bound` values. The number of remaining values
+  // is a multiple of `bound`, so all results are equally likely.
   auto rejected = (0 - bound) % bound;
   for (;;) {
     auto bits = next();

@@ -93,6 +93,7 @@ public:
     if (options_.detection == "history") {
       if (!changes_.defined())
         changes_ = at::zeros({numel_}, now.options().dtype(at::kInt));
+      // Both vectors are read again, and the counts are read and written.
       count_passes(4, now);
       count_changes(now, before, digits, changes_, precision);
     }
@@ -109,7 +110,9 @@ public:
     auto rate = update.effect == update_effect::applied ? -update.learning_rate
                                                         : update.learning_rate;
     if (digits && options_.has_regions() && options_.detection == "all") {
-      count_passes(2, unsent); // the general case below, in a single pass
+      // This fuses the general case below into one loop. It is charged like
+      // `select`, for reading two vectors.
+      count_passes(2, unsent);
       return below_threshold(add_unsent(
         unsent, {update.values, update.weights, rate}, regions_, digits));
     }

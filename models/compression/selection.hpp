@@ -10,7 +10,7 @@
 namespace caps {
 
 /// Maximum vector length for selection: the range of 32-bit indices, minus
-/// padding for a full block.
+/// padding for a full block. Selecting from a longer vector throws `error`.
 constexpr int64_t selection_numel_max = INT32_MAX - 4096;
 
 /// Returns round(share * numel), but at least 1 if `numel` is positive.

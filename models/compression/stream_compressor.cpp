@@ -95,6 +95,7 @@ void stream_compressor::count(const at::Tensor& whole,
 
 void apply_to_replica(const compressed_vector& compressed,
                       const at::Tensor& copy) {
+  // Any decompression is charged as one pass over memory.
   count_passes(1, copy);
   if (compressed.kind == compression_kind::parts)
     place_decompressed(compressed, copy);

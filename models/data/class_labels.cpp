@@ -55,7 +55,7 @@ std::vector<std::string> order_classes(const raw_data& data,
     return names;
   }
   // Sort integers by value. If they do not start at 0, as in {1, 2} or {-1, 1},
-  // number them consecutively.
+  // number them consecutively, unless `data.classes` is set.
   std::ranges::sort(names, {}, [](const auto& x) { return std::stoll(x); });
   if (count == 0 && names.front() != "0")
     return names;

@@ -37,7 +37,8 @@ struct safetensors_header {
 /// Size of the length prefix.
 inline constexpr size_t header_length_bytes = 8;
 
-/// Maximum JSON size, as in the reference implementation.
+/// Maximum JSON size, as in the reference implementation. Reading or writing a
+/// file with a larger header throws.
 inline constexpr uint64_t header_text_bytes_max = 100'000'000;
 
 /// Returns the header's JSON, padded to a multiple of eight bytes.

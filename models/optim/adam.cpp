@@ -16,7 +16,8 @@ adam::adam(const adam_options& options, const parameter_layout& layout)
 
 void adam::step(const at::Tensor& weights, const at::Tensor& gradient,
                 const at::Tensor& next) {
-  // Charge simulated time for the vectors that the step reads and writes.
+  // Charge simulated time for 3 passes over memory (weights, gradient, result),
+  // plus a read and a write of each moment, and of AMSGrad's maximum.
   count_passes(options_.amsgrad ? 9 : 7, weights);
   // Keep moments that `write_state` has set before the first step.
   if (steps_ == 0)

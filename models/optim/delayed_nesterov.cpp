@@ -29,7 +29,9 @@ delayed_nesterov::delayed_nesterov(const delayed_nesterov_options& options,
 void delayed_nesterov::step(const at::Tensor& weights,
                             const at::Tensor& gradient,
                             const at::Tensor& next) {
-  // Charge simulated time for the vectors that the step reads and writes.
+  // Charge simulated time by the rule for all optimizers (cost_rules.md): 3
+  // passes over memory, plus 2 each for the momentum and the sum. The rule does
+  // not consider that a step writes only one of these two.
   count_passes(7, weights);
   if (numel_ == 0)
     numel_ = weights.numel();

@@ -66,8 +66,9 @@ double lars::step_parameter(const parameter_entry& entry, double local,
 
 void lars::step(const at::Tensor& weights, const at::Tensor& gradient,
                 const at::Tensor& next) {
-  // Charge simulated time for the vectors that the step reads and writes.
-  count_passes(options_.momentum != 0 ? 7 : 5, weights); // two for the norms
+  // Charge simulated time for 3 passes over memory (weights, gradient, result),
+  // 2 for the norms, and a read and a write of the momentum.
+  count_passes(options_.momentum != 0 ? 7 : 5, weights);
   flat_view w{weights};
   flat_view g{gradient};
   flat_view target{next};

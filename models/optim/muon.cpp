@@ -79,7 +79,8 @@ muon::muon(const muon_options& options, const matrix_shape& shape)
 
 void muon::step(const at::Tensor& weights, const at::Tensor& gradient,
                 const at::Tensor& next) {
-  // Charge simulated time for memory traffic, without that of Newton-Schulz.
+  // Charge simulated time for 3 passes over memory (weights, gradient, result),
+  // plus a read and a write of the velocity. Newton-Schulz is not charged.
   count_passes(5, weights);
   if (!velocity_.defined())
     velocity_ = at::zeros_like(weights);

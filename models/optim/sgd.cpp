@@ -24,7 +24,8 @@ sgd::sgd(const sgd_options& options, const parameter_layout& layout)
 
 void sgd::step(const at::Tensor& weights, const at::Tensor& gradient,
                const at::Tensor& next) {
-  // Charge simulated time for the vectors that the step reads and writes.
+  // Charge simulated time for 3 passes over memory (weights, gradient, result),
+  // plus a read and a write of the momentum.
   count_passes(options_.momentum != 0 ? 5 : 3, weights);
   if (ranges_.empty())
     ranges_.push_back({{0, weights.numel()}, true});

@@ -4,7 +4,8 @@
 
 namespace caps {
 
-/// The largest supported number of intra-op threads.
+/// The largest supported number of intra-op threads. A scenario that asks for
+/// more is refused.
 constexpr int intra_op_threads_max = 128;
 
 /// The number of threads that LibTorch and OpenBLAS use for one tensor

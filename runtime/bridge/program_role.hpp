@@ -39,7 +39,8 @@ protected:
   virtual node_id awaited_node(int64_t /*operation*/) const { return no_node; }
 
   /// Called after the program has waited for an operation while none of its
-  /// threads was computing.
+  /// threads was computing. `rank_role` adds the time to the waiting time of
+  /// the call that started the operation.
   virtual void count_wait(int64_t /*operation*/, duration /*time*/) {}
 
   /// For a Flower server: the clients that are currently unavailable. The

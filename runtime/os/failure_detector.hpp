@@ -18,8 +18,10 @@ class failure_detector {
 public:
   using duration = std::chrono::nanoseconds;
 
+  /// The adaptive timeout is clamped to this range.
   static constexpr duration adaptive_min = std::chrono::milliseconds{1500};
   static constexpr duration adaptive_max = std::chrono::seconds{10};
+  /// The timeout until the first heartbeat, while the peer is still starting.
   static constexpr duration start_max = std::chrono::seconds{60};
 
   /// Uses an adaptive timeout.

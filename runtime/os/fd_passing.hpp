@@ -23,7 +23,8 @@ struct passed_fd {
 /// stays open in this process.
 bool send_fd(int socket, int file, uint32_t number = 0);
 
-/// Receives a descriptor, if one is available, without blocking.
+/// Receives a descriptor without blocking. Returns `nullopt` both if none has
+/// arrived and if the peer has disconnected.
 std::optional<passed_fd> receive_fd(int socket);
 
 /// Several received descriptors and the accompanying data.
@@ -36,8 +37,12 @@ struct passed_fds {
 bool send_fds(int socket, std::string_view text, const std::vector<int>& files,
               int flags = 0);
 
-/// Receives one message within the given limits; `flags` are passed to
-/// `recvmsg`. Returns `nullopt` on error or if the peer has disconnected.
+/// Receives one message; `flags` are passed to `recvmsg`. Returns `nullopt` on
+/// error or if the peer has disconnected.
+///
+/// The buffers have room for `text_max` bytes and `files_max` descriptors. A
+/// message that does not fit is truncated without an error, so the sender must
+/// keep to these limits.
 std::optional<passed_fds> receive_fds(int socket, size_t text_max,
                                       size_t files_max, int flags = 0);
 

@@ -42,7 +42,8 @@ std::string run_python_command(const std::string& command,
                                std::string_view input = {});
 
 /// A command of the Python package that keeps running, and answers each line on
-/// its descriptor 3 with one line.
+/// its descriptor 3 with one line. The privacy accountant uses it, so that its
+/// many queries need only one start of Python.
 class python_service {
 public:
   /// @throws missing_python_error

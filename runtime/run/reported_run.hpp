@@ -56,7 +56,8 @@ struct report_options {
   external_observer* extra_observer = nullptr;
   /// Receives each row of metrics.csv; may be empty.
   metrics_csv::listener on_row{};
-  /// Called when the nodes begin to run; may be empty.
+  /// Called when the nodes begin to run; may be empty. `fork` uses it to tell
+  /// the debugger that the output directory now holds a run.
   std::function<void()> on_training{};
 };
 

@@ -132,6 +132,7 @@ public:
   }
 
   /// Like `train`, until `steps_left_in_round` says that a step was the last.
+  /// `then` runs once, after the round or the run's last step.
   void train_round(continuation_for<batch_totals> then) {
     role_base::train_round(resolve(std::move(then)));
   }

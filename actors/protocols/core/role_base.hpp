@@ -197,6 +197,8 @@ public:
   /// Ends training at this node early.
   void finish();
 
+  /// Whether training has ended. The node may still have to count its last
+  /// step, or to tell its peers; see `ending`.
   bool is_finished() const noexcept final { return ending_ != ending::none; }
 
   /// Ends the run with an error. `text` is one line.

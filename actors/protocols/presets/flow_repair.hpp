@@ -49,7 +49,8 @@ public:
   /// a repair message.
   bool is_usable(size_t index) const;
 
-  /// Called for each edge after an update.
+  /// Call this for each edge after an update. If either end has excluded the
+  /// other, it takes the edge's flow out of the correction.
   /// @param was_due whether the update waited for a message on every edge
   void end_update(size_t index, bool dropped, bool was_due);
 

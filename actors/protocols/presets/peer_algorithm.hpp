@@ -103,7 +103,8 @@ public:
   virtual named_values message(const peer_node& node,
                                const peer_neighbor& to) const = 0;
 
-  /// Called for each message, before the update that uses it.
+  /// Called for each message, before the update that uses it. By default, the
+  /// message replaces the neighbor's previous one.
   virtual void receive(peer_node&, peer_neighbor& from,
                        named_values message) const {
     from.message = std::move(message);

@@ -19,7 +19,8 @@ namespace {
 /// as their gradient, so that momentum or Adam still apply.
 at::Tensor optimizer_direction(peer_node& node) {
   if (node.optimizer().is_plain()) {
-    // Charge the simulated host for the memory traffic of the rule's own step.
+    // Charge the simulated host for the rule's own step, as for plain SGD: it
+    // reads the weights and the gradient, and writes the result.
     count_passes(3, node.gradient());
     return node.gradient();
   }

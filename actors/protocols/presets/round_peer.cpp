@@ -61,12 +61,17 @@ void round_peer::observe(const gradient_ready&) {
     gamma_ = node().optimizer_settings().learning_rate();
 }
 
-/// Starts the average after the local steps. If the ring compresses, rounds or
-/// clips, it gets the round's change, so that its error is relative to that
-/// change instead of the much larger parameters.
+/// Starts the average after the local steps. `train_round` takes all of them,
+/// and calls this function after the last step of the round or of the run,
+/// before that step is counted.
+///
+/// If the ring compresses, rounds or clips, it gets the round's change, so that
+/// its error is relative to that change instead of the much larger parameters.
 void round_peer::synchronize() {
   auto ends_round = steps_left_in_round() == 1
                     || (options_.final_sync && node().is_last_step());
+  // Without `final_sync`, the run's incomplete last round is not averaged.
+  // `train_round` then only counts the last step, which ends training.
   if (!ends_round)
     train_round(&round_peer::synchronize);
   else if (averages_updates_)

@@ -26,7 +26,8 @@ sparse_updates::sparse_updates(parameter_vector& parameters,
 sparse_message sparse_updates::compress(const at::Tensor& update,
                                         double factor) {
   auto unsent = error_.writable();
-  // Charge the simulated host for the passes over memory and the compression.
+  // Charge the simulated host for the compression, and for 3 passes over
+  // memory: reading the update, and reading and writing the error.
   count_passes(3, unsent);
   count_compression(unsent);
   unsent.mul_(options_.error_decay).add_(update, factor);
@@ -43,6 +44,7 @@ sparse_message sparse_updates::compress(const at::Tensor& update,
 
 at::Tensor sparse_updates::mean(
   const std::vector<incoming<sparse_message>>& messages) const {
+  // Charge the simulated host for writing the mean, which has the error's size.
   count_passes(1, error_.read());
   std::vector<kept_elements> updates;
   for (const auto& received : messages) {

@@ -32,10 +32,11 @@ public:
   /// Receives the head's list of revoked certificates.
   virtual void on_revocations(const std::string&) {}
   /// Called for the head's last request, once it has stored the recording part.
+  /// The host can then delete its own copy.
   virtual void on_release(const release_request&) {}
 
   /// Called if the agent exits because it has lost the head, with a reason such
-  /// as "closed the connection".
+  /// as "closed the connection". `join` keeps the reason for its log.
   virtual void on_head_lost(const std::string&) {}
 };
 

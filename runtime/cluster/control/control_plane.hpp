@@ -33,7 +33,9 @@ public:
     std::string peer;
     /// The only local actor that the peer may address.
     caf::strong_actor_ptr receiver;
-    /// Called once, on the middleman's thread, before it closes the connection.
+    /// Called if the peer sends a message that fails the checks of the control
+    /// plane, with the reason. It runs once, on the thread of CAF's middleman,
+    /// which then closes the connection.
     std::function<void(const std::string& text)> on_violation;
   };
 

@@ -30,7 +30,8 @@ public:
     = std::function<exit_code(const launch_spec& spec, size_t threads,
                               const std::filesystem::path& scenario_file)>;
 
-  /// Maximum number of descriptors passed in one message.
+  /// Maximum number of descriptors passed in one message. A request to fork
+  /// that needs more throws `error`.
   static constexpr size_t files_max = 250;
 
   /// @pre no other thread holds a lock that forked processes need

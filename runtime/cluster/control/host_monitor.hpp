@@ -39,11 +39,14 @@ struct host_monitor_config {
 
   // The callbacks run on the monitor's thread.
 
-  /// Called once the agent is reachable.
+  /// Called once the agent is reachable. `process_group` keeps `self`, to send
+  /// its requests for this host there.
   std::function<void(host_monitor_actor self)> on_connected{};
-  /// Called with `agent_reply::peak_memory_bytes` of each heartbeat.
+  /// Called with `agent_reply::peak_memory_bytes` of each heartbeat, for the
+  /// run's `memory_meter`.
   std::function<void(uint64_t bytes)> on_peak_memory{};
-  /// Called at most once for each launched process.
+  /// Tells `process_group` that a launched process has exited, at most once for
+  /// each.
   std::function<void(const process_exited&)> on_process_exited{};
   /// Called last, with the time since the last heartbeat. The reason is empty
   /// if the agent was released.

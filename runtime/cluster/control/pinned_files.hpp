@@ -19,11 +19,15 @@ namespace caps {
 /// neither a regular file nor a directory.
 std::string content_digest(const std::filesystem::path& path);
 
-/// Whether `key` names the dataset, whose files are never hashed.
+/// Whether the scenario key `key` names the dataset, whose files are never
+/// hashed.
 bool is_dataset_key(const std::string& key);
 
-/// Returns the `content_digest` of each file that must be the same on the head
-/// and on a host that has approved `scenario`, by key.
+/// Returns the `content_digest` of every file that `scenario` names, except the
+/// dataset: code and plugins, but also traces, network matrices, edge lists and
+/// the target's configuration. The map's keys are scenario keys, such as
+/// "edge[0].trace". `admit_scenario` compares the head's digests with the
+/// host's as plain text, so two empty digests are equal.
 std::map<std::string, std::string>
 shared_file_digests(const scenario& scenario);
 

@@ -35,12 +35,16 @@ bool client_handshake::advance_tls() {
 }
 
 std::optional<nlohmann::json> client_handshake::advance() {
+  // `advance_tls` clears `authenticate_` once the TLS handshake is complete.
   if (authenticate_ && !advance_tls())
     return std::nullopt;
   try {
+    // This removes the sent bytes from `request_`, so nothing is sent twice.
     send_handshake_message(*stream_, request_);
     return receive_handshake_message(*stream_, reply_, reply_bytes_max);
   } catch (const error&) {
+    // In TLS 1.3, the client's handshake completes before the server has
+    // checked the client's certificate, so a rejection shows only here.
     throw disconnected_error(
       "closed the connection; check that this host's certificate is from the "
       "peer's CA and valid by the peer's clock");

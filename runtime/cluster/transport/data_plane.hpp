@@ -42,7 +42,8 @@ public:
       authorize;
     /// Called from any thread when a peer violates the wire protocol.
     std::function<void(size_t process, const std::string& text)> broken;
-    /// Called on the I/O thread when a peer closes a link; may be empty.
+    /// Called on the I/O thread when a peer closes a link; may be empty. A node
+    /// process ends its run if that peer is the head.
     std::function<void(size_t process)> closed;
     /// Called once per edge when a receiver falls behind, and at the head when
     /// the direct route between two hosts is cut or restored.

@@ -16,7 +16,9 @@ namespace caps {
 class server_handshake {
 public:
   struct events {
-    /// Called when the client has sent its first TLS record.
+    /// Called when the client has sent its first TLS record. The listener then
+    /// moves the connection from its quota of idle connections to that of
+    /// handshakes. A connection can evict only others of the same quota.
     std::function<void()> started;
     /// Called last, with the reason if the client was refused. Must destroy
     /// this object.

@@ -45,7 +45,8 @@ struct relay_route {
   /// Passes bytes, in order, to the peer's `session_handle::receive_relayed`.
   std::function<void(std::string bytes)> send;
   /// Called with the first direct connection, when the direct route is found to
-  /// be cut, and when the session has returned to it.
+  /// be cut, and when the session has returned to it. `peer_connections` passes
+  /// each report on to the head.
   std::function<void(bool is_cut)> report;
   /// Both ends dial, because either may be behind a firewall. If both succeed,
   /// they keep the connection of the one end that sets this.

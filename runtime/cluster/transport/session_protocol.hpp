@@ -46,6 +46,8 @@ enum class session_route : uint8_t {
 /// duplicates, so an end can change its route at any time.
 class session_protocol {
 public:
+  /// Longer data is split into several segments. Receiving a larger segment is
+  /// an error.
   static constexpr size_t segment_bytes_max = size_t{120} << 10;
 
   /// Capacity of each queue: 1 Gbit/s for a round trip of 130 ms.

@@ -54,10 +54,12 @@ struct wire_events {
   /// Reports a protocol violation by the peer in one line; the link is then
   /// closed.
   std::function<void(const std::string& why)> broken;
-  /// Called when the link has closed; may be empty.
+  /// Called when the link has closed; may be empty. The data plane passes this
+  /// on to its own `closed` callback.
   std::function<void()> closed;
   /// Called on the sending thread the first time a message on an edge is
-  /// superseded.
+  /// superseded: dropped from the queue in favor of a newer one. The data plane
+  /// then warns that the receiver is falling behind.
   std::function<void(node_id from, node_id to)> replaced;
 };
 

@@ -46,6 +46,7 @@ private:
   using share_map = std::map<size_t, run_snapshot>;
 
   /// Limits the snapshots that wait for the head, whose evaluator may lag.
+  /// Beyond the limit, the newest one is discarded.
   static constexpr size_t pending_max = 3;
 
   bool is_complete(const share_map& shares) const;

@@ -27,7 +27,8 @@ struct conformance_options {
   std::vector<std::string> settings;
   /// Output directory for scenarios and results.
   std::filesystem::path folder;
-  /// Called with the names of files about to be written to `folder`.
+  /// Called with the names of files about to be written to `folder`, so that
+  /// the caller can claim them in its `output_directory`.
   std::function<void(const std::vector<std::string>&)> claim{};
   /// Wall-clock time limit per run.
   std::chrono::milliseconds limit{0};

@@ -49,7 +49,8 @@ private:
   std::string_view rest_;
 };
 
-/// The largest integer accepted in a command.
+/// The largest integer accepted in a command. A larger one is treated like a
+/// word that is not a number.
 inline constexpr int64_t number_max = 1'000'000'000'000;
 
 } // namespace caps

@@ -33,7 +33,9 @@ struct snapshot_encoding {
 /// @throws data_error if `text` is malformed
 snapshot_encoding parse_snapshot_encoding(std::string_view text);
 
-/// Maximum length of a delta chain, which bounds the decoding time.
+/// Maximum length of a delta chain, which bounds the decoding time. The
+/// encoder does not use a snapshot at this depth as a base, and reading a
+/// longer chain throws `data_error`.
 inline constexpr int snapshot_depth_max = 4;
 
 /// A decompressed row of the `snapshot` table.

@@ -57,6 +57,7 @@ private:
   using batch = std::vector<Row>;
 
   static constexpr size_t rows_in_batch = 256;
+  /// The producer blocks while this many batches are queued.
   static constexpr size_t batches_max = 16;
 
   bool publish_batch() {

@@ -37,7 +37,8 @@ struct recorder_options {
   recording_level level = recording_level::events;
   /// How often each node's parameters and buffers are recorded.
   snapshot_frequency snapshots;
-  /// Called once, on the writer thread, if writing fails.
+  /// Called once, on the writer thread, if writing fails. Recording stops,
+  /// but the run continues, so the callers only report the reason.
   std::function<void(const std::string&)> on_failure;
   /// The recording that this run continues. Its rows up to event `after` are
   /// copied into the new recording. Null for a fresh run.
@@ -92,7 +93,8 @@ class recorder final : public event_sink, public run_observer {
 public:
   static constexpr std::chrono::milliseconds commit_interval{200};
 
-  /// Capacity of the write queue.
+  /// Capacity of the write queue. When it is full, the calling thread blocks
+  /// until the writer has made room. An empty queue accepts any size.
   static constexpr size_t queued_bytes_max = size_t{64} << 20;
 
   /// Approximate limit on snapshot and payload bytes per transaction. A larger

@@ -1,7 +1,8 @@
 // Writes the TensorBoard event files of one run: one for its row in the HParams
 // table, one for the means over the nodes, and one per node. A position numbers
 // an evaluation. Its mean stays in `open_` until all expected nodes have
-// reported it, and `ended_` holds each node's latest position.
+// reported it. `ended_` holds the latest position that each node has reported,
+// whether or not that node has finished training.
 
 #include "runtime/reporting/tensorboard/tensorboard_session.hpp"
 
@@ -18,8 +19,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Sanitizes a metric name, which may come from a plugin. TensorBoard requires
-/// UTF-8.
+/// Returns the TensorBoard tag of a protocol's metric. The built-in histograms
+/// "staleness" and "steps_ahead" keep their names, and all other metrics are
+/// grouped under "protocol/". The name may come from a plugin, so it is
+/// sanitized: TensorBoard requires UTF-8.
 std::string tag_of(const metric_value& metric) {
   auto counts = metric.name == "staleness" || metric.name == "steps_ahead";
   auto result = counts ? metric.name : "protocol/" + metric.name;
@@ -30,7 +33,8 @@ std::string tag_of(const metric_value& metric) {
   return result;
 }
 
-/// Reserves an event file name in the directory's manifest.
+/// Reserves an event file name in the directory's manifest, the list of the
+/// files that belong to the run and that a later run may replace.
 fs::path new_file(output_directory& folder, double started) {
   auto name = event_file_name(started);
   folder.claim({name});
@@ -152,6 +156,7 @@ void tensorboard_session::lose(node_id node) {
     expected_by_position_.erase(at);
 }
 
+/// Follows a new membership view. Servers that are expected remain so.
 void tensorboard_session::wait_for(const std::vector<node_id>& live_nodes) {
   for (node_id i = 0; i < run_info_.roles.training_nodes; ++i)
     lose(i);

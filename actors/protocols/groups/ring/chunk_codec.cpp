@@ -137,7 +137,8 @@ named_values chunk_codec::encode(const at::Tensor& chunk,
   if (rounded == 0)
     return result;
   auto head = chunk.slice(0, 0, rounded).contiguous();
-  // Charge the simulated host for the passes over memory and the compression.
+  // Charge the simulated host for reading the chunk, and with error feedback
+  // for reading and writing the error.
   count_passes(error_.defined() ? 3 : 1, head);
   if (quantizes() || options_.allreduce.dtype == "int8")
     count_compression(head);
@@ -161,6 +162,7 @@ at::Tensor chunk_codec::decode(const named_values& values,
   auto head = decode_chunk_field(values, "rounded", rounded, like_);
   if (values.contains("scale"))
     head = head.div(values.scalar("scale"));
+  // Charge the simulated host for writing the decoded values.
   count_passes(1, head);
   return at::cat({head.to(like_.device()), exact});
 }

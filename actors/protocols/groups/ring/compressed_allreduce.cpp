@@ -149,6 +149,7 @@ allreduce_term compressed_allreduce::term_of_factors(int number,
 void compressed_allreduce::reduce_first_factors() {
   const auto& term = pending_->term;
   auto update = term.values.slice(0, 0, term.proper_numel());
+  // Charge the simulated host for reading the update.
   count_passes(1, update);
   count_compression(update);
   auto previous = warm_starts_.find(pending_->quantity);
@@ -162,6 +163,8 @@ void compressed_allreduce::reduce_first_factors() {
 void compressed_allreduce::reduce_second_factors(const at::Tensor& first_mean) {
   const auto& term = pending_->term;
   auto update = term.values.slice(0, 0, term.proper_numel());
+  // With the pass of phase 1, this makes the 3 passes over memory that any
+  // compression is charged (scenarios/cost_rules.md).
   count_passes(2, update);
   pending_->first = iteration().orthonormalized(first_mean);
   auto second = iteration().second_factors(update, pending_->first);
@@ -178,6 +181,7 @@ at::Tensor
 compressed_allreduce::multiply_factors(const at::Tensor& second_mean) {
   auto second = second_mean.slice(0, 0, iteration().second_numel());
   auto mean = iteration().product(pending_->first, second);
+  // Charge the simulated host for writing the mean, as for any decompression.
   count_passes(1, mean);
   auto saved = mean.numel() - pending_->first.numel() - second.numel();
   auto nodes = roster_.size();

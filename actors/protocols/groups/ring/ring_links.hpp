@@ -79,6 +79,7 @@ private:
   /// Returns the number of positions from one node forward to another.
   int64_t distance(node_id from, node_id to) const;
   int64_t first_round() const;
+  /// Adds `percent()` to the fields of a post, unless it is 0.
   named_values with_percent(named_values values) const;
 
   role_base& owner_;

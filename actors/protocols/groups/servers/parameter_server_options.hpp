@@ -18,7 +18,8 @@ namespace caps {
 struct parameter_server_options {
   /// Number of servers that the parameters are split across.
   int64_t servers = 1;
-  /// The run fails if fewer workers remain; 0 requires all of them.
+  /// The run fails if fewer workers remain. 0 requires all of them, except that
+  /// elastic membership may remove workers down to `membership.min_nodes`.
   int64_t min_workers = 0;
   /// Compression of pushed gradients.
   compressor_choice compression{};
