@@ -135,7 +135,7 @@ exit_code analyze_races(const race_options& options,
   std::vector<analyzed_race> races;
   for (auto& found : find_races(file, plan, window, settings))
     races.push_back({std::move(found), {}});
-  // Only races that change the node's state are worth simulating. They are
+  // Only races that change the run's state are worth simulating. They are
   // taken from the end of the list.
   auto state_changes = static_cast<size_t>(std::ranges::count_if(
     races, [](const analyzed_race& x) { return x.pair.changes_state; }));
