@@ -120,6 +120,13 @@ void join_position_words(std::vector<std::string>& arguments) {
     }
 }
 
+/// Returns whether the first argument tries to run a scenario as other programs
+/// do: with the command `run`, or with the bare file name.
+bool is_misplaced_run(std::string_view first) {
+  return first == "run"
+         || (!first.starts_with('-') && first.ends_with(".toml"));
+}
+
 } // namespace
 
 command_line::command_line() : app_(program_description, "caps_runtime") {
@@ -155,8 +162,7 @@ std::optional<int> command_line::parse(std::vector<std::string> arguments) {
   }
   join_position_words(arguments);
   try {
-    if (!arguments.empty()
-        && (arguments.front() == "run" || arguments.front().ends_with(".toml")))
+    if (!arguments.empty() && is_misplaced_run(arguments.front()))
       throw input_error(
         fmt::format("'{}' is not a command; to run a scenario, use "
                     "caps_runtime --scenario FILE",
