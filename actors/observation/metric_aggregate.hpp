@@ -63,7 +63,9 @@ struct metric_aggregate {
 };
 
 /// Returns the final metrics of a run: those of each node's last row, except
-/// for the `excluded` nodes (see `run_end::excluded_nodes`).
+/// for the `excluded` nodes (see `run_end::excluded_nodes`). If a server has
+/// validation or test metrics, those of the clients are ignored. A server's
+/// training metrics count only if no client has any.
 /// @param training_nodes parameter servers have higher ids
 metric_aggregate final_aggregate(const std::map<node_id, metrics_row>& last,
                                  std::span<const node_id> excluded,

@@ -14,7 +14,8 @@
 
 namespace caps {
 
-/// Starts to handle fatal signals and calls of `exit`. Call before `dlopen`,
+/// Starts to handle fatal signals, except those sent by other processes, and
+/// calls of `exit` while a thread runs a node's code. Call before `dlopen`,
 /// with the same path.
 void watch_plugin_for_crashes(const std::string& path);
 

@@ -83,7 +83,8 @@ public:
       return absence;
     };
     // Pair each removal with the next addition of the same node. Rows before
-    // the start of training all have the time 0, and so yield no absence.
+    // the start of training all have the time 0, so an absence that ends by
+    // then is dropped.
     std::map<size_t, fault::duration> absent_since;
     for (size_t node = 0; node < starts_available_.size(); ++node)
       if (!starts_available_[node])

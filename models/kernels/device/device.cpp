@@ -1,7 +1,7 @@
 // Resolves a device name to the CPU or GPU on which a run computes, and turns
 // on deterministic kernels for a GPU. Also tells whether autograd survives a
-// fork, which it does only without such devices. Otherwise, node processes
-// are started anew instead of being forked.
+// fork, which it does only without such devices. That is one of the conditions
+// for forking node processes instead of starting them anew.
 
 #include "models/kernels/device/device.hpp"
 

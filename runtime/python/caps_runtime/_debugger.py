@@ -24,7 +24,8 @@ from ._errors import RunError, printable, with_trust_hint
 class Debugger:
     """Sends requests to `caps_runtime replay`, which it starts whenever it is not running.
 
-    An exception during a request, such as Ctrl-C, kills the process. Killing it takes effect at
+    An error reply raises `RunError` and leaves the process running. An exception while a request
+    is sent or its reply awaited, such as Ctrl-C, kills the process. Killing it takes effect at
     once, even while the task's code runs, and the next request cannot find a half-read reply.
     """
 

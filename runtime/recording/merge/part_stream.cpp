@@ -1,6 +1,7 @@
 // Prepares the merge of a multi-process run's recording parts, one file per
 // process: opens them with aligned clocks, and builds the metadata of the
-// merged recording. The parts are in process order, with that of the head last.
+// merged recording. The parts are in process order, with that of the head last
+// if it is present.
 
 #include "runtime/recording/merge/part_stream.hpp"
 

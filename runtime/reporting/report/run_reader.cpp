@@ -1,6 +1,6 @@
 // Reads a finished or partial run from its directory or its recording. Reports
 // and exports use the result. A position numbers an evaluation, a view is a
-// change of the set of live nodes, and the outline is a short description of
+// numbered list of the live nodes, and the outline is a short description of
 // the run that needs neither its code nor its data.
 
 #include "runtime/reporting/report/run_reader.hpp"

@@ -1,9 +1,12 @@
 // Lets a peer exchange and average values with its neighbors in the topology. A
 // message is a best-effort post: it is never retransmitted, and is queued until
 // the receiver collects its round, which is the step. In `async` mode, the
-// initiator sends its values to a handler, and the answer is such a post. A tag
-// names the operation that a message belongs to. A schedule step of -1 is the
-// exchange before the first step.
+// initiator sends its values to a handler, and the answer is such a post.
+//
+// A tag names the operation that a message belongs to. It is 0 in `async` mode,
+// and for separate calls of `send` and `collect`. An empty message only tells
+// the receiver not to wait. A schedule step of -1 is the exchange before the
+// first step.
 
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 
@@ -262,8 +265,11 @@ void neighbor_group::complete(const event& collected) {
     received.erase(received.begin(), older.begin().base());
     received.insert(
       std::ranges::upper_bound(received, node_.id(), {}, &message::from),
-      {node_.id(), node_.step(), static_cast<uint64_t>(node_.step()),
-       node_.step(), std::exchange(own_, {})});
+      {.from = node_.id(),
+       .step = node_.step(),
+       .version = static_cast<uint64_t>(node_.step()),
+       .round = node_.step(),
+       .values = std::exchange(own_, {})});
   }
   owner_.resume(std::exchange(then_, {}), std::move(result));
 }
@@ -271,16 +277,20 @@ void neighbor_group::complete(const event& collected) {
 void neighbor_group::add_requests(std::vector<message>& arrivals) {
   for (size_t i = 0; i < edges_.size(); ++i)
     for (const auto& request : std::exchange(edges_[i].requests, {}))
-      arrivals.push_back({node_.in_neighbors()[i].id, request.number,
-                          static_cast<uint64_t>(request.number), request.number,
-                          to_values(request.body, owner_.weights().device())});
+      arrivals.push_back(
+        {.from = node_.in_neighbors()[i].id,
+         .step = request.number,
+         .version = static_cast<uint64_t>(request.number),
+         .round = request.number,
+         .values = to_values(request.body, owner_.weights().device())});
   std::ranges::stable_sort(arrivals, {}, [](const message& arrival) {
     return std::pair{arrival.from, arrival.step};
   });
 }
 
 /// Postpones the messages of other operations, and adds those that were
-/// postponed for this one.
+/// postponed for this one. A different operation in the same step fails the
+/// run.
 void neighbor_group::select_by_tag(std::vector<message>& arrivals) {
   for (const auto& arrival : arrivals) {
     if (arrival.tag == tag_)
@@ -309,8 +319,11 @@ void neighbor_group::select_by_tag(std::vector<message>& arrivals) {
     auto from = node_.in_neighbors()[i].id;
     arrivals.insert(
       std::ranges::lower_bound(arrivals, from, {}, &message::from),
-      {from, due->number, static_cast<uint64_t>(due->number), due->number,
-       to_values(due->body, owner_.weights().device())});
+      {.from = from,
+       .step = due->number,
+       .version = static_cast<uint64_t>(due->number),
+       .round = due->number,
+       .values = to_values(due->body, owner_.weights().device())});
     postponed.erase(due);
   }
 }
@@ -443,8 +456,8 @@ bool neighbor_group::needs_buffer_correction() const {
 }
 
 /// Mixes the buffers as they were sent, which preserves the mean of the nodes,
-/// and then adds this node's whole change. The result is clamped to the range
-/// of the inputs, so that a variance cannot become negative.
+/// and then adds this node's whole change. The result is clamped, so that a
+/// variance cannot become negative.
 at::Tensor neighbor_group::corrected_buffers(const buffer_mixer& mix) const {
   const auto& own = node_.parameters().buffers().read();
   auto low = own;
@@ -457,11 +470,13 @@ at::Tensor neighbor_group::corrected_buffers(const buffer_mixer& mix) const {
   auto mixed = at::empty_like(own);
   mix(sent_buffers_, buffers_, mixed);
   mixed.add_(own.sub(sent_buffers_));
-  // fmax also replaces the NaN change of an infinite element.
+  // With fixed partners, clamp to the range of the inputs. fmax also replaces
+  // the NaN change of an infinite element.
   if (!node_.communication().schedule->averages_in_groups())
     return mixed.fmax(low).fmin(high);
   // With changing partners, a correct result is often outside of that range, so
-  // only keep positive elements positive.
+  // only keep an element at half its smallest input or more, unless that input
+  // is negative.
   return mixed.fmax(low.mul(0.5).masked_fill(
     low.lt(0.0), -std::numeric_limits<double>::infinity()));
 }
