@@ -48,7 +48,7 @@ def main(arguments: Sequence[str]) -> None:
         folder.mkdir(parents=True, exist_ok=True)
     for file, content in {page: html, **exports}.items():
         _files.write(file, content)
-    if page.name == "report.html":
+    if page.resolve() in (_default_page([run]).resolve() for run in options.runs):
         _add_to_manifest(page)
     if options.json:
         result = {
@@ -168,8 +168,11 @@ def _exports(report: Report, options: argparse.Namespace) -> dict[Path, str | by
 def _add_to_manifest(file: Path) -> None:
     """Add `file` to the run's files.txt, so that a new run with --force also replaces it."""
     manifest = _files.beneath(file.parent, "files.txt")
-    if manifest.is_file():
-        names = {*_files.read_text(manifest).split("\n"), file.name}
+    if not manifest.is_file():
+        return
+    names = {*_files.read_text(manifest).split("\n"), file.name}
+    # Beside a recording that was copied elsewhere, a file of this name is the user's own.
+    if "scenario.toml" in names:
         _files.write(
             manifest, "".join(f"{name}\n" for name in sorted(names) if _files.is_plain_name(name))
         )

@@ -152,6 +152,14 @@ def test_report_is_deterministic_and_belongs_to_the_run(runs, ring, copy):
     assert not (copy.path / "out/report.html").exists()
 
 
+def test_report_leaves_other_files_named_like_the_manifest_alone(runs, sandbox):
+    shutil.copy(runs.path / "out/run.caps", sandbox.path / "alone.caps")
+    own = sandbox.path / "files.txt"
+    own.write_text("b/c\na\n")
+    sandbox.command("report", "alone.caps", "--classify=none")
+    assert own.read_text() == "b/c\na\n"
+
+
 @pytest.mark.parametrize("out", ["out", "async"])
 def test_recording_alone_gives_the_same_report(runs, sandbox, out):
     shutil.copy(runs.path / out / "run.caps", sandbox.path / "alone.caps")
