@@ -5,18 +5,30 @@
 
 #include "runtime/scenario/writer.hpp"
 
+#include "messages/base/errors.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cmath>
 #include <iterator>
+#include <tuple>
 
 namespace caps {
 
 namespace {
+
+bool is_utf8(std::string_view text) {
+  try {
+    std::ignore = nlohmann::json(text).dump();
+    return true;
+  } catch (const nlohmann::json::type_error&) {
+    return false;
+  }
+}
 
 /// Appends a line "key = value" for each option of one table.
 class table_writer final : public option_visitor {
@@ -106,6 +118,14 @@ public:
 
 private:
   void line(std::string_view name, std::string_view value) {
+    // Absolute paths and the default name come from the file system, which
+    // allows any bytes. TOML does not, so the run could never be replayed.
+    if (!is_utf8(value))
+      throw input_error(fmt::format(
+        "{}{}: {:?} is not valid UTF-8, which a scenario must be; rename the "
+        "file or directory",
+        prefix_, name,
+        value.starts_with('"') ? value.substr(1, value.size() - 2) : value));
     fmt::format_to(std::back_inserter(out_), "{} = {}\n", name, value);
   }
 

@@ -92,9 +92,8 @@ void await_parent(pid_t parent, pid_t intermediate) {
     await_parent(parent, intermediate);
     die_with_parent();
     await_parent(parent, intermediate);
-    return task(
-      spec, fork_request.at("threads"),
-      std::filesystem::path{fork_request.at("scenario").get<std::string>()});
+    const std::vector<char> path = fork_request.at("scenario");
+    return task(spec, fork_request.at("threads"), {path.begin(), path.end()});
   }));
 }
 
@@ -159,9 +158,11 @@ child_process fork_server::start(const std::filesystem::path& scenario_file,
   auto [here, there] = make_socket_pair(SOCK_STREAM, "connect to a process");
   auto text = write_launch_spec(spec);
   auto files = files_of(spec);
+  // The path travels as bytes, because a JSON string must be valid UTF-8.
+  const auto& path = scenario_file.native();
   auto fork_request = nlohmann::json{
     {"threads", threads},
-    {"scenario", scenario_file.string()},
+    {"scenario", std::vector<char>(path.begin(), path.end())},
     {"files", files}}.dump();
   files.insert(files.begin(), {text.get(), there.get()});
   pid_t child_pid = -1;

@@ -308,24 +308,25 @@ void summary::finish(const run_end& end) {
     add_recording(out, recording_->outcome());
   if (!metrics_.empty())
     out["protocol_metrics"] = to_json(metrics_);
-  // Warnings may quote file names and data that are not UTF-8.
-  write(out.dump(2, ' ', false, json_object::error_handler_t::replace));
+  write(out);
 }
 
 void summary::set_merged_recording(const recording_outcome& outcome) {
   auto out = json_object::parse(json_);
   add_recording(out, outcome);
-  write(out.dump(2));
+  write(out);
 }
 
 void summary::set_clients(const client_report& clients) {
   auto out = json_object::parse(json_);
   out["clients"] = clients.json();
-  write(out.dump(2));
+  write(out);
 }
 
-void summary::write(const std::string& text) {
-  json_ = text + "\n";
+void summary::write(const json_object& content) {
+  // Warnings may quote file names and data that are not UTF-8.
+  json_
+    = content.dump(2, ' ', false, json_object::error_handler_t::replace) + "\n";
   if (!file_.empty())
     write_file(file_, json_);
 }

@@ -5,6 +5,7 @@
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/availability.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/run_description.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
@@ -61,7 +62,7 @@ private:
   void count_steps(node_id node, int64_t step);
   void add_row(const metrics_row& row);
   void finish(const run_end& end);
-  void write(const std::string& text);
+  void write(const json_object& content);
 
   /// Steps of all nodes so far.
   int64_t steps() const;

@@ -74,6 +74,22 @@ TEST_CASE("a run name cannot escape the output directory", "[bad_input]") {
                        "must not be empty, '.' or '..', or contain '/'");
 }
 
+TEST_CASE("a path must be UTF-8 only if the saved scenario contains it",
+          "[bad_input]") {
+  cli_sandbox sandbox;
+  std::string latin1 = "caf\xe9";
+  std::ofstream{sandbox / (latin1 + ".toml")}
+    << "include = ['scenario.toml']\n";
+  check_rejected(
+    sandbox, sandbox.caps({"--scenario", latin1 + ".toml", "--set", "name=''"}),
+    R"(name: "caf\xe9" is not valid UTF-8, which a scenario must be; rename the file or directory)");
+  CHECK(sandbox
+          .caps({"--scenario", "scenario.toml", "--out", latin1, "--processes",
+                 "2"})
+          .code
+        == 0);
+}
+
 TEST_CASE("malformed TOML is rejected", "[bad_input]") {
   cli_sandbox sandbox{"name = \"x\"\n[nodes\ncount = 3\n"};
   auto got = sandbox.train();
