@@ -2,7 +2,9 @@
 // store so that a replay can detect divergence. The class is a CAF serializer
 // that collects a message's fields in `bytes_` and hashes them. A tensor
 // contributes its own digest instead of its bytes. That digest is cached by
-// address, because a node often sends one vector to several neighbors.
+// address, because a node often sends one vector to several neighbors. The
+// cache lasts until `forget`, which is called when the next event begins.
+//
 // `pieces_` lists the digests of the current message's large tensors. They
 // travel with a local message, so that its receiver need not hash them again.
 

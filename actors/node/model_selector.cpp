@@ -4,8 +4,9 @@
 // as in DiLoCo, if a server is in the middle of an update, or if a synchronous
 // node is evaluated or stopped by time.
 //
-// A node that `idles` is a federated client. `reset` only treats the current
-// model as complete, and changes no weights.
+// A node that `idles` is a client or a site aggregator of a federated run, and
+// holds no model between its rounds. `reset` only treats the current model as
+// complete, and changes no weights.
 
 #include "actors/node/model_selector.hpp"
 

@@ -64,9 +64,10 @@ struct gradient_to_send {
 };
 
 /// Stateful compressor for a stream of gradients or parameters. Receivers apply
-/// gradients additively, or maintain a replica of the parameters. The
-/// compression error is kept for later messages. One instance serves all
-/// receivers that get identical messages; not thread-safe.
+/// gradients additively, or maintain a replica of the parameters. With error
+/// feedback, the compression error is added to later messages; without it, the
+/// error is dropped. One instance serves all receivers that get identical
+/// messages; not thread-safe.
 class stream_compressor {
 public:
   virtual ~stream_compressor() = default;
@@ -74,7 +75,9 @@ public:
   /// Resets the receiver's replica to `weights`.
   virtual void start(const at::Tensor& weights) = 0;
 
-  /// Compresses a gradient. The receiver decodes it with `decompress`.
+  /// Compresses a gradient. The receiver decodes it with `decompress`. If the
+  /// factory's `sums_gradients` is true (EF21), a message is only a difference,
+  /// and the gradient is the sum of all decoded messages of this stream.
   compressed_vector encode_gradient(const gradient_to_send& update,
                                     random_stream& stream);
 

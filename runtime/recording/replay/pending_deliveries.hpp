@@ -41,8 +41,12 @@ struct rerun_inputs {
 in_flight_key key_of(const event_row& event);
 
 /// Holds messages, timers and computations during a replay until their recorded
-/// events deliver them. The nodes compute the messages again; the recording
-/// dictates their order, and supplies only the membership messages.
+/// events deliver them. The nodes compute their own messages again, and the
+/// recording dictates the order.
+///
+/// Control messages, which have no source node, do not come from this buffer.
+/// `deliver` rebuilds a start, stop, evaluation or crash from its recorded
+/// event, and a membership message from its recorded payload.
 class pending_deliveries {
 public:
   struct computation {

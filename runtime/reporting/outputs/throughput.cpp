@@ -91,6 +91,8 @@ std::vector<size_t> sites_of_nodes(const network_topology& network) {
   const auto& layout = network.description();
   if (layout.sites.empty() && layout.places.size() <= 1)
     return {};
+  // Only in a network with sites or a matrix does a host outside of all sites
+  // count as a site of its own.
   std::vector<size_t> result;
   for (auto host : layout.host_of_node)
     result.push_back(
