@@ -78,8 +78,8 @@ TEST_CASE("a path must be UTF-8 only if the saved scenario contains it",
           "[bad_input]") {
   cli_sandbox sandbox;
   std::string latin1 = "caf\xe9";
-  std::ofstream{sandbox / (latin1 + ".toml")}
-    << "include = ['scenario.toml']\n";
+  std::filesystem::copy(sandbox / "scenario.toml",
+                        sandbox / (latin1 + ".toml"));
   check_rejected(
     sandbox, sandbox.caps({"--scenario", latin1 + ".toml", "--set", "name=''"}),
     R"(name: "caf\xe9" is not valid UTF-8, which a scenario must be; rename the file or directory)");
