@@ -79,11 +79,11 @@ class CellResult:
         """A sort key for the cells of a search, where larger is better.
 
         Complete cells come first, ordered by their value. Stopped cells follow, ordered by how far
-        they got and then by their value.
+        they got and then by their value. A cell in which any trial diverged comes last.
         """
         if (mean := self.mean) is not None:
             return math.inf, -mean if self._study.smallest else mean
-        if not self.stopped:
+        if self.diverged or not self.stopped:
             return -math.inf, 0
         positions, values = map(_series, zip(*self.stopped))
         return positions.mean(), self._study.objective.score(values.mean())
