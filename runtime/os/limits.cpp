@@ -121,8 +121,9 @@ void ensure_files(size_t count) {
     return;
   auto needed = open_files() + count;
   if (limit.rlim_cur < needed && limit.rlim_cur < limit.rlim_max) {
-    limit.rlim_cur = limit.rlim_max;
-    setrlimit(RLIMIT_NOFILE, &limit);
+    rlimit raised{.rlim_cur = limit.rlim_max, .rlim_max = limit.rlim_max};
+    if (setrlimit(RLIMIT_NOFILE, &raised) == 0)
+      limit = raised;
   }
   if (limit.rlim_cur < needed)
     throw error(fmt::format(

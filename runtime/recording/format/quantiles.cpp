@@ -72,7 +72,8 @@ double quantile(std::vector<double>& values, double percent) {
   auto at = values.begin() + whole;
   std::nth_element(values.begin(), at, values.end());
   auto fraction = position - static_cast<double>(whole);
-  if (fraction == 0)
+  // Interpolating from an infinity would give NaN.
+  if (fraction == 0 || std::isinf(*at))
     return *at;
   auto next = *std::min_element(at + 1, values.end());
   return *at + fraction * (next - *at);
