@@ -37,7 +37,9 @@ public:
   /// there is none.
   bool deliver_next();
 
-  /// Whether at least one message is scheduled, and all are due after `time`.
+  /// Whether the next scheduled message is due after `time`. Returns false if
+  /// no message is scheduled, so that periodic ticks do not keep a finished or
+  /// deadlocked run going.
   bool is_idle_through(time_point time) const;
 
   /// Returns all pending deliveries in order. Adding or removing a delivery

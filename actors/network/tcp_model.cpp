@@ -236,8 +236,8 @@ double tcp_window::draw_recovery_time(const losses& lost,
 void tcp_window::next_round(double now, const tcp_path& path,
                             const transport_settings& settings) {
   auto sent = static_cast<double>(sent_in_round_);
-  // Shrink the window after a loss. Otherwise double it in slow start, or let
-  // it follow the CUBIC curve if the sender has used all of it.
+  // With CUBIC, shrink the window after a loss. Otherwise double it in slow
+  // start, or let it follow the CUBIC curve if the sender has used all of it.
   if (lost_in_round_ > 0 && settings.algorithm == congestion_control::cubic) {
     window_before_loss_ = window_;
     growth_time_ = 0;

@@ -144,13 +144,6 @@ void state_table::visit_state(state_visitor& visitor) {
     visit_entry(visitor, item);
 }
 
-/// Visits the states that a joining node copies from a live node.
-void state_table::share_state(state_visitor& visitor) {
-  for (auto& item : entries_)
-    if (item.field.copied_on_join.value_or(false))
-      visit_entry(visitor, item);
-}
-
 void require_like(const at::Tensor& value, const at::Tensor& like,
                   std::string_view what) {
   if (!value.defined() || value.scalar_type() != like.scalar_type()

@@ -76,8 +76,10 @@ public:
   /// The current value of an `initial::scalar` field.
   double scalar(std::string_view name) const;
 
-  /// Replaces a value, without copying.
-  /// @throws error if the dtype or shape changes, except for `initial::empty`
+  /// Replaces a value. A contiguous tensor is shared, not copied. A scalar may
+  /// have any dtype, and is stored as float64 on the CPU.
+  /// @throws error if the shape, dtype or device changes, except for
+  /// `initial::empty`
   void set(std::string_view name, at::Tensor value);
   void set(std::string_view name, double value);
 
@@ -100,9 +102,6 @@ public:
   void enter_view(const parameter_vector& parameters);
 
   void visit_state(state_visitor& visitor);
-
-  /// Visits the values declared with `copied_on_join`.
-  void share_state(state_visitor& visitor);
 
 private:
   size_t index_of(std::string_view name) const;

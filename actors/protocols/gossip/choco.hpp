@@ -9,7 +9,7 @@ namespace caps {
 /// send only compressed deltas. The compression error carries over to later
 /// deltas.
 ///
-/// Cost per node and exchange: one compressed parameter vector.
+/// Cost of each message to a neighbor: one compressed parameter vector.
 std::unique_ptr<protocol_factory> choco_sgd();
 
 } // namespace caps

@@ -19,7 +19,8 @@ namespace caps {
 ///
 /// With a `compressor`, mixing follows CHOCO-SGD; see `replica_codec`.
 ///
-/// Cost per node and exchange: one parameter vector, optionally compressed.
+/// Cost of each message to a neighbor: one parameter vector, optionally
+/// compressed.
 std::unique_ptr<protocol_factory> dsgd();
 
 } // namespace caps

@@ -8,7 +8,7 @@ namespace caps {
 /// node averages pairwise with the latest parameters of each neighbor in turn.
 /// Each neighbor receives the intermediate result of its own average.
 ///
-/// Cost per node and exchange: one parameter vector.
+/// Cost of each message to a neighbor: one parameter vector.
 std::unique_ptr<protocol_factory> gossip_sgd();
 
 } // namespace caps

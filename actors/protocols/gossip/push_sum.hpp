@@ -14,7 +14,7 @@ namespace caps {
 /// With elastic membership, nodes exchange running sums at every view change,
 /// which recover the mass of lost messages; see `push_sum_account`.
 ///
-/// Cost per node and exchange: one parameter-sized vector.
+/// Cost of each message to a neighbor: one parameter-sized vector.
 std::unique_ptr<protocol_factory> push_sum();
 
 } // namespace caps

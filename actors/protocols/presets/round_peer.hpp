@@ -43,8 +43,9 @@ private:
   void end_round(const averaged& result);
 
   round_options options_;
-  /// Whether the protocol has an outer optimizer. If so, evaluations during the
-  /// run score the round's starting parameters instead of the local ones.
+  /// Whether the protocol has an outer optimizer. If so, evaluations before
+  /// the last step score the round's starting parameters. The final evaluation
+  /// always scores the node's own parameters.
   bool has_outer_model_;
   std::unique_ptr<collective> group_;
   /// Whether the group averages pseudo-gradients instead of parameters, as on a

@@ -11,9 +11,11 @@
 #include <utility>
 #include <vector>
 
-// The common parts of DeMo and SparseLoCo. In both, each node sends the largest
-// elements of each chunk of its update to all others, and keeps the rest for
-// later.
+// The common parts of DeMo and SparseLoCo. In both, each node cuts its update
+// into chunks, sends the values of largest magnitude in each chunk to all other
+// nodes, and keeps the rest for later. SparseLoCo selects among the chunk's
+// elements. DeMo selects among the coefficients of the chunk's discrete cosine
+// transform (DCT), so its decoded update is dense.
 
 namespace caps {
 
@@ -27,7 +29,8 @@ struct sparse_update_options {
   allreduce_options route{};
 };
 
-/// The largest elements of a node's update, in the format of `packed_chunks`.
+/// The elements or DCT coefficients that a node has selected, in the format of
+/// `packed_chunks`.
 struct sparse_message {
   /// Their bit-packed positions within the chunks; uint8.
   at::Tensor indices;
@@ -51,8 +54,9 @@ public:
   /// @param update shape [P]
   sparse_message compress(const at::Tensor& update, double factor = 1);
 
-  /// Decodes at least one message into a vector of shape [P]. Each element is
-  /// averaged over the nodes that sent it.
+  /// Decodes at least one message into a vector of shape [P]. Unless a robust
+  /// rule is set, each element or DCT coefficient is averaged over the nodes
+  /// that sent it.
   /// @throws error naming the sender of a malformed message
   at::Tensor mean(const std::vector<incoming<sparse_message>>& messages) const;
 

@@ -11,7 +11,7 @@ namespace caps {
 /// through per-edge dual variables, in rounds of local steps, whose length the
 /// `[communication]` schedule sets.
 ///
-/// Cost per node and exchange: one parameter-sized vector.
+/// Cost of each message to a neighbor: one parameter-sized vector.
 std::unique_ptr<protocol_factory> pdmm_isvr();
 
 /// ADMM-ISVR: PDMM-ISVR with a running mean of the duals. The reference

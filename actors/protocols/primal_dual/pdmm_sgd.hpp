@@ -9,7 +9,8 @@ namespace caps {
 /// and also their parameters if the option `rho`, the weight of the proximal
 /// term, is above 0.
 ///
-/// Cost per node and exchange: one parameter-sized vector, or two if rho > 0.
+/// Cost of each message to a neighbor: one parameter-sized vector, or two if
+/// rho > 0.
 std::unique_ptr<protocol_factory> pdmm_sgd();
 
 /// ADMM-SGD: PDMM-SGD with a running mean of the duals.
