@@ -295,6 +295,9 @@ TEST_CASE_METHOD(fixture, "quantiles are printed", "[session]") {
   // The median of two values is their mean.
   CHECK(ask("print median(sequence) as m at sequence < 3")["rows"][0]["m"]
         == 1.5);
+  // SQLite reads 9e999 as infinity.
+  CHECK(ask("print median(9e999) > 0 as m at sequence < 3")["rows"][0]["m"]
+        == 1);
   CHECK(ask("print median(loss) by kind")["count"] > 1);
   CHECK_THAT(refusal("print percentile(loss, 101)"),
              contains("between 0 and 100"));
