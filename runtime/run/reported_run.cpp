@@ -468,14 +468,15 @@ bool may_change_capacity(const scenario_change& change) {
 
 /// Warns of entries of the protocol's `field_sizes` that had no effect. If one
 /// is misspelled, the runtime may have inferred another size for its field.
-void warn_of_unused_field_sizes(const run_plan& plan, status_tracker& status) {
-  if (plan.training.projection == nullptr)
-    return;
-  for (const auto& name : plan.training.projection->unused_entries())
-    status.warn(fmt::format(
+std::vector<std::string>
+unused_field_size_warnings(const message_projection& projection) {
+  std::vector<std::string> result;
+  for (const auto& name : projection.unused_entries())
+    result.push_back(fmt::format(
       "target: the entry '{}' of field_sizes matched nothing that the nodes "
       "sent; if it is misspelled, the projected traffic may be wrong",
       name));
+  return result;
 }
 
 /// Enables the warnings that depend on how the run goes.
@@ -664,19 +665,20 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     terminal.print(describe_directions(plan));
   }
 
+  // A run that restores a snapshot or changes its protocol sees only some
+  // fields.
+  if (plan.training.projection && settings.from == nullptr
+      && options.changes.empty())
+    all.check_after_success(
+      [&] { return unused_field_size_warnings(*plan.training.projection); });
+
   // Train. With [privacy], events first pass `privacy`, which adds epsilon.
   run_services services{privacy ? static_cast<run_observer&>(*privacy) : all};
   // The head of a multi-process run has no nodes, but its coordinator and
   // evaluator are part of run snapshots.
   if (recording != nullptr && (recording->wants_events() || settings.parts))
     services.events = recording;
-  auto end = execute(services, memory);
-  // A run that restores a snapshot or changes its protocol sees only some
-  // fields.
-  if (end.code == exit_code::success && settings.from == nullptr
-      && options.changes.empty())
-    warn_of_unused_field_sizes(plan, all);
-  end = all.assess(std::move(end));
+  auto end = all.assess(execute(services, memory));
 
   // Write the outputs that need the whole run.
   if (settings.parts && recording != nullptr)

@@ -129,6 +129,9 @@ run_end status_tracker::assess(run_end end) const {
     end.warnings.push_back(first->second);
   if (auto text = link_backlog_ ? link_backlog_(edges_, time_) : std::nullopt)
     end.warnings.push_back(*text);
+  if (final_check_ && end.code == exit_code::success)
+    for (auto& text : final_check_())
+      end.warnings.push_back(std::move(text));
   // A successful run may still have trained little or not at all.
   if (end.code == exit_code::success && !stop_reason_.empty()
       && model_step_ == uint64_t{0})

@@ -60,6 +60,14 @@ public:
     link_backlog_ = std::move(check);
   }
 
+  /// Returns warnings that are known only at the end of a run.
+  using final_check = std::function<std::vector<std::string>()>;
+
+  /// Adds the warnings of `check` if the run ends successfully.
+  void check_after_success(final_check check) {
+    final_check_ = std::move(check);
+  }
+
   /// Adds status, warnings and excluded nodes to `end`. A successful run
   /// becomes a diverged one if any evaluation loss was not finite.
   run_end assess(run_end end) const;
@@ -101,6 +109,7 @@ private:
   /// Empty unless the run has stopped early.
   std::string stop_reason_;
   backlog_check link_backlog_;
+  final_check final_check_;
   latest_edge_rows edges_;
   /// Describes an edge on which nearly all messages timed out; empty for none.
   std::string late_edge_;
