@@ -48,6 +48,10 @@ constexpr int64_t usual_staleness = 3;
 /// Standardized features have a median magnitude well below this.
 constexpr double usual_data_scale = 4;
 
+/// A node whose inputs are this many times as large as those of every other
+/// node has missed a preprocessing step, such as dividing pixels by 255.
+constexpr double unscaled_input_ratio = 20;
+
 std::string listed_set(const char* noun, const std::set<int64_t>& ids) {
   return listed(noun, std::vector(ids.begin(), ids.end()));
 }
@@ -136,7 +140,8 @@ private:
     if (suspects_.has_own_task)
       return "no fork tells corrupt data from code that fails on valid data";
     // Removing a node's data lowers the loss of any run with non-IID data.
-    if (auto node = forks_.node_dominated_by(samples))
+    if (auto node = forks_.node_dominated_by(samples);
+        node && forks_.relative_input_scale(*node) < unscaled_input_ratio)
       return fmt::format(
         "they are most of the shard of node {}, whose data may "
         "only differ from that of the other nodes",

@@ -138,6 +138,11 @@ public:
   /// target, or 0 if only the task can read them.
   virtual double data_scale() const = 0;
 
+  /// Returns the ratio of the scale of a node's inputs, measured as in
+  /// `data_scale`, to the largest such scale among the other nodes.
+  /// @pre the task is a built-in one
+  virtual double relative_input_scale(int64_t node) const = 0;
+
   /// Returns those of a node's samples that are extreme at untrained weights.
   /// Using untrained weights keeps a diverged model from making valid samples
   /// look corrupt.

@@ -170,15 +170,22 @@ public:
     for (const auto& node : plan_.nodes) {
       if (node.shard.empty())
         continue;
-      auto samples = std::span{node.shard}.first(
-        std::min(node.shard.size(), scale_samples));
-      auto batch = plan_.training.train->gather(samples, at::kDouble);
-      for (const auto& values : {batch.input, batch.target})
-        if (values.is_floating_point())
-          result = std::max(
-            result, largest_magnitude(std::get<0>(values.abs().median(0))));
+      auto samples = first_samples(node.shard);
+      result
+        = std::max({result, scale_of(samples.input), scale_of(samples.target)});
     }
     return result;
+  }
+
+  double relative_input_scale(int64_t node) const override {
+    double own = 0;
+    double others = 0;
+    for (const auto& candidate : plan_.nodes)
+      if (!candidate.shard.empty()) {
+        auto& scale = candidate.id == node ? own : others;
+        scale = std::max(scale, scale_of(first_samples(candidate.shard).input));
+      }
+    return others > 0 ? own / others : 1;
   }
 
   sample_excesses
@@ -210,6 +217,18 @@ public:
   }
 
 private:
+  batch first_samples(std::span<const int64_t> shard) const {
+    return plan_.training.train->gather(
+      shard.first(std::min(shard.size(), scale_samples)), at::kDouble);
+  }
+
+  /// Returns the largest median magnitude of a feature; 0 for integers.
+  static double scale_of(const at::Tensor& samples) {
+    return samples.is_floating_point()
+             ? largest_magnitude(std::get<0>(samples.abs().median(0)))
+             : 0;
+  }
+
   fork_result train_single_model(const run_plan& plan,
                                  const single_training& how,
                                  size_t gradients) const {
