@@ -416,11 +416,12 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
 /// Claims the names of all result files, and writes the files that describe the
 /// run.
 void write_run_inputs(const run_plan& plan, const run_settings& settings,
+                      const std::string& scenario_text,
                       output_directory& results) {
   results.claim(result_file_names(plan.nodes.size()));
   if (settings.parts)
     results.claim(part_file_names(settings.parts, settings.processes));
-  write_file(results.path() / "scenario.toml", to_toml(plan.scenario));
+  write_file(results.path() / "scenario.toml", scenario_text);
   write_file(results.path() / outline_file, plan.facts.outline.json() + "\n");
 }
 
@@ -604,13 +605,16 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                          const report_options& options,
                          const run_driver& execute) {
   const auto& out = options.out;
+  // This refuses a scenario that cannot be saved, so it precedes all output.
+  auto scenario_text = to_toml(plan.scenario);
+
   // Prepare the directory. Earlier results stay in a backup until
   // `output_committer` sees the nodes run, so a failed start loses nothing.
   load_client_test_sets(plan);
   output_directory results{out, options.force};
   check_space_for_weights(plan, out);
   auto longer_runs = time_longer_runs(plan, settings, options);
-  write_run_inputs(plan, settings, results);
+  write_run_inputs(plan, settings, scenario_text, results);
   auto log = begin_run_log(settings, options, results);
 
   // `all` forwards each event to the observers, and derives the run's status.
