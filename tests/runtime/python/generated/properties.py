@@ -123,8 +123,10 @@ class Case:
         """Also checks that a refusal is one error that names a line or key, before training."""
         if code != BAD_INPUT:
             return False
-        # The task's own exception, such as batch normalization of one sample, has its traceback.
-        text = re.sub(r"(?<=the task raised ValueError)\nTraceback.*(\n .*)+\n.*", "", self.output)
+        # The task's own exception, such as batch normalization of one sample, has its traceback,
+        # and then the advice for that mistake.
+        details = r"\nTraceback.*(\n .*)+\n.*(\nThe batch had one sample\..*)?"
+        text = re.sub(rf"(?<=the task raised ValueError){details}", "", self.output)
         lines = [x for x in text.splitlines() if not x.startswith("warning: ")]
         assert len(lines) == 1, f"not one line: {self.output}"
         assert re.match(r"error: (\w+\.toml|--|\w+\.\w+: )", lines[0]), (
