@@ -27,6 +27,20 @@
 
 namespace caps {
 
+namespace {
+
+/// Converts a message that was set aside, whose `number` is its sender's step.
+message to_arrival(node_id from, const protocol_message& kept,
+                   at::Device device) {
+  return {.from = from,
+          .step = kept.number,
+          .version = static_cast<uint64_t>(kept.number),
+          .round = kept.number,
+          .values = to_values(kept.body, device)};
+}
+
+} // namespace
+
 neighbor_group::neighbor_group(role_base& owner, neighbor_options options)
   : owner_(owner), node_(owner.node()), options_(std::move(options)),
     collected_handler_("neighbors." + options_.kind),
@@ -277,12 +291,8 @@ void neighbor_group::complete(const event& collected) {
 void neighbor_group::add_requests(std::vector<message>& arrivals) {
   for (size_t i = 0; i < edges_.size(); ++i)
     for (const auto& request : std::exchange(edges_[i].requests, {}))
-      arrivals.push_back(
-        {.from = node_.in_neighbors()[i].id,
-         .step = request.number,
-         .version = static_cast<uint64_t>(request.number),
-         .round = request.number,
-         .values = to_values(request.body, owner_.weights().device())});
+      arrivals.push_back(to_arrival(node_.in_neighbors()[i].id, request,
+                                    owner_.weights().device()));
   std::ranges::stable_sort(arrivals, {}, [](const message& arrival) {
     return std::pair{arrival.from, arrival.step};
   });
@@ -319,11 +329,7 @@ void neighbor_group::select_by_tag(std::vector<message>& arrivals) {
     auto from = node_.in_neighbors()[i].id;
     arrivals.insert(
       std::ranges::lower_bound(arrivals, from, {}, &message::from),
-      {.from = from,
-       .step = due->number,
-       .version = static_cast<uint64_t>(due->number),
-       .round = due->number,
-       .values = to_values(due->body, owner_.weights().device())});
+      to_arrival(from, *due, owner_.weights().device()));
     postponed.erase(due);
   }
 }
