@@ -1,7 +1,8 @@
 // One end of a sliding-window protocol that carries an application's bytes over
 // successive connections, in order and exactly once. It lets a link between two
 // hosts survive the loss of its TCP connection. A route is either that direct
-// connection or a relay through a third process; data goes on the selected one.
+// connection or a relay through a third process. Data is sent over the selected
+// route.
 
 #include "runtime/cluster/transport/session_protocol.hpp"
 
