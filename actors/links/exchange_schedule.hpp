@@ -98,6 +98,9 @@ struct exchange_plan {
   /// Consecutive exchanges a neighbor may miss before the node stops waiting
   /// for it. With 0, the first miss ends the run.
   int64_t missed_max = 3;
+  /// With elastic membership, the fewest training nodes with which the run
+  /// continues; 0 if membership is fixed.
+  int64_t elastic_nodes_min = 0;
   /// Whether the scenario injects faults that lose messages. If it does not, a
   /// node in `sync` mode keeps waiting for a message even after a newer one has
   /// arrived, because the older one can only be late.

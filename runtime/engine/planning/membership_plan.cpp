@@ -407,6 +407,7 @@ void plan_membership(run_plan& plan, const source_map& locations) {
   // The nodes start with the edges of the first view.
   exclude_late_joiners(*rules, plan.nodes);
   plan.training.is_elastic = true;
+  plan.training.communication.elastic_nodes_min = rules->min_nodes;
   if (scenario.departed_data == "redistribute")
     plan.training.shared = make_resharding_data(plan);
   plan.membership = std::move(rules);

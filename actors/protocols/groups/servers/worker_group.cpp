@@ -409,8 +409,14 @@ bool worker_group::lose(node_id peer, const std::string& reason,
     return false;
   const auto& node = owner_.node();
   auto left = std::ranges::count(workers_, false, &worker::is_lost) - 1;
+  // Probes may find a silent worker before elastic membership does. The outcome
+  // must not depend on which is first, so both apply the same minimum.
   auto needed
-    = options_.min_workers > 0 ? options_.min_workers : initial_workers_;
+    = std::max(options_.min_workers, node.communication().elastic_nodes_min);
+  auto key = needed > options_.min_workers ? "membership.min_nodes"
+                                           : "protocol.min_workers";
+  if (needed == 0)
+    needed = initial_workers_;
   if (!member(peer).is_active() || phase_ > phase::training || left >= needed) {
     exclude(member(peer), reason);
     return true;
@@ -432,9 +438,9 @@ bool worker_group::lose(node_id peer, const std::string& reason,
   owner_.fail(
     code,
     fmt::format("server {} cannot continue at version {} without worker {} "
-                "({}): {} of {} workers are left, protocol.min_workers is {}",
+                "({}): {} of {} workers are left, {} is {}",
                 node.id(), node.step(), peer, reason, left, workers_.size(),
-                needed));
+                key, needed));
   return true;
 }
 

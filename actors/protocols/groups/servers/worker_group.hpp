@@ -39,11 +39,11 @@ CAPS_NAMED_MESSAGE(worker_push, "gradient", gradient, steps, loss, correct,
 /// After `aggregate`, it skips those that none of the aggregated pushes has.
 ///
 /// Training continues without a lost worker while `min_workers` remain, and the
-/// worker rejoins with its next message. If a membership view removes the
-/// worker, the membership actor decides instead whether enough remain, and by
-/// default one is enough. In asynchronous protocols, a worker that was outside
-/// the membership view skips to the step of the slowest other worker. Otherwise
-/// it would train alone at the end, which biases the model.
+/// worker rejoins with its next message. If `min_workers` is 0, all workers are
+/// required, or `membership.min_nodes` of them with elastic membership. In
+/// asynchronous protocols, a worker that was outside the membership view skips
+/// to the step of the slowest other worker. Otherwise it would train alone at
+/// the end, which biases the model.
 ///
 /// A restarted server resumes from the newest parameters that a worker holds,
 /// without its optimizer state. Requests wait until then.

@@ -59,6 +59,19 @@ def test_round_may_take_longer_than_the_timeout(sandbox):
     assert server_weights(sandbox, "out") == server_weights(sandbox, "patient")
 
 
+@pytest.mark.parametrize("failure_timeout", ["30ms", "60s"])
+def test_probes_and_elastic_membership_require_equally_many_workers(sandbox, failure_timeout):
+    """The server's probes give up the paused worker after 200 ms."""
+    settings = [*SHORT, "protocol={name='sync_sgd'}", "communication.timeout=50ms"]
+    settings += ["fault=[{kind='pause', node=1, at='15ms', duration='250ms'}]"]
+    settings += ["membership.elastic=true", f"membership.failure_timeout={failure_timeout}"]
+    sandbox.train("tiny", *settings)
+    assert "continues without worker 1" in log_of(sandbox)
+    assert version(sandbox) == 20
+    output = sandbox.train("tiny", *settings, "membership.min_nodes=5", out="all", code=5)
+    assert "membership.min_nodes" in output
+
+
 def test_each_server_drops_only_the_crashed_worker(sandbox):
     sandbox.train(
         "tiny",
