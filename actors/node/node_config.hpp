@@ -84,6 +84,8 @@ struct training_config {
   /// number. Smaller shards wrap around. 1 in a run that counts rounds. If the
   /// length of an epoch is unknown, it is so large that no epoch ends.
   int64_t steps_per_epoch = 0;
+  /// Steps per pass over the largest shard, even if the run counts rounds.
+  int64_t steps_per_pass = 0;
   /// The unit in which nodes count their own progress; never `interval`.
   progress_unit unit = progress_unit::epoch;
   time_plan times;

@@ -164,6 +164,8 @@ struct node_setting {
   node_id nodes = 0;
   /// Steps per training node, or rounds of a federated run.
   int64_t steps = 0;
+  /// Steps per pass over the largest shard.
+  int64_t steps_per_pass = 0;
   /// The parameters of the model, or of the large model of [target] in an
   /// estimate for that one.
   const parameter_layout* layout = nullptr;

@@ -387,7 +387,7 @@ void check_step_count(const scenario& scenario, int64_t steps_per_epoch,
 /// From here on, `training.steps` counts rounds, and an "epoch" is one round.
 void count_rounds(const scenario& scenario, const federated_rounds& rounds,
                   training_config& training) {
-  auto per_round = rounds.local_steps_of(training.steps_per_epoch);
+  auto per_round = rounds.local_steps_of(training.steps_per_pass);
   training.steps = scenario.rounds > 0
                      ? scenario.rounds
                      : (training.steps_total() - 1) / per_round + 1;
@@ -408,7 +408,8 @@ void plan_batches(const run_plan& plan, const source_map& locations,
                        .drop_last = scenario.drop_last,
                        .merge_single_sample
                        = plan.model->layout().whole_model().buffer_numel() > 0};
-  training.steps_per_epoch = steps_per_epoch(plan, training.sampling);
+  training.steps_per_pass = steps_per_epoch(plan, training.sampling);
+  training.steps_per_epoch = training.steps_per_pass;
   check_step_count(scenario, training.steps_per_epoch, locations);
   for (const auto& shard : plan.node_shards)
     training.shard_sizes.push_back(
@@ -714,6 +715,7 @@ node_setting setting_of(const run_plan& plan, const node_config& node,
   result.mixing = &plan.mixing;
   result.nodes = plan.training.nodes;
   result.steps = estimated_steps(plan);
+  result.steps_per_pass = plan.training.steps_per_pass;
   result.learning_rate = learning_rate;
   if (plan.model != nullptr)
     result.layout = &plan.model->layout();

@@ -92,7 +92,8 @@ memory_cost federated_factory::memory(const node_setting& node) const {
   auto kept = sampled * (client_vectors() + own.upload_vectors * stream.state);
   auto received = own.asynchronous ? own.broadcast_vectors : 0;
   // With one step, a client has no parameters of its own for long.
-  double training = common_.local_steps == 1 ? 1 : 2;
+  auto steps = rounds.local_steps_of(node.steps_per_pass) / common_.site_rounds;
+  double training = steps == 1 ? 1 : 2;
   return {kept + active * (training + received),
           kept + active * (1 + own.broadcast_vectors), stream.message};
 }

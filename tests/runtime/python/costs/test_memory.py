@@ -61,6 +61,7 @@ LONG_CASES = {
     "fedavg many": [*CLIENTS, "nodes.count=18"],
     "fedbuff": [*CLIENTS, "protocol.buffer_size=3"],
     "fedavg one step": ["training.rounds=3", "protocol.local_steps=1", ADAMW],
+    "fedavg one batch": ["training.rounds=3", "training.batch_size=20", "nodes.count=18"],
     "scaffold": CLIENTS,
 }
 if os.environ.get("CAPS_LONG_TESTS"):
