@@ -262,6 +262,10 @@ std::vector<std::string> message_projection::unused_entries() const {
         !is_used_[i] && !size.is_optional
         && (has_projected_state_ || !size.name.starts_with("state/")))
       result.push_back(size.name);
+  std::lock_guard lock{compressor_entries_mutex_};
+  for (const auto& [name, is_used] : is_compressor_entry_used_)
+    if (!is_used)
+      result.push_back(name);
   return result;
 }
 
@@ -434,6 +438,14 @@ double message_projection::external_bytes(const compressed_payload& vector,
   packed_part all{"values", {length}, length, vector.values.size_bytes(), {}};
   auto parts
     = format.lists_parts ? list_packed_parts(vector.values) : std::vector{all};
+  // Remember which entries match a part, for `unused_entries`.
+  for (std::lock_guard lock{compressor_entries_mutex_};
+       const auto& size : sizes)
+    is_compressor_entry_used_[size.name]
+      |= size.is_optional
+         || std::ranges::any_of(parts, [&](const auto& packed) {
+              return declares_field(size, packed.name);
+            });
   // Start from the actual size and add each part's increase, so that headers
   // and scalars keep their size.
   auto result = static_cast<double>(vector.values.size_bytes());

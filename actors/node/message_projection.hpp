@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -83,7 +84,7 @@ public:
 
   /// Returns the names of the `field_size` entries that no field has matched so
   /// far, except for optional ones. Entries for state count only once a node
-  /// has sent its state.
+  /// has sent its state, and those of a compressor once it has been used.
   std::vector<std::string> unused_entries() const;
 
 private:
@@ -128,6 +129,10 @@ private:
   /// For `unused_entries`. Atomic, because concurrent runs may share a plan.
   mutable std::vector<std::atomic<bool>> is_used_;
   mutable std::atomic<bool> has_projected_state_ = false;
+  /// Like `is_used_`, by name. A compressor's entries are known only once it
+  /// has sent a vector.
+  mutable std::map<std::string, bool> is_compressor_entry_used_;
+  mutable std::mutex compressor_entries_mutex_;
   sized_part whole_;
   std::map<node_id, sized_part> slices_;
   element_type proxy_type_;

@@ -467,7 +467,7 @@ bool may_change_capacity(const scenario_change& change) {
   return false;
 }
 
-/// Warns of entries of the protocol's `field_sizes` that had no effect. If one
+/// Warns of entries of `field_sizes` that had no effect. If one
 /// is misspelled, the runtime may have inferred another size for its field.
 std::vector<std::string>
 unused_field_size_warnings(const message_projection& projection) {

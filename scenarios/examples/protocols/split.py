@@ -7,6 +7,8 @@ buffers, so the module must have none that change.
 In one step, a client computes the activations (`forward`) and sends them to the server (`ask`). The
 server trains `back` on them, and replies with their gradient (`serve`). The client backpropagates
 that through `front` (`descend`). After each round, the server averages the fronts (`merge`).
+
+To use [target], declare in `field_sizes` how the activations and the front grow with your model.
 """
 
 from torch.nn.functional import cross_entropy

@@ -56,8 +56,15 @@ def test_a_constant_shape_is_fixed(box):
 
 
 @pytest.mark.parametrize(("entry", "warns"), [("x", False), ("X", True)])
-def test_a_misspelled_entry_gets_a_warning(box, entry, warns):
-    output = box.train("s", "protocol.python='sized.py:Weights'", f"protocol.field={entry}", TARGET)
+@pytest.mark.parametrize(
+    "sender",
+    [
+        "protocol.python='sized.py:Weights'",
+        "protocol={name='allreduce_sgd', compressor='python', compressor_class='sized.py:Whole'}",
+    ],
+)
+def test_a_misspelled_entry_gets_a_warning(box, sender, entry, warns):
+    output = box.train("s", sender, f"protocol.field={entry}", TARGET)
     assert ("field_sizes matched nothing" in output) == warns
 
 

@@ -1,4 +1,4 @@
-"""Protocols and a compressor for test_field_sizes.py. Each sends ten floats."""
+"""Protocols and compressors for test_field_sizes.py. Each sends ten floats."""
 
 import torch
 
@@ -67,3 +67,13 @@ class Head(Sized, caps.Compressor):
 
     def decompress(self, parts, numel):
         return torch.cat([parts["x"], torch.zeros(numel - 10)])
+
+
+class Whole(Sized, caps.Compressor):
+    """Sends the whole vector instead, whose growth the runtime can infer."""
+
+    def compress(self, value):
+        return {"x": value}
+
+    def decompress(self, parts, numel):
+        return parts["x"]
