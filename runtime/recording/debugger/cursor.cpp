@@ -5,6 +5,7 @@
 #include "runtime/recording/debugger/cursor.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
@@ -31,8 +32,9 @@ std::string_view name_of(stride unit) {
 /// Guards against arbitrary values in a corrupt scenario.
 constexpr int64_t round_steps_max = 1'000'000;
 
-/// Returns the steps per round K, or 1 for schedules without rounds.
-int64_t steps_per_round_of(recording_file& file) {
+/// Returns the length of a round of `communication.kind`, or 1 for schedules
+/// without rounds.
+int64_t schedule_length_of(recording_file& file) {
   auto text = file.meta("scenario").value_or("");
   toml::table scenario;
   try {
@@ -47,6 +49,18 @@ int64_t steps_per_round_of(recording_file& file) {
   auto key = kind == "round" ? "steps" : kind == "rotation" ? "interval" : "";
   return std::clamp<int64_t>(communication[key].value_or(int64_t{1}), 1,
                              round_steps_max);
+}
+
+/// Returns how many steps a node that marks progress takes in one round. Each
+/// step of the exchange schedule stands for the protocol's local steps.
+int64_t steps_per_round_of(recording_file& file) {
+  if (file.unit() == progress_unit::round) // a federated server counts rounds
+    return 1;
+  int64_t local_steps = 1;
+  if (auto text = file.meta(outline_key))
+    local_steps = run_outline::parse(*text, file.path().string()).local_steps;
+  local_steps = std::min(local_steps, round_steps_max);
+  return std::min(schedule_length_of(file) * local_steps, round_steps_max);
 }
 
 } // namespace
@@ -320,9 +334,9 @@ bool cursor::is_dead(size_t i, const node_progress& node) {
 /// report ends the epoch.
 const std::vector<cursor::epoch_end>& cursor::epoch_ends() {
   if (file_.report_unit() != progress_unit::epoch)
-    throw input_error(
-      fmt::format("this run counts {} instead of epochs; move by step or round",
-                  unit_plural(file_.report_unit())));
+    throw input_error(fmt::format(
+      "this run counts {} instead of epochs; use a time, step or round",
+      unit_plural(file_.report_unit())));
   if (epoch_ends_)
     return *epoch_ends_;
   epoch_ends_.emplace();

@@ -90,6 +90,15 @@ def test_navigation_agrees_with_the_event_table(built_in):
         assert why["command"] == "why" and "gradient_ready" in repr(why)
 
 
+@pytest.mark.parametrize("servers", [0, 1])
+def test_a_round_includes_the_local_steps(train, servers):
+    protocol = {"name": "local_sgd", "local_steps": 3, "servers": servers}
+    with train(BUILT_IN | {"protocol": protocol}, task=None).replay() as cursor:
+        assert cursor.goto("round 2") == cursor.goto("step 6")
+        cursor.command("back 1 round")
+        assert cursor.event == cursor.goto("step 3")
+
+
 def test_a_function_and_bisect_find_the_same_event(built_in):
     def norm(cursor):
         return (
