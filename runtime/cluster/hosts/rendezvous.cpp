@@ -73,7 +73,7 @@ void rendezvous::mark_started(const placement& placement,
 connection_decision rendezvous::decide(const connection_request& request) {
   // Enrollment is the only request that needs no certificate, since its purpose
   // is to get one.
-  if (request.request.contains("enrol"))
+  if (request.request.contains("enroll"))
     return enroll_host(request);
   if (!request.subject)
     return refused(
@@ -200,7 +200,7 @@ rendezvous::renew_host(const connection_request& request) const {
 connection_decision
 rendezvous::enroll_host(const connection_request& request) const {
   try {
-    const auto& secret = request.request["enrol"];
+    const auto& secret = request.request["enroll"];
     auto key = request.request.value("key", std::string{});
     if (!secret.is_string())
       return refused("invalid token: expected a string");

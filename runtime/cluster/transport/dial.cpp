@@ -122,7 +122,7 @@ enrollment enroll(const endpoint& address, const host_token& token,
     result.authority
       = authority_by_fingerprint(ssl, token.authority_fingerprint);
   };
-  nlohmann::json request{{"enrol", token.secret}, {"key", public_to_pem(key)}};
+  nlohmann::json request{{"enroll", token.secret}, {"key", public_to_pem(key)}};
   client_handshake handshake{connect_to(address, deadline), tls_context{},
                              authenticate, request};
   result.certificate
