@@ -8,26 +8,25 @@
 #include "messages/base/errors.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
+#include <boost/locale/utf.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cmath>
 #include <iterator>
-#include <tuple>
 
 namespace caps {
 
 namespace {
 
 bool is_utf8(std::string_view text) {
-  try {
-    std::ignore = nlohmann::json(text).dump();
-    return true;
-  } catch (const nlohmann::json::type_error&) {
-    return false;
-  }
+  namespace utf = boost::locale::utf;
+  for (auto next = text.begin(); next != text.end();)
+    if (!utf::is_valid_codepoint(
+          utf::utf_traits<char>::decode(next, text.end())))
+      return false;
+  return true;
 }
 
 /// Appends a line "key = value" for each option of one table.
