@@ -254,7 +254,6 @@ void node::apply_config_change() {
   applied_config_ = parts_.environment->updated_config;
   auto& own = parts_.config;
   const auto& next = applied_config_->at(static_cast<size_t>(id()));
-  auto has_crash_moved = next.crash_at != own.crash_at;
   auto have_links_changed
     = next.links != own.links || next.new_link != own.new_link;
   own.copy_changeable_settings(next);
@@ -272,8 +271,6 @@ void node::apply_config_change() {
         fmt::format("node {} cannot change these protocol options mid-run: {}",
                     id(), problem));
   });
-  if (has_crash_moved)
-    schedule_crash();
 }
 
 bool node::is_config_current() const noexcept {
@@ -352,7 +349,7 @@ void node::handle(const start_training& signal) {
       parts_.reporter.models().reset();
     });
   });
-  schedule_crash();
+  schedule_crash(parts_.messenger.now());
 }
 
 // -- the protocol's events ----------------------------------------------------
@@ -572,11 +569,10 @@ std::string node::withdraw() {
   return has_state ? membership_.save_retained_state() : std::string{};
 }
 
-void node::schedule_crash() {
-  if (auto time = parts_.config.crash_at)
-    parts_.messenger.send_after(
-      std::max(duration{0}, *time - parts_.messenger.now()),
-      caf::make_message(crash_due{*time}));
+void node::schedule_crash(duration now) {
+  if (auto time = crash_time(); time && parts_.status.is_training())
+    parts_.messenger.send_after(std::max(duration{0}, *time - now),
+                                caf::make_message(crash_due{*time}));
 }
 
 const std::optional<node::duration>& node::crash_time() const {

@@ -124,6 +124,11 @@ public:
   /// The currently scheduled crash time since training started, if any.
   const std::optional<duration>& crash_time() const;
 
+  /// Sets a timer for `crash_time` if the node is training. Call it again after
+  /// a mid-run change; the node ignores timers that are outdated or repeated.
+  /// @param now the time since training started
+  void schedule_crash(duration now);
+
   /// The device of the node's tensors.
   c10::Device device() const noexcept { return *parts_.config.device; }
 
@@ -207,7 +212,6 @@ private:
 
   // -- termination ------------------------------------------------------------
 
-  void schedule_crash();
   /// Ends an offline or crashing node, as one event. An empty `reason` selects
   /// `crash_text`.
   void crash_permanently(const std::string& reason = {});

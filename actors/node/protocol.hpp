@@ -365,9 +365,9 @@ public:
   /// Returns the options that a fork or resume must not change, because
   /// messages in flight or the numbering of rounds depend on them.
   virtual std::map<std::string, int64_t> fixed_options() const {
-    if (forms_ring() || (servers().servers > 0 && !servers().rounds))
-      return {{"local_steps", local_steps()}};
-    return {};
+    if (servers().rounds) // a federated server counts rounds of any length
+      return {};
+    return {{"local_steps", local_steps()}};
   }
 
   /// Returns the keys used with the given communication settings, whose

@@ -161,10 +161,6 @@ public:
 
   int64_t local_steps() const override { return options_.local_steps; }
 
-  std::map<std::string, int64_t> fixed_options() const override {
-    return {{"local_steps", local_steps()}};
-  }
-
   std::vector<communication_mode> modes() const override {
     return {communication_mode::sync};
   }

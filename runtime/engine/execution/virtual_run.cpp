@@ -232,6 +232,7 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
     }
     // All actors are idle, so their state can be changed or saved consistently.
     states.change_faults(changed_rules(plan, *environment));
+    states.change_crash_times(*environment);
     states.change_network(changed_network(plan, *environment), *environment);
     if (takes_snapshots && sink->wants_run_snapshot())
       takes_snapshots = take_run_snapshot(states, log, *sink);

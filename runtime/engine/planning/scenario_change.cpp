@@ -261,14 +261,16 @@ change_schedule::change_schedule(const std::string& scenario_text,
     if (used_network->is_ideal())
       used_network = network;
     check_placement(*used_network, *network);
-    changes_[change.after] = {plan.training.optimizer,
-                              plan.training.rates,
-                              std::move(protocol),
-                              plan.training.projection,
-                              changed_nodes(plan),
-                              rules,
-                              network,
-                              plan.training.communication.loses_messages};
+    changes_[change.after]
+      = {plan.training.optimizer,
+         plan.training.rates,
+         std::move(protocol),
+         plan.training.projection,
+         changed_nodes(plan),
+         rules,
+         network,
+         plan.training.communication.loses_messages,
+         plan.training.communication.may_defer_small_updates};
     warnings_ = std::move(plan.warnings);
   }
   // Keep only the warnings about the new settings.
@@ -316,6 +318,8 @@ void change_schedule::after(int64_t sequence,
   if (found->second.protocol) {
     environment.protocol = found->second.protocol;
     environment.projection = found->second.projection;
+    environment.communication.may_defer_small_updates
+      = found->second.may_defer_small_updates;
   }
   environment.updated_config = found->second.nodes;
   // A message that was lost before the change may still be awaited.

@@ -80,6 +80,7 @@ private:
     std::shared_ptr<const membership_rules> rules;
     std::shared_ptr<const network_topology> network;
     bool loses_messages = false;
+    bool may_defer_small_updates = true;
   };
 
   /// Returns the last change applied to `environment`; null if there is none.

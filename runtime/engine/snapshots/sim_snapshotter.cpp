@@ -144,6 +144,16 @@ void sim_snapshotter::change_faults(
   state.arm();
 }
 
+void sim_snapshotter::change_crash_times(const node_environment& environment) {
+  if (handled_config_ == environment.updated_config)
+    return;
+  handled_config_ = environment.updated_config;
+  // A node adopts its other settings at its next event, but the crash may be
+  // due earlier.
+  for (size_t i = 0; i < actors_.nodes.size(); ++i)
+    at(i).schedule_crash(clock_.now().time_since_epoch() - virtual_start);
+}
+
 void sim_snapshotter::change_network(
   const std::shared_ptr<const network_topology>& next,
   node_environment& environment) {

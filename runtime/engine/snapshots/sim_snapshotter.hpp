@@ -52,6 +52,10 @@ public:
   /// null or already in effect. Call it when no actor is ready.
   void change_faults(const std::shared_ptr<const membership_rules>& rules);
 
+  /// Like `change_faults`, for a run with fixed membership, whose nodes keep
+  /// the timers of their own crashes. Call it when no actor is ready.
+  void change_crash_times(const node_environment& environment);
+
   /// Makes `next` the network of `environment`, unless it is null or the rates
   /// of new transfers are still to be computed. Call it when no actor is ready.
   void change_network(const std::shared_ptr<const network_topology>& next,
@@ -69,6 +73,8 @@ private:
   caf::actor_system& system_;
   virtual_clock& clock_;
   std::map<caf::actor_id, node_id> ids_;
+  /// The change that `change_crash_times` has handled last.
+  std::shared_ptr<const std::vector<node_config>> handled_config_;
 };
 
 } // namespace caps

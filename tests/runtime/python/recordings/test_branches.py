@@ -22,6 +22,14 @@ protocol.name = "pdmm_sgd"
 evaluation.test_samples = 20
 node = [{ id = 2, slowdown = 3 }]
 """
+SLOW_WORKER = """
+nodes.count = 3
+data = { name = "synthetic", samples_per_node = 32 }
+model.name = "logistic"
+training = { steps = 8, batch_size = 4 }
+protocol.name = "async_sgd"
+node = [{ id = 2, slowdown = 100 }]
+"""
 SYNC = "communication.mode=sync"
 ADVICE = "fork with --at start"
 
@@ -198,3 +206,31 @@ def test_exact_mode_names_a_message_that_never_arrives(box):
     assert "'exact on'" in box.command("replay", "lost", "--at=50ms", "--command=nodes")
     shown = script(box, "goto 50ms", "exact on", "show 0", run="lost")[-1]
     assert (shown["activity"], shown["for"], shown["since"]) == ("waiting", 3, 40e6)
+
+
+@pytest.mark.parametrize("at", ["1", "50ms"])
+def test_a_new_crash_is_on_time(sandbox, at):
+    """Worker 2 starts after event 1. It has no event during its first gradient, which takes 1 s."""
+    (sandbox.path / "slow.toml").write_text(SLOW_WORKER)
+    crash = "fault=[{node=2, at='505ms'}]"
+    sandbox.train("slow", out="healthy")
+    sandbox.train("slow", crash, out="planned")
+    sandbox.command(
+        "fork", "healthy", f"--at={at}", f"--set={crash}", "--out=injected", "--threads=1"
+    )
+    crashes = "SELECT time, node_step FROM event WHERE kind = 'crash'"
+    assert (
+        rows(sandbox, "injected", crashes)
+        == rows(sandbox, "planned", crashes)
+        == [(505_000_000, 0)]
+    )
+    for name, expected in sandbox.weights("planned", 3).items():
+        assert sandbox.weights("injected", 3)[name].equal(expected)
+    sandbox.command("replay", "injected", "--verify", "--threads=1")
+
+
+def test_peers_cannot_change_their_local_steps(sandbox):
+    (sandbox.path / "slow.toml").write_text(SLOW_WORKER)
+    sandbox.train("slow", "protocol={name='diloco', local_steps=2}")
+    fork = ["fork", "out", "--at=round 1", "--set=protocol.local_steps=3", "--out=other"]
+    assert "local_steps: cannot change during a run" in sandbox.command(*fork, code=2)
