@@ -4,6 +4,7 @@
 
 #include "runtime/recording/debugger/cursor.hpp"
 
+#include "actors/observation/start_sequence.hpp"
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
@@ -14,6 +15,9 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
+#include <set>
+#include <sstream>
 #include <utility>
 
 namespace caps {
@@ -61,6 +65,33 @@ int64_t steps_per_round_of(recording_file& file) {
     local_steps = run_outline::parse(*text, file.path().string()).local_steps;
   local_steps = std::min(local_steps, round_steps_max);
   return std::min(schedule_length_of(file) * local_steps, round_steps_max);
+}
+
+/// Returns, by node id, the first event at which a node crashed, started as a
+/// late joiner, or was missing from a membership view.
+std::map<int64_t, int64_t> first_absences(recording_file& file) {
+  std::map<int64_t, int64_t> result;
+  auto add = [&](int64_t node, int64_t sequence) {
+    auto& first = result.try_emplace(node, sequence).first->second;
+    first = std::min(first, sequence);
+  };
+  query events{file, "SELECT destination, sequence FROM event WHERE kind IN "
+                     "('crash', 'down') OR (kind = 'start' AND message = ?)"};
+  events.bind(static_cast<int64_t>(late_join_sequence));
+  while (events.next())
+    add(events.integer(0).value_or(-1), events.integer(1).value_or(0));
+  // A view is a note such as "view 2 from step 14: nodes 0 2; ...".
+  query views{file, "SELECT sequence, substr(text, instr(text, 'nodes') + 5) "
+                    "FROM note WHERE node = -1 AND text LIKE 'view %'"};
+  while (views.next()) {
+    std::istringstream ids{std::string{views.text(1)}};
+    std::set<int64_t> live(std::istream_iterator<int64_t>{ids},
+                           std::istream_iterator<int64_t>{});
+    for (const auto& node : file.nodes())
+      if (!live.contains(node.id))
+        add(node.id, views.integer(0).value_or(0));
+  }
+  return result;
 }
 
 } // namespace
@@ -172,13 +203,14 @@ void cursor::to(int64_t n, stride unit) {
     position_ = *sequence;
     return;
   }
-  // The step was never completed. Name a node that fell short.
+  // The step was never completed. Name the node that holds the run back.
   auto last = index_.at(end());
+  auto completed = completed_steps(last);
   for (size_t i = 0; i < last.size(); ++i)
-    if (marks_progress(file_.nodes()[i]) && last[i].step < steps)
+    if (marks_progress(file_.nodes()[i]) && last[i].step == completed)
       throw input_error(
         fmt::format("{} {} was not finished: node {} completed only {} steps",
-                    name_of(unit), n, file_.nodes()[i].id, last[i].step));
+                    name_of(unit), n, file_.nodes()[i].id, completed));
   throw input_error("this recording has no training nodes");
 }
 
@@ -203,12 +235,11 @@ bool cursor::until_back(const event_query& filter) {
 }
 
 int64_t cursor::rounds() {
-  auto nodes = index_.at(position_);
-  std::optional<int64_t> result;
-  for (size_t i = 0; i < nodes.size(); ++i)
-    if (marks_progress(file_.nodes()[i]) && !is_dead(i, nodes[i]))
-      result = std::min(result.value_or(nodes[i].step), nodes[i].step);
-  return result.value_or(0) / steps_per_round_;
+  return rounds_at(position_);
+}
+
+int64_t cursor::rounds_at(int64_t position) {
+  return completed_steps(index_.at(position)) / steps_per_round_;
 }
 
 int64_t cursor::epochs() {
@@ -253,13 +284,9 @@ bool cursor::back_steps(int64_t n) {
 }
 
 bool cursor::move_rounds(int64_t n) {
-  auto target = rounds() + n;
-  if (n < 0) {
-    // From the middle of a round, the first move back goes to its beginning.
-    auto begun = find_step_completion(rounds() * steps_per_round_);
-    if (begun && position_ > *begun)
-      ++target;
-  }
+  // The first move back goes to the last end of a round before this event.
+  auto target = n < 0 && position_ > start() ? rounds_at(position_ - 1) + 1 + n
+                                             : rounds() + n;
   if (target <= 0) {
     to_start();
     return target == 0;
@@ -295,39 +322,31 @@ std::optional<int64_t> cursor::find_step_completion(int64_t n) {
                            [this](const auto& x) { return marks_progress(x); }))
     return std::nullopt;
   return index_.first_where([&](const std::vector<node_progress>& nodes) {
-    return have_completed_step(nodes, n);
+    return completed_steps(nodes) >= n;
   });
 }
 
-bool cursor::have_completed_step(const std::vector<node_progress>& nodes,
-                                 int64_t n) {
-  // At least one node must have reached the step, even if all have crashed.
-  bool is_reached = false;
+/// A node that returns may be far behind the others. Counting it again would
+/// let the run's progress decrease, so it stays left out.
+int64_t cursor::completed_steps(const std::vector<node_progress>& nodes) {
+  if (!absences_)
+    absences_ = first_absences(file_);
+  auto position = start();
+  for (const auto& node : nodes)
+    position = std::max(position, node.sequence);
+  std::optional<int64_t> slowest;
+  int64_t fastest = 0;
   for (size_t i = 0; i < nodes.size(); ++i) {
-    if (!marks_progress(file_.nodes()[i]))
+    const auto& node = file_.nodes()[i];
+    if (!marks_progress(node))
       continue;
-    is_reached = is_reached || nodes[i].step >= n;
-    if (nodes[i].step < n && !is_dead(i, nodes[i]))
-      return false;
+    auto step = nodes[i].step;
+    fastest = std::max(fastest, step);
+    if (auto absence = absences_->find(node.id);
+        absence == absences_->end() || position < absence->second)
+      slowest = std::min(step, slowest.value_or(step));
   }
-  return is_reached;
-}
-
-bool cursor::is_dead(size_t i, const node_progress& node) {
-  if (!deaths_) {
-    deaths_.emplace();
-    query rows{file_, "SELECT destination, sequence FROM event WHERE kind = "
-                      "'crash'"};
-    while (rows.next()) {
-      auto dead = std::ranges::find(file_.nodes(), rows.integer(0).value_or(-1),
-                                    &recorded_node::id);
-      if (dead != file_.nodes().end())
-        (*deaths_)[static_cast<size_t>(dead - file_.nodes().begin())]
-          = rows.integer(1).value_or(0);
-    }
-  }
-  auto death = deaths_->find(i);
-  return death != deaths_->end() && node.sequence >= death->second;
+  return slowest.value_or(fastest);
 }
 
 /// Returns the last event of each epoch. If nodes report separately, the last

@@ -74,8 +74,8 @@ public:
   bool until(const event_query& filter);
   bool until_back(const event_query& filter);
 
-  /// The numbers of rounds and epochs that all live training nodes have
-  /// finished.
+  /// The numbers of rounds and epochs that the training nodes have finished. A
+  /// node no longer counts for rounds once it has been absent.
   int64_t rounds();
   int64_t epochs();
 
@@ -100,10 +100,10 @@ private:
   bool move_epochs(int64_t n);
   /// Returns the event at which the last training node completed step `n`.
   std::optional<int64_t> find_step_completion(int64_t n);
-  bool have_completed_step(const std::vector<node_progress>& nodes, int64_t n);
-  /// Whether the node with index `i` has crashed at or before its last event in
-  /// `node`.
-  bool is_dead(size_t i, const node_progress& node);
+  /// Returns the steps of the slowest node that has not been absent so far, or
+  /// those of the fastest node if all have been.
+  int64_t completed_steps(const std::vector<node_progress>& nodes);
+  int64_t rounds_at(int64_t position);
   const std::vector<epoch_end>& epoch_ends();
 
   recording_file& file_;
@@ -112,8 +112,8 @@ private:
   int64_t steps_per_round_;
   bool is_federated_;
   std::optional<std::vector<epoch_end>> epoch_ends_;
-  /// The crash event of each crashed node, keyed by node index.
-  std::optional<std::map<size_t, int64_t>> deaths_;
+  /// The event of each node's first absence, by node id; read on first use.
+  std::optional<std::map<int64_t, int64_t>> absences_;
 };
 
 } // namespace caps

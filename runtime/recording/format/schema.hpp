@@ -69,7 +69,7 @@ struct recording_table {
 ///   membership events; the position for "evaluation_due"
 /// - step, version: from the message stamp; the version of a "start" is the
 ///   time since training began, which is 0 unless the process joined later
-/// - staleness: receiver updates since that version; 0 if the sender was ahead
+/// - staleness: receiver steps since that version; 0 if the sender was ahead
 /// - bytes, digest: serialized size and hash of the content
 /// - state: hash of the receiver's parameters, if the event replaced them. In
 ///   a Python task's local steps, except the last of each `train`, state and

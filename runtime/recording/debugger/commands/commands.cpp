@@ -102,8 +102,9 @@ Columns:
   destination, node  receiving node; use source to select a worker's gradients
   message          per-sender sequence number
   step, version    sender's step and parameter version
-  staleness        at a server: its updates since it sent that version; at a
-                   peer: the steps by which the sender was behind, at least 0
+  staleness        at a server: its steps since it sent that version, where an
+                   update from 10 local steps counts as 10; at a peer: the
+                   steps by which the sender was behind, at least 0
   bytes            serialized message size
   digest, state    hash of the message; hash of the receiver's new parameters,
                    if they changed

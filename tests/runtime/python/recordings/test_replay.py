@@ -99,6 +99,24 @@ def test_a_round_includes_the_local_steps(train, servers):
         assert cursor.event == cursor.goto("step 3")
 
 
+@pytest.mark.parametrize("servers", [0, 1])
+@pytest.mark.parametrize(
+    "fault", [{"kind": "restart", "duration": "100ms"}, {"kind": "leave"}, {"kind": "join"}]
+)
+def test_rounds_continue_without_an_absent_node(train, servers, fault):
+    scenario = {
+        "protocol": {"name": "local_sgd", "local_steps": 3, "servers": servers},
+        "training": {"batch_size": 4, "steps": 30},
+        "fault": [{"node": 1, "at": "75ms", **fault}],
+    }
+    with train(BUILT_IN | scenario, task=None).replay() as cursor:
+        ends = [cursor.goto(f"round {number}").sequence for number in range(1, 11)]
+        assert ends == sorted(set(ends))
+        for end in reversed(ends[:-1]):
+            cursor.command("back round")
+            assert cursor.position == end
+
+
 def test_a_function_and_bisect_find_the_same_event(built_in):
     def norm(cursor):
         return (
