@@ -57,6 +57,8 @@ void node_reporter::close() {
 
 void node_reporter::visit_state(state_visitor& visitor) {
   visit_value(visitor, "reported", reported_);
+  if (config_.role == node_role::parameter_server)
+    visit_value(visitor, "warned_of_late_score", has_warned_of_late_score_);
   if (environment_.times.has_interval()) {
     visit_value(visitor, "reported_activity", reported_activity_);
     visit_value(visitor, "reported_spent_budget", has_reported_spent_budget_);
@@ -253,6 +255,26 @@ void node_reporter::send_round_if_due() {
                   reports_model()
                     ? to_payload(select_model(trigger::periodic).weights)
                     : tensor_payload{}});
+}
+
+void node_reporter::warn_of_late_score(bool is_evaluated) {
+  if (auto before = models_.step_before_update()) {
+    if (is_evaluated)
+      scored_step_ = before;
+    return;
+  }
+  // The update is complete. If its last step is evaluated too, the curve has
+  // the right value at this time.
+  auto scored = std::exchange(scored_step_, std::nullopt);
+  if (!scored || is_evaluated || environment_.is_timing_only)
+    return;
+  // An update of at most a tenth of the steps so far hardly shifts the curve.
+  auto step = training_.step();
+  if (10 * (step - *scored) > step
+      && !std::exchange(has_warned_of_late_score_, true))
+    note("an evaluation within a round scores the server's previous model, so "
+         "curves by time are one update late; set evaluation.interval, or set "
+         "evaluation.every_steps to whole rounds");
 }
 
 void node_reporter::send_offline() {

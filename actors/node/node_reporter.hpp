@@ -106,6 +106,10 @@ public:
   /// rounds, only for the consensus distance in rounds.csv.
   void send_round_if_due();
 
+  /// Call it after each step. Warns once if a server's row has the time of a
+  /// large update, but the model from before that update.
+  void warn_of_late_score(bool is_evaluated);
+
   void send_offline();
   void send_online();
 
@@ -183,6 +187,10 @@ private:
   int64_t reported_ = 0;
   int64_t reported_activity_ = 0;
   bool has_reported_spent_budget_ = false;
+  /// The step of the model that was scored within the server's current update.
+  /// Snapshots omit it, because an update takes only one event.
+  std::optional<int64_t> scored_step_;
+  bool has_warned_of_late_score_ = false;
 };
 
 } // namespace caps

@@ -349,32 +349,6 @@ ineffective_network_keys(const run_plan& plan) {
   return result;
 }
 
-/// Warns if a server is evaluated by epoch, and the epochs end within rounds.
-/// The server counts a round's steps only when the round ends. The row of such
-/// an evaluation in metrics.csv thus has the time of that end, but the model of
-/// the round before.
-void warn_of_epochs_within_rounds(const run_plan& plan, source_map& locations) {
-  const auto& training = plan.training;
-  if (training.servers.empty() || !training.is_synchronous()
-      || training.is_timing_only || training.unit == progress_unit::round
-      || training.times.has_interval()
-      || plan.scenario.evaluation_every_steps > 0)
-    return;
-  auto round = training.protocol->local_steps();
-  auto units = intervals_of(plan).evaluation;
-  auto steps = units * training.steps_per_unit();
-  // No warning is needed if the interval divides a round. The last evaluation
-  // of each round then coincides with its end, and scores the current model.
-  if (units < training.length() && steps % round != 0 && round % steps != 0)
-    locations.warn(
-      "evaluation.every",
-      fmt::format("an evaluation within a round scores the server's previous "
-                  "model, so curves by time are one round late; set "
-                  "evaluation.interval, or set evaluation.every_steps to a "
-                  "multiple of protocol.local_steps ({})",
-                  round));
-}
-
 /// Warns of values that the run limits, rounds or never reaches.
 void find_clamped_keys(const run_plan& plan, source_map& locations) {
   const auto& scenario = plan.scenario;
@@ -629,7 +603,6 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   warn_of_idle_trace(plan, locations);
   warn_of_late_messages(plan, locations);
   warn_of_frozen_copies(plan, locations);
-  warn_of_epochs_within_rounds(plan, locations);
   warn_of_link_backlog(plan, locations);
   warn_unreached_milestones(plan, locations);
   auto round = scenario.protocol.factory()->local_steps();

@@ -115,7 +115,14 @@ def test_evaluating_a_server_within_rounds_warns(box, setting, is_late):
     # An epoch has four steps, which is half a round.
     served = "protocol={name='local_sgd', servers=1, local_steps=8}"
     box.train("built_in", served, EPOCHS, "training.batch_size=50", setting)
-    assert ("one round late" in (box.path / "out/log.txt").read_text()) == is_late
+    assert ("one update late" in (box.path / "out/log.txt").read_text()) == is_late
+
+
+@pytest.mark.parametrize(("local_steps", "warnings"), [(7, 1), (2, 0)])
+def test_an_asynchronous_server_warns_once_of_late_scores(box, local_steps, warnings):
+    served = f"protocol={{name='async_diloco', local_steps={local_steps}}}"
+    box.train("built_in", served, EPOCHS, "training.batch_size=50")
+    assert (box.path / "out/log.txt").read_text().count("one update late") == warnings
 
 
 def test_a_study_target_is_not_reached_by_one_client(box):
