@@ -267,12 +267,12 @@ double due_run_snapshots(const run_plan& plan, const memory_cost& state) {
   auto rounds = static_cast<double>(snapshot_rounds(plan));
   if (rounds == 0 || intervals_of(plan).snapshots.is_required)
     return rounds;
-  // Default snapshots are limited to a size that grows with the bytes sent. A
-  // federated run is saved after the next round's broadcast.
-  auto elapsed = plan.training.has_idle_nodes ? rounds + 0.5 : rounds;
-  auto allowance = policy::base_allowance_bytes
-                   + sent_bytes(plan, state) * elapsed / (rounds + 1)
-                       / policy::message_bytes_per_state_byte;
+  // Default snapshots are limited to a size that grows with the bytes sent. One
+  // that is due waits until the limit allows it, so all traffic of the run
+  // counts.
+  auto allowance
+    = policy::base_allowance_bytes
+      + sent_bytes(plan, state) / policy::message_bytes_per_state_byte;
   if (allowance < policy::assumed_vectors_per_node * reported_bytes(plan))
     return 0;
   return std::clamp(std::floor(allowance / run_snapshot_bytes(plan, state)),
