@@ -368,7 +368,7 @@ void membership_state::handle_finish(const message_stamp& last) {
       status != member_status::gone)
     status = member_status::finished;
   if (config.servers.contains(id))
-    stop_partitioned_workers(id);
+    stop_unreachable_workers(id, view_tracker::view_number(last));
   abandon_offline_nodes();
   if (!was_on_ring)
     return;
@@ -688,14 +688,27 @@ void membership_state::recover_from_drops(const network_partition& ended) {
   change_after_failure(ended.describe("briefly lost contact"));
 }
 
+bool membership_state::is_edge_cut(node_id a, node_id b) const {
+  if (partitions.detected_between(a, b))
+    return true;
+  if (config.servers.contains(a) == config.servers.contains(b))
+    return false;
+  // A worker needs the slices of all its servers. If it is cut off from one of
+  // them, the others must not wait for it either.
+  auto worker = config.servers.contains(a) ? b : a;
+  return std::ranges::any_of(
+    config.rules->graph.out[static_cast<size_t>(worker)], [&](int64_t server) {
+      return partitions.detected_between(worker, static_cast<node_id>(server));
+    });
+}
+
 std::optional<node_id> membership_state::isolated_server() const {
   for (auto server : config.servers) {
     auto reaches = [&](const member_status& status) {
       auto id = static_cast<node_id>(&status - nodes.data());
       return (status == member_status::member
               || status == member_status::finished)
-             && !config.servers.contains(id)
-             && !partitions.detected_between(id, server);
+             && !config.servers.contains(id) && !is_edge_cut(id, server);
     };
     if (std::ranges::none_of(nodes, reaches))
       return server;
@@ -714,11 +727,21 @@ void membership_state::watch_isolated_server() {
             rejoin_timeout()});
 }
 
-void membership_state::stop_partitioned_workers(node_id server) {
-  for (size_t i = 0; i < nodes.size(); ++i)
-    if (auto id = static_cast<node_id>(i);
-        nodes[i] == member_status::member && partitions.separates(id, server))
+void membership_state::stop_unreachable_workers(node_id server,
+                                                int64_t last_view) {
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    auto id = static_cast<node_id>(i);
+    // While a server awaits its last acknowledgments, it enters no more views.
+    // It therefore never hears of a worker that returns during that time.
+    auto returned = reconnected_in.find(id);
+    auto is_too_late = returned != reconnected_in.end()
+                       && returned->second > last_view
+                       && std::ranges::binary_search(edges[i].out, server);
+    if (nodes[i] == member_status::member
+        && (is_too_late || partitions.separates(id, server)
+            || is_edge_cut(id, server)))
       caf::anon_send(handle_of(id), abandon_training{});
+  }
 }
 
 // -- view agreement -----------------------------------------------------------
@@ -991,11 +1014,14 @@ void membership_state::commit() {
   // Derive the new edges and mixing weights from the remaining nodes.
   auto participants = live_nodes();
   auto before = std::exchange(
-    edges, edges_among(config.rules->graph, active_senders(),
-                       [this](node_id a, node_id b) {
-                         return partitions.detected_between(a, b);
-                       }));
+    edges,
+    edges_among(config.rules->graph, active_senders(),
+                [this](node_id a, node_id b) { return is_edge_cut(a, b); }));
   record_senders();
+  if (!config.servers.empty())
+    for (size_t i = 0; i < nodes.size(); ++i)
+      if (before[i].out.empty() && !edges[i].out.empty())
+        reconnected_in[static_cast<node_id>(i)] = number;
   std::vector<node_id> members{participants.begin(), participants.end()};
   report_view(members);
   announce_members();

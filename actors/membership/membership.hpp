@@ -116,6 +116,9 @@ struct membership_state : membership_record {
   /// Triggers a view change so that no node waits for messages dropped by the
   /// partition.
   void recover_from_drops(const network_partition& ended);
+  /// Whether a detected partition removes the edge between two nodes from the
+  /// view.
+  bool is_edge_cut(node_id a, node_id b) const;
   /// A parameter server that no worker can reach.
   std::optional<node_id> isolated_server() const;
   /// Fails the run if a server stays isolated for too long.
@@ -156,8 +159,9 @@ struct membership_state : membership_record {
   void handle_rejected_update(const update_rejected& rejection);
   void handle_finish(const message_stamp& last);
   void abandon_offline_nodes();
-  /// Stops the workers that are partitioned from a finished server.
-  void stop_partitioned_workers(node_id server);
+  /// Stops the workers that cannot learn from a server that it has finished.
+  /// @param last_view the last view in which the server took part
+  void stop_unreachable_workers(node_id server, int64_t last_view);
   /// Reports a crash to the coordinator on behalf of an unreachable node.
   void declare_dead(node_id id, const std::string& text);
   /// Stops view changes and declares unreachable nodes dead.

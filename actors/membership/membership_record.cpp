@@ -68,6 +68,7 @@ void membership_record::visit_state(state_visitor& visitor,
              });
   visit_serialized(system, visitor, "senders", senders);
   visit_serialized(system, visitor, "joined_in", joined_in);
+  visit_serialized(system, visitor, "reconnected_in", reconnected_in);
   visit_serialized(system, visitor, "stateless", stateless);
   visit_map(visitor, "unreachable", unreachable, [&](unreachable_node& lost) {
     visitor.bytes("text", lost.text);

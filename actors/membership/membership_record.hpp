@@ -89,6 +89,9 @@ struct membership_record {
   std::vector<std::set<node_id>> senders;
   /// The view in which each node last joined.
   std::map<node_id, int64_t> joined_in;
+  /// With servers: the view in which each node last got edges after having
+  /// none.
+  std::map<node_id, int64_t> reconnected_in;
   /// Nodes that turned out to have no saved state. They rejoin with a copy of
   /// another node's state (the donor's) instead.
   std::set<node_id> stateless;

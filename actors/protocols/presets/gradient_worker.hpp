@@ -19,6 +19,9 @@ public:
 
   void start() override { servers_.pull(&gradient_worker::compute); }
 
+  /// See `server_group::keep_servers_in_step`.
+  void keep_servers_in_step() noexcept { servers_.keep_servers_in_step(); }
+
 private:
   void compute() { gradient(&gradient_worker::push); }
 

@@ -30,6 +30,7 @@ public:
       servers_(*this, options, update_kind::pseudo_gradient) {
     declare<&synchronous_worker::begin_round>("train");
     declare<&synchronous_worker::push>();
+    servers_.keep_servers_in_step();
   }
 
   void start() override { servers_.pull(&synchronous_worker::begin_round); }

@@ -32,7 +32,10 @@ public:
     if (node.role() == node_role::parameter_server)
       return make_synchronous_server(node, "sync_sgd", serving,
                                      {.backup_workers = backup_workers_});
-    return std::make_unique<gradient_worker>(node, *this);
+    auto worker = std::make_unique<gradient_worker>(node, *this);
+    if (backup_workers_ == 0)
+      worker->keep_servers_in_step();
+    return worker;
   }
 
   void validate(const node_setting& node) const override {

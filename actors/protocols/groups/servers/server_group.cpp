@@ -72,8 +72,10 @@ void server_group::push(const at::Tensor& vector, const batch_totals& batches,
                         continuation then, std::string merge) {
   require_like(vector, owner_.weights(), "the vector to push");
   begin_round(round::type::push, std::move(then), std::move(merge));
+  auto oldest = std::ranges::min_element(slices_, {}, &slice::version)->version;
   for (size_t i = 0; i < slices_.size(); ++i)
-    if (!slices_[i].is_final())
+    if (!slices_[i].is_final()
+        && (!keeps_servers_in_step_ || slices_[i].version == oldest))
       push_to(i, slice_of(vector, slices_[i].part), batches, continuation{});
 }
 

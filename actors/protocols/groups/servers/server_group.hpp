@@ -74,6 +74,12 @@ public:
     pull(owner_.resolve(std::move(then)));
   }
 
+  /// Makes `push` leave out the servers whose slices are newer than the oldest
+  /// one, as they can be after this worker was away. Use it if every server
+  /// waits for all workers and drops stale pushes. Such servers would otherwise
+  /// stay out of step, or wait for each other's workers forever.
+  void keep_servers_in_step() noexcept { keeps_servers_in_step_ = true; }
+
   /// Sends each server its part of `vector`, [P], replaces the node's
   /// parameters with those in the replies, and calls `finish_step`.
   /// @param batches the computation behind `vector`
@@ -171,6 +177,7 @@ private:
   std::vector<slice> slices_;
   std::vector<link> links_;
   round round_;
+  bool keeps_servers_in_step_ = false;
   /// The tensors without a gradient, and the `gradient_ready::count`, of this
   /// node's last gradient computation.
   tensor_mask missing_;

@@ -86,6 +86,8 @@ int64_t worker_group::steps_per_worker() const {
 // -- requests -----------------------------------------------------------------
 
 void worker_group::take_request(const event& request) {
+  if (must_recover_again_ && phase_ == phase::training)
+    begin_recovery();
   if (phase_ == phase::recovering) {
     deferred_[member(request.from).id] = request;
     return;
@@ -96,6 +98,7 @@ void worker_group::take_request(const event& request) {
 }
 
 void worker_group::serve(event request) {
+  auto& node = owner_.node();
   auto& from = member(request.from);
   auto is_push = request.values.contains("gradient");
   revive(from);
@@ -113,13 +116,19 @@ void worker_group::serve(event request) {
     skip_missed_steps(from);
   if (!is_push && codecs_.pulls) // the worker may have restarted
     codecs_.pulls->restart(from.id);
+  // A server that was evicted while it held back its last step has forgotten
+  // that. It can tell from a worker's last push, which it has already applied.
+  if (is_push && phase_ == phase::training && !options_.asynchronous
+      && owner_.is_late_joiner() && node.is_last_step()
+      && from.steps >= node.steps_total()
+      && request.version < static_cast<uint64_t>(node.step()))
+    phase_ = phase::last_step;
   // A pull, or a push after the end of training, needs no decision of the role.
   if (!is_push || phase_ != phase::training) {
     reply(from.id);
     return;
   }
   // Check the push, and record the buffers and metrics that came with it.
-  auto& node = owner_.node();
   const auto& fields = request.values;
   require_like(fields["gradient"], owner_.weights(), "the pushed vector");
   if (auto buffers = fields.find(buffers_field)) {
@@ -342,10 +351,13 @@ void worker_group::start() {
   continuation_of(on_change_); // fails now, and not at the first lost worker
   for (const auto& each : workers_)
     watch(each);
-  if (!owner_.is_late_joiner() || owner_.node().view().value_or(0) == 0)
-    return;
-  // This server has restarted. The workers still have its last replies, so ask
-  // them for the parameters before serving any request.
+  if (owner_.is_late_joiner() && owner_.node().view().value_or(0) > 0)
+    begin_recovery();
+}
+
+/// After a restart, the workers still have this server's last replies. So it
+/// asks them for the parameters before it serves any request.
+void worker_group::begin_recovery() {
   phase_ = phase::recovering;
   owner_.gather(owner_.node().out_neighbors(), "recover", {},
                 "workers.recovered");
@@ -354,6 +366,9 @@ void worker_group::start() {
 void worker_group::recover(const event& replies) {
   auto& node = owner_.node();
   phase_ = phase::training;
+  // If all workers are cut off, ask again when the first one is back. Serving
+  // it the initial parameters would discard all training so far.
+  must_recover_again_ = replies.received.empty();
   for (const auto& known : replies.received) {
     if (known.version == final_version) {
       phase_ = phase::over;
@@ -363,8 +378,9 @@ void worker_group::recover(const event& replies) {
       node.recover(static_cast<int64_t>(known.version), known["parameters"]);
     }
   }
-  node.note(fmt::format("server {} recovered version {} from its workers",
-                        node.id(), node.step()));
+  if (!must_recover_again_)
+    node.note(fmt::format("server {} recovered version {} from its workers",
+                          node.id(), node.step()));
   serve_deferred();
   finish_if_done();
 }
@@ -372,6 +388,13 @@ void worker_group::recover(const event& replies) {
 /// Serves the requests that arrived during recovery. The request of a worker
 /// outside the membership view waits for that worker's return.
 void worker_group::serve_deferred() {
+  if (must_recover_again_ && phase_ == phase::training) {
+    if (std::ranges::any_of(deferred_, [this](const auto& entry) {
+          return owner_.peers().is_available(entry.first);
+        }))
+      begin_recovery();
+    return;
+  }
   for (const auto& each : workers_)
     if (deferred_.contains(each.id) && owner_.peers().is_reachable(each.id))
       serve(std::move(deferred_.extract(each.id).mapped()));
@@ -488,10 +511,10 @@ void worker_group::report_change() {
 // -- metrics and state --------------------------------------------------------
 
 void worker_group::add_metrics(std::vector<metric_value>& metrics) {
-  auto updates = static_cast<double>(owner_.step());
-  metrics.push_back({"server_version", "", 0, updates});
+  auto steps = static_cast<double>(owner_.step());
+  metrics.push_back({"server_version", "", 0, steps});
   if (auto time = to_seconds(owner_.node().now()); time > 0)
-    metrics.push_back({"updates_per_second", "", 0, updates / time});
+    metrics.push_back({"server_steps_per_second", "", 0, steps / time});
   if (last_gradient_.defined()) {
     flat_view gradient{last_gradient_};
     metrics.push_back(
@@ -529,6 +552,7 @@ void worker_group::visit_state(state_visitor& visitor) {
   }
   visit_value(visitor, "initial_workers", initial_workers_);
   visit_value(visitor, "phase", phase_);
+  visit_value(visitor, "must_recover_again", must_recover_again_);
   visit_map(visitor, "deferred", deferred_, [&](event& request) {
     visit_value(visitor, "from", request.from);
     visit_value(visitor, "step", request.step);

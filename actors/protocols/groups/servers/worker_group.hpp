@@ -187,6 +187,7 @@ private:
   void revive(worker& returned);
   void exclude(worker& lost, const std::string& reason);
   void report_change();
+  void begin_recovery();
   void recover(const event& replies);
   void finish_if_done();
   void visit_state(state_visitor& visitor);
@@ -201,6 +202,8 @@ private:
   /// The workers in this node's first view; the default of `min_workers`.
   int64_t initial_workers_ = 0;
   phase phase_ = phase::training;
+  /// Whether no worker has answered the last attempt to recover the parameters.
+  bool must_recover_again_ = false;
   /// The requests that arrived during recovery, by sender.
   std::map<node_id, event> deferred_;
   /// For the metric `gradient_norm`.

@@ -72,6 +72,55 @@ def test_probes_and_elastic_membership_require_equally_many_workers(sandbox, fai
     assert "membership.min_nodes" in output
 
 
+@pytest.mark.parametrize("protocol", ["name='sync_sgd'", "name='diloco', local_steps=2"])
+@pytest.mark.parametrize("duration", ["", ", duration='100ms'"], ids=["forever", "healing"])
+@pytest.mark.parametrize("cut_workers", [1, 2])
+def test_cut_links_cost_two_servers_as_much_as_one(sandbox, protocol, duration, cut_workers):
+    seconds = []
+    for servers in (1, 2):
+        # With two servers, each cut worker still reaches one, and not the same one.
+        cuts = [
+            f"{{kind='partition', link=[{i}, {SERVER + i % servers}], at='55ms'{duration}}}"
+            for i in range(cut_workers)
+        ]
+        settings = [f"protocol={{{protocol}, servers={servers}}}", f"fault=[{', '.join(cuts)}]"]
+        settings += [*SHORT, "training.epochs=12", "membership.failure_timeout=30ms"]
+        sandbox.train("tiny", *settings, flags=["--force"])
+        assert version(sandbox) == 60
+        seconds.append(summary(sandbox)["virtual_seconds"])
+    # Returning workers may need two more rounds to get equally new slices.
+    assert seconds[1] == pytest.approx(seconds[0], abs=0.041)
+
+
+@pytest.mark.parametrize(("name", "recovered"), [("sync_sgd", 10), ("async_sgd", 50)])
+def test_server_that_restarts_behind_a_partition_recovers_later(sandbox, name, recovered):
+    faults = [
+        f"{{kind='partition', nodes=[{SERVER}], at='105ms', duration='300ms'}}",
+        f"{{kind='restart', node={SERVER}, at='150ms', duration='50ms'}}",
+    ]
+    settings = [f"protocol={{name='{name}'}}", f"fault=[{', '.join(faults)}]"]
+    sandbox.train("tiny", *SHORT, *settings, "membership.failure_timeout=30ms")
+    assert f"recovered version {recovered} " in log_of(sandbox)
+    assert version(sandbox) == 2 * recovered
+
+
+def test_worker_may_return_while_the_server_awaits_acknowledgments(sandbox):
+    """A step takes 30 ms. The last update is at 610 ms, and its acknowledgments take 20 ms."""
+    settings = ["protocol={name='sync_sgd'}", "link={latency='10ms', message_loss=1e-9}"]
+    fault = "fault=[{kind='restart', node=1, at='25ms', duration='600ms'}]"
+    sandbox.train("tiny", *SHORT, *settings, fault)
+    assert "node 1 begins in view" in log_of(sandbox)
+    assert summary(sandbox)["virtual_seconds"] < 1
+
+
+def test_server_may_be_evicted_during_its_last_round(sandbox):
+    settings = ["protocol={name='local_sgd', servers=1, local_steps=2}", "link.message_loss=1e-9"]
+    fault = f"fault=[{{kind='pause', node={SERVER}, at='189ms', duration='48ms'}}]"
+    sandbox.train("tiny", *SHORT, *settings, out="healthy")
+    sandbox.train("tiny", *SHORT, *settings, fault, "membership.failure_timeout=30ms")
+    assert server_weights(sandbox, "out") == server_weights(sandbox, "healthy")
+
+
 def test_each_server_drops_only_the_crashed_worker(sandbox):
     sandbox.train(
         "tiny",
