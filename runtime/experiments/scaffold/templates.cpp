@@ -342,7 +342,8 @@ python = "protocol.py:@Name@Protocol"
 )toml";
 
 const char* const cpp_commands
-  = R"sh(  cmake -B build -DCMAKE_PREFIX_PATH=PREFIX  # from `cmake --install`
+  = R"sh(  # Once, in the runtime's clone: cmake --install build --prefix ~/caps
+  cmake -B build -DCMAKE_PREFIX_PATH=~/caps
   cmake --build build
   caps_runtime compare scenario.toml baseline.toml
   caps_runtime test-protocol build/@name@.so --protocol @name@
