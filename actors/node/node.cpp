@@ -299,7 +299,6 @@ void node::inherit(const std::string& retained) {
 void node::handle(const start_training& signal) {
   if (!parts_.status.is_idle())
     return;
-  parts_.status.enter(node_status::phase::training);
   // Encode how the node starts in the origin, so that a replay starts it in the
   // same way; see start_sequence.hpp.
   event_origin origin{.kind = event_kind::start};
@@ -311,6 +310,9 @@ void node::handle(const start_training& signal) {
   origin.stamp.step = signal.step;
   origin.stamp.version = static_cast<uint64_t>(signal.elapsed); // for replay
   run_event(origin, no_message, [&] {
+    // Only now, so that a pending run snapshot sees that the node has not
+    // started.
+    parts_.status.enter(node_status::phase::training);
     parts_.messenger.set_time(duration{signal.elapsed});
     if (signal.step > 0) {
       parts_.training.set_step(signal.step);

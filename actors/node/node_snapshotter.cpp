@@ -58,7 +58,10 @@ void node_snapshotter::visit_state(state_visitor& visitor) {
 }
 
 void node_snapshotter::save(int64_t number) {
-  saved_node result{parts_.id(), number, is_settled()};
+  // A snapshot can reach a node before its start signal does. It is then
+  // dropped, because a restored run would never start that node.
+  saved_node result{parts_.id(), number,
+                    is_settled() && !parts_.status.is_idle()};
   try {
     if (result.is_settled) {
       state_writer writer;
