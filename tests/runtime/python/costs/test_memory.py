@@ -62,7 +62,7 @@ LONG_CASES = {
     "fedbuff": [*CLIENTS, "protocol.buffer_size=3"],
     "fedavg one step": ["training.rounds=3", "protocol.local_steps=1", ADAMW],
     "fedavg one batch": ["training.rounds=3", "training.batch_size=20", "nodes.count=18"],
-    "fedavg half": [*CLIENTS, "nodes.count=18", "protocol.compressor=half"],
+    "fedavg half": [*CLIENTS, "nodes.count=20", "protocol.compressor=half"],
     "scaffold": CLIENTS,
 }
 if os.environ.get("CAPS_LONG_TESTS"):
