@@ -175,7 +175,7 @@ def test_stale_updates(blobs):
 @pytest.mark.long
 def test_staleness_and_a_high_rate_are_alternatives(blobs):
     fedbuff = "protocol={name='fedbuff', local_steps=5, buffer_size=1}", "training.rounds=100"
-    # With some seeds, the CPU's rounding decides whether even a single model is stable at this rate.
+    # With some seeds, the CPU's rounding decides whether even one model is stable at this rate.
     train(blobs, *PROTOCOLS["federated"], *fedbuff, "optimizer.lr=0.2", "nodes.count=16", "seed=3")
     advice = only_finding(blobs, "unknown").advice
     assert "staleness" in advice
