@@ -20,11 +20,14 @@ public:
   /// Notes that the node's process was lost.
   void restart(node_id node) { sent_before_reset_[node] = last_sent_[node]; }
 
-  /// Adds the traffic of the node's earlier incarnations to `report`.
+  /// Adds the traffic of the node's earlier incarnations to `report`, and keeps
+  /// the totals for the next `restart`. Traffic between an incarnation's last
+  /// report and its loss is not counted.
   void add_earlier_traffic(evaluation_report& report);
 
-  /// Keeps the positions of a node's rows unique. Returns false for a report
-  /// that repeats a position; a final one is moved to the next instead.
+  /// Returns false if the node has restarted and `report` is at or before its
+  /// last position. A final report is instead moved just past that position.
+  /// Reports of a node that has never restarted are always accepted.
   bool claim_position(evaluation_report& report);
 
   /// The node's latest edge counters; null before its first report.

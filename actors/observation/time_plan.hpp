@@ -28,7 +28,7 @@ struct time_plan {
 
   /// Returns the position of the first evaluation at or after `time`, where
   /// evaluation n ends the n-th interval. The last interval ends with the run,
-  /// and may be shorter than the others.
+  /// and may be shorter than the others. Later times get its position too.
   /// @pre `has_interval()`
   int64_t intervals_begun(nanoseconds time) const noexcept {
     return ((is_over(time) ? duration : time) + interval - nanoseconds{1})

@@ -34,7 +34,8 @@ size_t edit_distance(std::string_view a, std::string_view b) {
 std::string nearest(std::string_view word,
                     const std::vector<std::string>& valid_names) {
   std::string result;
-  // A third of the letters may differ: "topolgy" finds "topology", "x" nothing.
+  // Allow one edit per three letters, and at least one: "topolgy" finds
+  // "topology", but "top" does not.
   auto best = std::max<size_t>(word.size() / 3, 1) + 1;
   for (const auto& candidate : valid_names) {
     auto distance = edit_distance(word, candidate);

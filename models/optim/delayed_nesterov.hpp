@@ -27,8 +27,10 @@ struct delayed_nesterov_options {
 ///                  w = w - lr ((1 - c N + c) beta m + g/N)
 ///     others:      w = w - lr (c beta m + g/N)
 ///
-/// N, beta and c are the options `delay`, `momentum` and `activation`. N steps
-/// add up to one momentum step. N = 1 gives SGD with Nesterov momentum.
+/// N, beta and c are the options `delay`, `momentum` and `activation`. The
+/// factors on beta m sum to 1 over N steps. With c = 0, these steps equal one
+/// Nesterov step with the mean gradient; with c > 0, the intermediate ones use
+/// the previous m. N = 1 gives SGD with Nesterov momentum.
 class delayed_nesterov final : public optimizer {
 public:
   /// @param numel vector length; 0 infers it at the first step

@@ -1,7 +1,9 @@
 // The options, Python processes and warnings that the protocols of
 // `caps_runtime launch` have in common. That command simulates an unmodified
-// `torch.distributed` script or Flower app. `for_execution` makes the copy of a
-// factory that one run uses, with the state that its nodes share.
+// `torch.distributed` script or Flower app. Every run, whichever command starts
+// it, calls `for_execution` for its own copy of the factory, which holds the
+// state that its nodes share. That state needs no lock, because programs run
+// only on the virtual clock.
 
 #include "runtime/bridge/program_factory.hpp"
 
@@ -48,6 +50,8 @@ std::shared_ptr<const protocol_factory> program_factory::for_execution() const {
   return result;
 }
 
+/// Guards against creating a node from the plan's factory, which lacks the
+/// shared state. `make_node_environment` supplies the right copy.
 void program_factory::require_execution() const {
   if (!warnings_)
     throw input_error("a program runs only with `caps_runtime launch`");
@@ -58,7 +62,7 @@ program_factory::on_hosts(const std::vector<host_options>& hosts) const {
   auto result = fresh_copy();
   result->hosts_.clear();
   for (const auto& host : hosts)
-    result->hosts_.push_back(host.nodes);
+    result->hosts_.push_back(host.nodes); // a list of node ids
   return result;
 }
 

@@ -167,7 +167,9 @@ node_mechanism mechanism_of(const run_plan& plan, const privacy_config& privacy,
 }
 
 /// Sets a node's noise multiplier. With `target_epsilon`, the noise follows
-/// from the planned steps. With `max_epsilon`, the noise limits the steps.
+/// from the planned steps. With `max_epsilon`, the noise limits the steps. The
+/// two keys exclude each other. `planned_steps` is only a forecast: the node's
+/// `privacy_budget` enforces the limit during the run.
 void plan_noise(const scenario& scenario, privacy_config& privacy, node_id id) {
   const auto& options = scenario.privacy;
   auto& own = privacy.nodes[static_cast<size_t>(id)];

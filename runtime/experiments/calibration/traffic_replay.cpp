@@ -162,7 +162,8 @@ traffic_replay::simulate(const std::shared_ptr<const network_topology>& network,
   for (const auto& message : traffic_.messages) {
     transfer transfer{message.request, {}, {}};
     auto link = links.find({transfer.request.from, transfer.request.to});
-    // As in a run, messages bypass an ideal network.
+    // As in a run, an ideal network leaves the whole delay to [link]. The model
+    // then only supplies the send time.
     if (link != links.end() && network->is_ideal())
       transfer.outcome
         = link->second.send(message.sent, transfer.request.bytes);

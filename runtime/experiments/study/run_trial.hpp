@@ -13,9 +13,11 @@ namespace caps {
 struct trial_options : run_options {
   /// File descriptor of the `json_channel` to the study's Python process.
   int channel = -1;
-  /// The field of summary.json to report after each evaluation; may be empty.
+  /// The field of summary.json to report after each evaluation; empty to report
+  /// none.
   std::string metric;
-  /// Continue the partial run in `out` if that run has the same scenario.
+  /// Continue the partial run in `out` if that run has the same scenario and
+  /// has recorded its events. Otherwise, or if resuming fails, start over.
   bool resume = false;
   /// Number of concurrent trials, which share the cores unless `threads` is
   /// set.
@@ -27,8 +29,8 @@ struct trial_options : run_options {
 /// After each evaluation, also those that a resumed run restores, sends
 /// `position` (its epoch, step or other unit) and `value` (as text, since it
 /// may not be finite) and waits for a line. Anything but `true` stops the run
-/// as if it were interrupted. If the run cannot start, sends `error` instead of
-/// throwing.
+/// as if it were interrupted. If the run throws `error`, as when it cannot
+/// start, sends the text as `error` and returns its exit code.
 exit_code run_trial(const trial_options& options, const components& registry);
 
 } // namespace caps

@@ -71,6 +71,8 @@ std::string_view schedule_obstacle(recording_file& file,
       || (training.outer_optimizer
           && varies_with_duration(training.outer_optimizer->rates)))
     return "its learning rate follows the fraction of the duration";
+  // A fork's schedule may count percent of the duration. Without a duration,
+  // [lr_schedule] does not depend on the run's length, so forks need no check.
   for (const auto& change : changes_of(file))
     for (const auto& setting : change.settings)
       if (std::ranges::count(tables_of_setting(setting), "lr_schedule") > 0)

@@ -2,7 +2,8 @@
 // as DistributedDataParallel does (Li et al., VLDB 2020, section 3.2). A term
 // is a node's input to the sum; extra elements, such as the model's buffers,
 // may be appended to it. `growth` scales its simulated size if the run stands
-// in for a larger model. A node that abstains contributes nothing to the mean.
+// in for a larger model. A node abstains if it has joined during the operation:
+// it has no gradient, so it contributes to no bucket, but gets the mean.
 
 #include "actors/protocols/groups/ring/bucketed_allreduce.hpp"
 
@@ -40,6 +41,9 @@ bucketed_allreduce::bucketed_allreduce(role_base& owner, ring_links& links,
     never_copied);
 }
 
+/// Early buckets are sent as they were computed, so planning refuses more than
+/// one bucket with `training.max_grad_norm`, a compressor or a robust rule.
+/// @pre there is more than one bucket
 void bucketed_allreduce::overlap_backward_pass() {
   auto pass = owner_.node().pending_backward_pass();
   if (!pass)

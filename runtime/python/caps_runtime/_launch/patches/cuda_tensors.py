@@ -1,7 +1,8 @@
 """Lets a program create and move tensors on an emulated GPU, while they stay in host memory.
 
 This is part of `--emulate-cuda`. `Locations` records on which device each tensor appears to be:
-True for the GPU, False for the host, and None if that is unknown.
+True for the GPU, False for the host, and None if that is unknown. The location belongs to the
+tensor's storage, so views, slices and in-place operators keep it without being patched.
 
 This module replaces PyTorch's functions one by one. A `TorchFunctionMode` would not do, because it
 is off in other threads and in backward hooks. For the versions that were tested, see
@@ -36,6 +37,8 @@ _DERIVING_FACTORIES = (
     "as_tensor asarray empty_like full_like normal ones_like rand_like randint_like randn_like "
     "zeros_like abs add cat div mean mul sign sqrt stack sub sum where"
 )
+#: The same for methods. Only common ones are listed; if another one returns a new storage, its
+#: location is unknown.
 _DERIVING_METHODS = (
     "new new_empty new_full new_ones new_tensor new_zeros __add__ __deepcopy__ "
     "__matmul__ __mul__ __neg__ __pow__ __radd__ __rmul__ __rsub__ __sub__ __truediv__ abs add "
