@@ -12,6 +12,12 @@
 
 namespace caps {
 
+bool schedule::agrees_with(int64_t position, const schedule& other,
+                           int64_t other_position) const {
+  return rate(1, position) == other.rate(1, other_position)
+         && other_values_(position) == other.other_values_(other_position);
+}
+
 bool schedule::needs_length() const {
   return std::ranges::any_of(goals_, [](const schedule_milestone& goal) {
     return goal.option == "length";

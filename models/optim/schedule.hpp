@@ -68,11 +68,25 @@ public:
   /// @pre position >= 0
   double rate(double base_rate, int64_t position) const;
 
+  /// Declares what the schedule sets besides its rate, such as the momentum or
+  /// the rates of other parameter groups. Only `agrees_with` reads that text.
+  void
+  describe_other_values(std::function<std::string(int64_t position)> text) {
+    other_values_ = std::move(text);
+  }
+
+  /// Whether this schedule at `position` sets the same rate and other values as
+  /// `other` at `other_position`.
+  bool agrees_with(int64_t position, const schedule& other,
+                   int64_t other_position) const;
+
 private:
   schedule_unit unit_;
   warm_up start_;
   curve rest_;
   std::vector<schedule_milestone> goals_;
+  std::function<std::string(int64_t)> other_values_
+    = [](int64_t) { return std::string{}; };
 };
 
 using schedule_factory = factory<schedule>;

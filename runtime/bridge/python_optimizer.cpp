@@ -254,6 +254,9 @@ scheduled_optimizer tabulate_schedule(const optimizer_recipe& unscheduled,
   result.rates.emplace(*unit, warm_up{}, [recipe](int64_t position) {
     return recipe->factors[recipe->index(position)];
   });
+  result.rates->describe_other_values([recipe](int64_t position) {
+    return recipe->hyperparameters[recipe->index(position)];
+  });
   return result;
 }
 

@@ -23,14 +23,14 @@ namespace caps {
 
 namespace {
 
-/// Whether the task's schedulers give the longer run the same learning rates as
-/// the shorter one, up to its end. They receive the run's length, so the rates
-/// may differ, as with cosine decay.
+/// Whether the task's schedulers give the longer run the same hyperparameters
+/// as the shorter one, up to its end. They receive the run's length, so the
+/// values may differ, as with cosine decay.
 bool keeps_task_schedules(const run_plan& shorter, const run_plan& longer) {
   auto agree
     = [](const schedule& first, const schedule& second, int64_t length) {
         for (int64_t i = 0; i < length; ++i)
-          if (first.rate(1, i) != second.rate(1, i))
+          if (!first.agrees_with(i, second, i))
             return false;
         return true;
       };
@@ -50,7 +50,7 @@ bool varies_with_duration(const std::optional<schedule>& rates) {
   if (!rates || rates->unit() != schedule_unit::percent)
     return false;
   for (int64_t percent = 1; percent < percent_per_run; ++percent)
-    if (rates->rate(1, percent) != rates->rate(1, 0))
+    if (!rates->agrees_with(percent, *rates, 0))
       return true;
   return false;
 }
@@ -161,8 +161,9 @@ run_plan extended_plan(recording_file& file, const run_plan& plan,
   if (auto reason = schedule_obstacle(file, plan, result); !reason.empty())
     throw input_error(fmt::format("--set {}: cannot extend {}, because {}; {}",
                                   key, path, reason, start_anew));
-  result.changes = plan.changes;
-  return result;
+  // A fork's changes hold the task's schedule, which ends with the old length,
+  // so plan them again.
+  return with_changes(std::move(result), changes_of(file), registry);
 }
 
 } // namespace caps

@@ -52,6 +52,14 @@ def cosine(optimizer, steps):
     return lr_scheduler.CosineAnnealingLR(optimizer, steps)
 
 
+def halving(optimizer, steps):
+    return lr_scheduler.StepLR(optimizer, 4, 0.5)
+
+
+def second_group_decays(optimizer, steps):
+    return lr_scheduler.LambdaLR(optimizer, [lambda step: 1, lambda step: 1 - step / steps])
+
+
 def momentum(model):
     return optim.SGD(model.parameters(), 0.05, momentum=0.9)
 

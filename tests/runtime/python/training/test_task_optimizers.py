@@ -317,7 +317,25 @@ def test_an_optimizer_cannot_change_other_tensors_unnoticed(sandbox):
     assert "Task.optimizer changed 'updates'" in output
 
 
-def test_a_schedule_that_depends_on_the_length_cannot_be_extended(sandbox):
-    train(sandbox, *ADAMW, f"training={{steps={STEPS}, batch_size=8}}")
+@pytest.mark.parametrize("scheduler", ["one_cycle", "second_group_decays"])
+def test_a_schedule_that_depends_on_the_length_cannot_be_extended(sandbox, scheduler):
+    options = f"task.options={{optimizer='adamw', scheduler='{scheduler}'}}"
+    train(sandbox, options, f"training={{steps={STEPS}, batch_size=8}}")
     longer = f"--set=training.steps={2 * STEPS}"
     assert "depends on the length" in sandbox.command("resume", "out", "--trust", longer, code=2)
+
+
+def test_the_scheduler_of_an_extended_fork_continues(sandbox):
+    """The fork only adds latency, which does not change the weights of a synchronous run."""
+    settings = (
+        "task.options={optimizer='adamw', scheduler='halving'}",
+        "protocol.name=allreduce_sgd",
+    )
+    train(sandbox, *settings, f"training={{steps={2 * STEPS}, batch_size=8}}", out="whole")
+    train(sandbox, *settings, f"training={{steps={STEPS}, batch_size=8}}", out="parent")
+    sandbox.command(
+        "fork", "parent", "--trust", "--at=step 2", "--set=link.latency=1ms", "--out=out"
+    )
+    sandbox.command("resume", "out", "--trust", f"--set=training.steps={2 * STEPS}")
+    assert_close(final_weights(sandbox, "out"), final_weights(sandbox, "whole"), atol=0, rtol=0)
+    sandbox.command("replay", "out", "--trust", "--verify")
