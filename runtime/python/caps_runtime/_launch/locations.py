@@ -8,6 +8,7 @@ device.
 from __future__ import annotations
 
 import inspect
+import threading
 import weakref
 from collections.abc import Callable, Sequence
 from typing import Any
@@ -21,6 +22,15 @@ from .callers import source_line
 _is_cpu = inspect.getattr_static(Tensor, "is_cpu").__get__
 
 
+class _DefaultDevices(threading.local):
+    """Whether a thread's default devices are the GPU. As in PyTorch, each thread has its own."""
+
+    def __init__(self) -> None:
+        #: First that of `torch.set_default_device` (None if unset), then one for each enclosing
+        #: `with torch.device(...)`.
+        self.stack: list[bool | None] = [None]
+
+
 class Locations:
     """Remembers which storages were created on, or moved to, the GPU or the host.
 
@@ -31,11 +41,19 @@ class Locations:
 
     def __init__(self, warn: Callable[[str], None]) -> None:
         self._warn = warn
-        self.is_gpu_default = False
+        self.default_devices = _DefaultDevices()
+        #: Set by `torch.set_default_tensor_type`, for all threads.
+        self.is_default_type_on_gpu = False
         #: Keyed by the address of a storage. The weak reference keeps that address from being
         #: reused.
         self._known: dict[int, tuple[StorageWeakRef, bool]] = {}
         self._size_max = 1024
+
+    @property
+    def is_gpu_default(self) -> bool:
+        """Whether a tensor that this thread creates without a `device` is on the GPU."""
+        innermost = self.default_devices.stack[-1]
+        return self.is_default_type_on_gpu if innermost is None else innermost
 
     def is_on_gpu(self, tensor: Any) -> bool | None:
         storage = _storage(tensor)

@@ -292,6 +292,20 @@ def test_mixed_precision_converts_inputs_and_skips_overflows(sandbox):
     launch_code(sandbox, source, ALONE, flags="--emulate-cuda")
 
 
+@needs_current
+def test_each_thread_has_its_own_default_device(sandbox):
+    source = """
+        import threading
+        with torch.device("cuda"):
+            thread = threading.Thread(target=lambda: print("=", int(torch.ones(1).is_cuda)))
+            thread.start()
+            thread.join()
+            print("=", int(torch.ones(1).is_cuda))
+        print("=", int(torch.ones(1).pin_memory(device="cuda").is_cuda))
+    """
+    assert printed(launch_code(sandbox, source, ALONE, flags="--emulate-cuda")) == [0, 1, 0]
+
+
 @pytest.mark.skipif(torch.cuda.is_available(), reason="needs a machine without a GPU")
 def test_a_missing_gpu_names_the_option(sandbox):
     assert "add --emulate-cuda" in launch(sandbox, "scripts/needs_cuda.py", ALONE, code=1)

@@ -98,19 +98,16 @@ def _replace_default_device(locations: Locations) -> None:
     """Emulates `torch.set_default_device("cuda")` and `with torch.device("cuda")`."""
     from torch.utils import _device
 
-    outer: list[bool] = []
-
     def set_default_device(original: Function, device: Any) -> None:
         original(None if is_gpu(device) else device)
-        locations.is_gpu_default = is_gpu(device)
+        locations.default_devices.stack[0] = None if device is None else is_gpu(device)
 
     def enter(original: Function, device: torch.device) -> torch.device:
-        outer.append(locations.is_gpu_default)
-        locations.is_gpu_default = is_gpu(device)
+        locations.default_devices.stack.append(is_gpu(device))
         return original(device)
 
     def leave(original: Function, *arguments: Any) -> Any:
-        locations.is_gpu_default = outer.pop()
+        locations.default_devices.stack.pop()
         return original(*arguments)
 
     PYTORCH.require(_device, "_device_constructors")()  # caches the original factories
@@ -168,6 +165,9 @@ def _replace_transfers(locations: Locations) -> None:
         result = tensor.to("cpu", **layout)
         return result if _is_internal(1) else locations.transfer(result, to_gpu=True)
 
+    def pin_memory(tensor: Tensor, device: Any = None) -> Tensor:
+        return locations.mark(tensor.clone(), False)
+
     def restore(original: Function, storage: Any, location: str) -> Any:
         return original(storage, on_cpu(location))
 
@@ -175,7 +175,7 @@ def _replace_transfers(locations: Locations) -> None:
     PYTORCH.wrap(Tensor, "type_as", type_as)
     PYTORCH.wrap(Tensor, "cpu", cpu)
     PYTORCH.replace(Tensor, "cuda", cuda)
-    PYTORCH.replace(Tensor, "pin_memory", lambda tensor, *_: locations.mark(tensor.clone(), False))
+    PYTORCH.replace(Tensor, "pin_memory", pin_memory)
     PYTORCH.replace(Tensor, "record_stream", lambda *_: None)
     PYTORCH.replace(torch.UntypedStorage, "cuda", lambda storage, *_, **__: storage)
     PYTORCH.wrap(torch.serialization, "default_restore_location", restore)
@@ -222,7 +222,7 @@ def _replace_legacy_types(locations: Locations) -> None:
 
     def set_default(original: Function, kind: Any) -> None:
         original(cpu_types.get(kind, kind))
-        locations.is_gpu_default = kind in cpu_types
+        locations.is_default_type_on_gpu = kind in cpu_types
 
     for name in (f"{prefix}Tensor" for prefix in _LEGACY_TYPES.split()):
         cpu_type = PYTORCH.require(torch, name)
