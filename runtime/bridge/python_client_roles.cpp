@@ -37,13 +37,13 @@ public:
   python_tier_role(node_context& node, const role_class& code,
                    const federated_options& options)
     : python_role(node, code, setup_of(tier_of(node), options)),
-      options_(options),
+      options_(code.group_options(options)),
       has_active_sites_(options.sites > 0 && code.has_handler("start_site")) {
     if (tier_of(node) != tier::client)
-      clients_.emplace(*this, options);
+      clients_.emplace(*this, options_);
     if (tier_of(node) == tier::server)
       return;
-    model_.emplace(*this, options);
+    model_.emplace(*this, options_);
     declared_state().add("python.round_request", round_request_);
   }
 
@@ -90,7 +90,15 @@ private:
       model_->upload(cause, call.values(request.values));
     });
     call.define<protocol_wire::reply>([&](const auto& request) {
-      model_->reply(cause, call.values(request.values));
+      auto values = call.values(request.values);
+      // The answer to any other request does not end the round.
+      if (const auto& to = request.to;
+          to
+          && (to->sender != round_request_.from
+              || to->number != round_request_.number))
+        reply({to->sender, to->number}, std::move(values), request.kind);
+      else
+        model_->reply(cause, std::move(values), request.kind);
     });
   }
 
@@ -120,7 +128,7 @@ private:
     });
   }
 
-  const federated_options& options_;
+  federated_options options_;
   bool has_active_sites_;
   std::optional<dynamic_client_group> clients_;
   std::optional<dynamic_client_model> model_;

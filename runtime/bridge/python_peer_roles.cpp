@@ -183,15 +183,6 @@ private:
 
 // -- ring ---------------------------------------------------------------------
 
-/// Returns the options for the ring's averages. They are compressed only if the
-/// class is `compressible`, since it may want the compressor only for its
-/// `compressed_messages`.
-ring_options options_of_averages(const role_class& code, ring_options options) {
-  if (!code.traits().compressible)
-    options.compression = ring_options{}.compression;
-  return options;
-}
-
 class python_ring_role final : public python_role {
 public:
   python_ring_role(node_context& node, const role_class& code,
@@ -199,7 +190,7 @@ public:
     : python_role(node, code,
                   {.compression = &options.compression,
                    .aggregation = &options.aggregation}),
-      ring_(*this, options_of_averages(code, options)) {}
+      ring_(*this, code.group_options(options)) {}
 
   void end_run() override {
     if (ring_.is_codec_unused())
@@ -234,7 +225,7 @@ public:
   }
 
   round_cost cost(const node_setting& node) const override {
-    auto usual = options_of_averages(code_, ring_).cost(node, local_steps());
+    auto usual = code_.group_options(ring_).cost(node, local_steps());
     usual.vectors *= code_.traits().message_vectors;
     return code_.cost(node, usual);
   }

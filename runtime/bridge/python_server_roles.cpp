@@ -22,7 +22,7 @@ public:
     : python_role(node, code,
                   {.compression = &options.compression,
                    .aggregation = &options.aggregation}),
-      servers_(*this, options) {}
+      servers_(*this, code.group_options(options)) {}
 
 private:
   bool prepare(const std::string&, const event& cause) override {
@@ -95,7 +95,7 @@ public:
                    .compression = &options.compression,
                    .aggregation = &options.aggregation,
                    .is_passive = true}),
-      workers_(*this, options, "receive_push",
+      workers_(*this, code.group_options(options), "receive_push",
                code.has_handler("workers_changed") ? "workers_changed" : "") {}
 
 private:
@@ -148,6 +148,9 @@ public:
     options_.asynchronous = code_.traits().asynchronous;
     options_.workers_update = code_.traits().workers_update;
     options_.describe(visitor);
+    if (options_.supports_compression && !code_.traits().compressible)
+      visitor.mark_conflicting("compress_pulls",
+                               "the protocol does not declare 'compressible'");
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {

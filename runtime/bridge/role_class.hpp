@@ -51,6 +51,16 @@ public:
   /// Whether the class asks for `protocol.compressor`.
   bool is_compressible() const;
 
+  /// Returns the options for the class's group. They keep their compressor only
+  /// if the class is `compressible`, since it may want the compressor only for
+  /// its `compressed_messages`.
+  template <class Options>
+  Options group_options(Options options) const {
+    if (!traits().compressible)
+      options.compression = Options{}.compression;
+    return options;
+  }
+
   /// Returns the declared fields of a kind of message; unset if any fields are
   /// allowed.
   /// @param parameters the extent that "P" stands for

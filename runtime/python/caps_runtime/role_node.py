@@ -402,7 +402,7 @@ class RoleNode(Node):
     def reply(
         self, values: Values = None, *, to: Sequence[float] | None = None, kind: str = "reply"
     ) -> None:
-        """Answer a request. At a federated client, this also ends the round.
+        """Answer a request. At a federated client, an answer to the server also ends the round.
 
         Call it in the handler that received the request, or in a `then` handler that follows from
         it.

@@ -160,14 +160,16 @@ void client_model::upload(const event& done, named_values values) {
 }
 
 /// Answers with values that the server does not aggregate as an upload: no
-/// statistics, buffers, compression or noise are added.
-void client_model::reply(const event& done, named_values values) {
+/// statistics, buffers or noise are added, and only a codec that the role has
+/// declared for `kind` compresses them.
+void client_model::reply(const event& done, named_values values,
+                         std::string kind) {
   require_own_fields(values);
-  answer(done, std::move(values), "reply", std::nullopt);
+  answer(done, std::move(values), std::move(kind), std::nullopt);
 }
 
 void client_model::answer(const event& done, named_values values,
-                          const char* kind,
+                          std::string kind,
                           std::optional<privacy_permit> permit) {
   if (progress_.request == 0 || owner_.has_computation())
     throw error("a client can answer only once after begin_round, and not "
@@ -179,7 +181,7 @@ void client_model::answer(const event& done, named_values values,
   if (privacy_ && codec_)
     owner_.set_weights(at::zeros_like(owner_.weights()));
   owner_.reply(
-    done.request, std::move(values), kind,
+    done.request, std::move(values), std::move(kind),
     {.version = static_cast<uint64_t>(node.round()), .permit = permit});
   // The node reports a round once, so one without training must not count.
   if (std::exchange(progress_.request, 0) != progress_.trained_request)

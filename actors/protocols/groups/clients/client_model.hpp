@@ -64,7 +64,7 @@ public:
   /// @throws error under client-level privacy
   template <class M>
   void reply(const M& content) {
-    reply(end_of_round({}), to_fields(content));
+    reply(end_of_round({}), to_fields(content), "reply");
   }
 
   void begin_gradient() override;
@@ -75,7 +75,7 @@ protected:
   // Overloads that take a handler's name; see dynamic_groups.hpp.
   void begin_round(const event& request, continuation then);
   void upload(const event& done, named_values values);
-  void reply(const event& done, named_values values);
+  void reply(const event& done, named_values values, std::string kind);
 
 private:
   /// The state, which snapshots omit while it has its initial value.
@@ -100,7 +100,7 @@ private:
   void load(const named_values& values, const request_id& request,
             int64_t round);
   void note_training();
-  void answer(const event& done, named_values values, const char* kind,
+  void answer(const event& done, named_values values, std::string kind,
               std::optional<privacy_permit> permit);
 
   role_base& owner_;

@@ -152,3 +152,21 @@ def faulty(key, value):
 @pytest.mark.matrix(5)
 def test_a_mistake_gets_a_clear_error(sandbox, settings, code, text):
     assert text in sandbox.train("protocols", "protocol.name=sync_sgd", *settings, code=code)
+
+
+@pytest.mark.parametrize(
+    ("group", "length"), [("Workers", "training.epochs=1"), ("Clients", "training.rounds=4")]
+)
+def test_only_the_declared_vectors_are_compressed(sandbox, group, length):
+    def bytes_sent(prefix, *settings):
+        protocol = f"protocol.python=side_messages.py:{prefix}{group}"
+        common = "model.hidden=[500]", "training={batch_size=10}", length
+        sandbox.train("protocols", protocol, *common, *settings, flags=["--force"])
+        return summary(sandbox)["bytes_sent"]
+
+    plain = bytes_sent("")
+    listed = bytes_sent("Listing", "protocol.compressor=half")
+    both = bytes_sent("Compressible", "protocol.compressor=half")
+    # The listed messages carry as many vectors as the group's operations.
+    assert plain > 1.1 * listed
+    assert plain - both == pytest.approx(2 * (plain - listed), rel=0.02)
