@@ -82,7 +82,7 @@ void network_options::visit(scenario_visitor& visitor) {
     [this](size_t entries) {
       hosts.assign(entries, {{}, {}, {}, {uplink, downlink}});
     },
-    [this](size_t i, option_visitor& keys) {
+    [&](size_t i, option_visitor& keys) {
       auto& host = hosts[i];
       keys.text("name", host.name,
                 "name in network.matrix and in reports; empty: the id of its "
@@ -93,7 +93,11 @@ void network_options::visit(scenario_visitor& visitor) {
                     "Parameter servers are numbered after the workers");
       keys.text("site", host.site,
                 "name of the [[site]] that this host belongs to; empty: none");
-      host.link.describe(keys);
+      access_options inherited{uplink, downlink};
+      visitor.inheriting(
+        keys, [&](option_visitor& own) { host.link.describe(own); },
+        [&](option_visitor& parent) { inherited.describe(parent); },
+        host.given);
     });
   visitor.tables(
     "site", "A group of hosts that share a wide-area link to all other hosts.",

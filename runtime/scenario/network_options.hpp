@@ -5,6 +5,7 @@
 #include "runtime/scenario/host_cost_options.hpp"
 
 #include <chrono>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ struct host_options {
   std::vector<int64_t> nodes;
   std::string site;
   access_options link;
+  /// See `scenario_visitor::inheriting`.
+  std::set<std::string> given{};
 };
 
 /// A group of hosts behind one wide-area link, from a [[site]] table.

@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <set>
 #include <sstream>
 
@@ -84,19 +85,26 @@ std::set<std::string> array_settings(const toml::table& before,
   const auto* tables = after[name].as_array();
   if (tables == nullptr || old_tables->size() != tables->size())
     return {array_setting(after, name)};
+  // An entry lacks the keys that it inherits. Those need no setting, because
+  // they follow the table that they come from.
+  auto text_of
+    = [name](const toml::table& scenario, size_t i, std::string_view key) {
+        const auto* value = scenario[name][i][key].node();
+        return value ? std::optional{setting_text(*value)} : std::nullopt;
+      };
+  std::set<std::string_view> changed;
+  for (size_t i = 0; i < tables->size(); ++i)
+    for (const auto* version : {old_tables, tables})
+      for (const auto& [key, value] : *(*version)[i].as_table())
+        if (text_of(before, i, key) != text_of(after, i, key))
+          changed.insert(key);
   std::set<std::string> result;
-  for (const auto& [key, first] : *tables->front().as_table()) {
-    auto has_changed = false, is_uniform = true;
-    for (size_t i = 0; i < tables->size(); ++i) {
-      auto text = setting_text(*after[name][i][key].node());
-      has_changed |= text != setting_text(*before[name][i][key].node());
-      is_uniform &= text == setting_text(first);
-    }
-    if (has_changed && !is_uniform)
-      return {array_setting(after, name)};
-    if (has_changed)
-      result.insert(
-        fmt::format("{}.{}={}", name, key.str(), setting_text(first)));
+  for (auto key : changed) {
+    auto first = text_of(after, 0, key);
+    for (size_t i = 0; i < tables->size(); ++i)
+      if (!first || text_of(after, i, key) != first)
+        return {array_setting(after, name)};
+    result.insert(fmt::format("{}.{}={}", name, key, *first));
   }
   return result;
 }

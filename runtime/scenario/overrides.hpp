@@ -33,9 +33,8 @@ void reject_settings(const std::vector<std::string>& settings,
 /// Returns the settings that turn the scenario `before` into `after`. They have
 /// the same effect on the user's original files, from which `before` was
 /// resolved. Reports suggest changes that would speed up a run in this form.
-/// @param before, after scenarios as TOML text with all keys explicit. Both
-///   have the same keys; only the entries of arrays of tables may be missing
-///   from `after`.
+/// @param before, after results of `to_toml` with the same tables and keys.
+///   Only the entries of arrays of tables may differ in their number and keys.
 std::vector<std::string> settings_between(std::string_view before,
                                           std::string_view after);
 

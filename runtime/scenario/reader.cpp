@@ -95,9 +95,17 @@ public:
       auto path = fmt::format("{}[{}]", name, i);
       auto place = location_of(item.source());
       locations_.add(path, place);
+      entry_ = &item;
       read(item, path, place,
            [&](option_visitor& reader) { entry(i, reader); });
     }
+  }
+
+  void inheriting(option_visitor& keys, const body& own, const body&,
+                  std::set<std::string>& given) override {
+    own(keys);
+    for (const auto& [key, value] : *entry_)
+      given.emplace(key.str());
   }
 
   void finish() const { top_.finish(); }
@@ -117,6 +125,8 @@ private:
   access_policy policy_;
   table_reader top_;
   std::string origin_;
+  /// The entry of an array of tables that is being read.
+  const toml::table* entry_ = nullptr;
 };
 
 /// Merges `from` into `into` recursively; `from` takes precedence. Values are

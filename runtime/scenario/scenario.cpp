@@ -304,11 +304,14 @@ void scenario::visit(scenario_visitor& visitor) {
     [this](size_t entries) {
       node_overrides.assign(entries, {0, {}, compute});
     },
-    [this](size_t i, option_visitor& keys) {
-      keys.integer("id", node_overrides[i].id, at_least(0), "node id");
-      keys.text("device", node_overrides[i].device,
+    [&](size_t i, option_visitor& keys) {
+      auto& node = node_overrides[i];
+      keys.integer("id", node.id, at_least(0), "node id");
+      keys.text("device", node.device,
                 "compute device of this node; empty: model.device");
-      node_overrides[i].compute.describe(keys);
+      visitor.inheriting(
+        keys, [&](option_visitor& own) { node.compute.describe(own); },
+        [&](option_visitor& parent) { compute.describe(parent); }, node.given);
     });
   network.visit(visitor);
   visitor.table("link",
@@ -322,7 +325,7 @@ void scenario::visit(scenario_visitor& visitor) {
         entries,
         {/*from=*/0, /*to=*/0, /*bidirectional=*/true, /*weight=*/-1, link});
     },
-    [this](size_t i, option_visitor& keys) {
+    [&](size_t i, option_visitor& keys) {
       auto& edge = link_overrides[i];
       keys.integer("from", edge.from, at_least(0), "the sending node");
       keys.integer("to", edge.to, at_least(0), "the receiving node");
@@ -332,7 +335,9 @@ void scenario::visit(scenario_visitor& visitor) {
                 "the weight that the receiver gives the sender when it "
                 "averages. The receiver's weight for itself is adjusted to "
                 "make up the difference; negative: use topology.mixing");
-      edge.link.describe(keys);
+      visitor.inheriting(
+        keys, [&](option_visitor& own) { edge.link.describe(own); },
+        [&](option_visitor& parent) { link.describe(parent); }, edge.given);
     });
   visitor.tables(
     "fault", "A failure or attack to inject into the run.", faults.size(),
@@ -506,15 +511,17 @@ void scenario::visit(scenario_visitor& visitor) {
                   "effect, and snapshots; payloads: also message contents");
       keys.integer("snapshot_every", recording_snapshots, at_least(0),
                    "epochs between snapshots of both kinds; 0: record only the "
-                   "initial and final parameters");
-      keys.integer(
-        "snapshot_every_steps", recording_every_steps, at_least(0),
-        "steps between snapshots; 0: use the other snapshot keys if "
-        "set, else checkpoint.every_steps or evaluation.every_steps");
+                   "initial and final parameters. At 1, checkpoint.every_steps "
+                   "or evaluation.every_steps is used instead, if one is set");
+      keys.integer("snapshot_every_steps", recording_every_steps, at_least(0),
+                   "steps between snapshots; 0: use snapshots_per_epoch or "
+                   "snapshot_every");
       keys.integer(
         "snapshot_steps", recording_steps, at_least(0),
-        "minimum steps between two snapshots of a node. Closer snapshots gain "
-        "little, because a few steps are cheap to replay");
+        "minimum steps (for a federated server: rounds) between two parameter "
+        "snapshots of a node, because a few steps are cheap to replay. It does "
+        "not apply to the snapshots at checkpoint.every_steps, nor in a "
+        "federated run with snapshot_every above 1");
       keys.integer("snapshots_per_epoch", recording_snapshots_per_epoch,
                    {.min = 0, .max = 1'000'000},
                    "evenly spaced parameter snapshots per epoch; 0: use "

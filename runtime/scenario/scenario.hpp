@@ -16,6 +16,7 @@
 #include "runtime/scenario/task_options.hpp"
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,19 @@ public:
                       const std::function<void(size_t)>& resize,
                       const std::function<void(size_t, option_visitor&)>& entry)
     = 0;
+
+  /// Visits those keys of an entry that default to the keys of another table,
+  /// as those of a [[node]] default to [compute]. Call it within `entry`.
+  ///
+  /// The writer leaves out the values that the entry only inherits. They would
+  /// otherwise override a later change of that table, such as a fork's
+  /// `--set compute.step_time`.
+  /// @param given the keys that the entry sets itself; the reader fills it
+  virtual void inheriting(option_visitor& keys, const body& own,
+                          const body& /*parent*/,
+                          std::set<std::string>& /*given*/) {
+    own(keys);
+  }
 };
 
 /// Per-node overrides, from a [[node]] table.
@@ -48,6 +62,8 @@ struct node_override {
   /// Empty to use `scenario::device`.
   std::string device;
   compute_model compute;
+  /// See `scenario_visitor::inheriting`.
+  std::set<std::string> given{};
 };
 
 /// Per-edge overrides, from an [[edge]] table.
@@ -58,6 +74,8 @@ struct link_override {
   /// Mixing weight; negative to use the mixing matrix.
   double weight = -1;
   link_model link;
+  /// See `scenario_visitor::inheriting`.
+  std::set<std::string> given{};
 };
 
 /// An injected node or network fault, from a [[fault]] table.

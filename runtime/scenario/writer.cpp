@@ -1,5 +1,5 @@
-// Writes a scenario back as TOML with every key explicit, as a run saves it in
-// scenario.toml. The same traversal also looks up the value of one key, and
+// Writes a scenario back as TOML with every default explicit, as a run saves it
+// in scenario.toml. The same traversal also looks up the value of one key, and
 // lists the files that a scenario names, so that hosts can compare their
 // copies.
 
@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <cmath>
 #include <iterator>
+#include <sstream>
 
 namespace caps {
 
@@ -163,6 +164,23 @@ public:
       table_writer writer{out, paths, fmt::format("{}[{}].", name, i)};
       entry(i, writer);
     }
+  }
+
+  void inheriting(option_visitor& keys, const body& own, const body& parent,
+                  std::set<std::string>& given) override {
+    std::string inherited = "\n";
+    std::map<std::string, std::string> unused_paths;
+    table_writer parent_writer{inherited, unused_paths, ""};
+    parent(parent_writer);
+    // Write all lines, and then take back those that repeat the parent's.
+    auto start = out.size();
+    own(keys);
+    std::istringstream lines{out.substr(start)};
+    out.resize(start);
+    for (std::string line; std::getline(lines, line);)
+      if (given.contains(line.substr(0, line.find(' ')))
+          || inherited.find('\n' + line + '\n') == std::string::npos)
+        out += line + '\n';
   }
 
   bool skips(std::string_view name) const {

@@ -19,8 +19,9 @@ inline constexpr std::array tables_replaced_by_program{
   "optimizer", "lr_schedule", "topology",  "stopping", "privacy", "checkpoint"};
 
 /// Serializes a scenario with all keys explicit, so that it does not depend on
-/// defaults. Parsing the result gives the same scenario. Two things are
-/// omitted: `training.epochs` if another key sets the run's length, and the
+/// defaults. Parsing the result gives the same scenario. Three things are
+/// omitted: `training.epochs` if another key sets the run's length, the keys
+/// that a [[node]], [[edge]] or [[host]] inherits, and the
 /// `tables_replaced_by_program` of a launched program.
 std::string to_toml(scenario scenario);
 

@@ -229,6 +229,25 @@ def test_a_new_crash_is_on_time(sandbox, at):
     sandbox.command("replay", "injected", "--verify", "--threads=1")
 
 
+@pytest.mark.parametrize(
+    ("entry", "change"),
+    [
+        ("node=[{id=2, slowdown=5}]", "compute.step_time=50ms"),
+        # This node keeps its own value, although that equals the parent's default.
+        ("node=[{id=2, slowdown=100, step_time='10ms'}]", "compute.step_time=50ms"),
+        ("edge=[{from=2, to=3, bandwidth='1Gbit/s'}]", "link.latency=50ms"),
+        ("host=[{nodes=[2], latency='1ms'}]", "network.uplink=1Mbit/s"),
+    ],
+)
+def test_entries_inherit_a_forks_change_as_in_a_new_run(sandbox, entry, change):
+    (sandbox.path / "slow.toml").write_text(SLOW_WORKER)
+    sandbox.train("slow", entry, out="parent")
+    sandbox.train("slow", entry, change, out="new")
+    sandbox.command("fork", "parent", "--at=start", f"--set={change}", "--out=out")
+    events = "SELECT time, kind, destination FROM event"
+    assert rows(sandbox, "out", events) == rows(sandbox, "new", events)
+
+
 def test_peers_cannot_change_their_local_steps(sandbox):
     (sandbox.path / "slow.toml").write_text(SLOW_WORKER)
     sandbox.train("slow", "protocol={name='diloco', local_steps=2}")
