@@ -677,8 +677,11 @@ std::optional<std::string> check_memory(const run_plan& plan,
   return fmt::format(
     "run snapshots are off, because each would take about {} of memory, so "
     "'resume' and 'fork' will recompute the run from its start; to take them "
-    "anyway, set recording.snapshot_every_steps",
-    human_bytes(run_snapshot_bytes(plan, state)));
+    "anyway, set {}",
+    human_bytes(run_snapshot_bytes(plan, state)),
+    plan.training.unit == progress_unit::round
+      ? "recording.snapshot_every to 2 or more rounds"
+      : "recording.snapshot_every_steps");
 }
 
 void check_host_memory(const run_plan& plan, std::span<const node_id> nodes) {

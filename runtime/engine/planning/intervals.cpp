@@ -30,6 +30,10 @@ snapshot_frequency snapshot_frequency_of(const run_plan& plan) {
   const auto& scenario = plan.scenario;
   if (scenario.recording_every_steps > 0)
     return {.every = scenario.recording_every_steps, .is_required = true};
+  // A federated run has no key that counts steps, so this one takes its place.
+  if (plan.training.unit == progress_unit::round
+      && scenario.recording_snapshots > 1)
+    return {.every = scenario.recording_snapshots, .is_required = true};
   // The default of one snapshot per epoch may be too rare for a run that counts
   // steps, so it follows the steps of the checkpoints or evaluations instead.
   if (scenario.recording_snapshots == 1

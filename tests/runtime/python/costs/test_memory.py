@@ -152,9 +152,18 @@ def test_replay_refuses_a_run_that_cannot_fit(box):
     assert "allows 3.0 GB: 7 nodes hold" in result.stderr
 
 
-def test_default_run_snapshots_yield_to_the_memory_limit(box):
-    check = ["check", "s.toml", *flags("dsgd", "training.epochs=100")]
-    assert "run snapshots are off" in run_with_memory_limit(box, 4 * 10**9, *check).stdout
-    requested = run_with_memory_limit(box, 4 * 10**9, *check, f"--set={SNAPSHOTS}")
+@pytest.mark.parametrize(
+    ("protocol", "length", "remedy"),
+    [
+        ("dsgd", "training.epochs=100", SNAPSHOTS),
+        ("scaffold", "training.rounds=200", "recording.snapshot_every=2"),
+    ],
+)
+def test_default_run_snapshots_yield_to_the_memory_limit(box, protocol, length, remedy):
+    check = ["check", "s.toml", *flags(protocol, length)]
+    warning = run_with_memory_limit(box, 4 * 10**9, *check).stdout
+    assert "run snapshots are off" in warning
+    assert f"set {remedy.partition('=')[0]}" in warning
+    requested = run_with_memory_limit(box, 4 * 10**9, *check, f"--set={remedy}")
     assert requested.returncode == 0
     assert "run snapshots are off" not in requested.stdout
