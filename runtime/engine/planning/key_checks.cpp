@@ -565,8 +565,8 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
       level);
 
   // Compute and network.
-  for (std::string key : {"step_time", "step_time_std", "gpu", "peak_tflops",
-                          "measure", "memory_bandwidth"}) {
+  for (std::string key : {"step_time", "step_time_std", "trace", "gpu",
+                          "peak_tflops", "measure", "memory_bandwidth"}) {
     auto real = scenario.clock == "real";
     auto reason = "the real clock uses the actual compute time";
     warn_ineffective("compute." + key, real, reason);

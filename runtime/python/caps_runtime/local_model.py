@@ -65,6 +65,8 @@ class LocalModel:
     @property
     def batch(self) -> Any:
         """The mini-batch, if ``compute`` asked for exactly one. Otherwise, use `batches`."""
-        if len(self.batches) != 1:
+        if not self.batches:
+            raise ProtocolError("there is no batch; ask for one with compute(..., batches=1)")
+        if len(self.batches) > 1:
             raise ProtocolError(f"there are {len(self.batches)} batches; use local.batches")
         return self.batches[0]

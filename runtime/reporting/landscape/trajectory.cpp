@@ -84,6 +84,11 @@ public:
         all.push_back(slice.server);
       if (whose.node && *whose.node != all.front())
         refuse(*whose.node);
+      if (whose.each)
+        throw input_error(fmt::format(
+          "--trajectory nodes: {} has parameter snapshots only of its server; "
+          "remove the option",
+          file_.path().string()));
       return {read_one("", all, points_max)};
     }
     if (whose.node)

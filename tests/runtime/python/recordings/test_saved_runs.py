@@ -150,3 +150,8 @@ def test_an_earlier_version_is_refused_and_left_intact(sandbox, schema, command)
     before = {file: file.read_bytes() for file in saved.iterdir()}
     assert f"this program reads schema {CURRENT}" in sandbox.command(command, "saved", code=3)
     assert {file: file.read_bytes() for file in before} == before
+
+
+def test_the_guide_names_the_current_schema():
+    guide = Path(__file__).parents[4] / "scenarios/compatibility.md"
+    assert f"It is {CURRENT} in all releases" in " ".join(guide.read_text().split())

@@ -244,6 +244,9 @@ TEST_CASE("landscape plots trajectories of nodes, runs and servers",
           == 0);
   auto served = landscape(sandbox, {"served", "--out", "d"});
   CHECK(names(served) == words{"server"});
+  CHECK_THAT(
+    refusal(sandbox, {"served", "--trajectory", "nodes", "--out", "c"}, 2),
+    contains("snapshots only of its server"));
   CHECK(served["trajectories"][0]["points"] == 1 + 2 * 4);
   auto both = landscape(sandbox, {"out", "served", "--out", "e"});
   CHECK(names(both) == words{"small", "served"});
