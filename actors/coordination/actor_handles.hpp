@@ -18,9 +18,11 @@ struct actor_handles {
   caf::actor membership;
   /// The `network_injector`, or a node process's client of it.
   caf::actor network;
-  /// Limits the backlog of models that the evaluator has yet to score. On the
-  /// real clock all reports pass through it, so `evaluator` is then a handle to
-  /// the same actor.
+  /// The actor in front of the evaluator. On the real clock all reports pass
+  /// through it, so `evaluator` is then a handle to the same actor. If too many
+  /// models are waiting to be scored, it tells the nodes, which then wait or
+  /// skip evaluations. On the virtual clock there is no such backlog, and only
+  /// the reports that end a run pass through it.
   caf::actor evaluation_queue{};
 };
 

@@ -1,7 +1,7 @@
 // Combines one metrics row per node into the metrics of the whole run. Training
 // metrics are weighted by samples, whereas all nodes count equally in
 // validation and test metrics. Nodes with ids from `training_nodes` on are
-// servers.
+// servers. Excluded nodes are those that crashed or left and did not rejoin.
 
 #include "actors/observation/metric_aggregate.hpp"
 

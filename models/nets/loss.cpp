@@ -12,7 +12,9 @@ namespace caps {
 
 namespace {
 
-/// Wraps a model and replaces its loss.
+/// Wraps a model and replaces its loss. `analytic_gradient` and `sums_loss` are
+/// not forwarded, because they describe the model's own loss. The new loss is
+/// always a mean, and autograd computes its gradient.
 class net_with_loss final : public net {
 public:
   net_with_loss(std::shared_ptr<const net> model, loss_options options,

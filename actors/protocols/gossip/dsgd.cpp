@@ -47,6 +47,7 @@ public:
   void update(peer_node& node) const override {
     node.average_weights();
     // Stepping after the average keeps the mixing weight from scaling the step.
+    // The gradient was computed before the average, as in Lian et al.
     if (mix_ == "before_step")
       node.optimizer_step(node.gradient());
   }
@@ -57,7 +58,9 @@ public:
   objective(const node_setting& node) const override {
     if (mix_ != "last")
       return mixing_objective();
-    // Mixing old messages again gives a fixed point that ignores the speeds.
+    // Each step averages with every neighbor's last message, even an old one,
+    // so the fixed point does not depend on the nodes' speeds. A schedule that
+    // forms groups, such as random pairs, averages with new messages only.
     return objective_traits{
       .parameters = graph_factor::self_weight,
       .buffers = graph_factor::self_weight,

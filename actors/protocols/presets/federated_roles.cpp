@@ -58,8 +58,8 @@ public:
     after({}, "proceed");
   }
 
-  /// Returning false, here and in `regain`, leaves the reporting to the base
-  /// class. It marks a run that has lost a client as degraded.
+  /// Returning false, here and in `regain`, leaves the reporting to
+  /// `clients_`, which degrades or fails a run that has lost a client.
   bool lose(node_id, const std::string&, error_code) override {
     has_changed_ = true;
     return false;
@@ -209,6 +209,8 @@ private:
                               algorithm_.name()));
   }
 
+  /// Visits the state that a node keeps if it is evicted from the membership
+  /// and rejoins. A crash loses this state too.
   void visit_retained(state_visitor& visitor) {
     visit_nested(visitor, "state", federated_server::state());
     visitor.enter("outer");
@@ -242,9 +244,9 @@ private:
   std::optional<std::vector<field_spec>> upload_fields_;
   /// Calls of `mean` in this round.
   mutable int64_t means_ = 0;
-  /// Whether a client was lost, has returned or has joined in this round, and
-  /// how often that has reset the state.
+  /// Whether a client was lost, has returned or has joined in this round.
   bool has_changed_ = false;
+  /// The number of rounds with such a change; see `resets_field`.
   int64_t resets_ = 0;
   /// Totals for the metrics.
   int64_t aggregated_ = 0;

@@ -74,6 +74,7 @@ public:
   server_requirements servers() const override { return shared_.demand(); }
 
   /// A compressor sends deltas, which each neighbor must apply exactly once.
+  /// With servers, the runtime assumes false whatever this returns.
   bool tolerates_drops() const override {
     return !forms_ring() && !gossips_compressed();
   }
@@ -128,7 +129,8 @@ public:
   }
 
   memory_cost memory(const node_setting& node) const override {
-    // In model-sized vectors; a `memory_cost` is {peak, size in a snapshot}.
+    // In model-sized vectors. A `memory_cost` is {`resident`: the peak,
+    // `stored`: the size in a snapshot, `compression`: relative message size}.
     auto outer = optimizer_vectors(
       std::bind_front(&local_rounds_factory::make_outer, this));
     if (has_servers())
@@ -149,6 +151,7 @@ public:
       auto stream = size_of_stream(shared_.compression);
       result = {3 + senders + stream.message, 3 + senders, stream.message};
     }
+    // The 2 stands for the parameters and the gradient.
     result.resident += 2 + outer;
     result.stored += 2 + outer;
     return result;

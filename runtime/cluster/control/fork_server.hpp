@@ -45,7 +45,10 @@ public:
   fork_server& operator=(const fork_server&) = delete;
 
   /// Like `spawn_node_process`, but without `exec`.
-  /// @throws fork_timeout_error after ten seconds
+  /// @throws fork_timeout_error if the helper is idle for ten seconds without
+  ///   answering. Time in which it is busy does not count, because forking with
+  ///   a large dataset is slow. Do not call `start` again afterward: a late
+  ///   answer would be taken for that of the next request.
   /// @throws error if the helper has exited or cannot fork
   child_process start(const std::filesystem::path& scenario_file,
                       size_t threads, const launch_spec& spec,

@@ -36,8 +36,10 @@ public:
                   virtual_clock& clock);
 
   /// Takes a snapshot after waiting for running computations. Call it when no
-  /// actor is ready. Returns `nullopt` while the run is stopping or
-  /// configuration changes are pending.
+  /// actor is ready. Returns `nullopt` if the state cannot be saved right now:
+  /// while the run is stopping, during a change of the configuration or the
+  /// membership, during a pause or a partition, before the network has computed
+  /// the rates of new transfers, or if `deliveries` fails.
   /// @param observed metrics since the previous snapshot; cleared on success
   /// @throws error if a pending message has an unregistered attachment
   std::optional<run_snapshot> capture(observation_log& observed);
@@ -57,7 +59,8 @@ public:
   void change_crash_times(const node_environment& environment);
 
   /// Makes `next` the network of `environment`, unless it is null or the rates
-  /// of new transfers are still to be computed. Call it when no actor is ready.
+  /// of new transfers are still to be computed. Call it whenever no actor is
+  /// ready, so that a skipped change is applied later.
   void change_network(const std::shared_ptr<const network_topology>& next,
                       node_environment& environment);
 

@@ -47,6 +47,8 @@ void ring_operation::visit_state(state_visitor& visitor) {
   visit_value(visitor, "step", step);
 }
 
+/// `percent` is the elapsed part of `training.duration` on which the ring has
+/// agreed, for learning rate schedules.
 void ring_result::visit_state(state_visitor& visitor) {
   visit_nested(visitor, "id", id);
   visit_value(visitor, "mean", mean);

@@ -15,7 +15,8 @@ class KeptSources:
 
     #: The contents by path; empty for a new run.
     files: dict[str, bytes]
-    #: The directory of the earlier run.
+    #: The directory of the earlier run; empty for a new run. A pickled object is loaded from there
+    #: if the run has been moved.
     run: str
 
 
