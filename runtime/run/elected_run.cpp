@@ -206,10 +206,11 @@ exit_code lead(const leadership& leader, int64_t previous_term,
   own.out = term_directory(options.out, leader.term());
   own.extra_observer = &observer;
   own.term = {leader.term(), [&](const endpoint& x) { leader.proclaim(x); }};
-  if (std::filesystem::exists(own.out))
-    throw input_error(fmt::format("{} belongs to another run; choose a new "
-                                  "--out",
-                                  own.out.string()));
+  // This run has not finished, so an existing link names another run's results.
+  for (const auto& path : {own.out, final_term_link(options.out)})
+    if (std::filesystem::exists(std::filesystem::symlink_status(path)))
+      throw input_error(fmt::format(
+        "{} belongs to another run; choose a new --out", path.string()));
   if (!options.quiet)
     print_diagnostic("term {}: elected as the head\n", leader.term());
   auto code = previous_term == 0

@@ -7,6 +7,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/safe_paths.hpp"
+#include "runtime/os/standard_streams.hpp"
 
 #include <fmt/format.h>
 
@@ -59,11 +60,20 @@ void copy_term_directory(const fs::path& from, const fs::path& to) {
                           to.string(), problem));
 }
 
+fs::path final_term_link(const fs::path& out) {
+  return out / "final";
+}
+
 void link_final_term(const fs::path& out, int64_t term) {
   // Every candidate tries, because the leader may die right after its commit.
-  std::error_code exists;
-  fs::create_directory_symlink(term_directory(out, term).filename(),
-                               out / "final", exists);
+  auto results = term_directory(out, term);
+  std::error_code problem;
+  fs::create_directory_symlink(results.filename(), final_term_link(out),
+                               problem);
+  if (problem && problem != std::errc::file_exists)
+    print_diagnostic(
+      "warning: cannot create the link {}: {}; the results are in {}\n",
+      final_term_link(out).string(), problem.message(), results.string());
 }
 
 } // namespace caps

@@ -22,7 +22,10 @@ std::filesystem::path term_directory(const std::filesystem::path& out,
 void copy_term_directory(const std::filesystem::path& from,
                          const std::filesystem::path& to);
 
-/// Creates the link `final` unless it exists.
+/// Returns the path of the link to the term that has finished the run.
+std::filesystem::path final_term_link(const std::filesystem::path& out);
+
+/// Creates that link unless it exists, and warns if that is impossible.
 void link_final_term(const std::filesystem::path& out, int64_t term);
 
 } // namespace caps

@@ -44,7 +44,8 @@ public:
                      slow_training.end());
     auto& result = start(name, arguments);
     REQUIRE(wait_until([&] {
-      return logged(name, "waiting: another") || logged(name, "elected");
+      return logged(name, "waiting: another") || logged(name, "elected")
+             || logged(name, "error");
     }));
     return result;
   }
@@ -60,6 +61,9 @@ public:
                          "node 0 finished step " + std::to_string(step) + ","));
     return term;
   }
+
+  /// Makes later candidates compete for another run, with the same `--out`.
+  void rename_run() { url_ = etcd.url("other", 40); }
 
   std::string log_of(const std::string& name) const {
     return read_text(sandbox / (name + ".log"));
@@ -129,6 +133,10 @@ TEST_CASE("a run survives two killed heads and a paused one", "[failover]") {
     CHECK_FALSE(expected.empty());
     CHECK(read_text(results / file) == expected);
   }
+
+  cluster.rename_run();
+  CHECK(cluster.start_candidate("other").wait().code == 2);
+  CHECK_THAT(cluster.log_of("other"), contains("final belongs to another run"));
 }
 
 } // namespace failover_test
