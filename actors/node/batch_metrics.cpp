@@ -20,14 +20,19 @@ void batch_metrics::add(const gradient_summary& summary) {
   loss_ += summary.loss * weight;
   correct_ += summary.correct;
   samples_ += summary.samples;
-  add_metrics(summary.metrics, weight);
+  for (const auto& [name, mean] : summary.metrics)
+    add_metric(name, mean, summary.weight_of(name));
 }
 
 void batch_metrics::add_metrics(const named_metrics& means, double weight) {
-  for (const auto& [name, mean] : means) {
-    metric_sums_[name] += mean * weight;
-    metric_samples_[name] += weight;
-  }
+  for (const auto& [name, mean] : means)
+    add_metric(name, mean, weight);
+}
+
+void batch_metrics::add_metric(const std::string& name, double mean,
+                               double weight) {
+  metric_sums_[name] += mean * weight;
+  metric_samples_[name] += weight;
 }
 
 void batch_metrics::add_computation(std::chrono::nanoseconds time,

@@ -32,6 +32,8 @@ public:
   void visit_state(state_visitor& visitor);
 
 private:
+  void add_metric(const std::string& name, double mean, double weight);
+
   double loss_ = 0;
   int64_t correct_ = 0;
   int64_t samples_ = 0;

@@ -254,6 +254,7 @@ void gradient_job::visit_state(state_visitor& visitor,
   visit_value(visitor, "samples", summary.samples);
   visit_value(visitor, "fractional_count", summary.fractional_count);
   visit_named_values(visitor, "metrics", summary.metrics);
+  visit_named_values(visitor, "metric_weights", summary.metric_weights);
   visit_serialized(system, visitor, "stamp", origin.stamp);
   visit_value(visitor, "cause", origin.cause);
   visit_value(visitor, "sent", origin.sent);

@@ -70,10 +70,19 @@ struct gradient_summary {
   named_metrics metrics{};
   /// A Python task's `count`, if that differs from `samples`.
   std::optional<double> fractional_count{};
+  /// In the summary of several batches: for each metric, the weight of the
+  /// batches that have reported it. Empty for a single batch.
+  named_metrics metric_weights{};
 
   /// The batch's weight in means.
   double weight() const {
     return fractional_count.value_or(static_cast<double>(samples));
+  }
+
+  /// The weight of `metrics[name]` in means.
+  double weight_of(const std::string& name) const {
+    auto found = metric_weights.find(name);
+    return found != metric_weights.end() ? found->second : weight();
   }
 };
 

@@ -14,6 +14,15 @@ double add_batch_summary(gradient_summary& total,
                          const gradient_summary& next) {
   if (next.samples == 0)
     return 0;
+  // A task may report a metric for only some batches, so each metric has its
+  // own weight.
+  for (const auto& [name, mean] : total.metrics)
+    total.metric_weights.try_emplace(name, total.weight());
+  for (const auto& [name, value] : next.metrics) {
+    auto& mean = total.metrics.try_emplace(name, value).first->second;
+    auto so_far = total.metric_weights[name] += next.weight();
+    mean += next.weight() / so_far * (value - mean);
+  }
   auto weight = total.weight() + next.weight();
   total.samples += next.samples;
   total.correct += next.correct;
@@ -23,10 +32,6 @@ double add_batch_summary(gradient_summary& total,
     total.fractional_count = weight;
   auto fraction = next.weight() / weight;
   total.loss += fraction * (next.loss - total.loss);
-  for (const auto& [name, value] : next.metrics) {
-    auto& mean = total.metrics.try_emplace(name, value).first->second;
-    mean += fraction * (value - mean);
-  }
   return fraction;
 }
 

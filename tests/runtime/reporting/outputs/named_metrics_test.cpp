@@ -8,6 +8,7 @@
 #include "actors/observation/metric_columns.hpp"
 #include "actors/observation/row_state.hpp"
 #include "models/io/state_archive.hpp"
+#include "models/training/accumulation.hpp"
 #include "runtime/reporting/outputs/metrics_csv.hpp"
 #include "runtime/reporting/report/metrics_json.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
@@ -85,6 +86,23 @@ TEST_CASE("a metric is averaged over the batches that report it",
   CHECK(report.train_metrics.size() == 3);
   for (const auto& [name, mean] : report.train_metrics)
     CHECK(evaluated.get(name).value() == Approx(mean));
+}
+
+TEST_CASE("accumulated batches may report different metrics",
+          "[named_metrics]") {
+  gradient_summary step{1, 0, 2, {{"first", 1}}};
+  add_batch_summary(step, {1, 0, 2, {{"later", 0}}});
+  add_batch_summary(step, {1, 0, 2, {{"later", 1}}});
+  batch_metrics epoch;
+  epoch.add(step);
+  epoch.add({1, 0, 4, {{"first", 4}, {"later", 2}}});
+  evaluation_report report;
+  epoch.move_to(report, text_shape);
+  named_metrics means;
+  for (const auto& [name, mean] : report.train_metrics)
+    means[name] = mean;
+  CHECK(means["first"] == Approx((2 * 1 + 4 * 4) / 6.0));
+  CHECK(means["later"] == Approx((2 * 0 + 2 * 1 + 4 * 2) / 8.0));
 }
 
 TEST_CASE("protocols see the accuracy of a task", "[named_metrics]") {
