@@ -33,8 +33,10 @@ public:
   virtual std::vector<state_field> server_state() const { return {}; }
 
   /// Declares the state that each client keeps between its rounds. It is
-  /// initialized when the client is first sampled. If the server does not use
-  /// an upload, that round's changes to this state are rolled back.
+  /// initialized when the client is first sampled. If an upload is lost or
+  /// misses the deadline, that round's changes to this state are rolled back.
+  /// They are kept if the upload arrives but a robust aggregation rule discards
+  /// it.
   virtual std::vector<state_field> client_state() const { return {}; }
 
   /// Returns the message for the clients of a round. It must have the field

@@ -455,8 +455,9 @@ class FederatedProtocol(_Protocol):
     Attributes:
         server_state: The server's state by name, available in ``server.state``.
         client_state: The state that each client keeps between its rounds, in ``client.state``. It
-            is initialized when the client is first sampled. If the server does not use an upload,
-            the changes of that round are rolled back.
+            is initialized when the client is first sampled. If an upload is lost or misses the
+            deadline, the changes of that round are rolled back. They are kept if the upload arrives
+            but a robust aggregation rule discards it.
         asynchronous: Whether clients train without common rounds. As soon as a client has uploaded,
             the server starts another one. It calls `aggregate` after every ``protocol.buffer_size``
             uploads.
