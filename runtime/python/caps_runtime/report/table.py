@@ -17,6 +17,9 @@ _LATEX_ESCAPES = str.maketrans(
         "\\": r"\textbackslash{}",
         "~": r"\textasciitilde{}",
         "^": r"\textasciicircum{}",
+        "<": r"\textless{}",
+        ">": r"\textgreater{}",
+        "|": r"\textbar{}",
         **{character: f"\\{character}" for character in "&%$#_{}"},
     }
 )
@@ -86,7 +89,9 @@ class Table:
         """Return a `tabular` environment."""
 
         def line(cells: Sequence[str]) -> str:
-            return " & ".join(cell.translate(_LATEX_ESCAPES) for cell in cells) + " \\\\\n"
+            text = " & ".join(cell.translate(_LATEX_ESCAPES) for cell in cells)
+            # The previous row's line break would take a leading [ or * for its own argument.
+            return ("{}" if text.startswith(("[", "*")) else "") + text + " \\\\\n"
 
         alignment = "".join("r" if column.format else "l" for column in self.columns)
         parts = [

@@ -252,13 +252,18 @@ def test_table_as_markdown_latex_and_html(tmp_path):
         r"\hline",
         r"run & acc \% & sent \\",
         r"\hline",
-        r'a|b, "c" \& <d>\_\{e\} & 81.23 & 1.2 MB \\',
+        r'a\textbar{}b, "c" \& \textless{}d\textgreater{}\_\{e\} & 81.23 & 1.2 MB \\',
         r"plain & - & 0 B \\",
         r"\hline",
         r"\end{tabular}",
     ]
     cells = texts(render(tmp_path, "{{ macros.table(t) }}", t=TABLE), "td")
     assert cells == ['a|b, "c" & <d>_{e}', "81.23", "1.2 MB", "plain", "-", "0 B"]
+
+
+def test_a_latex_row_does_not_begin_with_a_bracket():
+    table = Table("t", "A table", [Column("run", "run")], [{"run": "a"}, {"run": "[b] x"}])
+    assert r"{}[b] x \\" in table.latex().splitlines()
 
 
 def test_durations():
