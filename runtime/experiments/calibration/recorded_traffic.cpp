@@ -163,8 +163,9 @@ const link_model& link_between(const scenario& run, node_id from, node_id to) {
 
 bool recorded_traffic::has_different_sizes() const {
   uint64_t smallest = UINT64_MAX, largest = 0;
+  // A repeat to the same host has no bytes, but arrives with the full copy.
   for (const auto& message : messages)
-    if (message.is_scored) {
+    if (message.is_scored && message.request.bytes > 0) {
       smallest = std::min(smallest, message.request.bytes);
       largest = std::max(largest, message.request.bytes);
     }
