@@ -51,6 +51,8 @@ public:
 
   /// The labels or targets and the client ids of the remaining rows, without
   /// their samples.
+  /// @param as_integers require integer class labels, and normalize their text,
+  ///   so that "1" and "1.0" are one class; ignored for regression
   labeled_samples read_labels(bool as_integers) const;
 
   /// Finds categories and fill values.

@@ -74,7 +74,8 @@ public:
 
 private:
   /// Numbers the messages to and from one rank, to deliver them in order even
-  /// if the simulated links reorder them.
+  /// if the simulated links reorder them. No message is lost, because a
+  /// launched program refuses `link.message_loss`.
   struct connection {
     uint64_t sent = 0;
     int64_t delivered = 0;

@@ -91,7 +91,8 @@ scenario resolve_without_budget(loaded_scenario loaded,
 
 // -- pinning ------------------------------------------------------------------
 
-/// Adds the modules and packages that a Python file in `folder` can import.
+/// Adds the Python modules in `folder` and in its regular packages. A namespace
+/// package (a directory without __init__.py) is importable, but is not added.
 void add_python_sources(const fs::path& folder, std::vector<fs::path>& paths) {
   std::error_code unknown;
   for (const auto& entry : folder_entries(folder))
@@ -265,6 +266,7 @@ void approve_scenario(host_policy& policy, const fs::path& file,
   approval.derived_keys = derived_keys_of(policy.scenario, loaded.scenario);
   // Parse the resolved scenario again, as a node process will. The parser
   // reports every file that the run uses, so each can be checked and pinned.
+  // `access` refuses a file by throwing.
   registry.policy = [&](const resource& named) {
     access(named);
     if (!is_dataset_key(named.key))

@@ -33,10 +33,11 @@ namespace caps {
 /// other. They fall back to the ring while a network partition separates two of
 /// them.
 ///
-/// Two side effects of each operation keep the optimizers identical. The
-/// optimizer learns which tensors have no gradient on any node, as with DDP's
-/// `find_unused_parameters`. A learning rate schedule that depends on time
-/// moves to the same point on all nodes.
+/// Two side effects keep the optimizers identical. Each operation moves a
+/// learning rate schedule that depends on time to the same point on all nodes.
+/// Each operation except `average_fragment` also tells the optimizer which
+/// tensors have no gradient on any node, as with DDP's
+/// `find_unused_parameters`.
 ///
 /// A new membership view (a change of the live nodes) interrupts the pending
 /// operation. If a node of the new ring has completed it, the others get its
@@ -62,9 +63,9 @@ public:
   /// Attaches the group to `owner`, which must outlive it.
   explicit ring_group(role_base& owner, ring_options options = {});
 
-  /// Averages a flat vector over all nodes, by default with equal weights.
-  /// Without a compressor, `own` may have any length that is the same on all
-  /// nodes.
+  /// Averages a flat vector over all nodes, with equal weights unless
+  /// `ring_options::weights_by_count` is set. Without a compressor, `own` may
+  /// have any length that is the same on all nodes.
   /// @throws error if an operation is pending
   using collective::average;
 
@@ -74,8 +75,9 @@ public:
     return fragments_;
   }
 
-  /// Averages an update of one of the `fragments`. It touches neither the model
-  /// nor the optimizer, so training may continue without depending on timing.
+  /// Averages an update of one of the `fragments`. It writes to neither the
+  /// model nor the optimizer's state, so training may continue meanwhile. It
+  /// still moves a learning rate schedule that depends on time.
   /// @param buffers replaces the model's, if these are averaged; their mean is
   ///   `averaged::buffers`
   /// @throws error if an operation is pending, or `own` has another length
@@ -100,6 +102,8 @@ public:
   void share_phase(state_visitor& visitor) override {
     replica_.share_phase(visitor);
   }
+  /// Checks an incoming message before the node collects it, to detect a sender
+  /// that has started a different operation.
   void observe_post(const protocol_message& post) override {
     links_.check(post);
   }
@@ -167,7 +171,7 @@ private:
   /// Whether an operation has ever been pending during a computation. The step
   /// in which the next one begins may then depend on timing.
   bool overlaps_ = false;
-  /// The tensors without a gradient on all nodes heard from in this operation.
+  /// The tensors for which no node heard from in this operation has a gradient.
   tensor_mask missing_;
   /// Whether `operation_` has begun in this view.
   bool is_launched_ = false;

@@ -40,7 +40,7 @@ _SYNTHETIC_ADVICE = (
 
 
 def overlap_warnings(parts: Sequence[Any]) -> list[str]:
-    """Warns if the nodes share samples. `parts` has each node's dataset or `Stream`."""
+    """Warns if the nodes share training samples. `parts` has each node's dataset or `Stream`."""
     if len(parts := parts[:_MAX_NODES]) < 2:
         return []
     if not _share_samples([_probe(part, len(parts)) for part in parts]):
@@ -127,7 +127,11 @@ def _is_own_source(first: Any, second: Any, others: Sequence[Any]) -> bool:
 
 
 def _fills_source(first: Any, second: Any, other_sizes: Sequence[int]) -> bool:
-    """Whether a node's selections leave too little of their source for any other node's part."""
+    """Whether a node's selections leave too little of their source for any other node's part.
+
+    The source is then assumed to be the node's own, as when it trains on 900 of its 1,000 samples.
+    Sizes cannot tell this case from several nodes that each select most of one common source.
+    """
     if not other_sizes or not _have_one_source(first, second):
         return False
     return len(first.dataset) - len(first) < min(other_sizes)

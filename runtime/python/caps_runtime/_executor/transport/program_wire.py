@@ -1,9 +1,9 @@
 """The messages between a launched program's process and its simulated node in the runtime.
 
-A launched program is an unmodified torch.distributed script or Flower app. It sends commands, from
-`StartOperation` to `EndNode`, which the node executes in order. Only `Wait` has an answer,
-`Resume`. Times are in seconds, except that `now` is in simulated nanoseconds since the start of the
-run.
+A launched program is an unmodified torch.distributed script or Flower app. It sends commands, which
+the node executes in order: `StartOperation`, `Compute`, `CountStep`, `LogMetrics`, `Wait` and
+`EndNode`. Only `Wait` has an answer, `Resume`. Times are in seconds, except that `now` is in
+simulated nanoseconds since the start of the run.
 
 Each dataclass mirrors a struct of runtime/bridge/program_wire.hpp, which has further details.
 """
@@ -27,6 +27,7 @@ class Settings:
     start_time: float
     #: The nodes of each [[host]].
     hosts: list[list[int]]
+    #: `protocol.python_timeout`, in real time; 0 for none.
     timeout: float
     emulate_cuda: bool
     #: Whether compute times are measured CPU times, instead of modeled.
@@ -129,6 +130,8 @@ class StartOperation:
 
 @dataclass
 class Workload:
+    """Three measures of the same computation. The scenario's [compute] table selects one."""
+
     #: In multiples of `compute.step_time`.
     steps: float
     flops: float
@@ -162,6 +165,8 @@ class LogMetrics:
 
 @dataclass
 class Wait:
+    """Waits for `operations`, but at most `seconds`. Without operations, it is a sleep."""
+
     operations: list[int]
     call: str
     seconds: Optional[float]
