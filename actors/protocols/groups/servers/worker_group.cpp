@@ -86,7 +86,11 @@ int64_t worker_group::steps_per_worker() const {
 // -- requests -----------------------------------------------------------------
 
 void worker_group::take_request(const event& request) {
-  if (must_recover_again_ && phase_ == phase::training)
+  // A worker that was cut off during the recovery may hold newer parameters
+  // than those that answered.
+  auto is_ahead = owner_.is_late_joiner()
+                  && request.version > static_cast<uint64_t>(owner_.step());
+  if ((must_recover_again_ || is_ahead) && phase_ == phase::training)
     begin_recovery();
   if (phase_ == phase::recovering) {
     deferred_[member(request.from).id] = request;
@@ -206,6 +210,11 @@ void worker_group::reply(node_id id, named_values fields) {
     return;
   auto is_over = phase_ > phase::training;
   to.is_done = to.is_done || is_over;
+  // A server that has lost updates in a restart lags behind its workers' steps.
+  // It must not wait for a worker that finishes with this reply.
+  if (owner_.is_late_joiner() && to.steps >= owner_.node().steps_total()
+      && !options_.asynchronous && !std::exchange(to.is_done, true))
+    report_change();
   if (!to.is_done && to.skip_to > to.steps)
     fields.set({"skip_to", static_cast<double>(to.skip_to)});
   fields.set({"parameters", owner_.weights()});
@@ -379,8 +388,12 @@ void worker_group::recover(const event& replies) {
     }
   }
   if (!must_recover_again_)
-    node.note(fmt::format("server {} recovered version {} from its workers",
-                          node.id(), node.step()));
+    node.note(
+      fmt::format("server {} recovered version {} from its workers{}",
+                  node.id(), node.step(),
+                  replies.received.size() < workers_.size()
+                    ? "; some did not answer, so later updates may be lost"
+                    : ""));
   serve_deferred();
   finish_if_done();
 }

@@ -104,6 +104,19 @@ def test_server_that_restarts_behind_a_partition_recovers_later(sandbox, name, r
     assert version(sandbox) == 2 * recovered
 
 
+@pytest.mark.parametrize(("name", "recovered"), [("sync_sgd", 10), ("async_sgd", 50)])
+def test_server_recovers_again_if_only_a_restarted_worker_had_answered(sandbox, name, recovered):
+    faults = [
+        "{kind='partition', nodes=[1, 2, 3, 4], at='105ms', duration='150ms'}",
+        "{kind='restart', node=0, at='105ms', duration='100ms'}",
+        f"{{kind='restart', node={SERVER}, at='150ms', duration='50ms'}}",
+    ]
+    settings = [f"protocol={{name='{name}'}}", f"fault=[{', '.join(faults)}]"]
+    sandbox.train("tiny", *SHORT, *settings, "membership.failure_timeout=30ms")
+    assert f"recovered version {recovered} " in log_of(sandbox)
+    assert summary(sandbox)["virtual_seconds"] < 1
+
+
 def test_worker_may_return_while_the_server_awaits_acknowledgments(sandbox):
     """A step takes 30 ms. The last update is at 610 ms, and its acknowledgments take 20 ms."""
     settings = ["protocol={name='sync_sgd'}", "link={latency='10ms', message_loss=1e-9}"]
