@@ -19,6 +19,7 @@
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 
+#include <c10/util/accumulate.h>
 #include <fmt/format.h>
 
 #include "runtime/engine/planning/step_probe.hpp"
@@ -227,11 +228,13 @@ bool records_events(const run_plan& plan) {
          >= recording_level::events;
 }
 
-/// The size of the models that nodes report: all peers', or the servers' one.
+/// The number of models that nodes report: all peers', or the servers' one.
+int64_t reported_models(const run_plan& plan) {
+  return plan.training.servers.empty() ? std::ssize(plan.nodes) : 1;
+}
+
 double reported_bytes(const run_plan& plan) {
-  auto has_peers = plan.training.servers.empty();
-  return static_cast<double>(has_peers ? plan.nodes.size() : 1)
-         * vector_bytes(plan);
+  return static_cast<double>(reported_models(plan)) * vector_bytes(plan);
 }
 
 /// How often nodes offer their parameters to the recorder before the end.
@@ -357,7 +360,13 @@ double other_file_bytes(const run_plan& plan, const memory_cost& state) {
   auto copies = 1 + checkpoints + (scenario.checkpoint_best ? 1 : 0);
   auto overflows
     = run_snapshots(plan, state) > recorded_run_snapshots(plan, state);
-  return static_cast<double>(copies) * reported_bytes(plan)
+  // By default, each file of weights also repeats the frozen tensors.
+  int64_t values = plan.facts.parameters;
+  if (plan.facts.has_weights && scenario.checkpoint_tensors == "all")
+    for (const auto& entry : plan.training.layout().frozen())
+      values += c10::multiply_integers(entry.shape);
+  return static_cast<double>(copies * reported_models(plan))
+           * bytes_of(plan, values)
          + (overflows ? run_snapshot_bytes(plan, state) : 0);
 }
 

@@ -71,6 +71,9 @@ def test_copies_of_a_large_frozen_part_get_a_warning(box):
     output = box.train("default", *large)
     assert '1.0 million frozen values; set checkpoint.tensors = "trained"' in output
     assert "frozen values" not in check()
+    estimate = box.command("check", "default.toml", "--json", *(f"--set={key}" for key in large))
+    written = sum(file.stat().st_size for file in (box.path / "out").rglob("*") if file.is_file())
+    assert json.loads(estimate)["estimate"]["disk_bytes"] == pytest.approx(written, rel=0.2)
     for setting in "checkpoint.tensors=all", "checkpoint.tensors=trained", "protocol.name=sync_sgd":
         assert "frozen values" not in check(*large, setting)
 
