@@ -288,6 +288,12 @@ private:
       warn(
         "the recorded delays stay in effect, and the new network settings add "
         "to them; to predict another network, use 'calibrate'");
+    if (auto keys = assigned_values(options_.settings);
+        keys.contains("compute.trace") && !keys.contains("node.trace")
+        && !keys.contains("node"))
+      warn(
+        "compute.trace: has no effect, because each node keeps the step times "
+        "that it had on the real clock; set node.trace to the same value");
   }
 
   /// Removes the timing traces of a refused fork, because they would block the

@@ -413,6 +413,20 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
   return &all.add<recorder>(std::move(recorder_settings), std::move(metadata));
 }
 
+/// Returns the comment that begins the scenario.toml of a fork. That file has
+/// the settings with which the run began, and cannot express later changes.
+std::string comment_on_changes(const std::vector<scenario_change>& changes) {
+  if (changes.empty())
+    return {};
+  std::string result = "# This run is a fork. Running this file repeats it "
+                       "WITHOUT these changes:\n";
+  for (const auto& change : changes)
+    for (const auto& setting : change.settings)
+      result += fmt::format("# after event {}: {}\n", change.after,
+                            toml_string(setting));
+  return result;
+}
+
 /// Claims the names of all result files, and writes the files that describe the
 /// run.
 void write_run_inputs(const run_plan& plan, const run_settings& settings,
@@ -606,7 +620,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
                          const run_driver& execute) {
   const auto& out = options.out;
   // This refuses a scenario that cannot be saved, so it precedes all output.
-  auto scenario_text = to_toml(plan.scenario);
+  auto scenario_text
+    = comment_on_changes(options.changes) + to_toml(plan.scenario);
 
   // Prepare the directory. Earlier results stay in a backup until
   // `output_committer` sees the nodes run, so a failed start loses nothing.

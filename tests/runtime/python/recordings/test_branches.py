@@ -227,6 +227,7 @@ def test_a_new_crash_is_on_time(sandbox, at):
     for name, expected in sandbox.weights("planned", 3).items():
         assert sandbox.weights("injected", 3)[name].equal(expected)
     sandbox.command("replay", "injected", "--verify", "--threads=1")
+    assert crash in (sandbox.path / "injected/scenario.toml").read_text().splitlines()[1]
 
 
 @pytest.mark.parametrize(
