@@ -14,12 +14,13 @@
 
 #include "actors/protocols/core/compression_metrics.hpp"
 #include "actors/protocols/core/gradient_fields.hpp"
+#include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/gradient.hpp"
 
 #include <ATen/ops/empty_like.h>
+#include <fmt/format.h>
 
-#include "models/tensor/memory_traffic.hpp"
 #include <algorithm>
 
 namespace caps {
@@ -104,8 +105,10 @@ named_values update_codec::encode(node_id to, named_values values) {
                           compressor.encode_gradient(update, node_.stream()));
   }
   if (values.compressed_fields().empty())
-    throw error("no message field has the shape of the parameters, so there is "
-                "nothing to compress; remove protocol.compressor");
+    throw error(fmt::format(
+      "no message field has the shape of the parameters{}, so there is "
+      "nothing to compress; remove protocol.compressor",
+      node_.servers().size() > 1 ? " in the server's slice" : ""));
   return values;
 }
 

@@ -171,7 +171,7 @@ compared_metrics(const reported_results& reported) {
   if (reported.has_target)
     add("virtual_seconds", "time to train", format_mean_time);
   else
-    add("virtual_seconds", "virtual s", format_scaled(1, 1));
+    add("virtual_seconds", "simulated s", format_scaled(1, 1));
   add("wall_seconds", "wall s", format_scaled(1, 1));
   return result;
 }
