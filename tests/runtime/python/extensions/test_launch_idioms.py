@@ -296,14 +296,16 @@ def test_mixed_precision_converts_inputs_and_skips_overflows(sandbox):
 def test_each_thread_has_its_own_default_device(sandbox):
     source = """
         import threading
+        in_thread = []
         with torch.device("cuda"):
-            thread = threading.Thread(target=lambda: print("=", int(torch.ones(1).is_cuda)))
+            thread = threading.Thread(target=lambda: in_thread.append(torch.ones(1)))
             thread.start()
             thread.join()
-            print("=", int(torch.ones(1).is_cuda))
-        print("=", int(torch.ones(1).pin_memory(device="cuda").is_cuda))
+            assert torch.ones(1).is_cuda
+        assert not in_thread[0].is_cuda
+        assert not torch.ones(1).pin_memory(device="cuda").is_cuda
     """
-    assert printed(launch_code(sandbox, source, ALONE, flags="--emulate-cuda")) == [0, 1, 0]
+    launch_code(sandbox, source, ALONE, flags="--emulate-cuda")
 
 
 @pytest.mark.skipif(torch.cuda.is_available(), reason="needs a machine without a GPU")
