@@ -58,14 +58,6 @@ struct metrics_row {
   /// The time of a worker's report in seconds, if `time` is that of a later
   /// server model that completes it. Not in metrics.csv.
   std::optional<double> report_time{};
-
-  /// Replaces this row with the node's next one. Keeps the training metrics if
-  /// the node has not trained in between.
-  void advance_to(metrics_row next) {
-    if (next.train.empty() && !next.crashed)
-      next.train = std::move(train);
-    *this = std::move(next);
-  }
 };
 
 /// One edge in one direction at an evaluation: a line of edges.csv.

@@ -8,6 +8,7 @@ import signal
 import sqlite3
 import time
 
+import numpy as np
 import pandas as pd
 import pytest
 
@@ -123,12 +124,15 @@ def test_a_single_part_is_not_replayed(killed):
 
 
 def assert_final_means(sandbox, output, excluded):
-    last = pd.read_csv(sandbox.path / "out/metrics.csv").groupby("node").tail(1)
-    last = last[~last.node.isin(excluded)]
+    rows = pd.read_csv(sandbox.path / "out/metrics.csv")
+    rows = rows[~rows.node.isin(excluded)]
+    last = rows.groupby("node").tail(1)
+    # A node's last row has no training metrics if it took no step after the row before.
+    trained = rows[rows.train_samples > 0].groupby("node").tail(1)
     expected = {
         "mean_test_acc": last.test_acc.mean(),
         "worst_test_loss": last.test_loss.max(),
-        "mean_train_loss": (last.train_loss * last.train_samples).sum() / last.train_samples.sum(),
+        "mean_train_loss": np.average(trained.train_loss, weights=trained.train_samples),
     }
     assert summary(sandbox)["excluded_nodes"] == excluded
     reports = [
@@ -138,13 +142,21 @@ def assert_final_means(sandbox, output, excluded):
     reports = [json.loads(report)["final"] for report in reports]
     for figures in summary(sandbox), *reports:
         assert {key: figures[key] for key in expected} == pytest.approx(expected)
-    (line,) = [text for text in output.splitlines() if text.startswith("final mean")]
-    assert f"test accuracy {100 * expected['mean_test_acc']:.2f} %" in line
+    if excluded:  # only then does the console print the final means
+        (line,) = [text for text in output.splitlines() if text.startswith("final mean")]
+        assert f"test accuracy {100 * expected['mean_test_acc']:.2f} %" in line
 
 
 def test_final_means_exclude_nodes_that_left_or_crashed(sandbox):
     faults = "{kind='leave', node=1, at='60ms'}, {node=3, at='120ms'}, {node=0, at='220ms'}"
     assert_final_means(sandbox, sandbox.train("tiny", f"fault=[{faults}]"), [0, 1, 3])
+
+
+def test_final_means_weight_the_nodes_that_finished_early(sandbox):
+    straggler = "protocol.name=ad_psgd", "compute.delay=10ms", "node=[{id=1, delay='50ms'}]"
+    by_time = "evaluation.interval=70ms", "checkpoint.every_steps=0"
+    output = sandbox.train("tiny", "training.epochs=2", *straggler, *by_time)
+    assert_final_means(sandbox, output, [])
 
 
 @pytest.mark.parametrize(("elastic", "code"), [("true", 0), ("false", 5)])
