@@ -11,6 +11,7 @@
 #include <openssl/rand.h>
 
 #include <cmath>
+#include <limits>
 #include <numbers>
 #include <span>
 #include <string>
@@ -51,10 +52,30 @@ double private_random::uniform() {
 double private_random::normal() {
   if (unused_normal_)
     return *std::exchange(unused_normal_, std::nullopt);
-  auto radius = std::sqrt(-2 * std::log(uniform()));
+  // The radius needs an exponential value, -log(u). Small values of u are too
+  // sparse for that: they would leave gaps in the tails, which would end at
+  // 8.6. The distribution is memoryless, so draw its tail anew, with an offset.
+  constexpr auto tail = 0x1p-8;
+  double offset = 0;
+  auto draw = uniform();
+  for (; draw <= tail; draw = uniform())
+    offset -= std::log(tail);
+  auto radius = std::sqrt(2 * (offset - std::log(draw)));
   auto angle = 2 * std::numbers::pi * uniform();
   unused_normal_ = radius * std::sin(angle);
   return radius * std::cos(angle);
+}
+
+/// The sampler can produce only some floating-point numbers, so the low bits of
+/// value + noise would reveal the value. A cell of the grid merges billions of
+/// the sampler's results, and so has the probability that it has under exact
+/// Gaussian noise. Rounding after the addition costs no privacy, whereas
+/// rounding the value first would let one sample move it further.
+double private_random::add_noise(double value, double deviation) {
+  auto spacing = deviation / grid_points_per_deviation;
+  if (!(spacing >= std::numeric_limits<double>::min()))
+    throw error("cannot release a private value without noise");
+  return std::round((value + deviation * normal()) / spacing) * spacing;
 }
 
 clipped_sum::clipped_sum(const at::Tensor& like, double clip_norm)
@@ -79,12 +100,10 @@ void clipped_sum::add_clipped(const at::Tensor& terms) {
 
 at::Tensor clipped_sum::release(double noise_multiplier, double denominator,
                                 private_random& random) && {
-  auto deviation = noise_multiplier * clip_norm_;
-  if (!(deviation > 0))
-    throw error("cannot release a private sum without noise");
   for (auto& value :
        std::span{sum_.data_ptr<double>(), static_cast<size_t>(sum_.numel())})
-    value = (value + deviation * random.normal()) / denominator;
+    value
+      = random.add_noise(value, noise_multiplier * clip_norm_) / denominator;
   return sum_.to(options_);
 }
 

@@ -19,6 +19,9 @@ namespace caps {
 /// predict its values.
 class private_random {
 public:
+  /// The grid adds 5e-9 of the noise's variance, and no bias.
+  static constexpr double grid_points_per_deviation = 4096;
+
   /// Draws from OpenSSL's secure generator, so nobody can repeat the
   /// values. All functions then throw `error` if it fails.
   private_random() = default;
@@ -30,8 +33,13 @@ public:
   /// The next 64 random bits.
   uint64_t next();
 
-  /// Normal with mean 0 and standard deviation 1.
-  double normal();
+  /// Returns value + N(0, deviation^2), rounded to a multiple of deviation /
+  /// `grid_points_per_deviation`. This is the only source of privacy noise. The
+  /// rounding defeats attacks on the low bits of floating-point noise (Mironov
+  /// 2012; Jin et al. 2022), so any function of the result is safe to release.
+  /// @param deviation must not depend on private data
+  /// @throws error if `deviation` is zero or underflows
+  double add_noise(double value, double deviation);
 
   /// Poisson sampling: keeps each element independently with probability
   /// `rate`.
@@ -47,6 +55,9 @@ public:
 private:
   /// Uniform in (0, 1].
   double uniform();
+
+  /// Normal with mean 0 and standard deviation 1.
+  double normal();
 
   std::optional<random_stream> seeded_;
   std::vector<uint64_t> unused_bits_;
@@ -68,7 +79,8 @@ public:
   /// Adds a sum of terms that have already been clipped.
   void add_clipped(const at::Tensor& terms);
 
-  /// Returns (sum + N(0, (noise_multiplier * clip_norm)^2 I)) / denominator.
+  /// Returns (sum + N(0, (noise_multiplier * clip_norm)^2 I)) / denominator,
+  /// with the noised sum on the grid of `private_random::add_noise`.
   /// The denominator must not depend on the terms or on their number.
   at::Tensor release(double noise_multiplier, double denominator,
                      private_random& random) &&;

@@ -106,7 +106,8 @@ at::Tensor private_aggregator::aggregate(const event& replies, int64_t round,
     }
     result = std::move(sum).release(update_noise_multiplier(budget_),
                                     expected_clients_, *random);
-    votes += adaptive.count_noise * random->normal();
+    if (adaptive.quantile > 0)
+      votes = random->add_noise(votes, adaptive.count_noise);
   }
   // Adaptive clipping: shrink the norm if more than the target quantile of the
   // updates were within it, and grow it otherwise.
@@ -154,8 +155,9 @@ named_values private_uploader::privatize(const named_values& upload,
   double noised_vote = 0;
   if (auto random = budget_.spend()) {
     clipped_sum sum{delta, clip_norm_};
-    noised_vote
-      = vote(sum.add(delta)) + adaptive.count_noise * random->normal();
+    auto is_unclipped = sum.add(delta);
+    if (adaptive.quantile > 0)
+      noised_vote = random->add_noise(vote(is_unclipped), adaptive.count_noise);
     result.set(
       {"delta", std::move(sum).release(update_noise_multiplier(budget_),
                                        /*denominator=*/1, *random)});
