@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <utility>
 
 namespace caps {
@@ -517,14 +518,14 @@ void channel::receive_request(peer_record& peer,
                               const protocol_message& content) {
   // Forget the requests that the sender no longer awaits, and ignore late
   // copies of them.
-  peer.requests_floor = std::max(peer.requests_floor, content.detail);
-  peer.requests.erase(peer.requests.begin(),
-                      peer.requests.lower_bound(peer.requests_floor));
+  peer.forget_requests(content.detail);
   if (content.number < peer.requests_floor)
     return;
   // Run the handler only once. A repeated request gets the stored reply.
   auto [served, is_first] = peer.requests.try_emplace(content.number);
   if (is_first) {
+    if (peer.tracked_after == std::numeric_limits<int64_t>::max())
+      peer.tracked_after = content.number - 1;
     served->second.stores_reply
       = content.has(protocol_message::store_reply) && node_.view().has_value();
     deliver(content);

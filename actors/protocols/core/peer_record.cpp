@@ -38,6 +38,26 @@ bool peer_record::is_new(const message_stamp& stamp) {
   return true;
 }
 
+void peer_record::forget_requests(int64_t floor) {
+  requests_floor = std::max(requests_floor, floor);
+  while (!requests.empty() && requests.begin()->first < requests_floor)
+    if (auto old = requests.extract(requests.begin());
+        !old.mapped().is_answered)
+      canceled.insert(old.key());
+  // A role may never answer, so bound the memory.
+  constexpr size_t canceled_max = 64;
+  while (canceled.size() > canceled_max)
+    tracked_after
+      = std::max(tracked_after, canceled.extract(canceled.begin()).value());
+}
+
+bool peer_record::has_answered(int64_t number) const {
+  if (auto i = requests.find(number); i != requests.end())
+    return i->second.is_answered;
+  return number > tracked_after && number < requests_floor
+         && !canceled.contains(number);
+}
+
 bool peer_record::has_unacknowledged() const {
   auto has_post = [](const auto& kind) { return !kind.second.stored.empty(); };
   auto has_reply = [](const auto& request) {
@@ -67,6 +87,8 @@ void peer_record::reset_edge() {
   peer_record fresh;
   fresh.requests = std::move(requests);
   fresh.requests_floor = requests_floor;
+  fresh.tracked_after = tracked_after;
+  fresh.canceled = std::move(canceled);
   fresh.awaited = std::move(awaited);
   *this = std::move(fresh);
 }

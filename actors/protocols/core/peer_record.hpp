@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <set>
 #include <string>
@@ -69,6 +70,12 @@ struct peer_record {
   /// 16 other messages have overtaken counts as new.
   bool is_new(const message_stamp& stamp);
 
+  /// Forgets the requests below `floor`, which the peer no longer awaits.
+  void forget_requests(int64_t floor);
+
+  /// Whether this node is known to have answered the peer's request.
+  bool has_answered(int64_t number) const;
+
   /// Whether any reply or post awaits the peer's acknowledgment.
   bool has_unacknowledged() const;
 
@@ -103,6 +110,11 @@ struct peer_record {
   /// The peer's requests by number. It awaits none below `requests_floor`.
   std::map<int64_t, served_request> requests;
   int64_t requests_floor = 0;
+  /// The forgotten requests above `tracked_after` were answered, except for the
+  /// `canceled` ones. Nothing is known about earlier requests, such as those
+  /// from before a restart.
+  int64_t tracked_after = std::numeric_limits<int64_t>::max();
+  std::set<int64_t> canceled;
   /// Numbers of this node's requests that await the peer's reply.
   std::set<int64_t> awaited;
 };
@@ -122,7 +134,8 @@ typename Inspector::result_type inspect(Inspector& f, peer_record& peer) {
   return f(peer.recent_sequences, peer.messages, peer.data_sent,
            peer.data_received, peer.closes_at, peer.last_heard, peer.latencies,
            peer.misses, peer.is_lost, peer.is_closed, peer.is_gone, peer.posts,
-           peer.requests, peer.requests_floor, peer.awaited);
+           peer.requests, peer.requests_floor, peer.tracked_after,
+           peer.canceled, peer.awaited);
 }
 
 } // namespace caps

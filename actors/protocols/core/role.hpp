@@ -198,7 +198,8 @@ public:
   }
 
   /// Answers a request, in its handler or later. A struct without fields
-  /// declines it. Does nothing if the request is answered or canceled.
+  /// declines it. Does nothing if the request is canceled or has timed out.
+  /// @throws error if the request has been answered
   template <class M, class Reply = reply_to<M>>
   void reply(const incoming<M>& asked, const Reply& content,
              const send_options& options = {}) {

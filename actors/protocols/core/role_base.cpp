@@ -819,6 +819,11 @@ void role_base::reply(const request_id& request, named_values values,
                       std::string kind, const send_options& options) {
   if (!request)
     throw error("cannot reply: this handler is not answering a request");
+  if (auto peer = channel_.find(request.from);
+      peer != nullptr && peer->has_answered(request.number))
+    throw error(fmt::format("second reply to one request of node {}; reply "
+                            "once, and then remove the request from the state",
+                            request.from));
   if (channel_.is_open(request))
     channel_.reply(request, encode(request.from, std::move(kind),
                                    std::move(values), options));

@@ -173,7 +173,8 @@ private:
   void release() {
     auto limit = static_cast<double>(slowest()) + options_.max_staleness;
     for (const auto& worker : workers_.members())
-      if (worker.is_done || static_cast<double>(worker.steps) <= limit)
+      if (worker.request
+          && (worker.is_done || static_cast<double>(worker.steps) <= limit))
         workers_.reply(worker.id);
   }
 

@@ -241,7 +241,8 @@ class Workers(_Group):
     def reply(self, worker: int, values: Values = None) -> None:
         """Answer a worker's push with the server's current parameters.
 
-        The worker's `then` handler finds `values` as further fields of its event.
+        The worker's `then` handler finds `values` as further fields of its event. Reply once per
+        push: a second reply is an error, unless the worker is lost or done.
         """
         self._role.operate(wire.ReplyToWorker(self._role.node(worker), self._role.values(values)))
 

@@ -129,7 +129,7 @@ void worker_group::serve(event request) {
     phase_ = phase::last_step;
   // A pull, or a push after the end of training, needs no decision of the role.
   if (!is_push || phase_ != phase::training) {
-    reply(from.id);
+    send_parameters(from);
     return;
   }
   // Check the push, and record the buffers and metrics that came with it.
@@ -154,6 +154,7 @@ void worker_group::serve(event request) {
                       fields.count("samples"));
   take_gradient_fields(from, request.values);
   // The role's handler decides when to update and when to reply.
+  ++from.replies_owed;
   auto handler = continuation_of(on_push_);
   handler.request = request.request;
   owner_.resume(std::move(handler), std::move(request));
@@ -206,6 +207,20 @@ void worker_group::skip_missed_steps(worker& returned) {
 
 void worker_group::reply(node_id id, named_values fields) {
   auto& to = member(id);
+  // A restarted server may have retained pushes that this group does not know.
+  if (to.replies_owed > 0)
+    --to.replies_owed;
+  else if (to.is_active() && phase_ == phase::training
+           && !owner_.is_late_joiner())
+    throw error(fmt::format(
+      "second reply to one push of worker {}, or a reply before its push; "
+      "reply once per push, or only to the workers that are waiting",
+      id));
+  send_parameters(to, std::move(fields));
+}
+
+/// Answers the worker's push or pull, if one is open.
+void worker_group::send_parameters(worker& to, named_values fields) {
   if (!to.request)
     return;
   auto is_over = phase_ > phase::training;
@@ -223,7 +238,7 @@ void worker_group::reply(node_id id, named_values fields) {
                                    : static_cast<uint64_t>(owner_.step())});
   to.replied_at = owner_.node().now();
   if (keeps_parameters_)
-    to.parameters = codecs_.pulls ? at::clone(codecs_.pulls->replica_at(id))
+    to.parameters = codecs_.pulls ? at::clone(codecs_.pulls->replica_at(to.id))
                                   : owner_.weights();
   watch(to);
 }
@@ -338,8 +353,8 @@ void worker_group::finish_if_done() {
     phase_ = phase::over;
   if (phase_ <= phase::training)
     return;
-  for (const auto& each : workers_)
-    reply(each.id);
+  for (auto& each : workers_)
+    send_parameters(each);
   // On a lossy network, only replies are sure to arrive. So wait for the next
   // request of each busy worker, and announce the end in the reply.
   if (owner_.node().communication().loses_messages && !owner_.is_finished()
@@ -552,6 +567,7 @@ void worker_group::visit_state(state_visitor& visitor) {
     visit_value(visitor, "skip_to", each.skip_to);
     visit_value(visitor, "skipped", each.skipped);
     visit_nested(visitor, "request", each.request);
+    visit_value(visitor, "replies_owed", each.replies_owed);
     visit_value(visitor, "replied_at", each.replied_at);
     visit_value(visitor, "parameters", each.parameters);
     visit_value(visitor, "buffers", each.buffers);

@@ -63,6 +63,9 @@ public:
     int64_t skipped = 0;
     /// Its request, until that is answered.
     request_id request{};
+    /// Its pushes that the role has received and not replied to. It exceeds 1
+    /// only if the worker has given up a push, as in a restart.
+    int64_t replies_owed = 0;
     /// The time of the last reply.
     role_base::duration replied_at{0};
     /// With `keep_parameters`, the parameters of the last reply, [S].
@@ -106,7 +109,9 @@ public:
   int64_t steps_per_worker() const;
 
   /// Answers a worker's push, in its handler or later, with the current
-  /// parameters and further `fields`. Does nothing if it awaits no reply.
+  /// parameters and further `fields`. Does nothing if the worker has stopped
+  /// waiting because it is lost, done or restarted.
+  /// @throws error if all pushes of an active worker have been answered
   template <message_struct M = no_fields>
   void reply(node_id id, const M& fields = {}) {
     reply(id, to_fields(fields));
@@ -178,6 +183,7 @@ private:
   worker& member(node_id id);
   void take_request(const event& request);
   void serve(event request);
+  void send_parameters(worker& to, named_values fields = {});
   void serve_deferred();
   bool decode(worker& from, message& push);
   void take_gradient_fields(worker& from, named_values& fields);
