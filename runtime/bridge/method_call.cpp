@@ -185,8 +185,11 @@ void method_call::assign(const std::string& label, const at::Tensor& value) {
   if (!is_writable(label))
     refuse_change(label);
   const auto& target = bindings_.at(label);
+  // A number may replace a number of another type.
   if (!target.takes_any_shape)
-    require_like(value, available(target.get(), label), label);
+    if (auto current = available(target.get(), label);
+        value.dim() > 0 || current.dim() > 0)
+      require_like(value, current, label);
   target.set(value);
 }
 

@@ -64,7 +64,9 @@ state_field to_state_field(const protocol_wire::state_field& declared) {
                    : start == "buffers" ? initial::buffers
                    : start == "empty"   ? initial::empty
                                         : initial::zeros,
-          .value = declared.value,
+          .value = std::visit(
+            [](const auto& number) { return at::Scalar{number.value}; },
+            declared.value),
           .per_neighbor = declared.per_neighbor,
           .reset_on_view_change = declared.reset_on_view_change,
           .copied_on_join = declared.copied_on_join,

@@ -81,7 +81,7 @@ struct state_field {
   /// "weights", "buffers", "zeros" or "empty"; an empty string if it starts as
   /// the scalar `value`.
   std::string initial{};
-  double value = 0;
+  std::variant<flag_option, integer_option, real_option> value{};
   bool per_neighbor = false;
   bool reset_on_view_change = false;
   std::optional<bool> copied_on_join{};

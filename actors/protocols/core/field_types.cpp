@@ -19,18 +19,6 @@ namespace caps::typed {
 
 namespace {
 
-// Scalars travel as float64, which holds integers exactly only up to 2^53. A
-// larger integer therefore sends its lowest 11 bits in a second scalar.
-constexpr int64_t low_bits = 0x7ff;
-
-bool needs_low_bits(double integer) {
-  return std::abs(integer) >= 0x1p53;
-}
-
-std::string low_name(std::string_view name) {
-  return std::string{name} + ":low";
-}
-
 template <class List>
 void put_list(named_values& values, std::string_view name, const List& list,
               at::ScalarType type) {
@@ -77,20 +65,16 @@ void take(const named_values& values, std::string_view name, double& value) {
 }
 
 void put(named_values& values, std::string_view name, int64_t value) {
-  if (!needs_low_bits(static_cast<double>(value)))
-    return put(values, name, static_cast<double>(value));
-  put(values, name, static_cast<double>(value & ~low_bits));
-  put(values, low_name(name), value & low_bits);
+  // The struct gives the receiver the type. An integer that a float64 holds
+  // exactly therefore travels as one, which takes fewer bytes.
+  if (auto real = static_cast<double>(value); std::abs(real) < 0x1p53)
+    put(values, name, real);
+  else
+    values.set({std::string{name}, value});
 }
 
 void take(const named_values& values, std::string_view name, int64_t& value) {
-  auto number = values.scalar(name);
-  if (!(number >= -0x1p63 && number < 0x1p63) || number != std::floor(number))
-    throw error(
-      fmt::format("message field '{}' is {}, not an integer", name, number));
-  value = static_cast<int64_t>(number);
-  if (needs_low_bits(number))
-    value |= values.count(low_name(name));
+  value = values.integer(name);
 }
 
 void put(named_values& values, std::string_view name,

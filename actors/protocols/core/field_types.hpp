@@ -54,7 +54,7 @@ concept integer_list = std::same_as<T, std::vector<typename T::value_type>>
 
 /// A type that a field of a message can have:
 ///
-/// - `at::Tensor`, which arrives as float64 if it has no dimensions
+/// - `at::Tensor`; without dimensions, it arrives as bool, int64 or float64
 /// - a bool, integer, enum, float, double or `role::duration`, all exact
 /// - `compressed_payload`, for a role that runs a compressor itself
 /// - a `std::optional` of one of these

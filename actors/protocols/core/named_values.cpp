@@ -1,7 +1,7 @@
 // The content of a message: tensors and scalars by name, and their conversion
-// to and from the `message_body` that travels. A scalar is a float64 tensor
-// without dimensions. Compressed fields and attachments (values of a plugin's
-// own C++ types) are kept in separate lists.
+// to and from the `message_body` that travels. A scalar is a bool, int64 or
+// float64 tensor without dimensions. Compressed fields and attachments (values
+// of a plugin's own C++ types) are kept in separate lists.
 
 #include "actors/protocols/core/named_values.hpp"
 
@@ -18,6 +18,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <stdexcept>
 #include <utility>
@@ -40,16 +41,47 @@ std::string field_names(const List& fields) {
   return names.empty() ? "none" : join(names);
 }
 
-} // namespace
+// Each scalar travels as 64 bits. Unless those are a float64, a prefix of the
+// name gives their type. Names that start with '@' belong to the runtime.
+constexpr std::string_view integer_prefix = "@int ";
+constexpr std::string_view bool_prefix = "@bool ";
 
-named_values::field::field(std::string key, at::Tensor tensor)
-  : name(std::move(key)), value(std::move(tensor)) {
-  if (value.defined() && value.dim() == 0)
-    value = value.to(at::kCPU, at::kDouble);
+message_field<double> to_scalar_field(const named_values::field& scalar) {
+  const auto& [name, value] = scalar;
+  if (value.is_floating_point())
+    return {name, value.item<double>()};
+  auto prefix = value.scalar_type() == at::kBool ? bool_prefix : integer_prefix;
+  return {std::string{prefix} + name,
+          std::bit_cast<double>(value.item<int64_t>())};
 }
 
-named_values::field::field(std::string key, double number)
-  : name(std::move(key)), value(at::scalar_tensor(number, at::kDouble)) {}
+named_values::field from_scalar_field(const message_field<double>& scalar) {
+  const auto& [name, value] = scalar;
+  auto bits = std::bit_cast<int64_t>(value);
+  if (name.starts_with(integer_prefix))
+    return {name.substr(integer_prefix.size()), bits};
+  if (name.starts_with(bool_prefix))
+    return {name.substr(bool_prefix.size()), bits != 0};
+  return {name, value};
+}
+
+} // namespace
+
+at::Tensor widen_scalar(at::Tensor value) {
+  if (!value.defined() || value.dim() > 0)
+    return value;
+  auto type = value.scalar_type();
+  if (type != at::kBool)
+    type = at::isIntegralType(type, /*includeBool=*/false) ? at::kLong
+                                                           : at::kDouble;
+  return value.to(at::kCPU, type);
+}
+
+named_values::field::field(std::string key, at::Tensor tensor)
+  : name(std::move(key)), value(widen_scalar(std::move(tensor))) {}
+
+named_values::field::field(std::string key, const at::Scalar& number)
+  : name(std::move(key)), value(at::scalar_tensor(number, number.type())) {}
 
 named_values::named_values(std::initializer_list<field> fields) {
   for (const auto& entry : fields) {
@@ -76,6 +108,11 @@ const at::Tensor& named_values::operator[](std::string_view name) const {
                           field_names(fields_)));
 }
 
+at::Tensor named_values::real(std::string_view name) const {
+  const auto& tensor = (*this)[name];
+  return tensor.dim() == 0 ? tensor.to(at::kDouble) : tensor;
+}
+
 double named_values::scalar(std::string_view name) const {
   const auto& tensor = (*this)[name];
   if (tensor.dim() != 0)
@@ -87,12 +124,22 @@ double named_values::scalar(std::string_view name) const {
            : tensor.item<double>();
 }
 
-int64_t named_values::count(std::string_view name) const {
+int64_t named_values::integer(std::string_view name) const {
   auto value = scalar(name);
-  if (!(value >= 0 && value <= 0x1p53) || value != std::floor(value))
+  if (const auto& tensor = (*this)[name]; !tensor.is_floating_point())
+    return tensor.item<int64_t>();
+  if (!(std::abs(value) <= 0x1p53) || value != std::floor(value))
+    throw error(
+      fmt::format("message field '{}' is {}, not an integer", name, value));
+  return static_cast<int64_t>(value);
+}
+
+int64_t named_values::count(std::string_view name) const {
+  auto value = integer(name);
+  if (value < 0 || value > int64_t{1} << 53)
     throw error(
       fmt::format("message field '{}' is {}, not a count", name, value));
-  return static_cast<int64_t>(value);
+  return value;
 }
 
 bool named_values::contains(std::string_view name) const noexcept {
@@ -176,7 +223,7 @@ message_body to_body(const named_values& values) {
     require_defined(field);
     try {
       if (field.value.dim() == 0)
-        result.scalars.push_back({field.name, field.value.item<double>()});
+        result.scalars.push_back(to_scalar_field(field));
       else
         result.tensors.push_back({field.name, to_payload(field.value)});
     } catch (const std::invalid_argument& e) {
@@ -195,8 +242,8 @@ named_values to_values(const message_body& body, c10::Device device) {
     auto tensor = to_tensor(payload);
     result.set({name, tensor.device() == device ? tensor : tensor.to(device)});
   }
-  for (const auto& [name, value] : body.scalars)
-    result.set({name, value});
+  for (const auto& scalar : body.scalars)
+    result.set(from_scalar_field(scalar));
   result.compressed_ = body.compressed;
   result.attachments_ = body.attachments;
   return result;

@@ -22,10 +22,9 @@ namespace caps {
 class named_values {
 public:
   struct field {
+    /// A scalar is stored as a tensor without dimensions; see `widen_scalar`.
     field(std::string name, at::Tensor value);
-
-    /// Stores a scalar as a float64 tensor without dimensions.
-    field(std::string name, double value);
+    field(std::string name, const at::Scalar& value);
 
     std::string name;
     at::Tensor value;
@@ -37,8 +36,15 @@ public:
   /// @throws error if there is no such field
   const at::Tensor& operator[](std::string_view name) const;
 
+  /// Like `operator[]`, but returns any scalar as float64, for averaging.
+  at::Tensor real(std::string_view name) const;
+
   /// @throws error if there is no such field, or it has dimensions
   double scalar(std::string_view name) const;
+
+  /// Returns an integer exactly, whereas `scalar` rounds those above 2^53.
+  /// @throws error unless the field is a scalar with an integer value
+  int64_t integer(std::string_view name) const;
 
   /// Returns a scalar that counts something.
   /// @throws error unless it is an integer from 0 to 2^53
@@ -112,6 +118,10 @@ private:
   std::vector<message_field<compressed_payload>> compressed_;
   std::vector<caf::message> attachments_;
 };
+
+/// Returns a tensor without dimensions on the CPU as bool, int64 or float64,
+/// whichever holds its kind of number. Returns other tensors unchanged.
+at::Tensor widen_scalar(at::Tensor value);
 
 /// Returns a description for diagnostics, such as "float32 [61706]".
 std::string describe_tensor(const at::Tensor& tensor);

@@ -41,7 +41,7 @@ flat_buffer initial_value(const state_field& field,
   }
   if (!field.shape.empty())
     return flat_buffer{at::full(field.shape, field.value, options)};
-  return flat_buffer{at::scalar_tensor(field.value, at::kDouble)};
+  return flat_buffer{at::scalar_tensor(field.value, field.value.type())};
 }
 
 void visit_entry(state_visitor& visitor, state_table::entry& item) {
@@ -72,7 +72,7 @@ state_table::state_table(std::span<const state_field> fields, bool per_neighbor)
       throw error(fmt::format(
         "state '{}' is per neighbor, so it cannot be copied on a join",
         declared.name));
-    if (declared.value != 0 && declared.start != initial::scalar)
+    if (declared.value.toBool() && declared.start != initial::scalar)
       throw error(fmt::format(
         "state '{}' has an initial number but is not a scalar", declared.name));
     if (declared.per_neighbor == per_neighbor)
@@ -116,15 +116,15 @@ void state_table::set(std::string_view name, at::Tensor value) {
     return;
   }
   if (value.defined() && value.dim() == 0 && storage.read().dim() == 0) {
-    storage.adopt(value.to(at::kCPU, at::kDouble));
+    storage.adopt(widen_scalar(std::move(value)));
     return;
   }
   require_like(value, storage.read(), fmt::format("state '{}'", name));
   storage.adopt(value.contiguous());
 }
 
-void state_table::set(std::string_view name, double value) {
-  set(name, at::scalar_tensor(value, at::kDouble));
+void state_table::set(std::string_view name, const at::Scalar& value) {
+  set(name, at::scalar_tensor(value, value.type()));
 }
 
 void state_table::initialize(const parameter_vector& parameters) {

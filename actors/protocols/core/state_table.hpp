@@ -39,8 +39,8 @@ enum class initial : uint8_t {
 struct state_field {
   std::string name;
   initial start = initial::zeros;
-  /// Initial value of a scalar.
-  double value = 0;
+  /// Initial value of a scalar: a bool, an integer or a real number.
+  at::Scalar value = 0.0;
   /// Whether each neighbor has its own value. A new or reset edge starts with
   /// the initial one.
   bool per_neighbor = false;
@@ -73,15 +73,16 @@ public:
   /// @throws error if `name` is not declared, as do the functions below
   const at::Tensor& operator[](std::string_view name) const;
 
-  /// The current value of an `initial::scalar` field.
+  /// The current value of an `initial::scalar` field. For an integer above
+  /// 2^53, use `state[name].item<int64_t>()`.
   double scalar(std::string_view name) const;
 
   /// Replaces a value. A contiguous tensor is shared, not copied. A scalar may
-  /// have any dtype, and is stored as float64 on the CPU.
+  /// have any dtype, and is stored as by `widen_scalar`.
   /// @throws error if the shape, dtype or device changes, except for
   /// `initial::empty`
   void set(std::string_view name, at::Tensor value);
-  void set(std::string_view name, double value);
+  void set(std::string_view name, const at::Scalar& value);
 
   /// The copy-on-write storage of a value, for updates in place.
   flat_buffer& buffer(std::string_view name);

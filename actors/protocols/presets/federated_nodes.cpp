@@ -24,7 +24,7 @@ void federated_node::optimizer_step(const at::Tensor& direction) {
 at::Tensor federated_server::mean(std::string_view field) const {
   std::vector<at::Tensor> values;
   for (const auto& upload : uploads_)
-    values.push_back(upload.message[field]);
+    values.push_back(upload.message.real(field));
   return mean(values);
 }
 

@@ -91,7 +91,7 @@ void peer_node::average_into(const at::Tensor& own, std::string_view field,
   std::vector<bool> fresh;
   values.reserve(neighbors_.size());
   for (const auto& peer : neighbors_) {
-    const auto& value = peer.message.empty() ? own : peer.message[field];
+    auto value = peer.message.empty() ? own : peer.message.real(field);
     if (value.sizes() != own.sizes() || value.dtype() != own.dtype())
       throw error(fmt::format("cannot average {} with message field '{}', "
                               "which is {}",

@@ -4,8 +4,8 @@
 `FederatedProtocol`. The node of a general `Protocol` is in role_node.py.
 
 These objects are proxies for data in the runtime, and are valid only until the method returns.
-Vectors of shape [P] hold all parameters of the model. Tensors are on the CPU, and scalars are
-floats.
+Vectors of shape [P] hold all parameters of the model. Tensors are on the CPU. A number in a
+message or in the state keeps its value and its type: bool, int or float.
 """
 
 from __future__ import annotations

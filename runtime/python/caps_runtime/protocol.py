@@ -75,8 +75,9 @@ class State:
     Attributes:
         initial: The initial value. ``"zeros"`` is a zero vector as long as the parameters,
             ``"weights"`` a copy of the parameters, and ``"buffers"`` a copy of the model's buffers.
-            A number gives a scalar, or fills a tensor of `shape`. ``"empty"`` gives a tensor of
-            shape [0], and is the only kind that may later change its shape and dtype.
+            A number fills a tensor of `shape`. Without a shape, the state is a number, which keeps
+            the type of the bool, int or float that you assign. ``"empty"`` gives a tensor of shape
+            [0], and is the only tensor that may later change its shape and dtype.
         per_neighbor: Whether each neighbor has its own value, in ``neighbor.state``. A new or
             reset edge starts with the initial one.
         reset_on_view_change: Whether the value is reset whenever the set of live nodes (the

@@ -69,7 +69,8 @@ class RoleNode(Node):
 
     A node can send messages only to nodes with which it shares an edge. A message is a dict of
     numbers and tensors. A tensor may have any shape, and the dtype float16, bfloat16, float32,
-    float64, uint8, or int8 to int64. An invalid call raises an exception that ends the run.
+    float64, uint8, or int8 to int64. A bool, int or float arrives with the same type and value, and
+    an int must fit into int64. An invalid call raises an exception that ends the run.
 
     In shapes, P is the number of parameters of the model.
 
@@ -405,7 +406,8 @@ class RoleNode(Node):
         """Answer a request. At a federated client, an answer to the server also ends the round.
 
         Call it in the handler that received the request, or in a `then` handler that follows from
-        it.
+        it. A second reply to the same request is an error. A reply to a request that was canceled
+        or has timed out is dropped.
 
         Args:
             values: The fields of the reply.

@@ -37,7 +37,7 @@ class DesLoc(caps.Protocol):
         self.start(node)
 
     def adopt_moment(self, node, event):
-        node.set_optimizer_state(MOMENTS[int(event.kept["index"])], event["mean"])
+        node.set_optimizer_state(MOMENTS[event.kept["index"]], event["mean"])
         self.average_moments(node, event.kept["index"] + 1)
 
     def cost(self, setting):

@@ -6,6 +6,8 @@
 #include "actors/protocols/presets/state_containers.hpp"
 #include "tests/actors/protocols/fake_network.hpp"
 
+#include <ATen/ops/full.h>
+
 #include <chrono>
 #include <limits>
 #include <memory>
@@ -72,6 +74,19 @@ TEST_CASE("fields keep their values in messages and snapshots",
     CHECK(restored == sent);
   }
   CHECK(to_fields(plain{}).fields().size() == 6);
+}
+
+TEST_CASE("named scalars keep their types and values", "[typed_role]") {
+  constexpr auto seed = (int64_t{1} << 62) + 12345;
+  named_values sent{{"seed", seed},
+                    {"tensor", at::full({}, seed, at::kLong)},
+                    {"flag", true},
+                    {"real", 3.0}};
+  auto values = to_values(to_body(sent), at::kCPU);
+  CHECK(values.integer("seed") == seed);
+  CHECK(values.integer("tensor") == seed);
+  CHECK(values["flag"].scalar_type() == at::kBool);
+  CHECK(values["real"].scalar_type() == at::kDouble);
 }
 
 TEST_CASE("values that do not fit a struct are refused", "[typed_role]") {
@@ -192,6 +207,37 @@ test::fake_network askers(asker::script begin) {
   return {3, [begin](test::fake_node& node) {
             return std::make_unique<asker>(node.context, begin);
           }};
+}
+
+/// Answers all requests so far whenever one arrives.
+struct repeater final : role {
+  explicit repeater(node_context& node) : role(node, "repeater") {
+    on<ask>(&repeater::answer_all);
+    declare<&repeater::start>("again");
+    state("held", held);
+  }
+
+  void start() override {
+    if (node().id() == 0)
+      request(1, ask{}, &repeater::start);
+  }
+
+  void answer_all(const incoming<ask>& asked) {
+    held.push_back(asked);
+    for (const auto& each : held)
+      reply(each, share{weights()});
+  }
+
+  std::vector<incoming<ask>> held;
+};
+
+TEST_CASE("a second reply to a request is an error", "[typed_role]") {
+  test::fake_network network{2, [](test::fake_node& node) {
+                               return std::make_unique<repeater>(node.context);
+                             }};
+  network.restores_after_each_event = GENERATE(false, true);
+  CHECK_THROWS_WITH(network.run(),
+                    Contains("in ask: second reply to one request of node 0"));
 }
 
 TEST_CASE("a restored role finds its continuations and kept values",

@@ -53,7 +53,7 @@ caps_pytest_folder(costs
   target_scale time_breakdown time_unit traffic)
 caps_pytest_folder(extensions
   capabilities compressors ddp edge_compression example_protocols flops launch
-  launch_idioms
+  exact_numbers launch_idioms replies
   model_functions peer_algorithm plugin_crashes
   protocol_model protocols)
 caps_pytest_folder(faults
@@ -73,7 +73,7 @@ caps_pytest_folder(reports
   landscape_figures report report_figures study study_file study_rules
   study_slurm time_curves)
 caps_pytest_folder(security
-  approval non_interference policy privacy private_data sensitivity)
+  approval noise non_interference policy privacy private_data sensitivity)
 caps_pytest_folder(training
   data_loading evaluation federated_data gpt gradients loss_scaling metrics
   steps stopping task_optimizers task_semantics tensor_policies)

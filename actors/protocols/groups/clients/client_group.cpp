@@ -280,7 +280,7 @@ at::Tensor client_group::mean(std::span<const message> replies,
   std::vector<at::Tensor> values;
   for (const auto& reply : replies) {
     clients.push_back(reply.from);
-    values.push_back(reply[field]);
+    values.push_back(reply.values.real(field));
   }
   return mean(clients, values, field);
 }

@@ -126,7 +126,7 @@ void server_group::send_push(size_t index, named_values values) {
   if (auto& to = links_[index]; codecs_.pushes_are_deltas) {
     to.pushed = values;
     if (!std::exchange(to.has_stream, true))
-      values.set({"first", 1});
+      values.set({"first", 1.0});
   }
   request(index, "gradient", std::move(values));
 }

@@ -56,7 +56,7 @@ def pack(parts: Mapping[str, Any]) -> torch.Tensor:
         raise ProtocolError(f"it must return a dict of tensors and numbers, not {found}")
     pieces = []
     for name, value in parts.items():
-        tensor = torch.tensor(value) if type(value) is int else as_tensor(name, value)
+        tensor = as_tensor(name, value)
         text = name.encode()
         if len(text) > 255:
             raise ProtocolError(f"the name of the part '{name}' is longer than 255 bytes")

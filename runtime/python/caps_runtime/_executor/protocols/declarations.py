@@ -22,6 +22,7 @@ from ..transport.tensors import DTYPE_NAMES
 from ..user_code.loading import check_version, import_source, source_code
 from ..user_code.sources import SOURCES
 from .handlers import CALLBACKS, describe_handlers, is_name
+from .node_link import as_number
 
 #: The base classes of the runtime's embedded package, by kind. A user's protocol may instead derive
 #: from their twins in the installed package.
@@ -65,6 +66,11 @@ _GROUPS_OF = {
     "needs_whole_tensors": ("servers",),
 }
 _INITIAL_VALUES = ("zeros", "weights", "buffers", "empty")
+_INITIAL_NUMBERS: dict[type, Any] = {
+    bool: wire.FlagOption,
+    int: lambda value: wire.IntegerOption(value, None, None),
+    float: lambda value: wire.RealOption(value, None, None),
+}
 _CHOICES = {
     "group": ("neighbors", "ring", "servers", "clients"),
     "order": ("exchange_within_update", "update_then_exchange"),
@@ -391,7 +397,8 @@ def _state(attribute: str, fields: Any) -> list[wire.StateField]:
     result = []
     for name, declared in fields.items():
         is_named = isinstance(declared.initial, str) and declared.initial in _INITIAL_VALUES
-        if not is_named and not _is_finite(declared.initial):
+        number = 0.0 if is_named else as_number(name, declared.initial)
+        if number is None or not math.isfinite(number):
             raise TaskError(
                 f'state \'{name}\' must start as "zeros", "weights", "buffers", "empty" or a '
                 f"finite number, not {declared.initial!r}"
@@ -400,12 +407,12 @@ def _state(attribute: str, fields: Any) -> list[wire.StateField]:
         if is_named and declared.shape:
             raise TaskError(f"state '{name}' has a shape, so it must start as a number, such as 0")
         if not is_named and declared.dtype and not declared.shape:
-            raise TaskError(f"state '{name}' is a scalar, which is a float; give it a shape")
+            raise TaskError(f"state '{name}' is a number, which has no dtype; give it a shape")
         result.append(
             wire.StateField(
                 name=name,
                 initial=declared.initial if is_named else "",
-                value=0 if is_named else declared.initial,
+                value=_INITIAL_NUMBERS[type(number)](number),
                 per_neighbor=bool(declared.per_neighbor),
                 reset_on_view_change=bool(declared.reset_on_view_change),
                 copied_on_join=declared.copied_on_join,

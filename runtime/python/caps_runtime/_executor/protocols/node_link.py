@@ -15,11 +15,13 @@ import torch
 
 from ..errors import ProtocolError
 from ..transport import protocol_wire as wire
-from ..transport.arena import Arena
+from ..transport.arena import NUMBER_DTYPES, Arena
 from ..transport.channel import Channel
 from ..transport.tensors import is_storable
 
 _ALIGNMENT = 64
+#: The built-in types come first, because testing for an abstract class is slow.
+_NUMBERS = (float, int, np.bool_, numbers.Real)
 
 
 class NodeLink:
@@ -62,7 +64,7 @@ class NodeLink:
         return self._current[label]
 
     def set(self, label: str, value: Any) -> None:
-        self.call(wire.SetValue(label, self.put(label, value)))
+        self.call(wire.SetValue(label, self._put_exact(label, value)))
         # The node has stored a copy, so `finish` reports a later change of the original.
         if torch.is_tensor(value) and value.data_ptr() not in self._read and value.dim() > 0:
             version = 0 if value.is_inference() else value._version
@@ -70,12 +72,22 @@ class NodeLink:
             self._assigned.append((value, version, label))
 
     def put(self, name: str, value: Any) -> wire.Place:
-        """Copies an argument of the next `call` to the arena, unless it is already there.
+        """Copies an operand of the next `call` to the arena, unless it is already there.
 
-        `name` identifies the value in error messages.
+        Any number becomes a float, because the operation computes with it, as a mean does. `name`
+        identifies the value in error messages.
         """
-        if type(value) in (float, int) and isinstance(name, str):
-            return self._arena.write_number(value, self._allocate(8))
+        return self._put_exact(name, float(value) if isinstance(value, _NUMBERS) else value)
+
+    def put_all(self, values: Any, what: str = "a message") -> list[wire.NamedPlace]:
+        """Like `put`, for a dictionary of tensors and numbers. Numbers keep their types."""
+        if not isinstance(values, (dict, Mapping)):
+            raise ProtocolError(f"{what} must be a dict, not {type(values).__name__}")
+        return [wire.NamedPlace(key, self._put_exact(key, value)) for key, value in values.items()]
+
+    def _put_exact(self, name: str, value: Any) -> wire.Place:
+        if isinstance(name, str) and (number := as_number(name, value)) is not None:
+            return self._arena.write_number(number, self._allocate(8))
         tensor = as_tensor(name, value)
         if tensor.is_contiguous() and (offset := self._offsets.get(tensor.data_ptr())) is not None:
             return wire.Place(tensor.dtype, list(tensor.shape), offset)
@@ -83,12 +95,6 @@ class NodeLink:
         place = wire.Place(tensor.dtype, list(tensor.shape), self._allocate(size))
         self._arena.view(place).copy_(tensor)
         return place
-
-    def put_all(self, values: Any, what: str = "a message") -> list[wire.NamedPlace]:
-        """Like `put`, for a dictionary of tensors and numbers."""
-        if not isinstance(values, (dict, Mapping)):
-            raise ProtocolError(f"{what} must be a dict, not {type(values).__name__}")
-        return [wire.NamedPlace(name, self.put(name, value)) for name, value in values.items()]
 
     def call(self, operation: wire.Operation[wire.Result]) -> wire.Result:
         """Has the node perform an operation. Raises `ProtocolError` if it refuses."""
@@ -145,13 +151,29 @@ class NodeLink:
                     )
 
 
+def as_number(name: str, value: Any) -> bool | int | float | None:
+    """Returns a number of Python or NumPy as a bool, int or float, and None for any other value."""
+    if not isinstance(value, _NUMBERS):
+        return None
+    if isinstance(value, (bool, np.bool_)):
+        return bool(value)
+    if isinstance(value, float) or not isinstance(value, numbers.Integral):
+        return float(value)
+    if not -(2**63) <= int(value) < 2**63:
+        raise ProtocolError(
+            f"the integer '{name}' does not fit into int64; keep it from -2**63 to 2**63 - 1, as "
+            "with x % 2**63 for a seed, or use a float"
+        )
+    return int(value)
+
+
 def as_tensor(name: Any, value: Any) -> torch.Tensor:
     if not isinstance(name, str):
         raise ProtocolError(f"the names of message fields must be strings, not {name!r}")
     if is_storable(value):
         return value.detach() if value.requires_grad else value
-    if isinstance(value, numbers.Real):
-        return torch.tensor(float(value), dtype=torch.float64, device="cpu")
+    if (number := as_number(name, value)) is not None:
+        return torch.tensor(number, dtype=NUMBER_DTYPES[type(number)], device="cpu")
     if isinstance(value, np.ndarray):
         return as_tensor(name, torch.from_numpy(value.copy()))
     kind = f"a {value.layout} {value.dtype}" if torch.is_tensor(value) else type(value).__name__

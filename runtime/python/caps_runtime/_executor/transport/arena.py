@@ -11,13 +11,15 @@ import functools
 import math
 import mmap
 import os
-import struct
+from struct import Struct
 
 import torch
 
 from .protocol_wire import Place
 
-_NUMBER = struct.Struct("d")
+#: The dtype in which each type of number travels, and the layout of that dtype.
+NUMBER_DTYPES = {bool: torch.bool, int: torch.int64, float: torch.float64}
+_LAYOUTS = {torch.bool: Struct("?"), torch.int64: Struct("q"), torch.float64: Struct("d")}
 
 
 class Arena:
@@ -39,13 +41,17 @@ class Arena:
 
     def read_number(self, place: Place) -> float:
         """Returns a tensor without dimensions as a number, if possible without PyTorch's cost."""
-        if place.dtype != torch.float64:
+        if (layout := _LAYOUTS.get(place.dtype)) is None:
             return self.view(place).item()
-        return float(_NUMBER.unpack_from(self._map(place.offset + _NUMBER.size), place.offset)[0])
+        number: float = layout.unpack_from(self._map(place.offset + layout.size), place.offset)[0]
+        return number
 
     def write_number(self, value: float, offset: int) -> Place:
-        _NUMBER.pack_into(self._map(offset + _NUMBER.size), offset, value)
-        return Place(torch.float64, [], offset)
+        """Writes a bool, int or float, which `read_number` returns with the same type."""
+        dtype = NUMBER_DTYPES[type(value)]
+        layout = _LAYOUTS[dtype]
+        layout.pack_into(self._map(offset + layout.size), offset, value)
+        return Place(dtype, [], offset)
 
     def _map(self, size: int) -> mmap.mmap:
         """Returns at least `size` bytes."""

@@ -81,7 +81,7 @@ class Load:
 class StateField:
     name: str
     initial: str
-    value: float
+    value: Union[FlagOption, IntegerOption, RealOption]
     per_neighbor: bool
     reset_on_view_change: bool
     copied_on_join: Optional[bool]
