@@ -156,6 +156,7 @@ caps_sources(actors GROUP node
   node/batch_metrics.cpp
   node/evaluation_gate.cpp
   node/event_tracer.cpp
+  node/flow_control.cpp
   node/gradient_runner.cpp
   node/gradient_job.cpp
   node/local_trainer.cpp
@@ -178,6 +179,7 @@ caps_sources(actors GROUP node
   node/node_snapshotter.cpp
   node/node_status.cpp
   node/node_stepper.cpp
+  node/node_backpressure.cpp
   node/outbox.cpp
   node/release_policy.cpp
   node/payload_tensor.cpp

@@ -50,6 +50,7 @@ struct node_finished;
 struct node_failed;
 struct progress;
 struct snapshot_marker;
+struct flow_mark;
 struct start_training;
 struct stop_training;
 struct deadline_tick;

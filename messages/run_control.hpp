@@ -81,8 +81,6 @@ struct sent_on_edge {
   uint64_t messages = 0;
   /// How many of these are still waiting to be sent.
   uint64_t waiting = 0;
-  /// Messages superseded by newer ones before being sent.
-  uint64_t replaced = 0;
   /// Retransmitted segments, over all edges between the two processes.
   uint64_t retransmissions = 0;
 };
@@ -121,7 +119,7 @@ struct snapshot_chunk {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, sent_on_edge& message) {
   return f(caf::meta::type_name("sent_on_edge"), message.from, message.to,
-           message.bytes, message.messages, message.waiting, message.replaced,
+           message.bytes, message.messages, message.waiting,
            message.retransmissions);
 }
 

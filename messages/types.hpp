@@ -215,6 +215,29 @@ struct progress {
   message_stamp stamp;
 };
 
+/// Follows a segment of messages on an edge, and comes back to acknowledge it.
+/// See `flow_control`. Marks do not count as messages of the node.
+struct flow_mark {
+  enum class purpose : uint8_t {
+    mark,
+    acknowledgment,
+    /// From a node to itself: send a mark to the node in `path`.
+    due,
+    /// From a node to itself, while it waits for a full edge.
+    reminder,
+  };
+
+  /// Only its source is set.
+  message_stamp stamp{};
+  purpose use = purpose::mark;
+  /// The node whose segment it is, and then those that have forwarded the mark.
+  std::vector<node_id> path{};
+  /// Counts the segments of the edge, from 1.
+  int64_t number = 0;
+  /// The messages in the sender's last segment.
+  int64_t messages = 0;
+};
+
 /// A snapshot marker: the node's later reports are not part of this run
 /// snapshot. Markers do not count as messages of the node.
 struct snapshot_marker {
@@ -355,6 +378,12 @@ typename Inspector::result_type inspect(Inspector& f, node_failed& message) {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, progress& message) {
   return f(caf::meta::type_name("progress"), message.stamp);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, flow_mark& message) {
+  return f(caf::meta::type_name("flow_mark"), message.stamp, message.use,
+           message.path, message.number, message.messages);
 }
 
 template <class Inspector>

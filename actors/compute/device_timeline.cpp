@@ -7,6 +7,7 @@
 
 #include "actors/compute/device_timeline.hpp"
 
+#include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <algorithm>
@@ -44,13 +45,17 @@ device_timeline::duration device_timeline::begin_gradient(duration now) {
 device_timeline::duration device_timeline::end_gradient(duration now) {
   if (preempted_.count() > 0)
     busy_until_ = std::max(busy_until_, now + preempted_);
-  return std::max(now, gradient_start_) - gradient_start_;
+  auto end = std::exchange(stalled_at_, std::nullopt).value_or(now);
+  return std::max(end, gradient_start_) - gradient_start_;
 }
 
 void device_timeline::visit_state(state_visitor& visitor) {
   visit_value(visitor, "busy_until", busy_until_);
   visit_value(visitor, "gradient_start", gradient_start_);
   visit_value(visitor, "preempted", preempted_);
+  if (stalled_at_ || is_state_reader(visitor))
+    visit_added(visitor, "stall",
+                [&] { visit_value(visitor, "since", stalled_at_); });
 }
 
 } // namespace caps

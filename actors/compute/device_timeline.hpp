@@ -4,6 +4,7 @@
 #include "models/tensor/memory_traffic.hpp"
 
 #include <chrono>
+#include <optional>
 
 namespace caps {
 
@@ -41,6 +42,12 @@ public:
   /// at its start.
   duration end_gradient(duration now);
 
+  /// Notes that the gradient is finished, but that its node has to wait for a
+  /// full edge. The time from the first such call on is not compute time.
+  void stall(duration now) { stalled_at_ = stalled_at_.value_or(now); }
+
+  bool is_stalled() const noexcept { return stalled_at_.has_value(); }
+
   /// Discounts the time for which a finished gradient has waited for its node.
   void exclude_wait(duration time) noexcept { gradient_start_ += time; }
 
@@ -53,6 +60,7 @@ private:
   double compressed_bytes_ = 0;
   duration busy_until_{0};
   duration gradient_start_{0};
+  std::optional<duration> stalled_at_;
   /// The work scheduled since the last `begin_gradient`.
   duration preempted_{0};
 };

@@ -39,6 +39,8 @@ delay_injector(injector_pointer self, const link_traffic& traffic) {
   return {
     [self](const envelope& message) {
       auto now = self->clock().now().time_since_epoch();
+      if (message.is_mark)
+        return deliver(self, message, self->state.traffic->queueing_delay(now));
       auto outcome
         = self->state.traffic->send(now, message.bytes, message.may_be_lost);
       for (size_t i = 0; i < outcome.copies; ++i)

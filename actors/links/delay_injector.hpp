@@ -22,6 +22,8 @@ struct envelope {
   size_t bytes = 0;
   /// Whether the link's `message_loss` applies.
   bool may_be_lost = true;
+  /// See `transfer_request::is_mark`.
+  bool is_mark = false;
 };
 
 /// Applies a non-ideal link's delays and faults, in the sender's process.

@@ -29,6 +29,10 @@ send_outcome link_traffic::send(duration now, size_t bytes, bool may_be_lost) {
 /// with the network's transmission.
 void link_traffic::apply_to(transfer& message, duration now, size_t bytes,
                             bool may_be_lost) {
+  if (message.request.is_mark) {
+    message.request.edge_time = queueing_delay(now);
+    return;
+  }
   message.request.edge_time = leave(now, bytes);
   message.outcome = draw_outcome(may_be_lost);
 }

@@ -4,6 +4,7 @@
 #include "actors/network/transfer.hpp"
 #include "messages/base/random_stream.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
@@ -32,6 +33,11 @@ public:
   /// @param bytes the full size, even if the network carries less
   void apply_to(transfer& message, duration now, size_t bytes,
                 bool may_be_lost = true);
+
+  /// Returns the time until the messages so far have been transmitted.
+  duration queueing_delay(duration now) const {
+    return std::max(free_at_, now) - now;
+  }
 
   /// Replaces the link model for subsequent messages.
   void change(link_model link) { link_ = std::move(link); }

@@ -19,6 +19,8 @@ network_injector::network_injector(
 network_injector::behavior_type network_injector::make_behavior() {
   return {
     [this](const transfer& transfer) {
+      if (transfer.request.is_mark)
+        return hold_mark(transfer);
       auto ticket = model_.send(now(), transfer.request);
       for (size_t i = 0; i < transfer.outcome.copies; ++i)
         held_.emplace_hint(held_.end(), ticket,
@@ -32,6 +34,19 @@ network_injector::behavior_type network_injector::make_behavior() {
       release_arrivals();
     },
   };
+}
+
+void network_injector::hold_mark(const transfer& mark) {
+  const auto& request = mark.request;
+  auto ticket = model_.last_queued(request.from, request.to);
+  if (!ticket)
+    return send_at(now() + request.edge_time, mark.destination, mark.content);
+  // The mark arrives with the last message, but without the route's latency.
+  const auto& network = model_.topology();
+  auto route
+    = network.route(network.host_of(request.from), network.host_of(request.to));
+  held_.emplace(*ticket, held_message{mark.destination, mark.content,
+                                      -route.total.latency});
 }
 
 void network_injector::release_arrivals() {

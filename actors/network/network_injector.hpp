@@ -71,6 +71,7 @@ public:
 
 private:
   duration now() const { return clock().now().time_since_epoch(); }
+  void hold_mark(const transfer& mark);
   void release_arrivals();
   void send_at(duration time, const caf::actor& to, caf::message content);
 

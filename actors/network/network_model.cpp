@@ -79,6 +79,16 @@ uint64_t network_model::send(duration now, const transfer_request& request) {
   return next_ticket_++;
 }
 
+std::optional<uint64_t> network_model::last_queued(node_id from,
+                                                   node_id to) const {
+  auto found = connection_index_.find(
+    {topology_->host_of(from), topology_->host_of(to)});
+  if (found == connection_index_.end()
+      || connections_[found->second].queue.empty())
+    return std::nullopt;
+  return connections_[found->second].queue.back().ticket;
+}
+
 network_model::duration
 network_model::prepare(const transfer_request& request) {
   const auto& costs = topology_->description().costs;

@@ -46,6 +46,10 @@ public:
   /// @pre the nodes exist in the topology
   uint64_t send(duration now, const transfer_request& request);
 
+  /// Returns the ticket of the last message that has yet to leave on the
+  /// connection from one node's host to another's, if there is one.
+  std::optional<uint64_t> last_queued(node_id from, node_id to) const;
+
   /// Transmits until `now`.
   void advance(duration now);
 

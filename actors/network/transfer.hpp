@@ -28,6 +28,9 @@ struct transfer_request {
   /// tensors. Its first such message of a round is delayed by
   /// `host_costs::per_synchronization`.
   int64_t round = no_round;
+  /// Whether it is a `flow_mark`, which is delivered as soon as the earlier
+  /// messages have left, and does not affect the network.
+  bool is_mark = false;
 };
 
 /// Delays after which copies of a message are delivered: none if it is lost,

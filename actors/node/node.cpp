@@ -14,6 +14,7 @@
 #include "actors/observation/start_sequence.hpp"
 #include "messages/base/options.hpp"
 #include "messages/error_code.hpp"
+#include "models/io/state_archive.hpp"
 
 #include <caf/actor_clock.hpp>
 
@@ -70,7 +71,7 @@ node::node(caf::actor_config& config,
     stepper_(*this, parts_, [this] { membership_.enter_views(); }),
     protocol_context_(topology_, stepper_, parts_.messenger, parts_.reporter),
     membership_(parts_, stepper_, protocol_context_),
-    snapshotter_(parts_, stepper_, membership_) {}
+    snapshotter_(parts_, stepper_, membership_), backpressure_(parts_) {}
 
 node::~node() {
   call_scope scope{parts_.site("the protocol's destructor")};
@@ -87,18 +88,43 @@ void node::on_exit() {
 // -- the mailbox --------------------------------------------------------------
 
 template <class Message>
+void node::process(const Message& message) {
+  // The timers of the send queue pass, or probes would get no answers.
+  auto starts_work
+    = std::is_same_v<Message, computed>
+      || (is_protocol_timer(message) && !parts_.messenger.has_due_message());
+  if (!starts_work || !backpressure_.hold(message))
+    handle(message);
+  if (!backpressure_.is_idle() && !parts_.status.is_paused())
+    apply_backpressure();
+}
+
+void node::apply_backpressure() {
+  if (auto wait = backpressure_.update(stepper_.is_computing()))
+    handle(*wait);
+  for (const auto& message : backpressure_.release())
+    if (message.match_elements<computed>())
+      process(computed{});
+    else if (message.match_elements<observed_message>())
+      process(message.get_as<observed_message>(0));
+    else
+      process(deadline_tick{});
+}
+
+template <class Message>
 auto node::at_once() {
-  return [this](const Message& message) { handle(message); };
+  return [this](const Message& message) { process(message); };
 }
 
 template <class Message>
 auto node::unless_paused() {
   return [this](const Message& message) {
     if (parts_.status.is_paused())
-      held_.push_back({[this, message] { handle(message); },
-                       std::is_same_v<Message, computed>});
+      held_.push_back({[this, message] { process(message); },
+                       std::is_same_v<Message, computed>
+                         || std::is_same_v<Message, flow_mark>});
     else
-      handle(message);
+      process(message);
   };
 }
 
@@ -169,6 +195,8 @@ node::behavior_type node::make_behavior() {
     once_started<observed_message>(),
     once_started<sent_in_view>(),
     once_started<deadline_tick>(),
+    once_started<flow_mark>(),
+    at_once<edge_full>(),
     once_started<worker_lost>(),
     unless_paused<peer_table>(),
     unless_paused<start_training>(),
@@ -480,6 +508,27 @@ std::vector<waiting> node::waits() const {
   return parts_.protocol->waits();
 }
 
+// -- backpressure -------------------------------------------------------------
+
+void node::handle(const flow_mark& mark) {
+  if (auto wait = backpressure_.handle(mark))
+    handle(*wait);
+}
+
+void node::handle(edge_full wait) {
+  if (!parts_.status.is_training())
+    return;
+  auto origin = origin_of(event_kind::edge_full, wait.to);
+  origin.stamp.version = wait.is_reminder ? 1 : 0;
+  run_event(origin, no_message, [&] {
+    if (!wait.is_reminder && stepper_.is_computing())
+      parts_.device.stall(parts_.messenger.now());
+    // Other roles are probed if they are silent.
+    if (wait.is_reminder && parts_.config.role == node_role::peer)
+      parts_.status.guarded([&] { parts_.protocol->send_keepalives(); });
+  });
+}
+
 // -- evaluations --------------------------------------------------------------
 
 void node::handle(evaluation_due request) {
@@ -494,6 +543,13 @@ void node::handle(evaluator_status status) {
 }
 
 // -- snapshots ----------------------------------------------------------------
+
+void node::visit_links(state_visitor& visitor) {
+  parts_.messenger.links().visit_links(visitor);
+  // Snapshots of real-clock runs lack this too, so their edges start empty.
+  visit_added(visitor, "backpressure",
+              [&] { backpressure_.visit_state(visitor); });
+}
 
 void node::handle(const node_visit& visitor) {
   visitor.visit(*this);
@@ -603,7 +659,8 @@ void node::handle(const inject_crash& fault) {
     });
   else if (parts_.status.is_offline()) // a replay must also discard the state
     run_event({.kind = event_kind::down}, no_message, [] {});
-  // A crash drops messages, but computation completions must still be handled.
+  // A crash drops messages, but computation completions and flow marks must
+  // still be handled.
   for (const auto& message : held)
     if (message.survives_crash)
       message.handle();

@@ -2,6 +2,7 @@
 
 #include "actors/node/configured_topology.hpp"
 #include "actors/node/node_actor.hpp"
+#include "actors/node/node_backpressure.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/node/node_context.hpp"
 #include "actors/node/node_membership.hpp"
@@ -31,8 +32,9 @@ namespace caps {
 ///
 /// This class only starts and ends the node and routes its messages, which
 /// `node_actor` lists. `node_membership` handles membership views (numbered
-/// lists of live nodes) and joining, `node_snapshotter` saves the node, and
-/// `node_parts` holds the shared state.
+/// lists of live nodes) and joining, `node_backpressure` makes the node wait
+/// for full edges, `node_snapshotter` saves the node, and `node_parts` holds
+/// the shared state.
 class node final : public node_actor::base {
 public:
   using duration = node_context::duration;
@@ -109,9 +111,15 @@ public:
 
   /// Saves or restores the outgoing links. Restoring requires that the node has
   /// its `peer_table`.
-  void visit_links(state_visitor& visitor) {
-    parts_.messenger.links().visit_links(visitor);
+  void visit_links(state_visitor& visitor);
+
+  /// See `node_backpressure::held`.
+  const std::vector<caf::message>& held_by_backpressure() const noexcept {
+    return backpressure_.held();
   }
+
+  /// Counts all edges as empty, because a replay dictates the next events.
+  void clear_edges() { parts_.messenger.flow().clear(); }
 
   /// Whether the node has applied the latest mid-run configuration change.
   bool is_config_current() const noexcept;
@@ -140,7 +148,7 @@ private:
   };
 
   // -- when messages are handled ----------------------------------------------
-  // Each function returns a CAF handler that calls `handle`.
+  // Each function returns a CAF handler that calls `process`.
 
   template <class Message>
   auto at_once();
@@ -159,6 +167,11 @@ private:
   template <class Message, class Handler>
   auto if_elastic(Handler handler);
 
+  /// Calls `handle`, and then begins or ends a wait for a full edge.
+  template <class Message>
+  void process(const Message& message);
+  void apply_backpressure();
+
   // -- messages ---------------------------------------------------------------
 
   void handle(const peer_table& peers);
@@ -171,6 +184,8 @@ private:
   void handle(const observed_message& message);
   void handle(const sent_in_view& message);
   void handle(deadline_tick);
+  void handle(const flow_mark& mark);
+  void handle(edge_full wait);
   void handle(const worker_lost& loss);
   void handle(const node_finished& neighbor);
   void handle(const snapshot_marker& marker);
@@ -227,6 +242,7 @@ private:
   node_context protocol_context_;
   node_membership membership_;
   node_snapshotter snapshotter_;
+  node_backpressure backpressure_;
   /// The last configuration change applied.
   std::shared_ptr<const std::vector<node_config>> applied_config_;
   std::vector<held_message> held_;

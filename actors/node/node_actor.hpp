@@ -22,6 +22,13 @@ struct crash_due {
   std::chrono::nanoseconds at{0};
 };
 
+/// Records that a node waits for its edge to `to`. See `node_backpressure`.
+struct edge_full {
+  node_id to = no_node;
+  /// Whether the wait began earlier.
+  bool is_reminder = false;
+};
+
 /// Runs a callback on a node in the node's own thread, between two events.
 struct node_visit {
   std::function<void(node&)> visit;
@@ -40,6 +47,10 @@ using node_actor = caf::typed_actor<
   caf::reacts_to<sent_in_view>,
   // A deadline of the protocol may have passed.
   caf::reacts_to<deadline_tick>,
+  // Marks or acknowledges a segment of an edge's messages.
+  caf::reacts_to<flow_mark>,
+  // Repeats the event in a replay.
+  caf::reacts_to<edge_full>,
   // Another node is permanently lost.
   caf::reacts_to<worker_lost>,
   // Provides the handles of the actors that the node sends to.
@@ -84,4 +95,5 @@ using node_actor = caf::typed_actor<
 } // namespace caps
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(caps::crash_due)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(caps::edge_full)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(caps::node_visit)

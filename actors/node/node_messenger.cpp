@@ -32,7 +32,8 @@ node_messenger::node_messenger(caf::scheduled_actor& self,
                                device_timeline& device)
   : self_(self), environment_(environment), config_(config),
     training_(training), events_(events), status_(status), device_(device),
-    outbox_(self, config.id, environment.seed) {
+    outbox_(self, config.id, environment.seed),
+    flow_(environment, config.id, outbox_) {
   // A launched program's messages stay in the process, and have no size limit.
   if (environment.protocol->program())
     return;
@@ -41,18 +42,16 @@ node_messenger::node_messenger(caf::scheduled_actor& self,
 }
 
 void node_messenger::open(const peer_table& peers) {
-  resolve_peer_ = peers.resolve_peer;
-  outbox_.open(peers.neighbors, config_.links);
+  outbox_.open(peers.neighbors, peers.resolve_peer, config_.links);
   outbox_.connect({config_.id, peers.network, environment_.network});
 }
 
 void node_messenger::close() {
   outbox_.close();
-  resolve_peer_ = nullptr;
 }
 
 void node_messenger::add_links(const std::vector<node_id>& receivers) {
-  outbox_.extend(receivers, resolve_peer_, config_.links, config_.new_link);
+  outbox_.extend(receivers, config_.links, config_.new_link);
 }
 
 /// Skips to the sequence numbers of a membership view (a numbered list of live
@@ -135,6 +134,12 @@ void node_messenger::transmit(node_id to, Message content) {
   // to the membership views that request them.
   outbox_.deliver(*link, std::move(message), bytes, repeated, !is_transfer,
                   round);
+  // The mark takes a detour through the clock, so that it cannot change the
+  // order of simultaneous events. A launched program does its own waiting.
+  if (vector_bytes_ && flow_.count(to, bytes))
+    send_after({}, caf::make_message(flow_mark{.stamp = {.source = config_.id},
+                                               .use = flow_mark::purpose::due,
+                                               .path = {to}}));
 }
 
 void node_messenger::send(node_id to, protocol_message content) {
@@ -183,6 +188,12 @@ bool node_messenger::send_due() {
     return false;
   send_until(queue_.front().due);
   return true;
+}
+
+bool node_messenger::has_due_message() const {
+  return !queue_.empty()
+         && queue_.front().due
+              <= self_.clock().now().time_since_epoch() - started_;
 }
 
 void node_messenger::send_queued() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/node/event_tracer.hpp"
+#include "actors/node/flow_control.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/node/node_messaging.hpp"
 #include "actors/node/node_status.hpp"
@@ -13,7 +14,6 @@
 #include "actors/compute/device_timeline.hpp"
 #include "messages/protocol_message.hpp"
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <vector>
 
@@ -46,6 +46,8 @@ public:
   outbox& links() noexcept { return outbox_; }
   const outbox& links() const noexcept { return outbox_; }
 
+  flow_control& flow() noexcept { return flow_; }
+
   /// Makes `now` return `elapsed` for the current event. The node calls it when
   /// it starts, so that a late joiner also counts from the start of the run.
   void set_time(duration elapsed) { started_ = events_.time() - elapsed; }
@@ -66,6 +68,9 @@ public:
   /// @returns false if none was due, which means that the tick is the
   ///   protocol's
   bool send_due();
+
+  /// Whether a queued message is due by the clock, outside of an event.
+  bool has_due_message() const;
 
   /// Sends all queued messages now, because the node handles no further timers.
   void send_queued();
@@ -128,6 +133,7 @@ private:
   node_status& status_;
   device_timeline& device_;
   outbox outbox_;
+  flow_control flow_;
   /// The model size from which the limits in message_limits.hpp follow. Unset
   /// for a launched program, whose messages never leave the process and have no
   /// limit.
@@ -135,7 +141,6 @@ private:
   /// The queued messages, sorted by `due`. Messages that are due at the same
   /// time share a timer.
   std::vector<queued_message> queue_;
-  std::function<caf::actor(node_id)> resolve_peer_;
   uint64_t sequence_ = 0;
   /// Clock time at which the node started.
   duration started_{0};

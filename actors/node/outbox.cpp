@@ -30,7 +30,9 @@ std::optional<link_traffic>& traffic_of(const delay_injector_actor& injector) {
 } // namespace
 
 void outbox::open(const std::vector<node_handle>& neighbors,
+                  std::function<caf::actor(node_id)> resolve_peer,
                   const std::map<node_id, link_model>& models) {
+  resolve_peer_ = std::move(resolve_peer);
   links_.clear();
   for (const auto& other : neighbors)
     links_.push_back({other.id, other.handle});
@@ -38,13 +40,12 @@ void outbox::open(const std::vector<node_handle>& neighbors,
 }
 
 void outbox::extend(const std::vector<node_id>& neighbors,
-                    const std::function<caf::actor(node_id)>& resolve_peer,
                     const std::map<node_id, link_model>& models,
                     const link_model& default_model) {
   for (auto id : neighbors) {
     if (id == id_ || find(id) != nullptr)
       continue;
-    links_.push_back({.to = id, .handle = resolve_peer(id), .added = true});
+    links_.push_back({.to = id, .handle = resolve_peer_(id), .added = true});
     auto own = models.find(id);
     const auto& model = own != models.end() ? own->second : default_model;
     if (!model.ideal())
@@ -73,23 +74,42 @@ size_t outbox::repeated_bytes(
 
 void outbox::deliver(const link& target, caf::message&& content, size_t bytes,
                      size_t repeated, bool may_be_lost, int64_t round) {
-  if (!partitioned_.empty() && partitioned_.contains(target.to))
-    return;
+  if (partitioned_.empty() || !partitioned_.contains(target.to))
+    route(target, std::move(content),
+          {id_, target.to, bytes - repeated, {}, round}, bytes, may_be_lost);
+}
+
+void outbox::send_behind_data(node_id to, caf::message mark) {
+  if (auto target = find(to))
+    route(*target, std::move(mark), {.from = id_, .to = to, .is_mark = true},
+          /*bytes=*/0, /*may_be_lost=*/false);
+}
+
+void outbox::send_directly(node_id to, caf::message content) {
+  auto& handle = senders_[to];
+  if (!handle)
+    handle = resolve_peer_(to);
+  handle->enqueue(nullptr, caf::make_message_id(), std::move(content),
+                  owner_.context());
+}
+
+void outbox::route(const link& target, caf::message&& content,
+                   const transfer_request& request, size_t bytes,
+                   bool may_be_lost) {
   // A message passes the link's delay injector, if there is one, and then the
   // simulated network, if that carries messages to the receiver.
   if (network_.carries(target.to)) {
-    transfer transfer{{id_, target.to, bytes - repeated, {}, round},
-                      target.handle,
-                      std::move(content)};
+    transfer transfer{request, target.handle, std::move(content)};
     if (target.injector)
       caf::anon_send(target.injector, std::move(transfer), bytes, may_be_lost,
                      network_.injector());
     else
       caf::anon_send(network_.injector(), std::move(transfer));
   } else if (target.injector) {
-    target.injector->eq_impl(
-      caf::make_message_id(), owner_.ctrl(), owner_.context(),
-      envelope{target.handle, std::move(content), bytes, may_be_lost});
+    target.injector->eq_impl(caf::make_message_id(), owner_.ctrl(),
+                             owner_.context(),
+                             envelope{target.handle, std::move(content), bytes,
+                                      may_be_lost, request.is_mark});
   } else { // the stamp identifies the sender
     target.handle->enqueue(nullptr, caf::make_message_id(), std::move(content),
                            owner_.context());

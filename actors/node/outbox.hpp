@@ -44,17 +44,17 @@ public:
 
   /// Replaces all links with links to `neighbors`. Links not in `models` are
   /// ideal.
+  /// @param resolve_peer resolves any node id to its handle
   void open(const std::vector<node_handle>& neighbors,
+            std::function<caf::actor(node_id)> resolve_peer,
             const std::map<node_id, link_model>& models);
 
   /// Sends all further messages to other hosts through the simulated network.
   void connect(network_port network) { network_ = std::move(network); }
 
   /// Adds the missing links to `neighbors`.
-  /// @param resolve_peer resolves a node id to its handle
   /// @param default_model the model for links not in `models`
   void extend(const std::vector<node_id>& neighbors,
-              const std::function<caf::actor(node_id)>& resolve_peer,
               const std::map<node_id, link_model>& models,
               const link_model& default_model);
 
@@ -66,6 +66,8 @@ public:
   /// Releases all handles to break reference cycles between neighbors.
   void close() {
     links_.clear();
+    resolve_peer_ = nullptr;
+    senders_.clear();
     network_ = {};
   }
 
@@ -97,6 +99,13 @@ public:
   ///   pays a host cost; `no_round` for none
   void deliver(const link& target, caf::message&& content, size_t bytes,
                size_t repeated, bool may_be_lost, int64_t round);
+
+  /// Sends a `flow_mark`, which arrives once the earlier messages to `to` have
+  /// left. Neither latency nor faults apply to it.
+  void send_behind_data(node_id to, caf::message mark);
+
+  /// Sends an uncounted message to any node, past the simulated links.
+  void send_directly(node_id to, caf::message content);
 
   /// Sends an uncounted control message over all links without a delay
   /// injector, ordered after earlier messages. It announces a snapshot or the
@@ -131,6 +140,9 @@ public:
   void visit_links(state_visitor& visitor);
 
 private:
+  /// Passes a message to the first stage of its way.
+  void route(const link& target, caf::message&& content,
+             const transfer_request& request, size_t bytes, bool may_be_lost);
   /// Creates the traffic model of a new link.
   link_traffic traffic_to(node_id to, const link_model& model) const;
   delay_injector_actor make_injector(node_id to, const link_model& model);
@@ -139,6 +151,9 @@ private:
   node_id id_;
   uint64_t seed_;
   std::vector<link> links_;
+  std::function<caf::actor(node_id)> resolve_peer_;
+  /// The handles that `send_directly` has resolved.
+  std::map<node_id, caf::actor> senders_;
   network_port network_;
   /// Number of active partitions per peer.
   std::map<node_id, int64_t> partitioned_;

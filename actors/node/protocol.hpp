@@ -77,6 +77,17 @@ public:
   /// role stops waiting for it at once, as it would after unanswered probes.
   virtual void process_loss(node_id peer, const std::string& reason) = 0;
 
+  // -- backpressure -----------------------------------------------------------
+
+  /// Returns the number of queued messages from `from` that the protocol has
+  /// yet to collect. The sender may have to wait for that, so the result is 0
+  /// unless the protocol is sure to continue without the sender.
+  virtual int64_t unread_posts(node_id from) const = 0;
+
+  /// Tells the neighbors that this peer is alive, while it waits for a full
+  /// edge and so sends them nothing else.
+  virtual void send_keepalives() = 0;
+
   // -- membership -------------------------------------------------------------
 
   /// Called when a neighbor or server is lost. The protocol must stop waiting

@@ -234,6 +234,9 @@ inline constexpr std::string_view stop = "stop";
 inline constexpr std::string_view crash = "crash";
 /// A report for `evaluation.interval`; `stamp.sequence` is its position.
 inline constexpr std::string_view evaluation = "evaluation_due";
+/// The node waits for its edge to the node `stamp.sequence`, until its next
+/// `gradient_ready` or `timer`. `stamp.version` is 1 if the wait began earlier.
+inline constexpr std::string_view edge_full = "edge_full";
 /// The node crashes but may restart, whereas `crash` is permanent.
 inline constexpr std::string_view down = "down";
 inline constexpr std::string_view proposal = "proposal";

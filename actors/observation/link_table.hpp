@@ -30,7 +30,6 @@ public:
       sent = counters;
       sent->bytes += entry.before.bytes;
       sent->messages += entry.before.messages;
-      sent->replaced += entry.before.replaced;
     }
     for (const auto& counters : report.received)
       all_[{counters.from, counters.to}].received = counters;

@@ -74,9 +74,6 @@ struct edge_row {
   uint64_t missed = 0;
 };
 
-/// Maps a pair of sender and receiver to the latest row of that edge.
-using latest_edge_rows = std::map<std::pair<node_id, node_id>, edge_row>;
-
 /// All nodes after one round: a line of rounds.csv.
 struct round_row {
   int64_t step = 0;

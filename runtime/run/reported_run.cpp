@@ -471,16 +471,6 @@ void log_plan_warnings(const run_plan& plan, const report_options& options,
   }
 }
 
-/// Whether a fork's change may alter how much the links carry.
-bool may_change_capacity(const scenario_change& change) {
-  for (const auto& setting : change.settings)
-    for (const auto& table : tables_of_setting(setting))
-      if (table == "link" || table == "edge" || table == "network"
-          || table == "host" || table == "site")
-        return true;
-  return false;
-}
-
 /// Warns of entries of `field_sizes` that had no effect. If one
 /// is misspelled, the runtime may have inferred another size for its field.
 std::vector<std::string>
@@ -495,16 +485,10 @@ unused_field_size_warnings(const message_projection& projection) {
 }
 
 /// Enables the warnings that depend on how the run goes.
-void watch_run(const run_plan& plan, const report_options& options,
-               status_tracker& status) {
+void watch_run(const run_plan& plan, status_tracker& status) {
   watch_faults(plan, status);
   watch_stragglers(plan, status);
   watch_time_budget(plan, status);
-  // The check for a backlog assumes that each link has one capacity for the
-  // whole run, so skip it if a fork may change that.
-  if (std::ranges::none_of(options.changes, may_change_capacity))
-    status.watch_link_backlog(
-      std::bind_front(measured_link_backlog, std::cref(plan)));
 }
 
 /// Adds the writers of the CSV files. Returns the observer that measures the
@@ -643,7 +627,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
             .empty())
     all.warn(privacy->warning());
   all.add<source_writer>(results, *plan.scenario.sources);
-  watch_run(plan, options, all);
+  watch_run(plan, all);
 
   // Add one observer per output. They receive each event in this order.
   auto& committer

@@ -6,6 +6,8 @@
 
 #include "runtime/run/resource_estimate.hpp"
 
+#include "actors/network/network_topology.hpp"
+#include "actors/node/flow_control.hpp"
 #include "actors/node/initial_weights.hpp"
 #include "models/data/private_data.hpp"
 #include "models/optim/optimizer_size.hpp"
@@ -411,14 +413,44 @@ double recorder_memory(const run_plan& plan) {
          + row_buffers;
 }
 
+/// The bytes that a full edge holds, if peers that never wait send more than
+/// the slowest link carries; otherwise 0.
+double full_edge_bytes(const run_plan& plan, const memory_cost& state) {
+  const auto& training = plan.training;
+  if (!plan.facts.has_model || training.nodes < 2
+      || training.communication.mode != communication_mode::overlap)
+    return 0;
+  auto shared_rate = unlimited;
+  for (const auto& link : training.network->links())
+    shared_rate = std::min(shared_rate, link.capacity);
+  auto rate = shared_rate / training.communication.mean_degree;
+  for (const auto& node : plan.nodes)
+    for (const auto& [to, link] : node.links)
+      rate = link.bandwidth > 0 ? std::min(rate, link.bandwidth) : rate;
+  auto sent = sent_bytes(plan, state) / training.nodes
+              / training.communication.mean_degree;
+  auto seconds = static_cast<double>(estimated_steps(plan))
+                 * unhindered_seconds(plan, plan.nodes.front());
+  auto window = static_cast<double>(flow_control::window_segments
+                                    * flow_control::segment_bytes(training));
+  // A [target] fills the edge with fewer bytes of the model that is trained.
+  if (training.target)
+    window = flow_control::window_segments * vector_bytes(plan);
+  return std::clamp(sent - rate * seconds, 0.0, window);
+}
+
 double output_memory(const run_plan& plan, const memory_cost& state) {
   auto result = 0.0;
   if (plan.scenario.evaluation_mean_model && plan.training.servers.empty())
     result += vector_bytes(plan);
   if (node_snapshot_bytes(plan) > 0)
     result += recorder_memory(plan);
+  // On its way into the recording, a snapshot holds about four copies of the
+  // messages of each edge.
   if (run_snapshots(plan, state) > 0)
-    result += 1.1 * run_snapshot_bytes(plan, state);
+    result += 1.1 * run_snapshot_bytes(plan, state)
+              + 4 * full_edge_bytes(plan, state) * plan.training.nodes
+                  * plan.training.communication.mean_degree;
   return result;
 }
 
@@ -461,7 +493,8 @@ double transport_memory(const run_plan& plan, size_t processes) {
 }
 
 /// The messages that are in flight because peers do not wait for them.
-double unawaited_message_memory(const run_plan& plan) {
+double unawaited_message_memory(const run_plan& plan,
+                                const memory_cost& state) {
   const auto& scenario = plan.scenario;
   if (plan.training.communication.mode != communication_mode::overlap)
     return 0;
@@ -471,6 +504,8 @@ double unawaited_message_memory(const run_plan& plan) {
                               / std::max(1e-3, to_seconds(step_time)),
                             static_cast<double>(estimated_steps(plan)))
                    / static_cast<double>(plan.facts.outline.local_steps);
+  if (auto queued = full_edge_bytes(plan, state); queued > 0)
+    exchanges += queued / (state.compression * vector_bytes(plan));
   return exchanges * distinct_bytes_sent(plan);
 }
 
@@ -485,8 +520,8 @@ memory_items memory_of_run(const run_plan& plan, const memory_cost& state,
           .nodes = state.resident * vector_bytes(plan)
                    + memory_per_node * models
                    + memory_per_idle_client * (nodes - models),
-          .transport
-          = transport_memory(plan, processes) + unawaited_message_memory(plan),
+          .transport = transport_memory(plan, processes)
+                       + unawaited_message_memory(plan, state),
           .outputs = output_memory(plan, state)};
 }
 

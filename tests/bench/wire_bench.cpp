@@ -77,15 +77,14 @@ public:
       return std::string{};
     };
     near_ = std::make_shared<wire_link>(io_[0], std::move(streams[0]), *system_,
-                                        limits, wire_events{done, {}, {}, {}});
+                                        limits, wire_events{done, {}, {}});
     auto answer = [this](node_id, node_id, const caf::message& x) {
       far_->send(1, 0, x);
       return std::string{};
     };
-    far_ = std::make_shared<wire_link>(io_[1], std::move(streams[1]), *system_,
-                                       limits,
-                                       answers ? wire_events{answer, {}, {}, {}}
-                                               : wire_events{done, {}, {}, {}});
+    far_ = std::make_shared<wire_link>(
+      io_[1], std::move(streams[1]), *system_, limits,
+      answers ? wire_events{answer, {}, {}} : wire_events{done, {}, {}});
     near_->start();
     far_->start();
     for (size_t i = 0; i < 2; ++i)

@@ -80,7 +80,6 @@ TEST_CASE("edges.csv contains link statistics", "[hosts]") {
   for (auto i = edges.end() - 6; i != edges.end(); ++i) {
     INFO((*i)["from"] << " to " << (*i)["to"]);
     CHECK((*i)["waiting"] != "");
-    CHECK((*i)["replaced"] == "0");
     CHECK((*i)["retransmissions"] != "");
     auto median = std::stod((*i)["latency_median"]);
     CHECK(median < 1);

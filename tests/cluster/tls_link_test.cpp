@@ -66,41 +66,6 @@ TEST_CASE_METHOD(system_fixture, "messages arrive intact and in order over TLS",
     CHECK(tensor_in(at(a, size_t(i))) == tensor_in(parameters_of(-i, numel)));
   }
   CHECK(a.broken + b.broken == "");
-  CHECK(a.replaced.empty());
-}
-
-TEST_CASE_METHOD(system_fixture,
-                 "a partially sent message is completed when superseded",
-                 "[tls_link]") {
-  auto streams = connected_streams();
-  auto small = limits;
-  small.waiting_bytes = 3 * large * sizeof(float);
-  small.drop_superseded = true;
-  link_end a{system, std::move(streams[0]), small};
-  // The receiver is not reading yet; the send queue must stay bounded.
-  std::weak_ptr<const payload_storage> kept[50];
-  for (int64_t i = 0; i < 50; ++i) {
-    auto outgoing = parameters_of(i, large);
-    kept[i] = tensor_in(outgoing).storage();
-    send(a, outgoing);
-  }
-  auto alive
-    = std::ranges::count_if(kept, [](const auto& x) { return !x.expired(); });
-  CHECK(alive <= 5);
-  CHECK_FALSE(a.replaced.empty());
-  link_end late{system, std::move(streams[1]), limits};
-  REQUIRE(late.wait(
-    [&] {
-      return !late.arrived.empty()
-             && at(late, late.arrived.size() - 1).stamp.step == 49;
-    },
-    30s));
-  for (size_t i = 0; i < late.arrived.size(); ++i) {
-    const auto& x = at(late, i);
-    CHECK(tensor_in(x) == tensor_in(parameters_of(x.stamp.step, large)));
-  }
-  CHECK(late.arrived.size() < 10);
-  CHECK(late.broken == "");
 }
 
 TEST_CASE_METHOD(system_fixture, "a closed peer is detected", "[tls_link]") {

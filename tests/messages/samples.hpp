@@ -65,12 +65,12 @@ inline auto fields(const weighted_peer& x) {
 }
 
 inline sent_on_edge sample(of<sent_on_edge>, const sample_actors&) {
-  return {1, 2, 1ull << 40, 4, 5, 6, 7};
+  return {1, 2, 1ull << 40, 4, 5, 7};
 }
 
 inline auto fields(const sent_on_edge& x) {
-  const auto& [from, to, bytes, messages, waiting, replaced, again] = x;
-  return std::tuple{from, to, bytes, messages, waiting, replaced, again};
+  const auto& [from, to, bytes, messages, waiting, again] = x;
+  return std::tuple{from, to, bytes, messages, waiting, again};
 }
 
 inline received_on_edge sample(of<received_on_edge>, const sample_actors&) {
@@ -485,6 +485,19 @@ inline snapshot_marker sample(of<snapshot_marker>,
 inline auto fields(const snapshot_marker& x) {
   const auto& [stamp, number] = x;
   return std::tuple{fields(stamp), number};
+}
+
+inline flow_mark sample(of<flow_mark>, const sample_actors& actors) {
+  return {sample(of<message_stamp>{}, actors),
+          flow_mark::purpose::acknowledgment,
+          {3, 1},
+          5,
+          2};
+}
+
+inline auto fields(const flow_mark& x) {
+  const auto& [stamp, use, path, number, messages] = x;
+  return std::tuple{fields(stamp), use, path, number, messages};
 }
 
 inline inject_crash sample(of<inject_crash>, const sample_actors&) {

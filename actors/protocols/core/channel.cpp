@@ -87,6 +87,11 @@ void channel::post(node_id to, protocol_message content) {
   send(to, std::move(content));
 }
 
+void channel::send_keepalives() {
+  for (auto id : node_.out_neighbors())
+    send_control(id, message_purpose::alive);
+}
+
 bool channel::is_open(const request_id& request) const {
   auto peer = find(request.from);
   if (peer == nullptr)
@@ -377,6 +382,20 @@ std::vector<waiting> channel::waits() const {
   for (const auto& [id, wait] : waits_)
     for (const auto& [member, state] : wait.members)
       result.push_back({member, wait.describe(), wait.since});
+  return result;
+}
+
+int64_t channel::unread_posts(node_id from) const {
+  auto is_working = listener_.is_computing();
+  for (const auto& [id, wait] : waits_) {
+    if (wait.members.contains(from))
+      return 0;
+    is_working = is_working || wait.awaits == pending_wait::type::timer;
+  }
+  int64_t result = 0;
+  if (auto peer = find(from); peer != nullptr && is_working)
+    for (const auto& [kind, queue] : peer->posts)
+      result += std::ssize(queue.arrived);
   return result;
 }
 

@@ -92,6 +92,9 @@ public:
   /// Answers a request; does nothing unless it `is_open`.
   void reply(const request_id& request, protocol_message content);
 
+  /// See `protocol::send_keepalives`.
+  void send_keepalives();
+
   /// Whether the request is unanswered, and not known to be canceled.
   bool is_open(const request_id& request) const;
 
@@ -130,6 +133,9 @@ public:
   bool has_waits() const noexcept { return !waits_.empty(); }
 
   std::vector<waiting> waits() const;
+
+  /// See `protocol::unread_posts`.
+  int64_t unread_posts(node_id from) const;
 
   // -- peers ------------------------------------------------------------------
 

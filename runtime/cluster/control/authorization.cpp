@@ -61,8 +61,8 @@ std::optional<uint32_t> process_of(const caf::message& message) {
 /// inspected.
 std::optional<node_id> sender_of(const caf::message& message) {
   return claimed_source_of<protocol_message, sent_in_view, traced_message,
-                           state_transfer, node_finished, snapshot_marker>(
-    message);
+                           state_transfer, node_finished, snapshot_marker,
+                           flow_mark>(message);
 }
 
 /// Returns the message inside an envelope; null if `message` is not an

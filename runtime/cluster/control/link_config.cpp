@@ -18,6 +18,7 @@
 
 #include <fmt/format.h>
 
+#include "actors/node/flow_control.hpp"
 #include "runtime/bridge/forked_executor.hpp"
 #include <algorithm>
 #include <array>
@@ -61,8 +62,7 @@ std::vector<size_t> edges_of(const run_plan& plan, const placement& placement,
 
 /// Returns the limits of a link that carries `edges` edges; identical at both
 /// ends.
-wire_limits limits_for(size_t vector_bytes, size_t edges,
-                       bool drop_superseded) {
+wire_limits limits_for(size_t vector_bytes, size_t edges, bool is_to_head) {
   // A slot is a shared-memory buffer for one payload. An edge can have one
   // message being written, one in flight, one waiting for its step and one
   // retained, each with up to two payloads.
@@ -77,10 +77,15 @@ wire_limits limits_for(size_t vector_bytes, size_t edges,
   auto most = std::max(slots_min, slot_bytes_max / result.slots.stride());
   result.slots.count = static_cast<uint32_t>(
     std::clamp(slots_per_edge * edges, slots_min, most));
-  // A node that waits for its peers is at most two messages ahead.
-  result.waiting_bytes = std::max(
-    waiting_bytes_min, std::max<size_t>(4, 2 * edges) * vector_bytes);
-  result.drop_superseded = drop_superseded;
+  // A node is at most two reports ahead of the head. Between nodes, the queue
+  // has room for full edges, so that a sender waits by `flow_control`, which
+  // leaves it responsive.
+  auto edge_bytes
+    = is_to_head ? 2 * vector_bytes
+                 : 2 * size_t{flow_control::window_segments}
+                     * std::max(vector_bytes, flow_control::segment_bytes_min);
+  result.waiting_bytes
+    = std::max(waiting_bytes_min, std::max<size_t>(2, edges) * edge_bytes);
   return result;
 }
 
@@ -107,17 +112,12 @@ std::string text_of_plugin(const std::filesystem::path& file) {
 
 std::vector<wire_limits> limits_of(const run_plan& plan,
                                    const placement& placement, size_t process) {
-  const auto& training = plan.training;
-  // A full queue may drop old messages only if no node needs them: peers in
-  // overlap mode use each neighbor's latest message.
-  auto drop_superseded
-    = training.servers.empty()
-      && training.communication.mode == communication_mode::overlap
-      && training.protocol->tolerates_drops();
+  auto head = placement.processes();
   std::vector<wire_limits> result;
   for (auto edges : edges_of(plan, placement, process)) {
-    result.push_back(limits_for(vector_bytes_of(plan), edges, drop_superseded));
-    result.back().nodes = training.nodes;
+    auto is_to_head = process == head || result.size() == head;
+    result.push_back(limits_for(vector_bytes_of(plan), edges, is_to_head));
+    result.back().nodes = plan.training.nodes;
   }
   return result;
 }

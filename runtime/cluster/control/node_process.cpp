@@ -179,9 +179,6 @@ node_data_plane_settings(const run_plan& plan, const launch_spec& spec,
       over->set({static_cast<int32_t>(exit_code::lost),
                  "lost the connection to the head of the run"});
   };
-  result.note = [i = spec.process](event_severity, const std::string& text) {
-    print_diagnostic("process {}: warning: {}\n", i, text);
-  };
   return result;
 }
 

@@ -49,7 +49,7 @@ typename Inspector::result_type inspect(Inspector& f, remote_transfer& x) {
   auto& request = x.request;
   return f(caf::meta::type_name("remote_transfer"), x.ticket, request.from,
            request.to, request.bytes, request.edge_time, request.round,
-           x.outcome.delays, x.outcome.copies);
+           request.is_mark, x.outcome.delays, x.outcome.copies);
 }
 
 template <class Inspector>

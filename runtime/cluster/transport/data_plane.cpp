@@ -18,6 +18,7 @@
 #include <caf/actor_proxy.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/make_actor.hpp>
+#include <caf/send.hpp>
 
 #include <fmt/format.h>
 
@@ -85,6 +86,27 @@ public:
     return std::exchange(routes_[process].link, std::move(next));
   }
 
+  void add_local_actor(node_id id, const caf::actor& handle) {
+    std::lock_guard lock{mutex_};
+    local_actors_[id] = handle.address();
+  }
+
+  /// Answers a `flow_mark` in place of an unreachable receiver. The messages
+  /// before it were dropped, so their sender need not wait.
+  void acknowledge_if_mark(node_id from, node_id to,
+                           const caf::message& content) {
+    if (!content.match_elements<flow_mark>())
+      return;
+    auto mark = content.get_as<flow_mark>(0);
+    if (std::exchange(mark.use, flow_mark::purpose::acknowledgment)
+        != flow_mark::purpose::mark)
+      return;
+    mark.stamp.source = to;
+    std::lock_guard lock{mutex_};
+    caf::anon_send(caf::actor_cast<caf::actor>(local_actors_[from]),
+                   std::move(mark));
+  }
+
 private:
   struct route {
     std::shared_ptr<wire_link> link;
@@ -93,6 +115,7 @@ private:
 
   mutable std::mutex mutex_;
   std::vector<route> routes_;
+  std::map<node_id, caf::actor_addr> local_actors_;
 };
 
 /// A local proxy for an actor in another process.
@@ -163,12 +186,6 @@ data_plane::make_link(size_t process, std::unique_ptr<byte_stream> stream) {
   events.broken = std::bind_front(settings_.broken, process);
   if (settings_.closed)
     events.closed = std::bind_front(settings_.closed, process);
-  events.replaced = [this](node_id from, node_id to) {
-    settings_.note(event_severity::warning,
-                   fmt::format("node {} is falling behind: dropping older "
-                               "messages from node {} in favor of newer ones",
-                               to, from));
-  };
   auto result
     = std::make_shared<wire_link>(io_, std::move(stream), system_, limits,
                                   std::move(events), meter_, slots_for(limits));
@@ -192,8 +209,9 @@ caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {
   auto send
     = [from, to, process, routes = routes_,
        may_block = settings_.head.has_value()](const caf::message& content) {
-        if (auto link = routes->open(process))
-          link->send(from, to, content, may_block);
+        auto link = routes->open(process);
+        if (link == nullptr || !link->send(from, to, content, may_block))
+          routes->acknowledge_if_mark(from, to, content);
       };
   caf::actor_config config;
   return caf::make_actor<remote_proxy, caf::actor>(
@@ -202,6 +220,8 @@ caf::actor data_plane::make_proxy(node_id from, node_id to, size_t process) {
 
 void data_plane::start(std::map<node_id, caf::actor> receivers) {
   receivers_ = std::move(receivers);
+  for (const auto& [id, handle] : receivers_)
+    routes_->add_local_actor(id, handle);
   for (const auto& weak_link : links_)
     weak_link.lock()->start();
   thread_ = std::thread{[this] { io_.run(); }};

@@ -45,8 +45,8 @@ public:
     /// Called on the I/O thread when a peer closes a link; may be empty. A node
     /// process ends its run if that peer is the head.
     std::function<void(size_t process)> closed;
-    /// Called once per edge when a receiver falls behind, and at the head when
-    /// the direct route between two hosts is cut or restored.
+    /// Called at the head when the direct route between two hosts is cut or
+    /// restored.
     std::function<void(event_severity, const std::string& text)> note;
     /// Index of the head; unset at the head.
     std::optional<size_t> head{};

@@ -80,16 +80,6 @@ void link_meter::leave(node_id from, node_id to) {
   --sent_[{from, to}].waiting;
 }
 
-void link_meter::replace(node_id from, node_id to) {
-  if (!is_edge(from, to))
-    return;
-  std::lock_guard lock{mutex_};
-  auto& counters = sent_[{from, to}];
-  --counters.messages;
-  --counters.waiting;
-  ++counters.replaced;
-}
-
 void link_meter::receive(node_id from, node_id to, int64_t nanoseconds) {
   if (!is_edge(from, to))
     return;

@@ -47,9 +47,6 @@ public:
   /// Records that a message left the queue, either sent or discarded.
   void leave(node_id from, node_id to);
 
-  /// Records that a queued message was superseded by a newer one.
-  void replace(node_id from, node_id to);
-
   /// Records a received message and its latency since it was queued.
   void receive(node_id from, node_id to, int64_t nanoseconds);
 

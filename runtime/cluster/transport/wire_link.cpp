@@ -8,8 +8,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"
-#include "messages/membership.hpp"
-#include "messages/traced_message.hpp"
+#include "messages/types.hpp"
 #include "runtime/os/fd_passing.hpp"
 
 #include <boost/asio/post.hpp>
@@ -33,15 +32,6 @@ namespace {
 namespace asio = boost::asio;
 
 using descriptor = asio::posix::stream_descriptor;
-
-/// Whether a joining node waits for this message, or the one that it wraps.
-bool holds_state_transfer(const caf::message& message) {
-  if (message.match_elements<traced_message>())
-    return holds_state_transfer(message.get_as<traced_message>(0).content);
-  if (message.match_elements<sent_in_view>())
-    return holds_state_transfer(message.get_as<sent_in_view>(0).content);
-  return message.match_elements<state_transfer>();
-}
 
 /// Maximum number of buffers per write, and the size beyond which no more
 /// messages are batched.
@@ -152,22 +142,21 @@ void wire_link::end() {
 
 // -- sending ------------------------------------------------------------------
 
-void wire_link::send(node_id from, node_id to, const caf::message& content,
+bool wire_link::send(node_id from, node_id to, const caf::message& content,
                      bool may_block) {
   // Serialize before locking, so that senders can do it in parallel.
   wire_frame frame{system_, from, to, content, writer_};
   std::unique_lock lock{mutex_};
-  // If the queue is full, drop older messages or wait. The I/O thread must
-  // never wait, because it is the thread that drains the queue.
-  if (limits_.drop_superseded && from > no_node && to > no_node)
-    make_room(from, to, frame.bytes());
-  else if (may_block && !has_room(frame.bytes())
-           && !io_.get_executor().running_in_this_thread())
+  // The I/O thread must never wait, because it is the thread that drains the
+  // queue.
+  if (may_block && !io_.get_executor().running_in_this_thread())
     emptied_.wait(lock, [&] { return has_room(frame.bytes()); });
+  // Marks stay out of the statistics of their edge.
+  if (content.match_elements<flow_mark>())
+    from = to = no_node;
   if (!closed_)
     push(from, to, std::move(frame));
-  if (limits_.drop_superseded && !queue_.empty())
-    queue_.back().is_essential = holds_state_transfer(content);
+  return !closed_;
 }
 
 void wire_link::forward(const std::shared_ptr<wire_link>& next,
@@ -203,25 +192,6 @@ bool wire_link::has_room(size_t bytes) const {
          || queued_bytes_ + bytes <= limits_.waiting_bytes;
 }
 
-void wire_link::make_room(node_id from, node_id to, size_t bytes) {
-  while (!has_room(bytes)) {
-    auto i = std::ranges::find_if(queue_, [&](const queued_frame& queued) {
-      return queued.from == from && queued.to == to && !queued.begun
-             && !queued.is_essential;
-    });
-    if (i == queue_.end())
-      return;
-    queued_bytes_ -= i->frame.bytes();
-    meter_->replace(from, to);
-    queue_.erase(i);
-    std::pair edge{from, to};
-    if (std::ranges::find(replaced_, edge) == replaced_.end()) {
-      replaced_.push_back(edge);
-      events_.replaced(from, to);
-    }
-  }
-}
-
 void wire_link::give_up() {
   closed_ = true;
   for (const auto& queued : queue_)
@@ -238,8 +208,8 @@ bool wire_link::has_more() const {
 void wire_link::begin(queued_frame& frame) {
   frame.begun = true;
   auto whole = frame.frame.bytes();
-  // Deduplicate only now. A queued frame could still be dropped, and the two
-  // ends would then disagree about the cache.
+  // Deduplicate in the order of transmission, in which the receiver fills its
+  // cache.
   if (limits_.has_node(frame.from))
     frame.frame.deduplicate(dedup_, frame.from);
   queued_bytes_ -= whole - frame.frame.bytes();
@@ -498,7 +468,8 @@ bool wire_link::on_payloads() {
       return fail("a malformed message: empty or followed by trailing bytes");
   }
   payloads_.clear();
-  if (auto sent_at = send_time())
+  if (auto sent_at = send_time();
+      sent_at && !content.match_elements<flow_mark>())
     meter_->receive(head_.from, head_.to, wire_time() - *sent_at);
   auto problem = events_.arrived(head_.from, head_.to, std::move(content));
   return problem.empty() ? read_frame_header() : fail(problem);

@@ -25,7 +25,7 @@
 
 namespace caps {
 
-/// The size limits and queueing policy of a link, identical at both ends.
+/// The size limits of a link, identical at both ends.
 struct wire_limits {
   /// An upper bound on the bytes of the model's parameter or buffer vector.
   size_t vector_bytes = 0;
@@ -33,9 +33,6 @@ struct wire_limits {
   slot_shape slots;
   /// Capacity of the send queue, in bytes.
   size_t waiting_bytes = 0;
-  /// Whether nodes need only each neighbor's latest message. If so, a full
-  /// queue drops older messages instead of blocking the sender.
-  bool drop_superseded = false;
   /// Number of nodes in the run, which bounds the deduplication cache.
   node_id nodes = 0;
   /// Limit on all payloads of one message together.
@@ -57,10 +54,6 @@ struct wire_events {
   /// Called when the link has closed; may be empty. The data plane passes this
   /// on to its own `closed` callback.
   std::function<void()> closed;
-  /// Called on the sending thread the first time a message on an edge is
-  /// superseded: dropped from the queue in favor of a newer one. The data plane
-  /// then warns that the receiver is falling behind.
-  std::function<void(node_id from, node_id to)> replaced;
 };
 
 /// A message connection between two processes: a byte stream plus, within one
@@ -86,11 +79,11 @@ public:
   /// Passes the shared-memory descriptors to the peer and starts receiving.
   void start();
 
-  /// Sends or queues a message. If the queue is full and `drop_superseded` is
-  /// set, a node-to-node message replaces older ones on the same edge.
-  /// Otherwise, with `may_block`, the call waits until there is space or the
-  /// link closes, except on the I/O thread. Thread-safe.
-  void send(node_id from, node_id to, const caf::message& content,
+  /// Sends or queues a message. If the queue is full and `may_block` is set,
+  /// waits until there is space or the link closes, except on the I/O thread.
+  /// Thread-safe.
+  /// @returns false if the link is closed
+  bool send(node_id from, node_id to, const caf::message& content,
             bool may_block = true);
 
   /// Sends a route message over `next`, which must share the I/O thread. This
@@ -114,12 +107,8 @@ private:
     node_id from;
     node_id to;
     wire_frame frame;
-    /// Whether transmission has started, after which the frame cannot be
-    /// superseded.
+    /// Whether transmission has started.
     bool begun = false;
-    /// Whether the frame must never be dropped for a newer one, as is the case
-    /// for the state that a joining node waits for.
-    bool is_essential = false;
   };
 
   // -- sending (guarded by mutex_) --------------------------------------------
@@ -127,11 +116,9 @@ private:
   void send_probe(const wire_probe& probe, int64_t now);
   void push(node_id from, node_id to, wire_frame frame);
   bool has_room(size_t bytes) const;
-  /// Drops older messages of the edge.
-  void make_room(node_id from, node_id to, size_t bytes);
   /// Whether data is waiting for the stream to become writable.
   bool has_more() const;
-  /// Commits a frame to being sent, after which it cannot be dropped.
+  /// Prepares a frame for its transmission.
   void begin(queued_frame& frame);
   /// Writes as much as the stream accepts.
   void write();
@@ -184,7 +171,6 @@ private:
   size_t queued_bytes_ = 0;
   bool writing_ = false;
   bool closed_ = false;
-  std::vector<std::pair<node_id, node_id>> replaced_;
   std::vector<iovec> parts_;
   dedup_cache dedup_{dedup_budget{limits_.vector_bytes}};
   std::shared_ptr<link_meter> meter_;

@@ -36,6 +36,8 @@ int64_t step_in(const std::string& state) {
 
 /// Returns the message that a node receives for `pending`.
 caf::message message_for(due_delivery pending) {
+  if (pending.is_mark())
+    return pending.msg.content;
   if (pending.has_message())
     return caf::make_message(std::move(pending.msg));
   if (pending.what == due_delivery::kind::computation)
@@ -180,6 +182,9 @@ void resumed_run::continue_simulation(const actor_handles& actors,
   visit_network(*unread_, actors);
   unread_->finish();
   unread_.reset();
+  if (sequencer != nullptr)
+    for (const auto& handle : actors.nodes)
+      actor_object<node>(handle).clear_edges();
   evaluator_.reset(); // it may hold the parameters of all nodes
   // Starting would readmit the nodes whose process was down. They must wait
   // for the end of the sequencer's events (`readmit_absent_nodes`).
@@ -201,7 +206,7 @@ void resumed_run::deliver(due_delivery pending, const caf::actor& to,
                           event_sink* events) const {
   auto left = pending.time - now_;
   // The message may still be in flight at the next snapshot.
-  if (events != nullptr && pending.has_message())
+  if (events != nullptr && pending.has_message() && !pending.is_mark())
     events->take(pending.to, pending.msg,
                  pending.time - virtual_start
                    - std::chrono::nanoseconds{pending.msg.origin.sent});

@@ -603,7 +603,6 @@ std::vector<std::string> find_ineffective_keys(const run_plan& plan,
   warn_of_idle_trace(plan, locations);
   warn_of_late_messages(plan, locations);
   warn_of_frozen_copies(plan, locations);
-  warn_of_link_backlog(plan, locations);
   warn_unreached_milestones(plan, locations);
   auto round = scenario.protocol.factory()->local_steps();
   auto steps = most_steps(plan);

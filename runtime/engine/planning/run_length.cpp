@@ -1,15 +1,13 @@
 // Estimates from a plan how a run's length (steps, or federated rounds) relates
-// to its time, for three purposes:
+// to its time, for two purposes:
 // - to predict the steps and evaluations of a run whose duration or evaluation
 //   interval is a time;
-// - to warn of links on which messages pile up, before or after the run;
 // - to replace a long run with a few short ones and extrapolate its totals.
 //   That needs `target.timing_only`, which simulates only the time and traffic
 //   of a large model, the target.
 
 #include "runtime/engine/planning/run_length.hpp"
 
-#include "actors/network/network_topology.hpp"
 #include "actors/node/node_context.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/key_checks.hpp"
@@ -21,7 +19,6 @@
 #include <chrono>
 #include <cmath>
 #include <functional>
-#include <map>
 #include <numeric>
 
 namespace caps {
@@ -158,50 +155,6 @@ bool has_simulated_peers(const run_plan& plan) {
          && plan.scenario.clock == "virtual";
 }
 
-/// A link's backlog up to this size gets no warning.
-constexpr double harmless_queue_bytes = 100e6;
-
-/// Estimates the bytes that wait at the fullest link when the run ends, if each
-/// peer spreads its messages evenly over its neighbors. 0 if peers may wait.
-double predicted_link_queue(const run_plan& plan) {
-  if (!has_simulated_peers(plan) || plan.scenario.target.timing_only
-      || plan.training.communication.mode != communication_mode::overlap)
-    return 0;
-  const auto& training = plan.training;
-  const auto& network = *training.network;
-  auto model_bytes = static_cast<double>(training.layout().numel())
-                     * static_cast<double>(training.options.dtype().itemsize());
-  double result = 0;
-  double run_seconds = 0;
-  std::map<link_id, double> loads;
-  for (const auto& peer : plan.nodes) {
-    if (!peer.duties.has_data || (peer.links.empty() && network.is_ideal()))
-      continue;
-    auto setting = setting_of(plan, peer, /*learning_rate=*/0);
-    auto cost = training.protocol->cost(setting);
-    auto steps = static_cast<double>(unhindered_steps(plan, peer));
-    auto seconds = steps / unhindered_rate(plan, peer);
-    run_seconds = std::max(run_seconds, seconds);
-    auto sent = steps / static_cast<double>(cost.steps) * cost.vectors
-                * model_bytes * training.protocol->memory(setting).compression;
-    for (auto to : peer.out_neighbors) {
-      auto bytes = sent / static_cast<double>(peer.out_neighbors.size());
-      // A [link] serves this edge alone, so its backlog is known at once. The
-      // links of [network] are shared, so their loads are summed first.
-      if (auto own = peer.links.find(to);
-          own != peer.links.end() && own->second.bandwidth > 0)
-        result = std::max(result, bytes - own->second.bandwidth * seconds);
-      auto route = network.route(network.host_of(peer.id), network.host_of(to));
-      for (auto id : route.links)
-        loads[id] += bytes;
-    }
-  }
-  for (auto [id, bytes] : loads)
-    result
-      = std::max(result, bytes - network.links()[id].capacity * run_seconds);
-  return result;
-}
-
 } // namespace
 
 void plan_times(run_plan& plan, const source_map& locations) {
@@ -259,66 +212,6 @@ int64_t most_steps(const run_plan& plan) {
     if (peer.duties.has_data)
       result = std::max(result, unhindered_steps(plan, peer));
   return result;
-}
-
-void warn_of_link_backlog(const run_plan& plan, source_map& locations) {
-  if (auto bytes = predicted_link_queue(plan); bytes > harmless_queue_bytes)
-    locations.warn(
-      "communication.mode",
-      fmt::format("nodes never wait and send more than a link carries, so "
-                  "about {:.1f} GB of ever older messages will queue there, in "
-                  "memory; raise the bandwidth, send less or use \"sync\"",
-                  bytes / 1e9));
-}
-
-/// Returns a warning at the end of a run, from the bytes that it has really
-/// sent. There is none if planning has already warned.
-std::optional<std::string> measured_link_backlog(const run_plan& plan,
-                                                 const latest_edge_rows& edges,
-                                                 double seconds) {
-  constexpr double in_flight_max = 10; // messages per edge that are no backlog
-  const auto& network = *plan.training.network;
-  double largest_queue = 0;
-  // A sender transfers the same payload only once to each host.
-  std::map<std::pair<node_id, size_t>, double> bytes_to_host;
-  for (const auto& [ends, row] : edges) {
-    // The last few messages of an edge may be in flight normally, so leave them
-    // out.
-    auto messages = static_cast<double>(row.messages_sent);
-    if (messages <= in_flight_max || std::min(row.from, row.to) < 0
-        || std::max(row.from, row.to) >= plan.training.nodes)
-      continue;
-    auto bytes
-      = static_cast<double>(row.bytes_sent) * (1 - in_flight_max / messages);
-    const auto& links = plan.nodes[static_cast<size_t>(row.from)].links;
-    if (auto own = links.find(row.to); own != links.end()) {
-      bytes *= 1 - own->second.drop;
-      if (own->second.bandwidth > 0)
-        largest_queue
-          = std::max(largest_queue, bytes - own->second.bandwidth * seconds);
-    }
-    if (!network.is_ideal()) {
-      auto& most = bytes_to_host[{row.from, network.host_of(row.to)}];
-      most = std::max(most, bytes);
-    }
-  }
-  std::map<link_id, double> loads;
-  for (const auto& [ends, bytes] : bytes_to_host) {
-    auto route = network.route(network.host_of(ends.first), ends.second);
-    for (auto id : route.links)
-      loads[id] += bytes;
-  }
-  for (auto [id, bytes] : loads)
-    largest_queue
-      = std::max(largest_queue, bytes - network.links()[id].capacity * seconds);
-  if (largest_queue <= harmless_queue_bytes
-      || predicted_link_queue(plan) > harmless_queue_bytes)
-    return std::nullopt;
-  return fmt::format(
-    "nodes sent more than a link carries, so about {:.1f} GB "
-    "of ever older messages had not arrived when the run ended; raise the "
-    "bandwidth, send less or let the senders wait",
-    largest_queue / 1e9);
 }
 
 int64_t period_of(const run_plan& plan) {

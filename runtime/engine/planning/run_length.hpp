@@ -7,7 +7,7 @@
 #include <string>
 
 // Estimates how the length of a run relates to its time: to predict its steps
-// and evaluations, to warn of overloaded links, and to extrapolate from short
+// and evaluations, and to extrapolate from short
 // runs. Lengths are steps per node, or rounds of a federated run.
 
 namespace caps {
@@ -33,17 +33,6 @@ int64_t estimated_positions(const run_plan& plan);
 /// Returns the steps of the fastest peer if it never waits; `steps_total` if
 /// the run has servers, no duration or the real clock.
 int64_t most_steps(const run_plan& plan);
-
-/// Warns if peers that never wait would send more than a simulated link
-/// carries. Messages then pile up in memory, because limiting the link's queue
-/// would change the results.
-void warn_of_link_backlog(const run_plan& plan, source_map& locations);
-
-/// Returns a warning if the nodes of a finished run have sent much more than a
-/// simulated link carries in `seconds`, and that was not predicted.
-std::optional<std::string> measured_link_backlog(const run_plan& plan,
-                                                 const latest_edge_rows& edges,
-                                                 double seconds);
 
 // The functions below shorten runs whose time grows linearly with their length.
 // They require `run_facts::has_model`, and a run without a duration.

@@ -65,6 +65,9 @@ struct due_delivery {
   bool has_message() const noexcept {
     return what == kind::message || what == kind::transfer;
   }
+
+  /// Whether the message is a `flow_mark`, which is no event and has no origin.
+  bool is_mark() const { return msg.content.match_elements<flow_mark>(); }
 };
 
 /// Saves or restores pending deliveries. `system` provides the message types.

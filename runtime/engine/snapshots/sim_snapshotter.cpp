@@ -41,6 +41,18 @@ evaluator_state& evaluator_of(const actor_handles& actors) {
   return state_of<pointer>(actors.evaluator);
 }
 
+/// Returns a message, timer or flow mark in the form in which it is saved, and
+/// nothing for other content.
+template <class Content>
+std::optional<observed_message> saved_form(const Content& content) {
+  if (content.template match_elements<observed_message>())
+    return content.template get_as<observed_message>(0);
+  if (content.template match_elements<flow_mark>())
+    return observed_message{
+      caf::make_message(content.template get_as<flow_mark>(0)), {}};
+  return std::nullopt;
+}
+
 } // namespace
 
 membership_state& membership_of(const actor_handles& actors) {
@@ -165,6 +177,15 @@ void sim_snapshotter::change_network(
 
 std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
   std::vector<due_delivery> result;
+  // What a node holds back for a full edge is delivered, and held, again.
+  for (size_t i = 0; i < actors_.nodes.size(); ++i)
+    for (const auto& held : at(i).held_by_backpressure())
+      result.push_back({.time = clock_.now().time_since_epoch(),
+                        .to = static_cast<node_id>(i),
+                        .what = held.match_elements<computed>()
+                                  ? due_delivery::kind::computation
+                                  : due_delivery::kind::message,
+                        .msg = saved_form(held).value_or(observed_message{})});
   for (const auto* event : clock_.pending_deliveries()) {
     auto pending = delivery_of(*event);
     if (!pending)
@@ -174,12 +195,13 @@ std::optional<std::vector<due_delivery>> sim_snapshotter::deliveries() const {
   // Messages that are still being transferred are not on the clock yet, because
   // their arrival times depend on later traffic.
   for (const auto& [ticket, held] : network().held()) {
-    if (!held.content.match_elements<observed_message>())
+    auto message = saved_form(held.content);
+    if (!message)
       return std::nullopt;
     result.push_back({.time = clock_.now().time_since_epoch() + held.delay,
                       .to = ids_.at(held.destination.id()),
                       .what = due_delivery::kind::transfer,
-                      .msg = held.content.get_as<observed_message>(0),
+                      .msg = std::move(*message),
                       .ticket = ticket});
   }
   return result;
@@ -202,8 +224,8 @@ sim_snapshotter::delivery_of(const virtual_clock::delivery& scheduled) const {
     return std::nullopt;
   result.to = to->second;
   const auto& content = scheduled.element->content();
-  if (content.match_elements<observed_message>()) {
-    result.msg = content.get_as<observed_message>(0);
+  if (auto message = saved_form(content)) {
+    result.msg = std::move(*message);
   } else if (content.match_elements<computed>()) {
     result.what = due_delivery::kind::computation;
   } else if (content.match_elements<crash_due>()) {

@@ -76,6 +76,11 @@ std::string deliver_control_event(const event_row& event,
     caf::anon_send(to, evaluation_due{event.message});
     return {};
   }
+  if (event.kind == event_kind::edge_full) {
+    caf::anon_send(
+      to, edge_full{static_cast<node_id>(event.message), event.version != 0});
+    return {};
+  }
   auto due = actor_object<node>(to).crash_time();
   if (event.kind == event_kind::crash && due) {
     caf::anon_send(to, crash_due{*due});
@@ -120,8 +125,9 @@ void pending_deliveries::take(node_id to, const observed_message& message,
 }
 
 bool pending_deliveries::restore(const due_delivery& delivery) {
-  if (!delivery.has_message()
-      && delivery.what != due_delivery::kind::computation)
+  if (delivery.is_mark()
+      || (!delivery.has_message()
+          && delivery.what != due_delivery::kind::computation))
     return false;
   auto due = delivery.time - virtual_start;
   if (delivery.what == due_delivery::kind::computation) {

@@ -37,6 +37,8 @@ run_timings measure_run(recording_file& file) {
   std::optional<int64_t> first;
   int64_t last = 0;
   double busy = 0;
+  // When each node began to wait for a full edge, which ends its computation.
+  std::map<node_id, int64_t> waits_since;
   query rows{file, "SELECT kind, source, destination, time, sent, staleness "
                    "FROM event ORDER BY sequence"};
   while (rows.next()) {
@@ -50,10 +52,14 @@ run_timings measure_run(recording_file& file) {
     if (rows.text(0) == event_kind::gradient_ready) {
       ++result.throughput.gradients;
       last = time;
+      auto wait = waits_since.extract(destination);
       if (sent) {
-        result.step_times[destination].push_back(time - *sent);
-        busy += static_cast<double>(time - *sent);
+        auto end = wait && wait.mapped() >= *sent ? wait.mapped() : time;
+        result.step_times[destination].push_back(end - *sent);
+        busy += static_cast<double>(end - *sent);
       }
+    } else if (rows.text(0) == event_kind::edge_full) {
+      waits_since.try_emplace(destination, time);
     } else if (sent && source >= 0 && source != destination) {
       result.latencies[{source, destination}].push_back(time - *sent);
     }

@@ -607,7 +607,6 @@ void recorder::record_edge(const edge_row& edge) {
   auto [sent, received] = links_.of(edge.from, edge.to);
   if (sent) {
     add("waiting", static_cast<double>(sent->waiting));
-    add("replaced", static_cast<double>(sent->replaced));
     add("retransmissions", static_cast<double>(sent->retransmissions));
   }
   if (received) {

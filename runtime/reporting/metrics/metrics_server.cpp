@@ -98,9 +98,6 @@ void add_links(metric_families& out, const link_table& table) {
   add_metric(out, table, "caps_link_waiting", MetricType::Gauge,
              "Messages in the send queue.", &traffic::sent,
              &sent_on_edge::waiting);
-  add_metric(out, table, "caps_link_replaced_total", MetricType::Counter,
-             "Queued messages that were superseded by newer ones.",
-             &traffic::sent, &sent_on_edge::replaced);
   add_metric(out, table, "caps_link_retransmissions_total", MetricType::Counter,
              "TCP retransmissions between the two processes.", &traffic::sent,
              &sent_on_edge::retransmissions);

@@ -1,7 +1,6 @@
 // Converts a run's live status to JSON, and formats that JSON as the text of
 // `caps_runtime status`. `behind` lists the nodes with the fewest steps. For a
-// link between two processes, `waiting` counts the messages in its send queue,
-// and `replaced` those that a newer one superseded there.
+// link between two processes, `waiting` counts the messages in its send queue.
 
 #include "runtime/reporting/metrics/live_status_tracker.hpp"
 
@@ -29,7 +28,6 @@ nlohmann::json links_of(const link_table& table) {
       link["bytes"] = sent->bytes;
       link["messages"] = sent->messages;
       link["waiting"] = sent->waiting;
-      link["replaced"] = sent->replaced;
       link["retransmissions"] = sent->retransmissions;
     }
     if (const auto& received = traffic.received) {
@@ -50,15 +48,13 @@ std::string links_text(const nlohmann::json& links) {
              ? fmt::format("{:.3g}", 1e3 * i->get<double>())
              : std::string{"-"};
   };
-  auto result
-    = fmt::format("{:>8}{:>8}{:>12}{:>10}{:>10}{:>12}{:>12}\n", "from", "to",
-                  "MB sent", "waiting", "replaced", "median ms", "p99 ms");
+  auto result = fmt::format("{:>8}{:>8}{:>12}{:>10}{:>12}{:>12}\n", "from",
+                            "to", "MB sent", "waiting", "median ms", "p99 ms");
   for (const auto& link : links)
     result += fmt::format(
-      "{:>8}{:>8}{:>12.1f}{:>10}{:>10}{:>12}{:>12}\n",
-      link.at("from").get<node_id>(), link.at("to").get<node_id>(),
-      1e-6 * link.value("bytes", 0.0), link.value("waiting", uint64_t{0}),
-      link.value("replaced", uint64_t{0}), time(link, "latency_median"),
+      "{:>8}{:>8}{:>12.1f}{:>10}{:>12}{:>12}\n", link.at("from").get<node_id>(),
+      link.at("to").get<node_id>(), 1e-6 * link.value("bytes", 0.0),
+      link.value("waiting", uint64_t{0}), time(link, "latency_median"),
       time(link, "latency_p99"));
   return result;
 }

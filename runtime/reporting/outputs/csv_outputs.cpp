@@ -25,10 +25,9 @@ namespace caps {
 void add_edges_csv(observers& all, const std::filesystem::path& file,
                    progress_unit unit) {
   auto out = std::make_shared<csv_file>(
-    file,
-    fmt::format("{},from,to,distance,bytes_sent,messages_sent,missed,"
-                "waiting,replaced,retransmissions,latency_median,latency_p99",
-                position_key(unit)));
+    file, fmt::format("{},from,to,distance,bytes_sent,messages_sent,missed,"
+                      "waiting,retransmissions,latency_median,latency_p99",
+                      position_key(unit)));
   auto links = std::make_shared<link_table>();
   all.subscribe(
     [links](const link_report& x) { links->take(x); },
@@ -37,9 +36,7 @@ void add_edges_csv(observers& all, const std::filesystem::path& file,
       out->append(fmt::format(
         "{},{},{},{},{},{},{},{},{}\n", row.position, row.from, row.to,
         csv_field(row.distance), row.bytes_sent, row.messages_sent, row.missed,
-        sent ? fmt::format("{},{},{}", sent->waiting, sent->replaced,
-                           sent->retransmissions)
-             : ",,",
+        sent ? fmt::format("{},{}", sent->waiting, sent->retransmissions) : ",",
         received ? fmt::format("{:.3g},{:.3g}", received->latency_median,
                                received->latency_p99)
                  : ","));

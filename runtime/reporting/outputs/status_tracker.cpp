@@ -127,8 +127,6 @@ run_end status_tracker::assess(run_end end) const {
   if (auto first = timed_warnings_.upper_bound(time_);
       first != timed_warnings_.end() && end.code == exit_code::success)
     end.warnings.push_back(first->second);
-  if (auto text = link_backlog_ ? link_backlog_(edges_, time_) : std::nullopt)
-    end.warnings.push_back(*text);
   if (final_check_ && end.code == exit_code::success)
     for (auto& text : final_check_())
       end.warnings.push_back(std::move(text));
@@ -189,7 +187,6 @@ void status_tracker::notify(const run_event& event) {
       if (report.reason.empty() && !report.best)
         warn("stopping.metric had no effect: no evaluation reported it");
     },
-    [&](const link_report& x) { check_links(x); },
     [&](const edge_row& x) { check_edge(x); },
     [&](const node_event& x) { record(x.severity, x.text); },
     [&](const node_loss& loss) {
@@ -235,8 +232,6 @@ void status_tracker::check_row(const metrics_row& row) {
 }
 
 void status_tracker::check_edge(const edge_row& row) {
-  if (link_backlog_)
-    edges_[{row.from, row.to}] = row;
   // Occasional timeouts are normal. Warn only if the receiver missed at least
   // three messages, and more than three quarters of all.
   if (late_edge_.empty() && row.missed >= 3
@@ -245,14 +240,6 @@ void status_tracker::check_edge(const edge_row& row) {
       "node {} stopped waiting for {} of {} messages from node {}; if the "
       "links are slow, increase communication.timeout",
       row.to, row.missed, row.messages_sent, row.from);
-}
-
-void status_tracker::check_links(const link_report& report) {
-  for (const auto& edge : report.sent)
-    if (edge.replaced > 0 && !std::exchange(messages_replaced_, true))
-      warn(fmt::format("messages were dropped from a full send queue, first "
-                       "from node {} to node {}",
-                       edge.from, edge.to));
 }
 
 } // namespace caps

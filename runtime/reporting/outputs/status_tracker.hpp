@@ -51,15 +51,6 @@ public:
     result_server_ = server;
   }
 
-  /// Returns a warning if messages are still queued on the links, given the
-  /// traffic of each edge and the run's time in seconds.
-  using backlog_check = std::function<std::optional<std::string>(
-    const latest_edge_rows&, double)>;
-
-  void watch_link_backlog(backlog_check check) {
-    link_backlog_ = std::move(check);
-  }
-
   /// Returns warnings that are known only at the end of a run.
   using final_check = std::function<std::vector<std::string>()>;
 
@@ -76,7 +67,6 @@ public:
 
 private:
   void check_row(const metrics_row& row);
-  void check_links(const link_report& report);
   void check_edge(const edge_row& row);
   void record(event_severity severity, std::string text);
   std::optional<std::string> consensus_warning() const;
@@ -108,9 +98,7 @@ private:
   std::optional<node_id> result_server_;
   /// Empty unless the run has stopped early.
   std::string stop_reason_;
-  backlog_check link_backlog_;
   final_check final_check_;
-  latest_edge_rows edges_;
   /// Describes an edge on which nearly all messages timed out; empty for none.
   std::string late_edge_;
   /// For each node with a row: whether the last one has an evaluated model.
@@ -120,7 +108,6 @@ private:
   std::set<node_id> lost_;
   /// The live nodes of the latest view, if there was one.
   std::optional<std::set<node_id>> members_;
-  bool messages_replaced_ = false;
   bool degraded_ = false;
   std::vector<std::string> warnings_;
   size_t omitted_warnings_ = 0;

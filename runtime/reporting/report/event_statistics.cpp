@@ -122,20 +122,32 @@ std::vector<idle_time> idle_times(recording_file& file,
   for (const auto& row : run.rows)
     if (!run.is_server(row.node))
       ends[row.node].push_back({row.position, std::llround(row.time * 1e9), 0});
-  query computed{file, "SELECT destination, time, time - sent FROM event WHERE "
-                       "kind = 'gradient_ready' AND sent IS NOT NULL"};
+  query computed{
+    file,
+    "SELECT destination, time, sent FROM event WHERE (kind = 'gradient_ready' "
+    "AND sent IS NOT NULL) OR kind = 'edge_full' ORDER BY sequence"};
+  // When each node began to wait for a full edge, which ends its computation.
+  std::map<node_id, int64_t> waits_since;
   auto any = false;
   while (computed.next()) {
     auto i = ends.find(static_cast<node_id>(computed.integer(0).value_or(-1)));
     if (i == ends.end())
       continue;
-    any = true;
     auto time = computed.integer(1).value_or(0);
+    auto start = computed.integer(2);
+    if (!start) {
+      waits_since.try_emplace(i->first, time);
+      continue;
+    }
+    if (auto wait = waits_since.extract(i->first);
+        wait && wait.mapped() >= *start)
+      time = wait.mapped();
+    any = true;
     auto first
       = std::ranges::lower_bound(i->second, time, {}, &interval_end::time);
     if (first == i->second.end())
       continue;
-    auto length = computed.integer(2).value_or(0);
+    auto length = time - *start;
     first->computed += length;
     // An evaluation at a fixed time may fall within the computation. Move the
     // part before that evaluation to the earlier intervals.

@@ -159,15 +159,37 @@ private:
       return;
     is_offline_ = false;
     idle_until(event.cause);
+    wait_for_edges(index, [this](uint32_t until) {
+      cover(events_[until].time, result_.compute);
+    });
     cover(event.time, result_.compute);
     last_computation_ = index;
+  }
+
+  /// Adds the node's waits for full edges before `event` as transfer time.
+  /// `add_until` first adds the time up to the event that begins a wait.
+  template <class F>
+  void wait_for_edges(uint32_t event, F add_until) {
+    auto node = static_cast<size_t>(events_[event].node);
+    for (const auto& wait :
+         events_.full_edge_waits(node, last_computation_, event)) {
+      if (events_[wait.first].time > covered_)
+        add_until(wait.first);
+      auto end = events_[std::min(wait.last, event)].time;
+      cover(std::max(covered_, end), result_.transfer);
+    }
+  }
+
+  void idle_until(uint32_t event) {
+    wait_for_edges(event, [this](uint32_t until) { wait_until(until); });
+    wait_until(event);
   }
 
   /// Adds the time from `covered_` until `event`, in which the node did not
   /// compute. If a round began without this client in the meantime, the client
   /// was unsampled until the message that woke it was sent. The critical path
   /// explains the rest.
-  void idle_until(uint32_t event) {
+  void wait_until(uint32_t event) {
     const auto& trigger = events_[events_.trigger_of(event, last_computation_)];
     auto sent = trigger.has_route() ? events_.begin_of(trigger) : trigger.time;
     if (sent > covered_

@@ -18,7 +18,8 @@ struct node_time {
   /// Whether it is a server or a site.
   bool is_server = false;
   double compute = 0;
-  /// Transmission, queueing and retransmission of messages.
+  /// Transmission, queueing and retransmission of messages, and waiting for a
+  /// full edge.
   double transfer = 0;
   double latency = 0;
   /// Waiting for the computations of other nodes, or for a timeout.

@@ -415,7 +415,10 @@ void neighbor_group::detect_silence(size_t index) {
   if (!std::exchange(from.is_excluded, true))
     node_.note(fmt::format("node {} excludes silent node {} from its updates",
                            node_.id(), id));
-  if (verdict == silence_detector::verdict::failed)
+  // A neighbor that waits for a full edge sends only keepalives.
+  auto was_heard = peer != nullptr && peer->messages > 0
+                   && node_.now() - peer->last_heard <= plan.timeout;
+  if (verdict == silence_detector::verdict::failed && !was_heard)
     owner_.give_up(
       id, fmt::format("no message for more than {}", to_text(plan.timeout)));
 }

@@ -89,6 +89,32 @@ std::string cause_of_view(recording_file& file, const event_row& event) {
   return row.next() ? row.text(0) : std::string{};
 }
 
+/// Returns a line that says how long a computation's result or a timer has
+/// waited for a full edge. Empty if it has not, and for other events.
+std::string wait_for_edge(recording_file& file, const event_row& event) {
+  if (event.source != event.destination || !event.cause)
+    return {};
+  query row{
+    file,
+    "SELECT time, message FROM event WHERE sequence > ? AND sequence < ? AND "
+    "destination = ? AND kind = 'edge_full' ORDER BY sequence LIMIT 1"};
+  // A timer may have been set long ago, before other waits.
+  query step{file, "SELECT sequence FROM event WHERE sequence < ? AND sequence "
+                   ">= ? AND source = ? AND destination = source AND kind = "
+                   "'gradient_ready' ORDER BY sequence DESC LIMIT 1"};
+  step.bind(event.sequence).bind(*event.cause).bind(event.destination);
+  row.bind(step.next() ? step.integer(0).value_or(0) : *event.cause)
+    .bind(event.sequence)
+    .bind(event.destination);
+  if (!row.next())
+    return {};
+  return fmt::format("event {} waited {} for the network: the edge from node "
+                     "{} to node {} was full\n",
+                     event.sequence,
+                     time_text(event.time - row.integer(0).value_or(0)),
+                     event.destination, row.integer(1).value_or(0));
+}
+
 } // namespace
 
 answer messages_command(session& debugger, words& in) {
@@ -171,6 +197,8 @@ answer why_command(session& debugger, words& in) {
     result.text = fmt::format("... {} earlier causes ('why {} {}' shows all)\n",
                               length - shown_max, sequence, length);
   result.text += shown.text();
+  for (const auto& cause : chain)
+    result.text += wait_for_edge(debugger.file(), cause);
   if (auto view = cause_of_view(debugger.file(), chain.front());
       !view.empty()) {
     result.text

@@ -25,7 +25,8 @@ constexpr int64_t indexed_max = 40'000'000;
 
 constexpr auto index_columns
   = "SELECT sequence, time, cause, source, destination, node_step, staleness, "
-    "bytes, loss, norm, kind, digest FROM event WHERE sequence >= ? ORDER BY "
+    "bytes, loss, norm, kind, digest, message FROM event WHERE sequence >= ? "
+    "ORDER BY "
     "sequence";
 
 /// Number of events to read between checks of the deadline.
@@ -45,6 +46,7 @@ float float_or_nan(std::optional<double> x) {
 
 event_index::event_index(recording_file& file) : first_(file.first()) {
   by_node_.resize(file.nodes().size());
+  full_edge_waits_.resize(file.nodes().size());
   for (size_t i = 0; i < file.nodes().size(); ++i)
     positions_[file.nodes()[i].id] = static_cast<int32_t>(i);
 }
@@ -109,6 +111,8 @@ bool event_index::read_until(recording_file& file,
     event.kind = kind_of(rows.text(10));
     event.digest = static_cast<uint32_t>(rows.integer(11).value_or(0));
     add(event);
+    if (event.node >= 0 && !event.travels())
+      track_full_edge(place(rows.integer(12)));
   }
   return false;
 }
@@ -123,6 +127,32 @@ void event_index::add(const indexed_event& event) {
     max_latency_ = std::max(max_latency_, event.time - begin_of(event));
     max_event_gap_ = std::max(max_event_gap_, index - event.cause);
   }
+}
+
+void event_index::track_full_edge(int32_t receiver) {
+  const auto& event = events_.back();
+  const auto& kind = kinds_[event.kind];
+  auto index = static_cast<uint32_t>(events_.size() - 1);
+  auto& waits = full_edge_waits_[static_cast<size_t>(event.node)];
+  if (waits.empty() || waits.back().last != indexed_event::no_event) {
+    if (kind == event_kind::edge_full)
+      waits.push_back({.first = index, .receiver = receiver});
+  } else if (kind != event_kind::edge_full && kind != event_kind::evaluation
+             && !event_kind::is_membership_event(kind)) {
+    // A message may have started a computation during the wait.
+    auto has_computed
+      = is_computation(event) && event.cause > waits.back().first;
+    waits.back().last = has_computed ? event.cause : index;
+  }
+}
+
+std::span<const full_edge_wait>
+event_index::full_edge_waits(size_t node, uint32_t after,
+                             uint32_t before) const {
+  const auto& all = full_edge_waits_[node];
+  auto first = std::ranges::upper_bound(all, after, {}, &full_edge_wait::last);
+  return {first, std::ranges::lower_bound(first, all.end(), before, {},
+                                          &full_edge_wait::first)};
 }
 
 uint8_t event_index::kind_of(std::string_view name) {

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <limits>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -43,6 +44,14 @@ struct indexed_event {
 
   /// Whether this is a message whose sender, receiver and cause are known.
   bool has_route() const { return travels() && node >= 0 && cause != no_event; }
+};
+
+/// A period in which a node waited because its edge to `receiver` was full. It
+/// lasts from the event `first` to the event `last`, if that is known.
+struct full_edge_wait {
+  uint32_t first = 0;
+  uint32_t last = indexed_event::no_event;
+  int32_t receiver = -1;
 };
 
 /// An in-memory index of a recording's events (about 50 bytes each), so that
@@ -107,6 +116,11 @@ public:
     return by_node_[node];
   }
 
+  /// Returns a node's waits that end after the event `after` and begin before
+  /// the event `before`, in order.
+  std::span<const full_edge_wait> full_edge_waits(size_t node, uint32_t after,
+                                                  uint32_t before) const;
+
   /// Returns the number of leading events that are identical in both runs.
   size_t common_prefix_length(const event_index& other) const;
 
@@ -123,6 +137,8 @@ private:
   bool read_until(recording_file& file,
                   std::chrono::steady_clock::time_point end);
   void add(const indexed_event& event);
+  /// Begins or ends a wait with the last event.
+  void track_full_edge(int32_t receiver);
   uint8_t kind_of(std::string_view name);
 
   int64_t first_ = 0;
@@ -131,6 +147,7 @@ private:
   std::vector<indexed_event> events_;
   std::vector<std::string> kinds_;
   std::vector<std::vector<uint32_t>> by_node_;
+  std::vector<std::vector<full_edge_wait>> full_edge_waits_;
   int64_t max_latency_ = 0;
   size_t max_event_gap_ = 0;
   std::string problem_;

@@ -36,7 +36,18 @@ void node_spans::wait_for_upload(uint32_t limit) {
     add(events[last].time, last, node_activity::waiting, events[*arrival].node);
 }
 
+void node_spans::wait_for_edges(uint32_t limit, node_activity activity) {
+  const auto& events = *events_;
+  for (const auto& wait : events.full_edge_waits(node_, last_, limit)) {
+    add(events[wait.first].time, wait.first, activity);
+    auto last = std::min(wait.last, limit);
+    add(last < events.size() ? events[last].time : events.end(), last,
+        node_activity::waiting, wait.receiver);
+  }
+}
+
 void node_spans::wait_until(uint32_t event) {
+  wait_for_edges(event, node_activity::waiting);
   if (event <= last_)
     return;
   const auto& events = *events_;
@@ -61,7 +72,7 @@ void node_spans::wait_until(uint32_t event) {
 void node_spans::add_event(uint32_t event) {
   const auto& current = (*events_)[event];
   const auto& kind = events_->kinds()[current.kind];
-  if (kind == event_kind::evaluation)
+  if (kind == event_kind::evaluation || kind == event_kind::edge_full)
     return;
   if (!current.travels() && current.cause < last_crash_)
     return; // a computation or timer that the crash abandoned
@@ -72,6 +83,7 @@ void node_spans::add_event(uint32_t event) {
   if (std::exchange(is_down_, false))
     add(current.time, event, node_activity::down);
   if (kind == event_kind::crash || kind == event_kind::down) {
+    wait_for_edges(event, node_activity::idle);
     wait_for_upload(event);
     add(current.time, event, node_activity::idle);
     is_down_ = true;
@@ -79,8 +91,12 @@ void node_spans::add_event(uint32_t event) {
   } else if (events_->is_computation(current)) {
     // The node waited until the event that started this computation.
     wait_until(current.cause);
-    compute_time_ += current.time - end_;
+    auto waits = events_->full_edge_waits(node_, last_, event);
+    compute_time_
+      += (waits.empty() ? current : (*events_)[waits.front().first]).time
+         - end_;
     ++computations_;
+    wait_for_edges(event, node_activity::computing);
     add(current.time, event, node_activity::computing);
     last_computation_ = event;
   } else if (rounds_->ends_wait(event)
@@ -113,6 +129,7 @@ void node_spans::follow() {
   // No computation follows the wait in a node's last step.
   if (!rounds_->server() && events[last_step_].travels())
     wait_until(last_step_);
+  wait_for_edges(static_cast<uint32_t>(events.size()), node_activity::idle);
   wait_for_upload(static_cast<uint32_t>(events.size()));
   add(events.end(), static_cast<uint32_t>(events.size()),
       is_down_ ? node_activity::down : node_activity::idle);

@@ -22,7 +22,8 @@ enum class node_activity : uint8_t {
   computing,
   /// Waiting for the message that starts its next computation, or completes its
   /// last step, a server's update, or the round of a federated server or site.
-  /// A federated client also waits while its upload is under way.
+  /// A federated client also waits while its upload is under way, and any node
+  /// while one of its edges is full.
   waiting,
   /// Crashed, stopped or lost with its process.
   down,
@@ -36,8 +37,8 @@ struct timeline_span {
   int64_t end = 0;
   /// Index of the event that ends the span.
   uint32_t last = 0;
-  /// Sender of the awaited message; -1 if there is none or it is the node
-  /// itself.
+  /// Sender of the awaited message, or receiver of the full edge; -1 if there
+  /// is none or it is the node itself.
   int32_t waited_for = -1;
   node_activity activity = node_activity::idle;
 };
@@ -67,6 +68,10 @@ private:
 
   /// Appends the spans up to `event`, at which the node can continue.
   void wait_until(uint32_t event);
+
+  /// Appends the waits for full edges before the event `limit`, each preceded
+  /// by a span of `activity`.
+  void wait_for_edges(uint32_t limit, node_activity activity);
 
   /// Appends the wait of a federated client for the arrival of its last upload,
   /// but not beyond the event `limit`.

@@ -9,20 +9,6 @@ namespace link_config_test {
 
 using namespace caps;
 
-TEST_CASE("queued messages are superseded only if nodes never wait",
-          "[link_config]") {
-  auto may = [](const std::string& settings) {
-    auto plan = test::small_plan({settings});
-    auto where = placement::round_robin(plan.training.nodes, 2);
-    return limits_of(plan, where, 0).at(1).drop_superseded;
-  };
-  CHECK(may("communication.mode=overlap"));
-  CHECK(may("communication.mode='overlap'\nmembership.elastic=true"));
-  for (auto settings : {"protocol.name=dsgd", "protocol.name=async_sgd",
-                        "protocol.name=ad_psgd", "protocol.name=pdmm_sgd"})
-    CHECK_FALSE(may(settings));
-}
-
 TEST_CASE("the send queue limit scales with the number of edges",
           "[link_config]") {
   auto plan = test::small_plan(

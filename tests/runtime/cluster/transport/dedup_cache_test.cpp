@@ -86,33 +86,4 @@ TEST_CASE_METHOD(two_hosts, "payloads that the cache cannot hold are repeated",
   CHECK(payloads_sent_by(*a) == 3 + 3 + 1 + 1);
 }
 
-TEST_CASE_METHOD(two_hosts, "no message refers to a superseded payload",
-                 "[dedup_cache]") {
-  constexpr int64_t steps = 30;
-  limits.drop_superseded = true;
-  auto a = end(0);
-  std::unique_ptr<link_end> b;
-  for (int64_t step = 1; step <= steps; ++step) {
-    if (step == steps / 2) // the receiver starts late
-      b = end(1);
-    auto outgoing
-      = caf::make_message(message_with({0, step, 0, 0}, {full_of(step)}));
-    // Node 4 gets the most messages, so they are superseded first.
-    for (node_id to = 4; to <= 4 + step % 4; ++to)
-      a->send(outgoing, 0, to);
-  }
-  a->send(caf::make_message(node_finished{}), 1, 4);
-  REQUIRE(b->wait([&] {
-    return !b->arrived.empty()
-           && b->arrived.back().match_elements<node_finished>();
-  }));
-  b->arrived.pop_back();
-  CHECK_FALSE(a->replaced.empty());
-  CHECK(payloads_sent_by(*a) < b->arrived.size());
-  for (const auto& x : b->arrived) {
-    const auto& message = x.get_as<protocol_message>(0);
-    CHECK(tensor_in(message) == full_of(message.stamp.step));
-  }
-}
-
 } // namespace dedup_cache_test

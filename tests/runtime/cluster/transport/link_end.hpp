@@ -72,7 +72,6 @@ public:
   std::vector<caf::message> arrived;
   std::string broken;
   bool closed = false;
-  std::vector<std::pair<node_id, node_id>> replaced;
 
   /// Releases the received messages.
   void drop() {
@@ -92,10 +91,7 @@ private:
               return std::string{};
             },
             [=, this](const std::string& x) { set([&] { broken = x; }); },
-            [=, this] { set([&] { closed = true; }); },
-            [=, this](node_id from, node_id to) {
-              set([&] { replaced.emplace_back(from, to); });
-            }};
+            [=, this] { set([&] { closed = true; }); }};
   }
 
   std::mutex mutex_;

@@ -153,7 +153,6 @@ TEST_CASE_METHOD(system_fixture, "a link reports traffic per edge",
   CHECK(sent[0].bytes >= 5 * numel * sizeof(float));
   CHECK(sent[0].bytes < 5 * numel * sizeof(float) + 2'000);
   CHECK(sent[0].waiting == 0);
-  CHECK(sent[0].replaced == 0);
   CHECK(sent[1].from == 2);
   CHECK(sent[1].messages == 1);
   auto received = other_than_8(b.traffic().received);
@@ -169,17 +168,14 @@ TEST_CASE_METHOD(system_fixture, "a link reports traffic per edge",
 TEST_CASE_METHOD(system_fixture,
                  "a link reports queue length and queueing delay",
                  "[link_meter]") {
-  wire_limits limits{numel * sizeof(float), {}, 6 * numel * sizeof(float)};
-  limits.drop_superseded = true;
+  wire_limits limits{numel * sizeof(float), {}, 21 * numel * sizeof(float)};
   auto streams = pair_of<plain_stream>();
   link_end a{system, std::move(streams[0]), limits};
   for (int i = 0; i < 20; ++i)
     a.send(caf::make_message(some_parameters(numel)), 0, 1);
   auto stuck = a.traffic().sent.at(0);
   CHECK(stuck.waiting > 0);
-  CHECK(stuck.waiting <= 6);
-  CHECK(stuck.replaced > 0);
-  CHECK(stuck.messages + stuck.replaced == 20);
+  CHECK(stuck.messages == 20);
   std::this_thread::sleep_for(200ms);
   link_end b{system, std::move(streams[1]), limits};
   REQUIRE(b.wait([&] { return b.arrived.size() == stuck.messages; }));

@@ -99,7 +99,6 @@ TEST_CASE_METHOD(system_fixture, "messages arrive intact and in order",
     CHECK(holds(a.arrived[size_t(i)].get_as<protocol_message>(0), -i, numel));
   }
   CHECK(a.broken + b.broken == "");
-  CHECK(a.replaced.empty());
 }
 
 TEST_CASE_METHOD(system_fixture, "messages of every kind arrive",
@@ -202,48 +201,7 @@ TEST_CASE_METHOD(system_fixture, "shared-memory slots are reused",
   CHECK(places.size() <= 2);
 }
 
-TEST_CASE_METHOD(system_fixture, "memory stays bounded if the receiver stalls",
-                 "[wire_link]") {
-  auto sockets = socket_pair();
-  auto limits = limits_with(2);
-  limits.drop_superseded = true;
-  link_end a{system, over(sockets[0]), limits};
-  link_end b{system, over(sockets[1]), limits, false};
-  std::weak_ptr<const payload_storage> kept[100];
-  for (int64_t i = 0; i < 100; ++i) {
-    auto outgoing = parameters_of(i, large);
-    kept[i] = tensor_in(outgoing).storage();
-    a.send(caf::make_message(std::move(outgoing)));
-  }
-  auto alive
-    = std::ranges::count_if(kept, [](const auto& x) { return !x.expired(); });
-  CHECK(alive <= 9);
-  CHECK_FALSE(kept[99].expired());
-  CHECK(a.replaced == std::vector{std::pair<node_id, node_id>{0, 1}});
-}
-
-TEST_CASE_METHOD(system_fixture, "a state transfer is never superseded",
-                 "[wire_link]") {
-  auto sockets = socket_pair();
-  auto limits = limits_with(2);
-  limits.drop_superseded = true;
-  link_end a{system, over(sockets[0]), limits};
-  link_end b{system, over(sockets[1]), limits, false};
-  auto flood = [&] {
-    for (int64_t i = 0; i < 30; ++i)
-      a.send(caf::make_message(parameters_of(i, large)));
-  };
-  flood();
-  state_transfer state;
-  state.weights = tensor_in(parameters_of(0, large));
-  std::weak_ptr<const payload_storage> queued = state.weights.storage();
-  a.send(
-    caf::make_message(sent_in_view{{}, caf::make_message(std::move(state))}));
-  flood();
-  CHECK_FALSE(queued.expired());
-}
-
-TEST_CASE_METHOD(system_fixture, "a lossless link blocks the sender",
+TEST_CASE_METHOD(system_fixture, "a full queue blocks the sender",
                  "[wire_link]") {
   constexpr int64_t steps = 60;
   auto sockets = socket_pair();
@@ -262,7 +220,6 @@ TEST_CASE_METHOD(system_fixture, "a lossless link blocks the sender",
     for (int64_t i = 0; i < steps; ++i)
       CHECK(holds(b.arrived[static_cast<size_t>(i)].get_as<protocol_message>(0),
                   i, large));
-    CHECK(a.replaced.empty());
     sender.join();
   }
   SECTION("until the receiver disconnects") {

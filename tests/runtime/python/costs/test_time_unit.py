@@ -91,30 +91,3 @@ def test_a_privacy_budget_that_ends_before_the_first_round(sandbox, length, loca
     protocol = f"protocol={{name='diloco', local_steps={local_steps}}}"
     warnings = train(sandbox, length, protocol, privacy)
     assert ("untrained; raise privacy.max_epsilon" in warnings) == (local_steps > 1)
-
-
-FLOOD = """
-import torch
-import caps_runtime as caps
-
-class Flood(caps.Protocol):
-    def start(self, node):
-        if node.id == 0:
-            node.send(1, self.receive, {"padding": torch.zeros(250_000)})
-        node.train(then=self.start)
-
-    @caps.on_message
-    def receive(self, node):
-        pass
-"""
-
-
-@pytest.mark.parametrize(
-    "limit", ["link.bandwidth=1Mbit/s", "network.uplink=1Mbit/s", "link.bandwidth=1Gbit/s"]
-)
-def test_a_link_queue_is_measured_in_any_mode(sandbox, limit):
-    """Node 0 sends 800 Mbit/s."""
-    (sandbox.path / "flood.py").write_text(FLOOD)
-    settings = "protocol.python=flood.py:Flood", "nodes.count=2", "recording.level=off"
-    warnings = train(sandbox, *settings, "training.duration=1200ms", limit)
-    assert ("more than a link carries" in warnings) == ("Mbit" in limit)

@@ -90,13 +90,3 @@ def test_a_schedule_in_percent_cannot_be_extended():
     cosine = "lr_schedule={kind='cosine', unit='percent', length=100}"
     program("--scenario s.toml --out out", "training.duration=100ms", cosine)
     assert "fraction of the duration" in program("resume out", "training.duration=1s", code=2)
-
-
-@pytest.mark.parametrize(
-    ("mode", "bandwidth", "warns"),
-    [("overlap", "1Mbit/s", True), ("overlap", "1Gbit/s", False), ("sync", "1Mbit/s", False)],
-)
-def test_a_growing_link_queue_is_predicted(mode, bandwidth, warns):
-    settings = "protocol.name=dsgd", "training.duration=200s", "model.hidden=[80]"
-    plan = check(*settings, f"communication.mode={mode}", f"link.bandwidth={bandwidth}")
-    assert ("more than a link carries" in str(plan["warnings"])) == warns

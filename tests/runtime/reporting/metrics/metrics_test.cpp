@@ -102,7 +102,7 @@ TEST_CASE("link statistics combine both endpoints", "[metrics]") {
   CHECK_THAT(status_text(before), !contains("waiting"));
   board.notify(
     link_report{0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {{1, 0, 0.002, 0.1}}});
-  board.notify(link_report{0, {{0, 1, 7'000'000, 12, 3, 2, 1}}, {}});
+  board.notify(link_report{0, {{0, 1, 7'000'000, 12, 3, 1}}, {}});
   auto links = to_json(board.current_status())["links"];
   REQUIRE(links.size() == 2);
   CHECK(links[0]
@@ -111,7 +111,6 @@ TEST_CASE("link statistics combine both endpoints", "[metrics]") {
                            {"bytes", 7'000'000},
                            {"messages", 12},
                            {"waiting", 3},
-                           {"replaced", 2},
                            {"retransmissions", 1}}));
   CHECK(links[1]
         == nlohmann::json({{"from", 1},

@@ -88,6 +88,7 @@ function actionOf(event: RunEvent): string {
   if (event.kind === "evaluation_due") return "reported its model";
   if (event.kind === "crash" || event.kind === "down") return "went down";
   if (event.kind === "timer") return "handled a timer";
+  if (event.kind === "edge_full") return "waited for a full edge";
   return `received “${humanize(event.kind)}”`;
 }
 

@@ -35,6 +35,7 @@ const localEventKinds = new Set([
   "start",
   "stop",
   "evaluation_due",
+  "edge_full",
   "gradient_ready",
   "timer",
   "crash",
