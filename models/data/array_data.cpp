@@ -17,13 +17,14 @@ namespace caps {
 namespace {
 
 /// Reads an array of shape [n] or [n, 1] as class labels or regression targets.
-labeled_samples read_label_array(const file_array& array, bool regression) {
+labeled_samples read_label_array(const file_array& array, bool regression,
+                                 at::ScalarType dtype) {
   if (array.shape.empty() || array.shape.size() > 2
       || (array.shape.size() == 2 && array.shape[1] != 1))
     throw data_error(
       fmt::format("{}: has the shape {}, expected one label for each sample",
                   array.origin, shape_text(array.shape)));
-  check_finite_array(array);
+  check_finite_array(array, dtype);
   labeled_samples result;
   with_type_of(array, [&](auto type) {
     for (int64_t i = 0; i < array.size(); ++i) {
@@ -52,7 +53,7 @@ std::vector<std::string> read_client_array(const file_array& ids,
     throw data_error(fmt::format(
       "{}: has the dtype {} and shape {}, expected {} integer client ids",
       ids.origin, at::toString(ids.type), shape_text(ids.shape), samples));
-  return read_label_array(ids, /*regression=*/false).labels;
+  return read_label_array(ids, /*regression=*/false, at::kDouble).labels;
 }
 
 /// Loads the arrays x_train, y_train, x_test and y_test with a reader for one
@@ -90,11 +91,9 @@ public:
     auto arrays = read_(source.path);
     raw_data data;
     data.integer_labels = true;
-    data.train
-      = read_split(arrays, source.path, "train", /*needs_clients=*/true);
+    data.train = read_split(arrays, source, "train", /*needs_clients=*/true);
     if (arrays.contains("x_test") || arrays.contains("y_test"))
-      data.test
-        = read_split(arrays, source.path, "test", /*needs_clients=*/false);
+      data.test = read_split(arrays, source, "test", /*needs_clients=*/false);
     add_warnings(data, arrays, source.path);
     return make_file_datasets(std::move(data), options_, source);
   }
@@ -107,7 +106,7 @@ public:
     auto arrays = read_(source.path);
     raw_data data;
     data.integer_labels = true;
-    data.train = read_split(arrays, source.path, split, split == "test");
+    data.train = read_split(arrays, source, split, split == "test");
     add_warnings(data, arrays, source.path);
     return make_file_split(std::move(data), options_, source);
   }
@@ -117,7 +116,8 @@ private:
 
   /// Reads the inputs, labels and client ids of `split`, "train" or "test".
   /// @param needs_clients whether the array of client ids is required
-  labeled_samples read_split(const file_arrays& arrays, const std::string& path,
+  labeled_samples read_split(const file_arrays& arrays,
+                             const data_source& source,
                              const std::string& split,
                              bool needs_clients) const {
     auto load = [&](const std::string& name) {
@@ -126,15 +126,17 @@ private:
       std::vector<std::string> names;
       for (const auto& [known, unused] : arrays)
         names.push_back(known);
-      throw data_error(fmt::format("{}: has no array '{}'; it has {}", path,
-                                   name, names.empty() ? "none" : join(names)));
+      throw data_error(fmt::format("{}: has no array '{}'; it has {}",
+                                   source.path, name,
+                                   names.empty() ? "none" : join(names)));
     };
     auto inputs = load("x_" + split);
     auto targets = load("y_" + split);
     auto result = read_label_array(
-      targets, regression_ || (targets.is_real() && options_.classes == 0));
-    result.samples
-      = std::make_shared<array_samples>(inputs, has_channels_last(inputs));
+      targets, regression_ || (targets.is_real() && options_.classes == 0),
+      source.dtype);
+    result.samples = std::make_shared<array_samples>(
+      inputs, has_channels_last(inputs), source.dtype);
     if (auto name = client_id_ + "_" + split;
         !client_id_.empty() && (needs_clients || arrays.contains(name)))
       result.clients = read_client_array(load(name), result.size());

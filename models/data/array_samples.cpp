@@ -12,7 +12,12 @@
 
 namespace caps {
 
-void check_finite_array(const file_array& array) {
+bool is_finite_in(at::ScalarType dtype, double value) {
+  return dtype == at::kDouble ? std::isfinite(value)
+                              : std::isfinite(static_cast<float>(value));
+}
+
+void check_finite_array(const file_array& array, at::ScalarType dtype) {
   // Only floating-point arrays can hold such values.
   if (!array.is_real())
     return;
@@ -21,9 +26,14 @@ void check_finite_array(const file_array& array) {
     for (int64_t i = 0; i < count; ++i) {
       auto value = static_cast<double>(
         element_at<decltype(type)>(array.bytes.data(), i));
-      if (std::isfinite(value))
+      if (is_finite_in(dtype, value))
         continue;
       auto per_sample = count / array.size();
+      if (std::isfinite(value))
+        throw data_error(
+          fmt::format("{}: sample {} has the value {} at element {}, which {}",
+                      array.origin, i / per_sample, value, i % per_sample,
+                      float32_overflow));
       throw data_error(fmt::format("{}: sample {} has the non-finite value {} "
                                    "at element {}; remove or impute it",
                                    array.origin, i / per_sample, value,
@@ -32,12 +42,13 @@ void check_finite_array(const file_array& array) {
   });
 }
 
-array_samples::array_samples(file_array array, bool channels_last)
+array_samples::array_samples(file_array array, bool channels_last,
+                             at::ScalarType dtype)
   : numbers_(std::move(array)), channels_last_(channels_last) {
   const auto& stored = numbers();
   if (stored.shape.empty() || stored.bytes.empty())
     throw data_error(fmt::format("{}: holds no samples", stored.origin));
-  check_finite_array(stored);
+  check_finite_array(stored, dtype);
   bytes_ = stored.bytes.size() / static_cast<size_t>(stored.size());
   digest_ = checksum(stored.bytes);
 }

@@ -11,8 +11,10 @@ namespace caps {
 /// array. Shared by all threads.
 class array_samples {
 public:
-  /// @throws data_error if the array is empty or has a non-finite value
-  array_samples(file_array array, bool channels_last);
+  /// @throws data_error if the array is empty, or has a value that is not
+  /// finite
+  ///   in `dtype`
+  array_samples(file_array array, bool channels_last, at::ScalarType dtype);
 
   /// Dtype and shape [n, ...] of the samples. Use `read` to access the data.
   const file_array& numbers() const noexcept { return numbers_; }
@@ -36,7 +38,15 @@ private:
 };
 
 /// Throws `data_error` naming the first sample of an array of shape [n, ...]
-/// that has a NaN or an infinity.
-void check_finite_array(const file_array& array);
+/// that has a NaN, an infinity or a value that overflows `dtype`.
+void check_finite_array(const file_array& array, at::ScalarType dtype);
+
+/// Whether `value` is finite in `dtype`, which is float32 or float64.
+bool is_finite_in(at::ScalarType dtype, double value);
+
+/// Completes an error about a value that overflows float32.
+inline constexpr auto float32_overflow
+  = "overflows the model's float32; correct or rescale it, or set model.dtype "
+    "= \"float64\"";
 
 } // namespace caps

@@ -31,11 +31,12 @@ public:
     table_.check();
     raw_data data;
     auto files = find_files(source.path, data.warnings);
-    table_split train{files.front(), table_, /*train=*/nullptr, data.warnings};
+    table_split train{files.front(), table_, source.dtype, /*train=*/nullptr,
+                      data.warnings};
     train.require_clients(); // only if `data.client_id` names a column
     std::optional<table_split> test;
     if (files.size() > 1)
-      test.emplace(files.back(), table_, &train, data.warnings);
+      test.emplace(files.back(), table_, source.dtype, &train, data.warnings);
     // Labels come first, because the split needs the number of rows and their
     // clients.
     data.integer_labels = !table_.regression && train.has_numeric_labels()
@@ -66,7 +67,8 @@ public:
     if (std::error_code ignored; std::filesystem::is_directory(file, ignored))
       file /= split + ".csv";
     raw_data data;
-    table_split table{file.string(), table_, /*train=*/nullptr, data.warnings};
+    table_split table{file.string(), table_, source.dtype, /*train=*/nullptr,
+                      data.warnings};
     if (split == "test") // a node's own file needs no ids
       table.require_clients();
     data.integer_labels = !table_.regression && table.has_numeric_labels();

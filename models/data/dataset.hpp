@@ -183,6 +183,8 @@ struct data_source {
   /// Given the size of the training split, returns the indices that are not
   /// held out for validation. If empty, none are held out.
   std::function<std::vector<int64_t>(int64_t)> without_validation{};
+  /// The model's dtype, into which the values of files must fit.
+  at::ScalarType dtype = at::kFloat;
 };
 
 /// Loads one kind of dataset. Throws `data_error` for missing or corrupt files.

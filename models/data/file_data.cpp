@@ -15,7 +15,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
 #include <numeric>
 
 namespace caps {
@@ -134,20 +133,19 @@ std::vector<std::string> feature_names(const preprocessing& transform) {
   return result;
 }
 
-/// Throws if a value would overflow float32 after standardization, which can
-/// happen even though all raw values are finite.
+/// Throws if a value would overflow the model's dtype after standardization,
+/// which can happen even though all raw values are finite.
 void check_standardized_range(const std::vector<channel_summary>& split,
                               const preprocessing& transform,
-                              const std::string& origin) {
+                              const data_source& source) {
   for (size_t c = 0; c < split.size(); ++c) {
     auto [mean, deviation] = transform.statistics[c];
     for (auto extreme : {split[c].min, split[c].max})
-      if (!(std::abs(extreme - mean) / deviation
-            <= std::numeric_limits<float>::max()))
+      if (!is_finite_in(source.dtype, (extreme - mean) / deviation))
         throw data_error(fmt::format(
-          "{}: the value {} of feature '{}' overflows float32 when "
+          "{}: the value {} of feature '{}' overflows model.dtype when "
           "standardized with mean {} and standard deviation {}",
-          origin, extreme, feature_names(transform)[c], mean, deviation));
+          source.path, extreme, feature_names(transform)[c], mean, deviation));
   }
 }
 
@@ -341,8 +339,8 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
   // Look for data that would train without an error but give misleading
   // results.
   auto test_summary = summarize_channels(*test.samples, rows.test);
-  check_standardized_range(train_summary, *transform, source.path);
-  check_standardized_range(test_summary, *transform, source.path);
+  check_standardized_range(train_summary, *transform, source);
+  check_standardized_range(test_summary, *transform, source);
   compare_distributions(data, *transform, train_summary, test_summary,
                         source.path);
   if (std::ranges::all_of(train_summary, &channel_summary::is_constant))
@@ -381,7 +379,7 @@ dataset_pair make_file_split(raw_data data, const file_data_options& options,
   if (!split.labels.empty())
     transform->class_names = fit_split_classes(data, options.classes, source);
   transform->json(source.path); // Fail now if it cannot be saved.
-  check_standardized_range(summary, *transform, source.path);
+  check_standardized_range(summary, *transform, source);
   if (options.mean.empty() && options.deviation.empty())
     warn_of_other_scale(data, *transform, summary, source.path);
   client_table clients;

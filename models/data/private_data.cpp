@@ -142,9 +142,10 @@ std::string schema_mismatch(const data_schema& expected,
 /// Reads one split and checks that it was encoded as `schema` specifies.
 dataset_pair read_with_schema(const dataset_factory& reader,
                               const std::string& path, const std::string& split,
-                              const data_schema& schema) {
+                              const data_schema& schema, at::ScalarType dtype) {
   auto saved = std::make_shared<preprocessing>(schema.transform);
-  auto result = reader.make_split({.path = path, .saved = saved}, split);
+  auto result
+    = reader.make_split({.path = path, .saved = saved, .dtype = dtype}, split);
   if (auto reason = schema_mismatch(schema, data_schema::of(result));
       !reason.empty())
     throw data_error(fmt::format("{}: {}", path, reason));
@@ -155,9 +156,9 @@ dataset_pair read_with_schema(const dataset_factory& reader,
 class private_dataset final : public dataset {
 public:
   private_dataset(std::shared_ptr<const dataset_factory> reader,
-                  const private_data_options& options,
+                  at::ScalarType dtype, const private_data_options& options,
                   std::vector<std::string> paths, data_schema schema)
-    : reader_(std::move(reader)), pattern_(options.node_path),
+    : reader_(std::move(reader)), dtype_(dtype), pattern_(options.node_path),
       paths_(std::move(paths)), schema_(std::move(schema)),
       sizes_(options.node_sizes), parts_(static_cast<size_t>(options.nodes)) {
     if (sizes_.empty())
@@ -253,7 +254,7 @@ private:
         "{}: the training data of node {} is not on this host; {}", path, node,
         sizes_.empty() ? "if it is on another, set data.node_sizes"
                        : "a node can run only where its data is"));
-    auto result = read_with_schema(*reader_, path, "train", schema_);
+    auto result = read_with_schema(*reader_, path, "train", schema_, dtype_);
     if (!sizes_.empty() && result.train->size() != sizes_[node])
       throw data_error(
         fmt::format("{}: has {} samples, but data.node_sizes lists {} for "
@@ -263,6 +264,7 @@ private:
   }
 
   std::shared_ptr<const dataset_factory> reader_;
+  at::ScalarType dtype_;
   std::string pattern_;
   std::vector<std::string> paths_;
   data_schema schema_;
@@ -363,9 +365,9 @@ dataset_pair load_private_data(std::shared_ptr<const dataset_factory> reader,
   auto schema = options.schema.empty() ? data_schema::of(test)
                                        : data_schema::parse(options.schema);
   if (test.train == nullptr && !source.path.empty())
-    test = read_with_schema(*reader, source.path, "test", schema);
+    test = read_with_schema(*reader, source.path, "test", schema, source.dtype);
   auto train = std::make_shared<private_dataset>(
-    std::move(reader), options, std::move(files.paths), schema);
+    std::move(reader), source.dtype, options, std::move(files.paths), schema);
   return {train,
           test.train,
           std::make_shared<preprocessing>(schema.transform),

@@ -102,10 +102,10 @@ void table_options::check() const {
 }
 
 table_split::table_split(const std::string& path, const table_options& options,
-                         const table_split* train,
+                         at::ScalarType dtype, const table_split* train,
                          std::vector<std::string>& warnings)
   : table_(path, options.delimiter.front(), options.header), options_(options),
-    warnings_(warnings) {
+    dtype_(dtype), warnings_(warnings) {
   if (is_among(table_.columns(), options.client_id))
     client_ = table_.column(options.client_id);
   if (train != nullptr)
@@ -301,8 +301,10 @@ std::optional<double> table_split::parse_real(std::string_view text) const {
 double table_split::number(size_t row, size_t column) const {
   auto text = value(row, column);
   auto parsed = parse_real(text);
-  if (parsed && std::isfinite(*parsed))
+  if (parsed && is_finite_in(dtype_, *parsed))
     return *parsed;
+  if (parsed && std::isfinite(*parsed))
+    table_.fail(row, column, fmt::format("{} {}", text, float32_overflow));
   if (text == "True" || text == "TRUE" || text == "true")
     return 1;
   if (text == "False" || text == "FALSE" || text == "false")
@@ -468,7 +470,7 @@ table_split::encode(const std::vector<column_encoding>& columns) const {
                    std::as_bytes(std::span{*matrix}),
                    matrix};
   return std::make_shared<array_samples>(std::move(array),
-                                         /*channels_last=*/false);
+                                         /*channels_last=*/false, dtype_);
 }
 
 } // namespace caps

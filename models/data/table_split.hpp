@@ -37,11 +37,13 @@ struct table_options {
 class table_split {
 public:
   /// Reads the file and drops incomplete rows as the options say.
+  /// @param dtype of the model; a number that overflows it is refused
   /// @param train the training split if this is the test split, otherwise null
   /// @param warnings appended to by all members; like `options`, it must
   /// outlive this object
   table_split(const std::string& path, const table_options& options,
-              const table_split* train, std::vector<std::string>& warnings);
+              at::ScalarType dtype, const table_split* train,
+              std::vector<std::string>& warnings);
 
   bool has_numeric_labels() const;
 
@@ -91,6 +93,7 @@ private:
 
   csv_table table_;
   const table_options& options_;
+  at::ScalarType dtype_;
   std::vector<std::string>& warnings_;
   size_t label_ = 0;
   std::optional<size_t> client_;

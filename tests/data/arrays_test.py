@@ -60,7 +60,7 @@ class Arrays(ReaderTest):
             bad[7, -1] = value
             self.assert_refused(self.save(np.ones((9, 3)), **{name: bad}),
                                 f"{name}: sample 7 has the non-finite value")
-        self.assert_refused(self.save(np.eye(2), x_test=np.eye(2) * 1e300), "overflows")
+        self.assert_refused(self.save(np.eye(2), x_test=np.eye(2) * 1e308), "overflows")
 
     def test_standardization_is_independent_of_the_unit(self):
         x = self.random.integers(0, 100, (50, 2)).astype(float)

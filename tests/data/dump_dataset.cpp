@@ -51,7 +51,9 @@ json answer(const json& request) {
   auto name = request.at("name").get<std::string>();
   try {
     auto data = caps::test::configured(caps::built_in_datasets(), name, options)
-                  ->make({request.at("path").get<std::string>(), 1});
+                  ->make({.path = request.at("path").get<std::string>(),
+                          .seed = 1,
+                          .dtype = at::kDouble});
     auto result = json::parse(data.transform->json(name));
     result["train"] = dump_split(*data.train);
     result["test"] = dump_split(*data.test);

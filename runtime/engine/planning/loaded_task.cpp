@@ -102,10 +102,11 @@ dataset_pair load_scenario_data(const scenario& scenario,
     auto saved = std::filesystem::is_regular_file(scenario.init_from, unknown)
                    ? saved_preprocessing(scenario.init_from)
                    : nullptr;
-    data_source source{scenario.data_path, static_cast<uint64_t>(scenario.seed),
-                       std::move(saved), [&](int64_t size) {
-                         return validation_split(scenario, size).train;
-                       }};
+    data_source source{
+      scenario.data_path, static_cast<uint64_t>(scenario.seed),
+      std::move(saved),
+      [&](int64_t size) { return validation_split(scenario, size).train; },
+      scenario.dtype == "float64" ? at::kDouble : at::kFloat};
     return read_scenario_data(scenario, source);
   });
 }
