@@ -185,7 +185,8 @@ class Cursor(Generic[_Run]):
 
         Args:
             event: An event or its number, "start" (or 0), or "end".
-            time: Seconds since the run began; selects the last event up to then.
+            time: Seconds since the run began; selects the last event up to then. It must not be
+                after the run's last event.
             step: Selects the event at which `node` completed this step, counted from 1.
             node: Only with `step`. By default, the server, or the last node to complete the step.
             round: Selects the event at which the last node completed this round.

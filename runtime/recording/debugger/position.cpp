@@ -14,6 +14,23 @@
 
 namespace caps {
 
+namespace {
+
+void move_to_time(cursor& place, const std::string& text) {
+  auto time = parse_duration(text);
+  auto before = place.position();
+  place.to_end();
+  if (auto last = std::chrono::nanoseconds{place.time()}; time > last) {
+    place.to_position(before);
+    throw input_error(
+      fmt::format("the recording ends at {}; choose an earlier time, or 'end'",
+                  to_text(last)));
+  }
+  place.to_time(time);
+}
+
+} // namespace
+
 void move_to_position(cursor& place, std::string_view text,
                       const std::map<std::string, int64_t>& bookmarks) {
   words in{text};
@@ -22,7 +39,7 @@ void move_to_position(cursor& place, std::string_view text,
     if (in.done())
       place.to(*event, stride::event);
     else
-      place.to_time(parse_duration(fmt::format("{} {}", *event, in.rest())));
+      move_to_time(place, fmt::format("{} {}", *event, in.rest()));
     return;
   }
   auto word = in.word("position");
@@ -36,7 +53,7 @@ void move_to_position(cursor& place, std::string_view text,
   else if (auto mark = bookmarks.find(word); mark != bookmarks.end())
     place.to_position(mark->second);
   else if (std::isdigit(static_cast<unsigned char>(word.front())) != 0)
-    place.to_time(parse_duration(word + in.rest()));
+    move_to_time(place, word + in.rest());
   else
     throw input_error(
       fmt::format("invalid position '{}': expected a time (1.5s), event N, "
