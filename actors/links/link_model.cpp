@@ -4,6 +4,7 @@
 
 #include "actors/links/link_model.hpp"
 
+#include "actors/network/bandwidth.hpp"
 #include "messages/base/errors.hpp"
 #include "messages/base/time_trace.hpp"
 
@@ -20,6 +21,15 @@ void check_time(const char* name, link_model::duration time) {
   if (time > time_max)
     throw input_error(
       fmt::format("{} is {}; the maximum is one day", name, to_text(time)));
+}
+
+/// Like `bandwidth_text`, but without rounding, so that a saved scenario
+/// repeats its run.
+std::string exact_bandwidth_text(double bytes_per_second) {
+  auto rounded = bandwidth_text(bytes_per_second);
+  return parse_bandwidth(rounded) == bytes_per_second
+           ? rounded
+           : to_text(bytes_per_second) + "B/s";
 }
 
 } // namespace
@@ -39,10 +49,11 @@ void link_model::describe(option_visitor& visitor) {
                  "distribution of the latency. gaussian: jitter is the "
                  "standard deviation. uniform: from latency - jitter to "
                  "latency + jitter. Negative latencies become 0");
-  visitor.real("bandwidth", bandwidth, non_negative(),
-               "bandwidth of each edge on its own, in bytes per second or with "
-               "a unit, such as \"20Mbit/s\". 0 means no limit. For a limit "
-               "that all edges of a host share, use network.uplink");
+  auto rate = exact_bandwidth_text(bandwidth > 0 ? bandwidth : unlimited);
+  visitor.text("bandwidth", rate,
+               "bandwidth of each edge on its own, such as \"20Mbit/s\". For a "
+               "limit that all edges of a host share, use network.uplink");
+  bandwidth = parse_bandwidth(rate) == unlimited ? 0 : parse_bandwidth(rate);
   visitor.real("message_loss", drop, between(0, 1),
                "probability that a whole message is dropped. The protocol must "
                "cope with this fault, whereas TCP repairs network.packet_loss. "

@@ -15,9 +15,12 @@ const auto packet_loss_range = between(0, 0.5);
 } // namespace
 
 void access_options::describe(option_visitor& visitor) {
-  visitor.text("uplink", uplink, "capacity that all outgoing transfers share");
-  visitor.text("downlink", downlink,
-               "capacity that all incoming transfers share");
+  visitor.text(
+    "uplink", uplink,
+    "capacity that all outgoing transfers share, such as \"20Mbit/s\"");
+  visitor.text(
+    "downlink", downlink,
+    "capacity that all incoming transfers share, such as \"20Mbit/s\"");
   visitor.time("latency", latency,
                "one-way delay of this link, added to network.latency");
   visitor.real("packet_loss", packet_loss, packet_loss_range,
@@ -29,7 +32,8 @@ void network_options::describe(option_visitor& visitor) {
                "capacity that the outgoing transfers of each host share, such "
                "as \"20Mbit/s\" or \"2.5MB/s\"");
   visitor.text("downlink", downlink,
-               "capacity that the incoming transfers of each host share");
+               "capacity that the incoming transfers of each host share, such "
+               "as \"20Mbit/s\"");
   visitor.time("latency", latency, "one-way delay between two hosts");
   visitor.real("packet_loss", packet_loss, packet_loss_range,
                "probability that a packet between two hosts is lost; TCP "
@@ -48,7 +52,8 @@ void network_options::describe(option_visitor& visitor) {
       visitor.mark_ineffective(key, "there is no network.matrix");
   costs.describe(visitor);
   visitor.text("connection_rate", connection_rate,
-               "throughput of one TCP connection, as iperf measures it. It "
+               "throughput of one TCP connection as iperf measures it, such as "
+               "\"20Mbit/s\". It "
                "replaces the limits that follow from max_window and packet "
                "loss. Unlike uplink, it applies to each connection separately");
   visitor.choice("congestion_control", congestion_control, {"cubic", "bbr"},

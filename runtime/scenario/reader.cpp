@@ -33,12 +33,6 @@ namespace caps {
 
 namespace {
 
-/// Returns bytes per second as `link_model` has them: 0 for no limit.
-double parse_edge_bandwidth(std::string_view text) {
-  auto result = parse_bandwidth(text);
-  return result == unlimited ? 0 : result;
-}
-
 /// Fills a `scenario` from the merged TOML document, with one `table_reader`
 /// for each table. Call `finish` afterward to refuse unknown top-level keys.
 class scenario_reader final : public scenario_visitor {
@@ -98,7 +92,15 @@ public:
       entry_ = &item;
       read(item, path, place,
            [&](option_visitor& reader) { entry(i, reader); });
+      // Only now, so that a misspelled key is reported as such.
+      if (!missing_.empty())
+        throw input_error(fmt::format("{}: {}.{}", place, path, missing_));
     }
+  }
+
+  void require(std::string_view key, std::string_view advice) override {
+    if (missing_.empty() && !entry_->contains(key))
+      missing_ = fmt::format("{}: is missing; {}", key, advice);
   }
 
   void inheriting(option_visitor& keys, const body& own, const body&,
@@ -115,7 +117,7 @@ private:
             const std::string& place, const body& options) {
     table_reader reader{content, path, place, locations_, policy_};
     if (path == "link" || path.starts_with("edge["))
-      reader.accept_unit("bandwidth", parse_edge_bandwidth);
+      reader.check_text("bandwidth", parse_bandwidth);
     options(reader);
     reader.finish();
   }
@@ -127,6 +129,8 @@ private:
   std::string origin_;
   /// The entry of an array of tables that is being read.
   const toml::table* entry_ = nullptr;
+  /// The error for the first required key that this entry lacks.
+  std::string missing_;
 };
 
 /// Merges `from` into `into` recursively; `from` takes precedence. Values are

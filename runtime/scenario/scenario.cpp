@@ -121,7 +121,8 @@ void scenario::visit(scenario_visitor& visitor) {
         "value as theta, a received dual is applied as z = (1 - theta) z + "
         "theta z_received. A value of 1 is unstable under latency");
       keys.text("timeout", exchange_timeout,
-                "maximum wait per exchange, after which a node continues "
+                "maximum wait per exchange, such as \"30s\", after which a "
+                "node continues "
                 "without the missing messages; \"adaptive\": learn a timeout "
                 "for each neighbor, as the median wait plus 4 median absolute "
                 "deviations plus the time of one gradient");
@@ -306,7 +307,9 @@ void scenario::visit(scenario_visitor& visitor) {
     },
     [&](size_t i, option_visitor& keys) {
       auto& node = node_overrides[i];
-      keys.integer("id", node.id, at_least(0), "node id");
+      keys.integer("id", node.id, at_least(0), "node id; required");
+      visitor.require("id", "add the node's id, such as id = 0, or set the "
+                            "keys for all nodes in [compute]");
       keys.text("device", node.device,
                 "compute device of this node; empty: model.device");
       visitor.inheriting(
@@ -327,8 +330,12 @@ void scenario::visit(scenario_visitor& visitor) {
     },
     [&](size_t i, option_visitor& keys) {
       auto& edge = link_overrides[i];
-      keys.integer("from", edge.from, at_least(0), "the sending node");
-      keys.integer("to", edge.to, at_least(0), "the receiving node");
+      keys.integer("from", edge.from, at_least(0),
+                   "the sending node; required");
+      keys.integer("to", edge.to, at_least(0), "the receiving node; required");
+      for (auto key : {"from", "to"})
+        visitor.require(key, "name both ends, such as from = 0 and to = 1, or "
+                             "set the keys for all edges in [link]");
       keys.boolean("bidirectional", edge.bidirectional,
                    "also apply to the reverse direction");
       keys.real("weight", edge.weight, between(-1, 1),
@@ -342,11 +349,12 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.tables(
     "fault", "A failure or attack to inject into the run.", faults.size(),
     [this](size_t entries) { faults.assign(entries, {}); },
-    [this](size_t i, option_visitor& keys) {
+    [&](size_t i, option_visitor& keys) {
       auto& injected = faults[i];
-      keys.integer("node", injected.node, at_least(0),
+      keys.integer("node", injected.node, at_least(-1),
                    "id of the affected node. Parameter servers are numbered "
-                   "after the workers");
+                   "after the workers; -1: none. Every fault but heal needs "
+                   "node, nodes, link or rate");
       keys.integers("nodes", injected.nodes, at_least(0),
                     "several affected nodes, instead of node. For a network "
                     "partition, list the nodes on one side. With rate, each "
@@ -373,7 +381,8 @@ void scenario::visit(scenario_visitor& visitor) {
       keys.text(
         "rate", injected.rate,
         "repeat the fault as a seeded Poisson process, such as \"1 per 30s\"; "
-        "each occurrence hits one of nodes (default: any training node)");
+        "each occurrence hits one of nodes (default: any training "
+        "node)");
       keys.choice(
         "attack", injected.attack, {"sign_flip", "scaling", "noise"},
         "a Byzantine node replaces its gradient g with -scale g "
@@ -396,6 +405,13 @@ void scenario::visit(scenario_visitor& visitor) {
                               "it does not apply to partition, heal or join");
       if (is("heal"))
         keys.mark_conflicting("nodes", "heal ends all partitions");
+      else if (injected.nodes.empty() && injected.link.empty()
+               && injected.rate.empty())
+        visitor.require("node", is("partition")
+                                  ? "name one side, such as nodes = [0, 1], or "
+                                    "one edge, such as link = [0, 1]"
+                                  : "name the affected node, such as node = 1, "
+                                    "or several, such as nodes = [1, 2]");
     });
   visitor.table("availability",
                 "A [trace](../actors/membership/README.md#availability-traces) "
@@ -411,7 +427,8 @@ void scenario::visit(scenario_visitor& visitor) {
         "weights. It is enabled automatically if a fault requires it, and by "
         "default with --processes or on hosts");
       keys.text("failure_timeout", failure_timeout,
-                "time after which an unresponsive node counts as failed. "
+                "time after which an unresponsive node counts as failed, such "
+                "as \"10s\". "
                 "Crashes are detected immediately; \"adaptive\": 1 s on the "
                 "virtual clock, and 1.5 s to 10 s between processes, based on "
                 "heartbeats. The default is 10 s if membership is elastic only "

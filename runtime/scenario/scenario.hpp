@@ -42,6 +42,10 @@ public:
                       const std::function<void(size_t, option_visitor&)>& entry)
     = 0;
 
+  /// Declares that an entry must set `key`. Call it within `entry`.
+  /// @param advice how to fix an entry that does not
+  virtual void require(std::string_view /*key*/, std::string_view /*advice*/) {}
+
   /// Visits those keys of an entry that default to the keys of another table,
   /// as those of a [[node]] default to [compute]. Call it within `entry`.
   ///
@@ -80,7 +84,8 @@ struct link_override {
 
 /// An injected node or network fault, from a [[fault]] table.
 struct node_fault {
-  int64_t node = 0;
+  /// -1 if the entry names none.
+  int64_t node = -1;
   /// Overrides `node` if not empty.
   std::vector<int64_t> nodes;
   /// Endpoints of a single edge that a network partition cuts, instead of

@@ -70,13 +70,23 @@ public:
   void real(std::string_view name, double& value, const interval<double>& range,
             std::string_view) override {
     if (auto given = find(name))
-      put(name, value, in_range(*given, name, quantity(*given, name), range));
+      put(name, value, in_range(*given, name, number(*given, name), range));
   }
 
   void text(std::string_view name, std::string& value,
-            std::string_view) override {
-    if (auto given = find(name))
-      put(name, value, expect<std::string>(*given, name, "a string"));
+            std::string_view doc) override {
+    auto given = find(name);
+    if (given == nullptr)
+      return;
+    auto words
+      = expect<std::string>(*given, name, "a string" + example_in(doc));
+    try {
+      if (auto parser = parsers_.find(name); parser != parsers_.end())
+        parser->second(words);
+    } catch (const input_error& e) {
+      fail(*given, full(name) + ": " + e.what());
+    }
+    put(name, value, std::move(words));
   }
 
   void file(std::string_view name, std::string& value,
@@ -208,9 +218,10 @@ public:
   /// Converts text with a unit to a number, or throws `input_error`.
   using unit_parser = double (*)(std::string_view);
 
-  /// Lets the real option `name` also be given as text with a unit.
-  void accept_unit(std::string_view name, unit_parser parse) {
-    unit_parsers_[std::string{name}] = parse;
+  /// Has `parse` check the text option `name`, so that its error gets a
+  /// location.
+  void check_text(std::string name, unit_parser parse) {
+    parsers_[std::move(name)] = parse;
   }
 
   /// Throws `input_error` for unknown keys. The options of a replaced component
@@ -260,6 +271,18 @@ private:
       return "; for other data, such as an image folder, write a Python task "
              "and set task.python";
     return "";
+  }
+
+  /// Returns the example in an option's description, as in `, such as
+  /// "20Mbit/s"`; empty if it has none. It shows the unit that a bare number
+  /// lacks.
+  static std::string example_in(std::string_view doc) {
+    constexpr std::string_view opening = ", such as \"";
+    auto first = doc.find(opening);
+    if (first == doc.npos)
+      return "";
+    auto last = doc.find('"', first + opening.size());
+    return std::string{doc.substr(first, last - first + 1)};
   }
 
   static std::string inline_text(toml::table table) {
@@ -354,18 +377,6 @@ private:
     return expect<double>(given, name, "a number");
   }
 
-  /// Reads a number, or text such as "20Mbit/s" if `accept_unit` allows it.
-  double quantity(const toml::node& given, std::string_view name) const {
-    auto parser = unit_parsers_.find(std::string{name});
-    if (parser == unit_parsers_.end() || !given.is_string())
-      return number(given, name);
-    try {
-      return parser->second(given.as_string()->get());
-    } catch (const input_error& e) {
-      fail(given, full(name) + ": " + e.what());
-    }
-  }
-
   template <class T>
   T in_range(const toml::node& given, std::string_view name, T value,
              const interval<T>& range) const {
@@ -413,7 +424,7 @@ private:
   access_policy policy_;
   bool has_skipped_code_ = false;
   std::set<std::string> known_keys_;
-  std::map<std::string, unit_parser> unit_parsers_;
+  std::map<std::string, unit_parser, std::less<>> parsers_;
 };
 
 } // namespace caps

@@ -119,7 +119,7 @@ private:
   }
 
   node_id checked(int64_t node, const char* key) {
-    if (node >= static_cast<int64_t>(plan_.nodes.size()))
+    if (node < 0 || node >= static_cast<int64_t>(plan_.nodes.size()))
       throw input_error(
         fmt::format("fault.{}: there is no node {}, nodes are 0 "
                     "to {}",

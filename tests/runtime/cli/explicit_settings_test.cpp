@@ -42,7 +42,7 @@ TEST_CASE("settings that would be overridden are rejected",
      "conflicts with --clock"},
     {"check scenario.toml --set fault=[{node=1,nodes=[2]}]",
      "fault[0].node: cannot be combined"},
-    {"check scenario.toml --set fault=[{kind='leave'}] --set "
+    {"check scenario.toml --set fault=[{kind='leave',node=0}] --set "
      "membership.elastic=false",
      "a [[fault]] requires it"},
     {"chaos scenario.toml --set training.epochs=1", "its own test problem"},

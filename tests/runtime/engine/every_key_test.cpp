@@ -85,6 +85,8 @@ const std::map<std::string, words> other_values{
   // One per epoch is equivalent to the default snapshot_every.
   {"recording.snapshots_per_epoch", {"2", "3"}},
   {"communication.positions", {"[0, 1, 1, 1, 2, 1, 2, 3, 1, 3, 0, 1]"}},
+  {"link.bandwidth", {"\"1Mbit/s\""}},
+  {"edge[0].bandwidth", {"\"1Mbit/s\""}},
   {"network.uplink", {"\"5Mbit/s\""}},
   {"network.downlink", {"\"5Mbit/s\""}},
   {"network.host_rate", {"\"5Mbit/s\""}},

@@ -65,6 +65,7 @@ const words extreme_bandwidths{"'1bit/s'", "'1MB/s'", "'1e308bit/s'"};
 const std::map<std::string_view, words> quantities{
   {"timeout", extreme_durations},
   {"failure_timeout", extreme_durations},
+  {"bandwidth", extreme_bandwidths},
   {"uplink", extreme_bandwidths},
   {"downlink", extreme_bandwidths},
   {"memory_bandwidth", extreme_bandwidths},
@@ -386,7 +387,8 @@ TEST_CASE("keys of optional features at their extremes", "[extreme_values]") {
                {"target.", "compute."});
   check_tables({"fault=[{kind='pause', nodes=[1], at='15ms', duration='2s'}]"},
                {"fault.", "membership."});
-  check_tables({"fault=[{kind='byzantine'}]"}, {"fault.node", "fault.scale"});
+  check_tables({"fault=[{kind='byzantine', node=0}]"},
+               {"fault.node", "fault.scale"});
   check_tables({"availability.file="
                 + file_with("trace.csv", "0.015,remove,1\n0.04,add,1\n")},
                {"availability."});

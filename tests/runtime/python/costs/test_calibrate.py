@@ -123,7 +123,7 @@ def test_equal_message_sizes_do_not_determine_the_latency(sandbox):
 
 
 def test_injected_link_delays_are_not_counted_twice(sandbox):
-    record(sandbox, "link.latency=7ms", "edge=[{from=0, to=1, bandwidth=1e6}]")
+    record(sandbox, "link.latency=7ms", "edge=[{from=0, to=1, bandwidth='1MB/s'}]")
     _, fit = calibrate(sandbox)
     assert fit["network"]["uplink"] == fit["network"]["downlink"] == "unlimited"
     assert fit["network"]["latency"] == "0s"

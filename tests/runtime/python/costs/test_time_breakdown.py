@@ -152,12 +152,12 @@ def test_payload_crosses_once_per_host(sandbox):
 
 
 def test_duplicates_cross_once(sandbox):
-    result = breakdown(sandbox, "link.bandwidth=1e6", "link.duplicate=1")
+    result = breakdown(sandbox, "link.bandwidth=1MB/s", "link.duplicate=1")
     assert result["links"][0]["bytes"] == approx(EXCHANGES * PAYLOAD, rel=0.01)
 
 
 def test_edge_bandwidth_is_a_link(sandbox):
-    result = breakdown(sandbox, "edge=[{from=0, to=1, bandwidth=1e6, latency='5ms'}]")
+    result = breakdown(sandbox, "edge=[{from=0, to=1, bandwidth='1MB/s', latency='5ms'}]")
     assert set(links_of(result)) == {"edge from node 0 to node 1", "edge from node 1 to node 0"}
     transfer = EXCHANGES * (PAYLOAD / 1e6 - STEP_TIME)
     assert_time(result["nodes"][0], rel=0.01, compute=0.1, transfer=transfer, latency=0.045)
@@ -216,7 +216,7 @@ def test_fork_that_changes_the_network(sandbox):
     breakdown(sandbox, *SERVER, "link.latency=5ms")
     # The first pull takes 10 ms and each step 20 ms, so the sixth step has just begun.
     [(half,)] = query(sandbox, "SELECT max(sequence) FROM event WHERE time <= 110000000")
-    changes = ["--set=link.latency=30ms", "--set=link.bandwidth=1e6", "--set=optimizer.lr=0.01"]
+    changes = ["--set=link.latency=30ms", "--set=link.bandwidth=1MB/s", "--set=optimizer.lr=0.01"]
     sandbox.command("fork", "out/run.caps", f"--at={half}", *changes, "--out=fork")
     result = report(sandbox, "fork")
     transfer = 10 * PAYLOAD / 1e6

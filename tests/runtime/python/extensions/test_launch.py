@@ -355,7 +355,7 @@ def test_no_process_outlives_a_failed_run(sandbox):
         ("training.steps=5", "training.steps"),
         ("clock.kind=real", "clock.kind"),
         ("link.message_loss=0.1", "link.message_loss"),
-        ("fault=[{kind='crash', at='1s'}]", "fault[0]"),
+        ("fault=[{kind='crash', node=0, at='1s'}]", "fault[0]"),
         ("node=[{id=0, peak_tflops=1, delay='1s'}]", "node[0].peak_tflops"),
     ],
 )

@@ -105,7 +105,12 @@ def settings_of(draw, declarations, table, scenario):
             for key in keys[start : start + draw(one_of(1, 2))]:
                 result[key] = draw(st.sampled_from(offered[key]))
     if table in declarations.arrays:
-        required = {"edge": {"to": 1}, "host": {"nodes": [0, 1]}, "site": {"name": "b"}}
+        required = {
+            "node": {"id": 0},
+            "edge": {"from": 0, "to": 1},
+            "host": {"nodes": [0, 1]},
+            "site": {"name": "b"},
+        }
         entry = required.get(table, {}) | {k.split(".")[1]: x for k, x in result.items()}
         hosts = {"host": [{"nodes": [0], "site": "b"}]} if table == "site" else {}
         return hosts | {table: [entry]}

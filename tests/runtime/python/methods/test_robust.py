@@ -296,8 +296,8 @@ def test_an_attack_is_reproducible(blobs, settings):
         ("dsgd", "nodes=[0, 9]", "there is no node 9"),
         ("dsgd", "nodes=[1, 1]", "two Byzantine faults"),
         ("dsgd", "nodes=[0, 1, 2, 3, 4, 5, 6]", "all nodes are Byzantine"),
-        ("dsgd", "attack='scaling'", "changes nothing"),
-        ("dsgd", "duration='1s'", "byzantine has no duration"),
+        ("dsgd", "node=0, attack='scaling'", "changes nothing"),
+        ("dsgd", "node=0, duration='1s'", "byzantine has no duration"),
         ("dsgd", "rate='1 per 1s'", "stays Byzantine"),
     ],
 )

@@ -136,9 +136,10 @@ def test_the_file_is_pinned(sandbox):
 def test_bandwidth_with_a_unit(sandbox):
     edges = "edge=[{from=0, to=1, bandwidth='2.5kB/s'}, {from=1, to=2, bandwidth='unlimited'}]"
     scenario = resolved(sandbox, "link.bandwidth=20Mbit/s", edges)
-    assert scenario["link"]["bandwidth"] == 2.5e6
-    assert [edge["bandwidth"] for edge in scenario["edge"]] == [2500, 0]
-    assert resolved(sandbox, "link.bandwidth=1e6")["link"]["bandwidth"] == 1e6
+    assert scenario["link"]["bandwidth"] == "20Mbit/s"
+    assert [edge["bandwidth"] for edge in scenario["edge"]] == ["20kbit/s", "unlimited"]
+    # The saved scenario does not round.
+    assert resolved(sandbox, "link.bandwidth=1MiB/s")["link"]["bandwidth"] == "1048576B/s"
     (sandbox.path / "bad.toml").write_text('[[edge]]\nto = 1\nbandwidth = "20Mb"\n')
     output = check(sandbox, scenario="bad.toml", code=2)
     assert "bad.toml:3:13: edge[0].bandwidth: '20Mb' is not a valid bandwidth" in output

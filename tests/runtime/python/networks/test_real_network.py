@@ -44,7 +44,7 @@ BOTTLENECKS = {
     "downlink": (["protocol.name=sync_sgd", "host=[{nodes=[4], downlink='160kB/s'}]"], 4),
     "site": ([FULL, *SITE], 4),
     "shared host": ([FULL, "host=[{nodes=[0, 1], uplink='160kB/s'}]"], 4),
-    "edge": (["network.latency=1ms", f"link.bandwidth={RATE / 4}"], 4),
+    "edge": (["network.latency=1ms", f"link.bandwidth={RATE / 4}B/s"], 4),
 }
 LONG = {
     "dsgd": ["training.steps=100", "recording.snapshot_every_steps=5"],

@@ -30,7 +30,7 @@ TEST_CASE("a fork without changes reproduces the run", "[fork]") {
   using list = std::vector<std::string>;
   const list lossy{"link.message_loss=0.05", "link.duplicate=0.05",
                    "link.latency=4ms",       "link.jitter=3ms",
-                   "link.bandwidth=1e5",     "communication.timeout=40ms"};
+                   "link.bandwidth=100kB/s", "communication.timeout=40ms"};
   auto settings = GENERATE_COPY(
     list{"recording.level=payloads", "evaluation.rounds=1"},
     list{"protocol.name=async_sgd", "link.message_loss=0.05",
