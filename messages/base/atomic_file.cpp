@@ -69,6 +69,7 @@ void atomic_file::commit(fsync_mode sync_mode) {
   if (sync_mode == fsync_mode::now && ::fsync(descriptor_) != 0)
     throw refused("sync", temporary_);
   close();
+  check_may_write();
   if (std::rename(temporary_.c_str(), path_.c_str()) != 0)
     throw refused("rename", temporary_);
   committed_ = true;

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <cerrno>
 
 #include <fcntl.h>
@@ -18,6 +19,8 @@
 namespace caps {
 
 namespace {
+
+std::atomic<void (*)()> write_guard = nullptr;
 
 [[noreturn]] void refuse_entry(const std::filesystem::path& path, mode_t mode) {
   auto kind = S_ISLNK(mode)   ? "a symbolic link"
@@ -59,7 +62,17 @@ void require_unshared(const std::filesystem::path& file) {
     refuse_entry(file, entry.st_mode);
 }
 
+void set_write_guard(void (*guard)()) {
+  write_guard = guard;
+}
+
+void check_may_write() {
+  if (auto guard = write_guard.load())
+    guard();
+}
+
 int create_file(const std::filesystem::path& file, int flags) {
+  check_may_write();
   if (::unlink(file.c_str()) != 0 && errno != ENOENT)
     return -1;
   return ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | flags,

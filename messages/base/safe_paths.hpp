@@ -37,4 +37,11 @@ void require_unshared(const std::filesystem::path& file);
 /// @returns a descriptor for writing, or -1 with `errno` set
 int create_file(const std::filesystem::path& file, int flags = 0);
 
+/// Sets a function that `check_may_write` calls. It does not return if this
+/// process must no longer write, as after it has lost a `directory_lock`.
+void set_write_guard(void (*guard)());
+
+/// Call it before changing files by name. `create_file` and `atomic_file` do.
+void check_may_write();
+
 } // namespace caps

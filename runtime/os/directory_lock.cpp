@@ -4,14 +4,16 @@
 #include "runtime/os/directory_lock.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
+#include "runtime/os/program_exit.hpp"
 
 #include <fmt/format.h>
 
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <map>
 #include <mutex>
-#include <set>
 #include <string>
 #include <system_error>
 #include <thread>
@@ -23,10 +25,39 @@ namespace caps {
 
 namespace {
 
+struct held_lock {
+  /// The directory, by the name through which the command writes to it.
+  std::filesystem::path folder;
+  /// The lock file. Its inode is not reused while the file is open.
+  struct stat file;
+};
+
 /// The lock files that this process has open. It must not open one twice,
 /// because closing either descriptor would release the lock.
-std::set<std::filesystem::path> open_lock_files;
+std::map<std::filesystem::path, held_lock> open_lock_files;
 std::mutex open_lock_files_mutex;
+
+/// Whether the name of the directory now leads to another lock file, or to
+/// none. A passing error of a network file system does not count.
+bool is_lost(const held_lock& held) {
+  struct stat named{};
+  if (::lstat((held.folder / directory_lock::file_name).c_str(), &named) != 0)
+    return errno == ENOENT || errno == ENOTDIR || errno == ESTALE;
+  return named.st_ino != held.file.st_ino || named.st_dev != held.file.st_dev;
+}
+
+void exit_if_lock_is_lost() {
+  std::lock_guard guard{open_lock_files_mutex};
+  for (const auto& [path, held] : open_lock_files)
+    if (is_lost(held)) {
+      print_diagnostic(
+        "error: {}: the directory was deleted, renamed or replaced while this "
+        "command was writing to it; start again, or resume a renamed run under "
+        "its new name\n",
+        held.folder.string());
+      exit_immediately(exit_code::failure);
+    }
+}
 
 struct flock whole_file_lock() {
   struct flock result{};
@@ -65,6 +96,7 @@ bool lock_file_exists(const std::filesystem::path& folder) {
 directory_lock::directory_lock(const std::filesystem::path& folder) {
   constexpr std::chrono::milliseconds attempt_interval{20};
   constexpr int lock_attempts_max = 150;
+  check_may_write(); // `folder` may be within a directory that is lost
   std::error_code missing;
   path_ = std::filesystem::canonical(folder / ".", missing) / file_name;
   std::lock_guard guard{open_lock_files_mutex};
@@ -93,14 +125,17 @@ directory_lock::directory_lock(const std::filesystem::path& folder) {
         fmt::format("{}: in use by {}; wait for it to end, or stop it",
                     folder.string(), lock_holder_of(file)));
   }
-  open_lock_files.insert(path_);
+  auto& held = open_lock_files[path_] = {folder, {}};
+  ::fstat(file_.get(), &held.file);
+  set_write_guard(exit_if_lock_is_lost);
 }
 
 directory_lock::~directory_lock() {
   if (!file_)
     return;
   std::lock_guard guard{open_lock_files_mutex};
-  ::unlink(path_.c_str());
+  if (!is_lost(open_lock_files.at(path_)))
+    ::unlink(path_.c_str());
   open_lock_files.erase(path_);
 }
 

@@ -13,6 +13,11 @@ namespace caps {
 /// inherit it, and the kernel releases it when the process dies, so the file of
 /// a killed command blocks nobody. Within a process, locks may be nested. A
 /// study takes the same lock from Python (studies/directory_lock.py).
+///
+/// If the directory is deleted, renamed or replaced, its name may now belong to
+/// another command. The next `check_may_write` then prints an error and ends
+/// the process. It does not throw, because destructors would clean up by name,
+/// and so delete the other command's files.
 class directory_lock {
 public:
   static constexpr auto file_name = ".caps-lock";

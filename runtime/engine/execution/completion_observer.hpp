@@ -2,6 +2,7 @@
 
 #include "actors/observation/run_observer.hpp"
 #include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/engine/execution/stall_notice.hpp"
 #include "runtime/os/standard_streams.hpp"
 
@@ -78,6 +79,7 @@ private:
         track_progress(event);
       next_.notify(event);
     } catch (const std::exception& e) {
+      check_may_write(); // the cause may be that the directory is gone
       if (!failure_.empty())
         return;
       failure_ = message_of(e);

@@ -11,10 +11,39 @@ from __future__ import annotations
 import json
 import os
 import stat
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, BinaryIO
 
 from ._errors import DataError, InputError, RunError
+
+#: The directories of `pinned`, each with a descriptor of it.
+_PINNED: dict[Path, int] = {}
+
+
+@contextmanager
+def pinned(folder: Path) -> Iterator[None]:
+    """Make `write` and `make_directory` fail within `folder` once its name leads elsewhere."""
+    # While the directory is open, a new one cannot get its inode.
+    _PINNED[folder] = descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        yield
+    finally:
+        del _PINNED[folder]
+        os.close(descriptor)
+
+
+def check_may_write(path: Path) -> None:
+    """Raise RunError if `path` is in a `pinned` directory that was deleted, renamed or replaced."""
+    for folder, descriptor in _PINNED.copy().items():
+        if path.absolute().is_relative_to(folder.absolute()) and not (
+            folder.exists() and os.path.samestat(folder.stat(), os.fstat(descriptor))
+        ):
+            raise RunError(
+                f"{folder}: the directory was deleted, renamed or replaced while this command was "
+                "writing to it; start again, or continue under its new name"
+            )
 
 
 def is_plain_name(name: str) -> bool:
@@ -44,6 +73,7 @@ def beneath(folder: Path, relative: str | Path) -> Path:
 def make_directory(folder: Path, relative: str | Path) -> Path:
     """Create and return `beneath(folder, relative)`, with its parents."""
     path = beneath(folder, relative)
+    check_may_write(path)
     path.mkdir(parents=True, exist_ok=True)
     return path
 
@@ -89,6 +119,7 @@ def write(file: Path, content: str | bytes | memoryview) -> None:
     Raises:
         RunError: A system call failed. The previous content is intact.
     """
+    check_may_write(file)
     temporary = Path(f"{file}.tmp")
     try:
         # The temporary name may be a link too. Remove it, and open with "x", which follows none.

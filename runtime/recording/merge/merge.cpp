@@ -7,6 +7,7 @@
 
 #include "actors/observation/event_sink.hpp"
 #include "messages/base/errors.hpp"
+#include "messages/base/safe_paths.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/recording/merge/async_io.hpp"
@@ -595,6 +596,7 @@ merge_report merge_recordings(const std::vector<std::filesystem::path>& parts,
     result = merge.run();
     if (const auto& latest = merge.latest_snapshot())
       save_latest_snapshot(to, *latest);
+    check_may_write();
     // SQLite must not apply the side files of a replaced recording to the new
     // one.
     for (auto ending : {"-wal", "-shm", "-journal"})

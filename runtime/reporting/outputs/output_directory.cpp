@@ -183,6 +183,7 @@ output_directory::output_directory(fs::path folder, bool force,
 }
 
 output_directory::~output_directory() {
+  check_may_write();
   if (has_backup_)
     restore();
   else
@@ -192,6 +193,7 @@ output_directory::~output_directory() {
 /// Lists files in the manifest before they are written, so that a killed
 /// command leaves no unlisted results. `trim` drops those never written.
 void output_directory::claim(const std::vector<std::string>& names) {
+  check_may_write();
   std::vector<std::string> fresh;
   for (const auto& name : names) {
     if (claimed_.contains(name))
@@ -209,6 +211,7 @@ void output_directory::claim(const std::vector<std::string>& names) {
 }
 
 void output_directory::commit() noexcept {
+  check_may_write();
   if (!std::exchange(has_backup_, false))
     return;
   try {
@@ -350,6 +353,7 @@ void add_to_manifest(const fs::path& folder, const std::string& name) {
 }
 
 void ensure_directory(const fs::path& folder) {
+  check_may_write();
   std::error_code problem;
   fs::create_directories(folder, problem);
   if (problem)

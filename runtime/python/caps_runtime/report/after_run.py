@@ -18,7 +18,8 @@ from .contents import Report
 def main(arguments: Sequence[str]) -> None:
     """Read the run's data from standard input, and write to the directory `arguments[0]`."""
     folder = Path(arguments[0])
-    report = Report([data.parse(sys.stdin.buffer.read())])
-    _files.write(folder / "report.html", report.html())
-    if confusion := report.tables().get("confusion"):
-        _files.write(folder / "confusion.csv", confusion.csv())
+    with _files.pinned(folder):
+        report = Report([data.parse(sys.stdin.buffer.read())])
+        _files.write(folder / "report.html", report.html())
+        if confusion := report.tables().get("confusion"):
+            _files.write(folder / "confusion.csv", confusion.csv())

@@ -23,7 +23,11 @@ _MUTEXES: dict[Path, threading.Lock] = {}
 
 @contextmanager
 def directory_lock(folder: Path) -> Iterator[None]:
-    """Create `folder` and lock it. Raises RunError if another command holds the lock."""
+    """Create `folder` and lock it.
+
+    Raises:
+        RunError: Another command holds the lock, or `folder` is deleted, renamed or replaced.
+    """
     folder.mkdir(parents=True, exist_ok=True)
     file = _files.beneath(folder.resolve(), ".caps-lock")
     in_use = RunError(f"{folder}: in use by another command; wait for it to end, or stop it")
@@ -36,8 +40,14 @@ def directory_lock(folder: Path) -> Iterator[None]:
         cleanup.callback(os.close, descriptor)
         if not _try_lock(descriptor, file):
             raise in_use
-        cleanup.callback(file.unlink, missing_ok=True)
-        yield
+        cleanup.enter_context(_files.pinned(folder))
+        try:
+            yield
+        finally:
+            # If the directory is lost, this is the cause of any other error, and the lock file may
+            # be that of another command.
+            _files.check_may_write(folder)
+            file.unlink(missing_ok=True)
 
 
 def _try_lock(descriptor: int, file: Path) -> bool:

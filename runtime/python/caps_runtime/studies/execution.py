@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from .. import _program
+from .. import _files, _program
 from .._errors import RunError, printable
 from .definition import Study
 from .planning import Options
@@ -99,6 +99,7 @@ class TrialPool:
                 self._resolve_deadlock(list(running.values()))
                 # Serve the running trials. One that ends may settle the early stopping of others.
                 for trial, execution in list(running.items()):
+                    _files.check_may_write(trial.folder)
                     if not execution.advance(self.interrupts):
                         continue
                     del running[trial]
@@ -113,6 +114,7 @@ class TrialPool:
                 execution.child.close()
 
     def _start(self, trial: Trial) -> Child:
+        _files.check_may_write(trial.folder)
         arguments = self._arguments(trial)
         return JobStep(self._allocation, trial, arguments) if self._allocation else Child(arguments)
 

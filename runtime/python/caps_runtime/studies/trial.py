@@ -221,6 +221,7 @@ class TrialFiles:
         writer = csv.writer(text, lineterminator="\n")
         writer.writerow([trial.position_key, self._study.metric.name])
         writer.writerows((position, shortest(value)) for position, value in trial.values.items())
+        _files.check_may_write(trial.folder)
         trial.folder.mkdir(parents=True, exist_ok=True)
         _files.write(trial.folder / "values.csv", text.getvalue())
 
