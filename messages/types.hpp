@@ -213,6 +213,9 @@ struct node_failed {
 /// A progress heartbeat, sent about 100 times per node and run.
 struct progress {
   message_stamp stamp;
+  /// The steps that the node has taken since its last such message.
+  /// `stamp.step` also advances when a node skips steps, as after an outage.
+  int64_t steps = 0;
 };
 
 /// Follows a segment of messages on an edge, and comes back to acknowledge it.
@@ -377,7 +380,7 @@ typename Inspector::result_type inspect(Inspector& f, node_failed& message) {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, progress& message) {
-  return f(caf::meta::type_name("progress"), message.stamp);
+  return f(caf::meta::type_name("progress"), message.stamp, message.steps);
 }
 
 template <class Inspector>

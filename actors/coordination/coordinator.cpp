@@ -153,6 +153,17 @@ void lose_worker(coordinator_pointer self, const node_failed& failure) {
   caf::anon_send(state.config.evaluator, node_offline{failure.stamp});
 }
 
+/// Adds a node's latest steps to its total, and reports them to the observer.
+void add_steps(coordinator_state& state, const progress& report) {
+  if (report.steps == 0)
+    return;
+  auto id = report.stamp.source;
+  state.steps[id] += report.steps;
+  state.first_steps.try_emplace(id, report.stamp.step - report.steps);
+  state.config.observer->notify(
+    steps_taken{id, report.steps, state.first_steps[id]});
+}
+
 /// Counts a node as done, and ends the run after the last one.
 void finished(coordinator_pointer self, const message_stamp& last) {
   auto& state = self->state;
@@ -182,6 +193,8 @@ void coordinator_state::visit_state(state_visitor& visitor) {
   visit_value(visitor, "started", started);
   visit_value(visitor, "survived", survived);
   visit_value(visitor, "lost_server", lost_server);
+  visit_value(visitor, "steps", steps);
+  visit_value(visitor, "first_steps", first_steps);
 }
 
 namespace {
@@ -339,6 +352,9 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         livelock->record_step(progress.stamp.source, progress.stamp.step);
       settings.observer->notify(
         step_progress{progress.stamp.source, progress.stamp.step});
+      receive_report(self, progress, [self](const auto& report) {
+        add_steps(self->state, report);
+      });
       // A worker that restarts has forgotten its step count. The membership
       // actor keeps the count, and tells the new process.
       if (settings.membership && !settings.servers.empty())

@@ -9,6 +9,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <vector>
@@ -67,6 +68,10 @@ struct coordinator_state {
   bool survived = false;
   /// Whether a server has crashed for good.
   bool lost_server = false;
+  /// By node: the number of steps taken, and the step at which they began. They
+  /// are kept here because a node forgets both when its process restarts.
+  std::map<int64_t, int64_t> steps;
+  std::map<int64_t, int64_t> first_steps;
   /// Highest run snapshot number for which a marker has arrived.
   int64_t states = 0;
   /// Whether the run has failed or was interrupted, and the nodes have been

@@ -98,6 +98,7 @@ public:
     training_.set_schedule_percent(percent);
   }
   void skip_to(int64_t step) { training_.skip_to(step); }
+  void count_steps(int64_t steps) { training_.count_steps(steps); }
   void repeat_from(int64_t step) { training_.repeat_from(step); }
   void recover(int64_t step, const at::Tensor& weights) {
     training_.recover(step, weights);

@@ -57,6 +57,7 @@ void node_reporter::close() {
 
 void node_reporter::visit_state(state_visitor& visitor) {
   visit_value(visitor, "reported", reported_);
+  visit_value(visitor, "unreported_steps", unreported_steps_);
   if (config_.role == node_role::parameter_server)
     visit_value(visitor, "warned_of_late_score", has_warned_of_late_score_);
   if (environment_.times.has_interval()) {
@@ -312,17 +313,28 @@ bool node_reporter::is_progress_due() const {
   return step % std::max<int64_t>(1, span / reports_per_span) == 0;
 }
 
+void node_reporter::count_steps(int64_t steps) {
+  // The steps of a server are versions of its model.
+  if (config_.role != node_role::parameter_server
+      && disclosures_.allows(disclosure::participation))
+    unreported_steps_ += steps;
+}
+
 void node_reporter::send_progress() {
-  caf::anon_send(coordinator_, progress{next_stamp()});
+  caf::anon_send(coordinator_,
+                 progress{next_stamp(), std::exchange(unreported_steps_, 0)});
 }
 
 void node_reporter::send_end() {
+  auto stamp = next_stamp();
+  if (auto steps = std::exchange(unreported_steps_, 0); steps > 0)
+    caf::anon_send(coordinator_, progress{stamp, steps});
   auto failure = status_.failure();
   if (!failure) {
-    caf::anon_send(coordinator_, node_finished{next_stamp()});
+    caf::anon_send(coordinator_, node_finished{stamp});
     return;
   }
-  failure->stamp = next_stamp();
+  failure->stamp = stamp;
   caf::anon_send(coordinator_, std::move(*failure));
 }
 

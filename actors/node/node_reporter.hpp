@@ -121,6 +121,9 @@ public:
   /// Whether the last update is followed by a periodic progress message.
   bool is_progress_due() const;
 
+  /// Adds steps that the node has taken to its next progress message.
+  void count_steps(int64_t steps);
+
   void send_progress();
 
   /// Sends the node's failure, or `node_finished` if there is none.
@@ -186,6 +189,7 @@ private:
   /// The last reported position.
   int64_t reported_ = 0;
   int64_t reported_activity_ = 0;
+  int64_t unreported_steps_ = 0;
   bool has_reported_spent_budget_ = false;
   /// The step of the model that was scored within the server's current update.
   /// Snapshots omit it, because an update takes only one event.

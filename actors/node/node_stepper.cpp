@@ -312,6 +312,7 @@ bool node_stepper::finish_step() {
   auto& training = parts_.training;
   auto& reporter = parts_.reporter;
   auto is_repeated = training.steps_to_repeat() > 0;
+  count_steps(1);
   training.count_step();
   reporter.models().count_step();
   if (!training.idles()) // a client keeps its rate for the round

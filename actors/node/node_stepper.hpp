@@ -150,6 +150,10 @@ public:
     parts_.training.set_percent(percent);
   }
   void skip_to(int64_t step) override { parts_.training.set_step(step); }
+  void count_steps(int64_t steps) override {
+    if (parts_.training.steps_to_repeat() == 0)
+      parts_.reporter.count_steps(steps);
+  }
   void repeat_from(int64_t step) override { parts_.training.repeat_from(step); }
   void recover(int64_t step, const at::Tensor& weights) override;
   int64_t round() const noexcept override { return parts_.training.round(); }

@@ -145,6 +145,11 @@ public:
   /// @pre no gradient is being computed, and `step` < `steps_total()`
   virtual void skip_to(int64_t step) = 0;
 
+  /// Corrects the number of steps that the node has taken, but not `step()`.
+  /// Each `finish_step` adds one, so pass -1 before one that only catches up
+  /// with other nodes. It has no effect while steps are repeated.
+  virtual void count_steps(int64_t /*steps*/) {}
+
   /// Goes back to an earlier `step`. Only the protocol and the learning rate
   /// follow; the repeated steps are neither counted nor reported again.
   /// @pre no gradient is being computed, and membership is elastic

@@ -147,10 +147,19 @@ struct run_started {};
 /// run.
 struct run_resumed {};
 
-/// A node has made `step` steps.
+/// A node has reached `step`. It may have skipped steps on the way, as after an
+/// outage or a late join, so use `steps_taken` to count its work.
 struct step_progress {
   node_id node = no_node;
   int64_t step = 0;
+};
+
+/// A training node has taken `count` more steps.
+struct steps_taken {
+  node_id node = no_node;
+  int64_t count = 0;
+  /// The step at which the node began to train; above 0 for a late joiner.
+  int64_t first_step = 0;
 };
 
 /// A node will make no more steps: it has made its last, failed, crashed or was
@@ -235,10 +244,10 @@ typename Inspector::result_type inspect(Inspector& f, privacy_spent& x) {
 /// evaluation reports of several parameter servers are merged and attributed to
 /// the first server.
 using run_event
-  = std::variant<run_started, run_resumed, step_progress, node_done, node_loss,
-                 node_failure, node_event, node_metrics, evaluation_report,
-                 snapshot_evaluated, metrics_row, edge_row, round_row, view_row,
-                 link_report, stopping_report, privacy_spent, last_model,
-                 evaluation_wait, run_end>;
+  = std::variant<run_started, run_resumed, step_progress, steps_taken,
+                 node_done, node_loss, node_failure, node_event, node_metrics,
+                 evaluation_report, snapshot_evaluated, metrics_row, edge_row,
+                 round_row, view_row, link_report, stopping_report,
+                 privacy_spent, last_model, evaluation_wait, run_end>;
 
 } // namespace caps

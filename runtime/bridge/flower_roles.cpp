@@ -282,6 +282,7 @@ private:
     if (result->state)
       state_ = {*result->state};
     node().skip_to(step() + result->completed_steps);
+    node().count_steps(result->completed_steps);
     simulation_.step_flops
       = std::max(simulation_.step_flops, result->step_flops);
     for (const auto& text : result->warnings)

@@ -79,6 +79,7 @@ bool program_role::execute(const program_wire::end_node& command) {
     options_.warn_once(node(), text);
   options_.check_file_use(node(), command.files);
   node().skip_to(step() + command.uncounted_steps);
+  node().count_steps(command.uncounted_steps);
   has_exited_ = true;
   process_->close();
   finish();

@@ -255,6 +255,12 @@ private:
   bool committed_ = false;
 };
 
+/// Ends a run at its next event once it has lost its directory. The other
+/// outputs follow this one, because they also delete and copy files by name.
+struct directory_check final : run_observer {
+  void notify(const run_event&) override { check_may_write(); }
+};
+
 /// Copies the scenario's Python files to the run's directory. It looks for new
 /// files at each event, because code can import a module at any time.
 class source_writer final : public run_observer {
@@ -378,6 +384,7 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
   auto recorder_settings = recording_options(plan);
   recorder_settings.file = options.out / "run.caps";
   recorder_settings.on_failure = [log](const std::string& reason) {
+    check_may_write(); // the cause may be that the directory is gone
     log->error("recording stopped: {}", reason);
     print_diagnostic("error: recording stopped: {}; the run continues\n",
                      reason);
@@ -509,8 +516,7 @@ const availability* add_csv_writers(const run_plan& plan,
     if (!plan.training.has_idle_nodes) // an idle client loses no goodput
       availability_stats = &all.add<availability>(
         plan.scenario.nodes, plan.membership->absent,
-        !plan.training.servers.empty(), plan.facts.outline.local_steps,
-        plan.training.times.has_interval());
+        plan.facts.outline.local_steps, plan.training.times.has_interval());
   }
   add_protocol_csv(all, out / "protocol.csv", plan.scenario.report_unit());
   return availability_stats;
@@ -626,6 +632,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
             .warning()
             .empty())
     all.warn(privacy->warning());
+  all.add<directory_check>();
   all.add<source_writer>(results, *plan.scenario.sources);
   watch_run(plan, all);
 
@@ -684,6 +691,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   auto end = all.assess(execute(services, memory));
 
   // Write the outputs that need the whole run.
+  check_may_write();
   if (settings.parts && recording != nullptr)
     outcome.set_merged_recording(merge_run_parts(
       settings.parts, settings.processes, out / "run.caps",

@@ -129,6 +129,9 @@ void resumed_run::report_history(run_observer& observer) const {
   replay_observations(state_, system_, observer);
   for (node_id id = 0; const auto& saved : state_.nodes)
     observer.notify(step_progress{id++, step_in(saved)});
+  for (auto [id, count] : coordinator_->steps)
+    observer.notify(steps_taken{static_cast<node_id>(id), count,
+                                coordinator_->first_steps[id]});
   observer.notify(run_resumed{});
 }
 

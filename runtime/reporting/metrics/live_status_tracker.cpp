@@ -30,15 +30,12 @@ live_status live_status_tracker::current_status() const {
     auto until = ended_.value_or(clock::now());
     result.seconds = std::chrono::duration<double>(until - *started_).count();
   }
-  int64_t steps = 0;
   auto least = std::numeric_limits<int64_t>::max();
-  for (const auto& node : result.nodes) {
-    steps += node.step;
+  for (const auto& node : result.nodes)
     if (!node.finished && !node.offline)
       least = std::min(least, node.step);
-  }
   if (result.seconds > 0)
-    result.steps_per_second = static_cast<double>(steps) / result.seconds;
+    result.steps_per_second = static_cast<double>(steps_) / result.seconds;
   for (size_t i = 0; i < result.nodes.size(); ++i)
     if (const auto& node = result.nodes[i];
         !node.finished && !node.offline && node.step == least)
@@ -59,6 +56,8 @@ void live_status_tracker::update(const run_event& event) {
       if (auto status = find(progress.node))
         status->step = std::max(status->step, progress.step);
     },
+    [&](const steps_taken& x) { steps_ += x.count; },
+    [&](const run_resumed&) { steps_ = 0; },
     [&](const link_report& x) { status_.links.take(x); },
     // A view lists the live nodes after a change of membership.
     [&](const view_row& view) {

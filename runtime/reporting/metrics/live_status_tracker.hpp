@@ -68,6 +68,8 @@ private:
   run_observer& next_;
   mutable std::mutex mutex_;
   live_status status_;
+  /// The steps taken since `started_`.
+  int64_t steps_ = 0;
   std::optional<clock::time_point> started_;
   std::optional<clock::time_point> ended_;
 };

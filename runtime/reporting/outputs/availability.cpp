@@ -11,14 +11,20 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
-#include <cstdlib>
 
 namespace caps {
 
 void availability::notify(const run_event& event) {
   match(
     event, [&](const metrics_row& x) { add_row(x); },
+    [&](const step_progress& x) {
+      if (x.node < nodes_)
+        last_[x.node].step = x.step;
+    },
+    [&](const steps_taken& x) {
+      taken_[x.node] = {x.node, taken_[x.node].count + x.count, x.first_step};
+    },
+    [&](const run_end& x) { excluded_ = x.excluded_nodes; },
     [&](const view_row& x) { views_.push_back(x); },
     [&](const node_metrics& x) { add_metrics(x); });
 }
@@ -26,7 +32,7 @@ void availability::notify(const run_event& event) {
 void availability::add_row(const metrics_row& row) {
   if (row.node >= nodes_)
     return;
-  last_[row.node] = {row.time, row.step};
+  last_[row.node] = {row.time, std::max(last_[row.node].step, row.step)};
   auto& start = interval_starts_[row.node];
   auto steps = row.step - start.step;
   // An interval that ends within a round has too much or too little
@@ -38,13 +44,11 @@ void availability::add_row(const metrics_row& row) {
     return;
   if (steps > 0)
     intervals_.push_back({start.time, row.time, static_cast<double>(steps)});
-  start = last_[row.node];
+  start = {row.time, row.step};
 }
 
 void availability::add_metrics(const node_metrics& metrics) {
   for (const auto& metric : metrics.values) {
-    if (metric.name == "skipped_steps")
-      skipped_by_workers_[std::atoi(metric.subject.c_str())] = metric.value;
     if (metrics.stamp.source >= nodes_)
       continue;
     if (metric.name == "stall_seconds")
@@ -84,57 +88,26 @@ availability::costs availability::conclude() const {
   for (const auto& [node, progress] : last_)
     end
       = {std::max(end.time, progress.time), std::max(end.step, progress.step)};
-  // A view that takes effect immediately has no step, so estimate it from the
-  // time.
-  auto step_at = [&](const view_row& view) {
-    return view.from_step >= 0
-             ? static_cast<double>(view.from_step)
-             : to_seconds(view.time) / step_time.value_or(INFINITY);
-  };
-  // Follow each node through the views. A peer's step count includes the steps
-  // that it skipped while offline, so subtract those. Steps before a late
-  // joiner's first view count as neither missed nor possible.
-  double completed = 0, possible = 0, missed = 0;
+  // Steps before a late joiner's first count as neither missed nor possible.
+  double completed = 0, possible = 0;
   for (node_id node = 0; node < nodes_; ++node) {
-    double joined = 0, skipped = 0;
-    double since = 0; // step at which the node went offline
-    auto is_new = absent_.contains(node);
-    auto is_offline = is_new;
-    for (const auto& view : views_) {
-      auto is_member = std::ranges::binary_search(view.live_nodes, node);
-      if (is_member == !is_offline)
-        continue;
-      is_offline = !is_member;
-      if (is_offline) {
-        since = step_at(view);
-        continue;
-      }
-      skipped += step_at(view) - since;
-      if (std::exchange(is_new, false))
-        joined = to_seconds(view.time);
-      else
-        missed += step_at(view) - since;
-    }
-    if (is_new)
-      continue; // never joined
-    if (is_offline)
-      missed += std::max(0., static_cast<double>(end.step) - since);
-    if (auto last = last_.find(node); last != last_.end())
-      completed += static_cast<double>(last->second.step)
-                   - (has_servers_ ? 0 : skipped);
+    auto is_late = absent_.contains(node);
+    auto joined = std::ranges::find_if(views_, [node](const view_row& view) {
+      return std::ranges::binary_search(view.live_nodes, node);
+    });
+    if (is_late && (joined == views_.end() || !taken_.contains(node)))
+      continue; // it never trained
+    auto taken = taken_.contains(node) ? taken_.at(node) : steps_taken{};
+    auto is_gone
+      = std::ranges::binary_search(excluded_, node) || !last_.contains(node);
+    auto due = (is_gone ? end : last_.at(node)).step
+               - (is_late ? taken.first_step : 0);
+    result.missed_updates += std::max<int64_t>(0, due - taken.count);
+    completed += static_cast<double>(taken.count);
     if (step_time)
-      possible += (end.time - joined) / *step_time;
+      possible
+        += (end.time - (is_late ? to_seconds(joined->time) : 0)) / *step_time;
   }
-  // A parameter server reports the skipped steps itself, so its counts replace
-  // the estimates.
-  if (has_servers_) {
-    missed = 0;
-    for (const auto& [worker, steps] : skipped_by_workers_) {
-      completed -= steps;
-      missed += absent_.contains(worker) ? 0 : steps;
-    }
-  }
-  result.missed_updates = std::llround(missed);
   if (possible > 0)
     result.goodput = std::clamp(completed / possible, 0., 1.);
   return result;

@@ -19,8 +19,8 @@ public:
     /// The number of membership views (changes of the set of live nodes) that
     /// the run reported.
     int64_t views = 0;
-    /// Updates skipped while nodes were offline. With parameter servers, the
-    /// steps that the server told returning workers to skip.
+    /// The steps that nodes skipped while they were offline, and those that
+    /// lost or departed nodes left undone.
     int64_t missed_updates = 0;
     /// Completed updates as a fraction of those possible in the same time at
     /// the median step time. Unset if the run is too short for an estimate.
@@ -33,15 +33,14 @@ public:
 
   /// @param nodes number of training nodes, with ids starting at 0
   /// @param absent nodes that join later
-  /// @param served whether the run uses parameter servers
   /// @param local_steps steps per round; the step time is measured over whole
   ///   rounds
   /// @param has_interval whether the run evaluates at fixed times instead of
   ///   after fixed numbers of steps
-  availability(int64_t nodes, std::set<node_id> absent, bool served,
-               int64_t local_steps, bool has_interval)
-    : nodes_(nodes), absent_(std::move(absent)), has_servers_(served),
-      local_steps_(local_steps), has_interval_(has_interval) {}
+  availability(int64_t nodes, std::set<node_id> absent, int64_t local_steps,
+               bool has_interval)
+    : nodes_(nodes), absent_(std::move(absent)), local_steps_(local_steps),
+      has_interval_(has_interval) {}
 
   void notify(const run_event& event) override;
 
@@ -69,16 +68,18 @@ private:
 
   int64_t nodes_;
   std::set<node_id> absent_;
-  bool has_servers_;
   int64_t local_steps_;
   bool has_interval_;
-  /// Each node's latest row, and the row at which its open interval began.
+  /// Each node's latest time and step, and the row at which its open interval
+  /// began.
   std::map<node_id, time_and_step> last_;
   std::map<node_id, time_and_step> interval_starts_;
   std::vector<row_span> intervals_;
   std::vector<view_row> views_;
-  /// The server's `skipped_steps` metric, by worker.
-  std::map<node_id, double> skipped_by_workers_;
+  /// The sum of each node's `steps_taken`.
+  std::map<node_id, steps_taken> taken_;
+  /// The nodes that were lost or have left.
+  std::vector<node_id> excluded_;
   double longest_stall_ = 0;
   std::optional<double> longest_transfer_;
 };

@@ -138,6 +138,11 @@ void console::notify(const run_event& event) {
       draw_bar();
     },
     [&](const step_progress& x) { count_steps(x.node, x.step); },
+    [&](const steps_taken& x) {
+      steps_taken_[x.node] += x.count;
+      recent_steps_ += x.count;
+    },
+    [&](const run_resumed&) { recent_steps_ = 0; },
     [&](const metrics_row& x) { add_row(x); },
     [&](const stopping_report& x) { print_stopping(x); },
     [&](const evaluation_wait& x) { evaluation_wait_ = to_seconds(x.time); },
@@ -265,7 +270,8 @@ void console::draw_bar() {
   bar_drawn_at_ = now;
   auto share = std::clamp(fraction_done(now), 0.0, 1.0);
   auto filled = static_cast<int>(std::lround(share * bar_width));
-  auto rate = now > 0 ? static_cast<double>(steps_done_) / now : 0;
+  auto done = run_.facts.rounds ? steps_done_ : recent_steps_;
+  auto rate = now > 0 ? static_cast<double>(done) / now : 0;
   auto left = share > 0 ? human_seconds(now * (1 - share) / share) : "?";
   auto speed = run_.facts.rounds ? fmt::format("{:.2f} rounds/s", rate)
                                  : fmt::format("{:.0f} steps/s", rate);
@@ -328,7 +334,7 @@ void console::print_table(const std::vector<node_id>& excluded) {
   auto loss_name = shown_loss(train_names);
   auto loss_title = " train " + loss_name;
   metric_text_columns test{"test", names};
-  print(fmt::format("\n{:>6} {:>7} {}{} {:>12} {:>10}\n", "node", "step",
+  print(fmt::format("\n{:>6} {:>7} {}{} {:>12} {:>10}\n", "node", "steps",
                     loss_title, test.header(), "sent", "messages"));
   size_t shown = 0;
   for (const auto& [node, row] : last_) {
@@ -338,13 +344,15 @@ void console::print_table(const std::vector<node_id>& excluded) {
       continue;
     ++shown;
     std::string remark;
-    if (node >= run_.roles().training_nodes)
+    auto is_server = node >= run_.roles().training_nodes;
+    if (is_server)
       remark = fmt::format("  {}", run_.roles().role_of(node));
     if (row.crashed)
       remark += "  crashed";
     else if (std::ranges::binary_search(excluded, node))
       remark += "  excluded";
-    print(fmt::format("{:>6} {:>7} {:>{}}{} {:>12} {:>10}{}\n", node, row.step,
+    print(fmt::format("{:>6} {:>7} {:>{}}{} {:>12} {:>10}{}\n", node,
+                      is_server ? row.step : steps_taken_[node],
                       train_loss_text(row.train, loss_name), loss_title.size(),
                       test.row(row.test),
                       human_bytes(static_cast<double>(row.bytes_sent)),

@@ -85,6 +85,10 @@ private:
   double bar_drawn_at_ = -1;
   std::map<node_id, int64_t> steps_;
   int64_t steps_done_ = 0;
+  /// Unlike `steps_`, these omit the steps that a node has skipped.
+  std::map<node_id, int64_t> steps_taken_;
+  /// The steps taken since this process began to train.
+  int64_t recent_steps_ = 0;
   /// The latest time of any row, on the run's clock.
   double seconds_done_ = 0;
   std::vector<metrics_row> pending_rows_;

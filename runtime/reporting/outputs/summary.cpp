@@ -170,8 +170,9 @@ void summary::notify(const run_event& event) {
       startup_seconds_ = program_age_seconds();
       since_start_ = {};
     },
-    [&](const run_resumed&) { steps_before_ = steps(); },
-    [&](const step_progress& x) { count_steps(x.node, x.step); },
+    [&](const run_resumed&) { steps_before_ = steps_; },
+    [&](const step_progress& x) { latest_steps_[x.node] = x.step; },
+    [&](const steps_taken& x) { steps_ += x.count; },
     [&](const metrics_row& x) { add_row(x); },
     [&](const evaluation_report& report) {
       if (report.final && run_.result.includes(report.stamp.source))
@@ -185,27 +186,13 @@ void summary::notify(const run_event& event) {
     [&](const run_end& x) { finish(x); });
 }
 
-int64_t summary::steps() const {
-  int64_t result = 0;
-  for (const auto& [node, count] : steps_)
-    result += count;
-  return result;
-}
-
-void summary::count_steps(node_id node, int64_t step) {
-  if (node >= run_.roles().training_nodes)
-    return; // server versions do not count as steps
-  auto& last = steps_[node];
-  last = std::max(last, step);
-}
-
 void summary::add_row(const metrics_row& row) {
   update_last_row(last_[row.node], row, run_.facts.has_model);
   if (row.consensus_distance)
     consensus_distance_ = row.consensus_distance;
   if (!row.mean_model.empty())
     mean_model_ = row.mean_model;
-  count_steps(row.node, row.step);
+  latest_steps_[row.node] = std::max(latest_steps_[row.node], row.step);
 }
 
 void summary::finish(const run_end& end) {
@@ -255,15 +242,14 @@ void summary::finish(const run_end& end) {
   out["threads"] = run_.threads;
   out["processes"] = run_.processes;
   // Costs. For an extrapolated run, `add_throughput` overwrites the totals.
-  out["steps"] = steps();
+  out["steps"] = steps_;
   out["virtual_seconds"] = virtual_seconds;
   out["wall_seconds"] = seconds;
   out["startup_seconds"] = startup_seconds_;
   if (run_.clock == "real")
     out["evaluation_wait_seconds"] = to_seconds(evaluation_wait_);
   out["steps_per_second"]
-    = seconds > 0 ? static_cast<double>(steps() - steps_before_) / seconds
-                  : 0.0;
+    = seconds > 0 ? static_cast<double>(steps_ - steps_before_) / seconds : 0.0;
   memory_.measure();
   out["peak_memory_bytes"] = memory_.peak_bytes();
   out["bytes_sent"] = bytes;
@@ -295,8 +281,8 @@ void summary::finish(const run_end& end) {
   out["excluded_nodes"] = end.excluded_nodes;
   auto& lost = out["lost_nodes"] = json_object::array();
   for (const auto& loss : lost_)
-    lost.push_back(
-      to_json(loss, std::max(loss.stamp.step, steps_[loss.stamp.source])));
+    lost.push_back(to_json(
+      loss, std::max(loss.stamp.step, latest_steps_[loss.stamp.source])));
   if (!views_.empty()) {
     if (availability_ != nullptr)
       out["attendance"] = to_json(availability_->conclude());

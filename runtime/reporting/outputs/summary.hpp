@@ -59,25 +59,23 @@ public:
   const std::string& json() const noexcept { return json_; }
 
 private:
-  void count_steps(node_id node, int64_t step);
   void add_row(const metrics_row& row);
   void finish(const run_end& end);
   void write(const json_object& content);
-
-  /// Steps of all nodes so far.
-  int64_t steps() const;
 
   std::filesystem::path file_;
   run_description run_;
   memory_meter& memory_;
   stopwatch since_start_;
-  /// Steps completed before the run was resumed.
+  /// The steps that all nodes have taken so far, and before the run was
+  /// resumed.
+  int64_t steps_ = 0;
   int64_t steps_before_ = 0;
   double startup_seconds_ = 0;
   std::chrono::nanoseconds evaluation_wait_{0};
-  /// The last row and step count of each node.
+  /// The last row and the latest step of each node.
   std::map<node_id, metrics_row> last_;
-  std::map<node_id, int64_t> steps_;
+  std::map<node_id, int64_t> latest_steps_;
   std::map<node_id, node_metrics> metrics_;
   /// The nodes that have reported a final result model.
   std::set<node_id> result_nodes_;

@@ -84,6 +84,8 @@ struct finished_run {
   /// The virtual_seconds and bytes_sent of summary.json, if they are
   /// extrapolated from short runs to the full length. Otherwise empty.
   std::map<std::string, double> extrapolated;
+  /// See `run_summary::attendance`.
+  std::string attendance;
   /// The differential privacy guarantee, if it was computed.
   std::optional<double> epsilon;
   /// Whether settings changed during the run, as in a fork.

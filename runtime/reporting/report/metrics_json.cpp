@@ -7,7 +7,6 @@
 
 #include "actors/observation/metric_columns.hpp"
 #include "runtime/os/version.hpp"
-#include "runtime/reporting/outputs/availability.hpp"
 #include "runtime/reporting/report/cost_curves.hpp"
 #include "runtime/reporting/report/final_metrics.hpp"
 #include "runtime/scenario/toml_file.hpp"
@@ -180,28 +179,6 @@ json_object views_json(const finished_run& run) {
   return result;
 }
 
-/// Describes the training that was lost to membership changes, by replaying the
-/// run's rows through `availability`. Empty if membership was static or the
-/// initial members are unknown.
-std::string availability_text(const finished_run& run) {
-  if (run.views.empty() || !run.joining)
-    return "";
-  availability all{run.nodes, *run.joining, run.has_servers(),
-                   run.outline.local_steps,
-                   run.unit == progress_unit::interval};
-  for (const auto& view : run.views)
-    all.notify(view);
-  for (const auto& row : run.rows)
-    all.notify(row);
-  for (const auto& metric : run.numbers)
-    all.notify(
-      node_metrics{{metric.node, metric.step, 0, 0},
-                   metric.position,
-                   0,
-                   {{metric.name, metric.subject, metric.bin, metric.value}}});
-  return to_text(all.conclude());
-}
-
 /// Maps each role to the end (exclusive) of its range of node ids.
 json_object roles_json(const node_roles& roles) {
   auto result = json_object::object();
@@ -268,7 +245,7 @@ json_object metrics_json(const finished_run& run) {
           {"rounds", rounds_json(run)},
           {"protocol_metrics", protocol_metrics_json(run)},
           {"views", views_json(run)},
-          {"availability", availability_text(run)}};
+          {"availability", run.attendance}};
 }
 
 } // namespace caps

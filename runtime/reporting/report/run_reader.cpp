@@ -187,6 +187,7 @@ void read_summary(const fs::path& folder, finished_run& to) {
   set_outcome(saved->end, to);
   to.selection.directions = saved->directions;
   to.version = saved->version;
+  to.attendance = saved->attendance;
   to.arithmetic = saved->arithmetic;
   to.wall_seconds = saved->wall_seconds;
   // A launched program keeps its model to itself, and reports no parameters.

@@ -8,6 +8,7 @@
 #include "messages/base/files.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/outputs/availability.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -31,6 +32,17 @@ run_end parse_run_end(const nlohmann::json& object, const char* code_key,
     = object.value("excluded_nodes", std::vector<node_id>{});
   std::ranges::sort(result.excluded_nodes);
   return result;
+}
+
+std::string attendance_text(const nlohmann::json& saved) {
+  const auto& fields = saved.at("attendance");
+  availability::costs costs;
+  costs.views = std::ssize(saved.at("views"));
+  fields.at("missed_updates").get_to(costs.missed_updates);
+  if (const auto& goodput = fields.at("goodput"); !goodput.is_null())
+    costs.goodput = goodput.get<double>();
+  fields.at("longest_stall_seconds").get_to(costs.longest_stall);
+  return to_text(costs);
 }
 
 [[noreturn]] void throw_corrupt_json(const std::filesystem::path& file,
@@ -62,6 +74,8 @@ read_run_summary(const std::filesystem::path& folder) {
     if (object.contains("arithmetic"))
       result.arithmetic
         = parse_cpu_kernels(object.at("arithmetic").dump()).text();
+    if (object.contains("attendance"))
+      result.attendance = attendance_text(object);
     for (const auto& [key, value] : object.items())
       if (value.is_number())
         result.numbers[key] = value.get<double>();

@@ -20,6 +20,9 @@ struct run_summary {
   std::string version;
   /// Description of the CPU kernels; may be empty.
   std::string arithmetic;
+  /// The training that was lost to membership changes, as the console words it;
+  /// empty if there were none.
+  std::string attendance;
   /// All top-level numeric fields, such as "mean_test_acc".
   std::map<std::string, double> numbers;
   /// For which metrics higher is better.

@@ -47,7 +47,7 @@ function(caps_pytest_folder folder)
 endfunction()
 
 caps_pytest_folder(commands
-  bootstrap client download install new_protocol python_commands)
+  bootstrap client download install new_protocol python_commands refusals)
 caps_pytest_folder(costs
   calibrate compute_time field_sizes memory prediction speedups target
   target_scale time_breakdown time_unit traffic)
@@ -57,7 +57,8 @@ caps_pytest_folder(extensions
   model_functions peer_algorithm plugin_crashes
   protocol_model protocols)
 caps_pytest_folder(faults
-  availability late_start losses recovery rejoin resume_locks server_faults slow_hosts)
+  availability counts late_start losses lost_directory recovery rejoin resume_locks
+  server_faults slow_hosts)
 caps_pytest_folder(generated
   generated)
 caps_pytest_folder(methods

@@ -99,7 +99,7 @@ TEST_CASE("an interrupted run saves its results", "[interrupt]") {
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 130);
   CHECK(got.err == "error: interrupted\n");
-  CHECK_THAT(got.out, contains("  node    step  train loss"));
+  CHECK_THAT(got.out, contains("  node   steps  train loss"));
   for (auto child : children)
     CHECK_FALSE(is_alive(child));
   auto summary = summary_of(sandbox);

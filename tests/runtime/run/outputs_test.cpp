@@ -231,7 +231,7 @@ TEST_CASE("without a terminal a run prints plain lines", "[outputs]") {
                          "results in out\n"
                          "epoch 1/2  "));
   CHECK_THAT(got.out, contains("\nepoch 2/2  "));
-  CHECK_THAT(got.out, contains("\n  node    step  train loss  test loss test "
+  CHECK_THAT(got.out, contains("\n  node   steps  train loss  test loss test "
                                "acc %         sent   messages\n"
                                "     0      10 "));
   CHECK(got.out.find_first_of("\r\x1b") == std::string::npos);

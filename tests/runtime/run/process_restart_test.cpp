@@ -164,11 +164,9 @@ TEST_CASE("restarted nodes load their saved state", "[process_restart]") {
   // The others may take any number of steps, even none, before it is back.
   auto summary = run.summary();
   const auto& views = summary["views"];
-  int64_t missed = 0;
-  for (size_t i = 1; i < views.size(); ++i)
-    if (views[i - 1]["living"][0] != 0)
-      missed += views[i]["from_step"].get<int64_t>()
-                - views[i - 1]["from_step"].get<int64_t>();
+  auto missed = -summary["steps"].get<int64_t>();
+  for (const auto& node : summary["nodes"])
+    missed += node["step"].get<int64_t>();
   CHECK(has_cause(views, "rejoining"));
   CHECK(summary["attendance"]["missed_updates"] == missed);
   check_rows(run);

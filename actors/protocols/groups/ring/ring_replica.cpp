@@ -260,10 +260,11 @@ void ring_replica::catch_up() {
     return; // a later view has taken over
   if (owner_.step() >= entry_->step) {
     enter_phase();
-    finish_forming();
-  } else if (owner_.finish_step()) {
-    owner_.after({}, "ring.catch_up");
+    return finish_forming();
   }
+  owner_.node().count_steps(-1); // the other nodes have taken this step
+  if (owner_.finish_step())
+    owner_.after({}, "ring.catch_up");
 }
 
 void ring_replica::enter_phase() {

@@ -20,6 +20,7 @@ void report_progress(availability& to, node_id node, int64_t from,
     line.step = step;
     line.time = static_cast<double>(step) / 100;
     to.notify(line);
+    to.notify(steps_taken{node, 10, from - 10});
   }
 }
 
@@ -35,12 +36,12 @@ view_row view(int64_t number, std::chrono::nanoseconds at, int64_t from_step,
 TEST_CASE("the updates of an absent node count as missed", "[availability]") {
   // Absent for 100 updates, or from 1 s to 2 s if the view has no step.
   auto steps = GENERATE(std::pair{100, 200}, std::pair{-1, -1});
-  availability all{4, {}, false, 1, false};
+  availability all{4, {}, 1, false};
   all.notify(view(1, 1s, steps.first, {0, 1, 2}));
   all.notify(view(2, 2s, steps.second, {0, 1, 2, 3}));
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
-  report_progress(all, 3, 10, 90);
+  report_progress(all, 3, 10, 100);
   report_progress(all, 3, 210, 1000);
   auto summary = all.conclude();
   CHECK(summary.views == 2);
@@ -53,30 +54,32 @@ TEST_CASE("the updates of an absent node count as missed", "[availability]") {
 
 TEST_CASE("a permanently lost node misses all remaining updates",
           "[availability]") {
-  availability all{4, {}, false, 1, false};
+  availability all{4, {}, 1, false};
   all.notify(view(1, 5s, 500, {0, 1, 2}));
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
   report_progress(all, 3, 10, 500);
+  all.notify(run_end{.text = "", .excluded_nodes = {3}});
   auto summary = all.conclude();
   CHECK(summary.missed_updates == 500);
   CHECK(summary.goodput.value() == Approx(3500. / 4000));
 }
 
 TEST_CASE("ordinary communication costs no goodput", "[availability]") {
-  availability all{1, {}, false, 4, false};
+  availability all{1, {}, 4, false};
   for (int64_t step = 1; step <= 12; ++step) {
     metrics_row line;
     line.node = 0;
     line.step = step;
     line.time = static_cast<double>(step + step / 4 * 10);
     all.notify(line);
+    all.notify(steps_taken{0, 1});
   }
   CHECK(all.conclude().goodput.value() == Approx(1));
 }
 
 TEST_CASE("a late joiner misses no updates", "[availability]") {
-  availability all{4, {3}, false, 1, false};
+  availability all{4, {3}, 1, false};
   all.notify(view(1, 5s, 500, {0, 1, 2, 3}));
   for (node_id node = 0; node < 3; ++node)
     report_progress(all, node, 10, 1000);
@@ -87,7 +90,7 @@ TEST_CASE("a late joiner misses no updates", "[availability]") {
 }
 
 TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
-  availability all{2, {}, true, 1, false};
+  availability all{2, {}, 1, false};
   all.notify(view(1, 1s, -1, {0, 2}));
   all.notify(view(2, 3s, -1, {0, 1, 2}));
   report_progress(all, 0, 10, 1000);
@@ -98,6 +101,7 @@ TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
     line.step = step;
     line.time = static_cast<double>(step) / 100 + (step > 100 ? 2 : 0);
     all.notify(line);
+    all.notify(steps_taken{1, 10});
   }
   auto summary = all.conclude();
   CHECK(summary.missed_updates == 0);
@@ -106,7 +110,7 @@ TEST_CASE("workers of a parameter server miss no updates", "[availability]") {
 }
 
 TEST_CASE("only stalls of training nodes count", "[availability]") {
-  availability all{2, {}, true, 1, false};
+  availability all{2, {}, 1, false};
   auto say = [&](node_id node, const char* name, double value) {
     all.notify(node_metrics{{node, 0, 0, 0}, 1, 0, {{name, "", 0, value}}});
   };
