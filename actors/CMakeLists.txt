@@ -186,6 +186,7 @@ caps_sources(actors GROUP node
   node/protocol.cpp
   node/running_protocol.cpp
   node/training_state.cpp
+  node/transfer_watch.cpp
   node/view_tracker.cpp
   observation/event_sink.cpp
   observation/metric_aggregate.cpp

@@ -5,6 +5,8 @@
 
 #include "actors/links/delay_injector.hpp"
 
+#include "actors/network/transfer_progress.hpp"
+
 #include <caf/actor_clock.hpp>
 #include <caf/send.hpp>
 
@@ -29,15 +31,30 @@ void deliver(injector_pointer self, const envelope& message,
                                    std::move(destination), std::move(element));
 }
 
+/// Schedules the notices for a message that was sent at `now`, up to the time
+/// at which its last byte has left.
+void report_progress(injector_pointer self, const caf::actor& to, node_id from,
+                     link_traffic::duration now,
+                     link_traffic::duration interval) {
+  auto total = self->state.traffic->free_at() - now;
+  for (link_traffic::duration age{0}; total >= interval && age < total;) {
+    auto lasts = std::min(notice_duration(age, interval), total - age);
+    deliver(self, {to, caf::make_message(transfer_progress{{from}, lasts})},
+            age);
+    age += lasts;
+  }
+}
+
 } // namespace
 
 delay_injector_actor::behavior_type
-delay_injector(injector_pointer self, const link_traffic& traffic) {
+delay_injector(injector_pointer self, const link_traffic& traffic, node_id from,
+               link_traffic::duration progress_interval) {
   // A snapshot may have been restored into the state before the actor starts.
   if (!self->state.traffic)
     self->state.traffic = traffic;
   return {
-    [self](const envelope& message) {
+    [=](const envelope& message) {
       auto now = self->clock().now().time_since_epoch();
       if (message.is_mark)
         return deliver(self, message, self->state.traffic->queueing_delay(now));
@@ -45,11 +62,17 @@ delay_injector(injector_pointer self, const link_traffic& traffic) {
         = self->state.traffic->send(now, message.bytes, message.may_be_lost);
       for (size_t i = 0; i < outcome.copies; ++i)
         deliver(self, message, outcome.delays[i]);
+      if (outcome.copies > 0)
+        report_progress(self, message.destination, from, now,
+                        progress_interval);
     },
-    [self](transfer& message, size_t bytes, bool may_be_lost,
-           const caf::actor& network) {
-      self->state.traffic->apply_to(
-        message, self->clock().now().time_since_epoch(), bytes, may_be_lost);
+    [=](transfer& message, size_t bytes, bool may_be_lost,
+        const caf::actor& network) {
+      auto now = self->clock().now().time_since_epoch();
+      self->state.traffic->apply_to(message, now, bytes, may_be_lost);
+      if (message.outcome.copies > 0 && !message.request.is_mark)
+        report_progress(self, message.destination, from, now,
+                        progress_interval);
       caf::anon_send(network, std::move(message));
     },
     [self](const link_model& model) { self->state.traffic->change(model); },

@@ -44,9 +44,13 @@ struct delay_injector_state {
 
 /// The actor that delays, drops and duplicates the messages of one link. A
 /// node's `outbox` spawns one for each outgoing link that is not ideal.
+/// @param from the sending node
+/// @param progress_interval a message that takes at least this long at the
+///   link's bandwidth is reported to its receiver with `transfer_progress`
 delay_injector_actor::behavior_type delay_injector(
   delay_injector_actor::stateful_pointer<delay_injector_state> self,
-  const link_traffic& traffic);
+  const link_traffic& traffic, node_id from,
+  link_traffic::duration progress_interval);
 
 } // namespace caps
 

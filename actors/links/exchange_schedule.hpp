@@ -5,6 +5,7 @@
 #include "messages/base/registry.hpp"
 #include "messages/fwd.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -91,7 +92,8 @@ struct exchange_plan {
   /// Theta in (0, 1] of z <- (1 - theta) z + theta z_received, which ADMM and
   /// PDMM apply to arriving duals.
   double dual_relaxation = 1;
-  /// Timeout for one exchange.
+  /// The silence after which a wait times out. A transfer that advances is not
+  /// silence; see `transfer_watch`.
   std::chrono::nanoseconds timeout = std::chrono::seconds{10};
   /// Whether the timeout shrinks for neighbors that usually respond faster.
   bool adaptive = false;
@@ -119,6 +121,13 @@ struct exchange_plan {
   /// optimizer could magnify them, or if a sampled client might never take part
   /// again.
   bool may_defer_small_updates = true;
+
+  /// Returns the time after which a transfer counts as slow, and is reported
+  /// with `transfer_progress`. Adaptive timeouts may be far below `timeout`.
+  std::chrono::nanoseconds progress_interval() const {
+    return std::max<std::chrono::nanoseconds>(timeout / (adaptive ? 1024 : 32),
+                                              std::chrono::microseconds{100});
+  }
 };
 
 } // namespace caps

@@ -90,9 +90,13 @@ void membership_state::expire(const membership_timer& timer) {
                      timer.delay))));
       return;
     case membership_timer::action::await_bounds:
-      if (proposing && attempt == timer.number)
-        for (auto silent : std::exchange(awaited, {}))
-          evict_unresponsive(silent, timer.delay);
+      if (!proposing || attempt != timer.number)
+        return;
+      if (config.is_transferring
+          && std::ranges::any_of(awaited, config.is_transferring))
+        return schedule(timer);
+      for (auto silent : std::exchange(awaited, {}))
+        evict_unresponsive(silent, timer.delay);
       return;
   }
 }

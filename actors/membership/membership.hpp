@@ -58,6 +58,9 @@ struct membership_config {
   /// Timeout for replies to a proposal; defaults to
   /// `membership_rules::deadline`. Set when failures are detected elsewhere.
   std::optional<std::chrono::nanoseconds> proposal_timeout{};
+  /// Whether a slow transfer from a node's process is advancing, behind which
+  /// its reply may be queued. Null in a single process.
+  std::function<bool(node_id)> is_transferring{};
   /// Receives views, and `node_offline` on behalf of nodes that cannot send it.
   caf::actor evaluator{};
   /// Called once the nodes of a draining process, one that has asked to leave

@@ -5,7 +5,10 @@
 
 #include "actors/network/network_injector.hpp"
 
+#include "models/tensor/state_values.hpp"
+
 #include <caf/actor_clock.hpp>
+#include <caf/send.hpp>
 
 #include <utility>
 
@@ -13,8 +16,9 @@ namespace caps {
 
 network_injector::network_injector(
   caf::actor_config& config, std::shared_ptr<const network_topology> topology,
-  uint64_t seed)
-  : network_injector_actor::base(config), model_(std::move(topology), seed) {}
+  uint64_t seed, std::vector<caf::actor> nodes, duration progress_interval)
+  : network_injector_actor::base(config), model_(std::move(topology), seed),
+    nodes_(std::move(nodes)), progress_interval_(progress_interval) {}
 
 network_injector::behavior_type network_injector::make_behavior() {
   return {
@@ -27,12 +31,14 @@ network_injector::behavior_type network_injector::make_behavior() {
                            held_message{transfer.destination, transfer.content,
                                         transfer.outcome.delays[i]});
       release_arrivals();
+      schedule_report(now() + progress_interval_);
     },
     [this](const network_tick& tick) {
       ticks_.erase(tick.due);
       model_.advance(now());
       release_arrivals();
     },
+    [this](const transfer_progress&) { report_progress(); },
   };
 }
 
@@ -47,6 +53,28 @@ void network_injector::hold_mark(const transfer& mark) {
     = network.route(network.host_of(request.from), network.host_of(request.to));
   held_.emplace(*ticket, held_message{mark.destination, mark.content,
                                       -route.total.latency});
+}
+
+void network_injector::report_progress() {
+  if (next_report_ <= now())
+    next_report_.reset();
+  auto report = [this](uint64_t ticket, node_id to, transfer_progress notice) {
+    if (held_.contains(ticket)) // a lost message makes no progress
+      caf::anon_send(nodes_[static_cast<size_t>(to)], notice);
+  };
+  if (auto next = model_.report_progress(now(), progress_interval_, report))
+    schedule_report(*next);
+}
+
+/// Rounds `due` up to a multiple of the interval, so that messages share
+/// timers.
+void network_injector::schedule_report(duration due) {
+  due += (progress_interval_ - due % progress_interval_) % progress_interval_;
+  if (next_report_ && *next_report_ <= due)
+    return;
+  next_report_ = due;
+  send_at(due, caf::actor_cast<caf::actor>(this),
+          caf::make_message(transfer_progress{}));
 }
 
 void network_injector::release_arrivals() {
@@ -68,6 +96,7 @@ void network_injector::change(
 
 void network_injector::visit_state(state_visitor& visitor) {
   model_.visit_state(visitor, now());
+  visit_value(visitor, "next_report", next_report_);
 }
 
 /// CAF cannot cancel a tick, so this adds one only if no pending tick is early

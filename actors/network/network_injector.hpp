@@ -7,7 +7,9 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
+#include <vector>
 
 namespace caps {
 
@@ -20,7 +22,9 @@ using network_injector_actor = caf::typed_actor<
   // Holds the content until it has crossed the network.
   caf::reacts_to<transfer>,
   // The model's next event is due.
-  caf::reacts_to<network_tick>>;
+  caf::reacts_to<network_tick>,
+  // The timer for reporting slow transfers to their receivers.
+  caf::reacts_to<transfer_progress>>;
 
 /// The actor that delivers messages over the simulated network; a run has one.
 /// Nodes send it a `transfer` for each message to another host. It holds the
@@ -38,15 +42,21 @@ public:
     duration delay{0};
   };
 
+  /// @param nodes the nodes by id, which get the `transfer_progress` notices
+  /// @param progress_interval see `exchange_plan::progress_interval`
   network_injector(caf::actor_config& config,
                    std::shared_ptr<const network_topology> topology,
-                   uint64_t seed);
+                   uint64_t seed, std::vector<caf::actor> nodes,
+                   duration progress_interval);
 
   const char* name() const override { return "network_injector"; }
 
   behavior_type make_behavior() override;
 
-  void on_exit() override { held_.clear(); }
+  void on_exit() override {
+    held_.clear();
+    nodes_.clear();
+  }
 
   // -- snapshots and forks; the actor must not be running ---------------------
 
@@ -73,12 +83,18 @@ private:
   duration now() const { return clock().now().time_since_epoch(); }
   void hold_mark(const transfer& mark);
   void release_arrivals();
+  void report_progress();
+  void schedule_report(duration due);
   void send_at(duration time, const caf::actor& to, caf::message content);
 
   network_model model_;
   std::multimap<uint64_t, held_message> held_;
   /// Due times of the pending ticks, which CAF cannot cancel.
   std::set<duration> ticks_;
+  std::vector<caf::actor> nodes_;
+  duration progress_interval_;
+  /// The time of the earliest pending timer for `report_progress`.
+  std::optional<duration> next_report_;
 };
 
 } // namespace caps

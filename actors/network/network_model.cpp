@@ -150,6 +150,25 @@ std::optional<network_model::duration> network_model::next_event() const {
   return result;
 }
 
+std::optional<network_model::duration> network_model::report_progress(
+  duration now, duration interval,
+  const std::function<void(uint64_t, node_id, transfer_progress)>& report) {
+  std::optional<duration> result;
+  for (auto& channel : connections_)
+    for (auto& message : channel.queue) {
+      // Until `edge_finish`, the edge's delay injector reports the message.
+      auto due
+        = std::max(message.reported_until, message.edge_finish + interval);
+      if (due <= now) {
+        auto lasts = notice_duration(now - message.edge_finish, interval);
+        report(message.ticket, message.to, {{message.from}, lasts});
+        due = message.reported_until = now + lasts;
+      }
+      result = std::min(due, result.value_or(due));
+    }
+  return result;
+}
+
 size_t network_model::connection_between(size_t from_host, size_t to_host) {
   auto [entry, is_new]
     = connection_index_.try_emplace({from_host, to_host}, connections_.size());

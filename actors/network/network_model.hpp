@@ -4,9 +4,11 @@
 #include "actors/network/network_topology.hpp"
 #include "actors/network/tcp_model.hpp"
 #include "actors/network/transfer.hpp"
+#include "actors/network/transfer_progress.hpp"
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -60,6 +62,14 @@ public:
   /// arrival may still lie in the future.
   std::vector<arrival> take_arrivals() { return std::exchange(arrivals_, {}); }
 
+  /// Calls `report(ticket, receiver, notice)` for each message that has been on
+  /// its way for `interval`, and whose last notice has ended. Changes no
+  /// transmission.
+  /// @returns when the next notice is due, if any message is left
+  std::optional<duration> report_progress(
+    duration now, duration interval,
+    const std::function<void(uint64_t, node_id, transfer_progress)>& report);
+
   /// Whether `advance` has processed the last `send`.
   bool is_settled() const noexcept { return flows_.are_rates_current(); }
 
@@ -88,6 +98,8 @@ private:
     duration edge_finish{0};
     /// When its host has prepared it.
     duration ready{0};
+    /// When its last `transfer_progress` ends.
+    duration reported_until{0};
   };
 
   struct connection_state {

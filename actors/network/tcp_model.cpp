@@ -276,23 +276,6 @@ void tcp_window::restart_after_idle(double idle, const tcp_path& path) {
                      window_ * std::exp2(-timeouts));
 }
 
-double approximate_throughput(const tcp_path& path,
-                              const transport_settings& settings) {
-  auto loss = path.packet_loss;
-  auto window
-    = static_cast<double>(settings.max_window) / segment_payload_bytes;
-  if (loss > 0 && settings.algorithm == congestion_control::cubic)
-    window = std::min(window, std::sqrt(1.5 / loss));
-  // The loss of a whole window takes a timeout, mostly when it has halved.
-  auto round = path.round_trip
-               + std::pow(loss, std::max(window_min, window / 2))
-                   * retransmission_timeout(path);
-  auto packet_time
-    = std::max(path.packet_time,
-               round / window / static_cast<double>(settings.connections));
-  return packet_time > 0 ? (1 - loss) * packet_bytes / packet_time : unlimited;
-}
-
 tcp_transmission send_striped(std::span<tcp_window> streams, double now,
                               int64_t segments, tcp_path path,
                               const transport_settings& settings) {

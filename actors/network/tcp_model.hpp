@@ -146,12 +146,6 @@ private:
   double last_sent_ = 0;
 };
 
-/// Returns the bytes per second on the wire of all streams over an otherwise
-/// idle path, by the formula of Mathis et al. (1997). It is cheap, and tends to
-/// underestimate `send_striped`.
-double approximate_throughput(const tcp_path& path,
-                              const transport_settings& settings);
-
 /// Sends a message in equal parts over parallel streams, each with its own
 /// window and an equal share of the path. It is complete with its slowest part.
 /// @pre there are from 1 to `segments` streams; see also `tcp_window::send`

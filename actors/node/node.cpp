@@ -22,6 +22,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <set>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -71,7 +72,8 @@ node::node(caf::actor_config& config,
     stepper_(*this, parts_, [this] { membership_.enter_views(); }),
     protocol_context_(topology_, stepper_, parts_.messenger, parts_.reporter),
     membership_(parts_, stepper_, protocol_context_),
-    snapshotter_(parts_, stepper_, membership_), backpressure_(parts_) {}
+    snapshotter_(parts_, stepper_, membership_), backpressure_(parts_),
+    transfers_(*this, parts_, stepper_, backpressure_) {}
 
 node::~node() {
   call_scope scope{parts_.site("the protocol's destructor")};
@@ -197,6 +199,7 @@ node::behavior_type node::make_behavior() {
     once_started<deadline_tick>(),
     once_started<flow_mark>(),
     at_once<edge_full>(),
+    at_once<transfer_progress>(),
     once_started<worker_lost>(),
     unless_paused<peer_table>(),
     unless_paused<start_training>(),
@@ -273,6 +276,7 @@ void node::run_event(const event_origin& origin, const caf::message& content,
   parts_.messenger.links().end_event();
   events.end(origin, content, parts_.step(), parts_.training.stored_weights(),
              parts_.training.weights_version() != version);
+  transfers_.update();
   // If the event has entered a view, messages that waited for it are now due.
   for (const auto& message : membership_.take_deferred())
     receive_in_view(message);
@@ -391,6 +395,7 @@ void node::handle(computed) {
     stepper_.wait();
     return;
   }
+  report_transfers(/*is_timer=*/false);
   auto complete = [this] {
     auto symptom = stepper_.complete_computation();
     if (!symptom)
@@ -414,6 +419,7 @@ void node::deliver_bare(const Message& content) {
   if (parts_.status.is_finished()
       || (parts_.environment->is_elastic && !parts_.status.is_training()))
     return;
+  report_transfers(std::is_same_v<Message, deadline_tick>);
   auto work = [&] { parts_.status.guarded([&] { dispatch(content); }); };
   if (parts_.environment->events == nullptr) {
     run_event(untraced_origin(content), no_message, work);
@@ -469,6 +475,7 @@ void node::receive_in_view(const observed_message& message) {
 
 void node::deliver(const observed_message& message) {
   auto is_timer = message.origin.stamp.source == id();
+  report_transfers(is_timer);
   run_event(message.origin, is_timer ? no_message : message.content,
             [&] { parts_.status.guarded([&] { dispatch(message.content); }); });
 }
@@ -511,21 +518,51 @@ std::vector<waiting> node::waits() const {
 // -- backpressure -------------------------------------------------------------
 
 void node::handle(const flow_mark& mark) {
-  if (auto wait = backpressure_.handle(mark))
-    handle(*wait);
+  backpressure_.handle(mark);
 }
 
 void node::handle(edge_full wait) {
   if (!parts_.status.is_training())
     return;
-  auto origin = origin_of(event_kind::edge_full, wait.to);
-  origin.stamp.version = wait.is_reminder ? 1 : 0;
-  run_event(origin, no_message, [&] {
-    if (!wait.is_reminder && stepper_.is_computing())
+  run_event(origin_of(event_kind::edge_full, wait.to), no_message, [&] {
+    if (stepper_.is_computing())
       parts_.device.stall(parts_.messenger.now());
-    // Other roles are probed if they are silent.
-    if (wait.is_reminder && parts_.config.role == node_role::peer)
-      parts_.status.guarded([&] { parts_.protocol->send_keepalives(); });
+  });
+}
+
+// -- slow transfers -----------------------------------------------------------
+
+void node::handle(const transfer_progress& notice) {
+  transfers_.receive(notice);
+  transfers_.update();
+}
+
+void node::notice_transfers(const std::function<bool(node_id)>& uses_link) {
+  const auto& out = parts_.config.out_neighbors;
+  std::set<node_id> senders{out.begin(), out.end()};
+  for (const auto& from : in_neighbors())
+    senders.insert(from.id);
+  if (auto view = parts_.views.joining_view())
+    senders.insert(view->donor);
+  auto lasts = parts_.environment->communication.progress_interval();
+  for (auto from : senders)
+    if (uses_link(from))
+      transfers_.receive({{from}, lasts});
+  transfers_.update();
+}
+
+void node::report_transfers(bool is_timer) {
+  for (auto [peer, lasts] : transfers_.take_news(is_timer))
+    report_transfer(peer, lasts);
+}
+
+void node::report_transfer(node_id peer, duration lasts) {
+  if (!parts_.status.is_training())
+    return;
+  auto origin = origin_of(event_kind::transfer_progress, peer);
+  origin.stamp.version = static_cast<uint64_t>(lasts.count()); // for replay
+  run_event(origin, no_message, [&] {
+    parts_.protocol->process_transfer(peer, parts_.messenger.now() + lasts);
   });
 }
 
@@ -549,6 +586,7 @@ void node::visit_links(state_visitor& visitor) {
   // Snapshots of real-clock runs lack this too, so their edges start empty.
   visit_added(visitor, "backpressure",
               [&] { backpressure_.visit_state(visitor); });
+  visit_added(visitor, "transfers", [&] { transfers_.visit_state(visitor); });
 }
 
 void node::handle(const node_visit& visitor) {

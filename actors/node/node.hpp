@@ -9,6 +9,7 @@
 #include "actors/node/node_parts.hpp"
 #include "actors/node/node_snapshotter.hpp"
 #include "actors/node/node_stepper.hpp"
+#include "actors/node/transfer_watch.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -75,6 +76,14 @@ public:
     return stepper_.is_computing() && completed_job() == nullptr;
   }
 
+  /// Handles a `transfer_progress` for each neighbor, and the donor of a
+  /// joining node, whose messages come over a real link with a slow transfer.
+  void notice_transfers(const std::function<bool(node_id)>& uses_link);
+
+  /// Tells the protocol, as one event, that `peer` is not silent for the next
+  /// `lasts`. A replay calls it for each such event of the recording.
+  void report_transfer(node_id peer, duration lasts);
+
   /// Returns the node's pending waits, for deadlock diagnostics.
   std::vector<waiting> waits() const;
 
@@ -109,8 +118,8 @@ public:
   /// not have started.
   void inherit(const std::string& retained);
 
-  /// Saves or restores the outgoing links. Restoring requires that the node has
-  /// its `peer_table`.
+  /// Saves or restores the outgoing links and the `transfer_watch`. Restoring
+  /// requires that the node has its `peer_table`.
   void visit_links(state_visitor& visitor);
 
   /// See `node_backpressure::held`.
@@ -186,6 +195,7 @@ private:
   void handle(deadline_tick);
   void handle(const flow_mark& mark);
   void handle(edge_full wait);
+  void handle(const transfer_progress& notice);
   void handle(const worker_lost& loss);
   void handle(const node_finished& neighbor);
   void handle(const snapshot_marker& marker);
@@ -209,6 +219,8 @@ private:
   template <class F>
   void run_event(const event_origin& origin, const caf::message& content,
                  F work);
+  /// Calls `report_transfer` for the nodes that the next event might time out.
+  void report_transfers(bool is_timer);
   /// Applies the settings that a fork has changed in the middle of the run.
   void apply_config_change();
   /// Handles, defers or drops a message depending on the view it was sent in.
@@ -243,6 +255,7 @@ private:
   node_membership membership_;
   node_snapshotter snapshotter_;
   node_backpressure backpressure_;
+  transfer_watch transfers_;
   /// The last configuration change applied.
   std::shared_ptr<const std::vector<node_config>> applied_config_;
   std::vector<held_message> held_;

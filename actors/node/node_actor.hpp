@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/compute/compute_service.hpp"
+#include "actors/network/transfer_progress.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "messages/membership.hpp"
 #include "messages/protocol_message.hpp"
@@ -25,8 +26,6 @@ struct crash_due {
 /// Records that a node waits for its edge to `to`. See `node_backpressure`.
 struct edge_full {
   node_id to = no_node;
-  /// Whether the wait began earlier.
-  bool is_reminder = false;
 };
 
 /// Runs a callback on a node in the node's own thread, between two events.
@@ -51,6 +50,8 @@ using node_actor = caf::typed_actor<
   caf::reacts_to<flow_mark>,
   // Repeats the event in a replay.
   caf::reacts_to<edge_full>,
+  // Another node is not silent, because a slow transfer is advancing.
+  caf::reacts_to<transfer_progress>,
   // Another node is permanently lost.
   caf::reacts_to<worker_lost>,
   // Provides the handles of the actors that the node sends to.

@@ -1,6 +1,6 @@
 // Makes a node wait while one of its edges is full, by holding back the result
 // of its computation and its timers. A reminder is a timer of its own, at which
-// a waiting node repeats its marks and tells its neighbors that it is alive.
+// a waiting node repeats its marks.
 
 #include "actors/node/node_backpressure.hpp"
 
@@ -26,19 +26,18 @@ bool node_backpressure::must_wait() {
   return false;
 }
 
-std::optional<edge_full> node_backpressure::handle(const flow_mark& mark) {
+void node_backpressure::handle(const flow_mark& mark) {
   auto& flow = parts_.messenger.flow();
   if (mark.use != flow_mark::purpose::reminder
       || mark.stamp.source != parts_.id()) {
     flow.handle(mark);
-    return std::nullopt;
+    return;
   }
   has_reminder_ = false;
   if (!is_recorded_ || !must_wait())
-    return std::nullopt;
+    return;
   flow.repeat_marks();
   set_reminder();
-  return edge_full{flow.full_edge(), /*is_reminder=*/true};
 }
 
 void node_backpressure::set_reminder() {
@@ -73,7 +72,7 @@ std::optional<edge_full> node_backpressure::update(bool is_computing) {
     return std::nullopt;
   is_recorded_ = true;
   set_reminder();
-  return edge_full{flow.full_edge(), /*is_reminder=*/false};
+  return edge_full{flow.full_edge()};
 }
 
 std::vector<caf::message> node_backpressure::release() {

@@ -33,8 +33,10 @@ public:
   }
 
   /// Passes a mark to `flow_control`.
-  /// @returns an event for the node to handle, if a wait lasts long
-  std::optional<edge_full> handle(const flow_mark& mark);
+  void handle(const flow_mark& mark);
+
+  /// Whether the node has begun to wait.
+  bool is_waiting() const noexcept { return is_recorded_; }
 
   /// Whether `update` and `release` have nothing to do.
   bool is_idle() const noexcept {

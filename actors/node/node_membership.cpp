@@ -245,6 +245,8 @@ void node_membership::prepare_join(const node_view& view) {
   if (!view.begins)
     return;
   parts_.stalls.awaits_state(parts_.messenger.now());
+  // While the state is on its way, `transfer_watch` notifies the neighbors.
+  parts_.messenger.add_links(view.out);
   // If another node is the donor, `join_with` continues when its state arrives.
   if (view.donor == no_node)
     parts_.status.guarded([&] { join({}, {}); });

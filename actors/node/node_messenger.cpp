@@ -32,7 +32,8 @@ node_messenger::node_messenger(caf::scheduled_actor& self,
                                device_timeline& device)
   : self_(self), environment_(environment), config_(config),
     training_(training), events_(events), status_(status), device_(device),
-    outbox_(self, config.id, environment.seed),
+    outbox_(self, config.id, environment.seed,
+            environment.communication.progress_interval()),
     flow_(environment, config.id, outbox_) {
   // A launched program's messages stay in the process, and have no size limit.
   if (environment.protocol->program())

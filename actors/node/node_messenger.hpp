@@ -75,6 +75,11 @@ public:
   /// Sends all queued messages now, because the node handles no further timers.
   void send_queued();
 
+  /// Returns the time from the last event until all queued messages are due.
+  duration queue_time() const {
+    return queue_.empty() ? duration{0} : queue_.back().due - now();
+  }
+
   /// Discards the queued messages, as a crash does.
   void drop_queued() noexcept { queue_.clear(); }
 

@@ -131,6 +131,11 @@ void outbox::broadcast_control(const caf::message& content) const {
   }
 }
 
+void outbox::notify(node_id to, const transfer_progress& notice) {
+  if (!partitioned_.contains(to))
+    send_directly(to, caf::make_message(notice));
+}
+
 void outbox::change(const std::map<node_id, link_model>& models,
                     const link_model& default_model) {
   for (auto& outgoing : links_) {
@@ -209,8 +214,8 @@ link_traffic outbox::traffic_to(node_id to, const link_model& model) const {
 delay_injector_actor outbox::make_injector(node_id to,
                                            const link_model& model) {
   // Spawn through the system: restoring calls this outside a message handler.
-  auto result
-    = owner_.home_system().spawn(delay_injector, traffic_to(to, model));
+  auto result = owner_.home_system().spawn(
+    delay_injector, traffic_to(to, model), id_, progress_interval_);
   owner_.link_to(result);
   return result;
 }

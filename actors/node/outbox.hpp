@@ -4,6 +4,7 @@
 #include "actors/links/link_model.hpp"
 #include "actors/links/link_traffic.hpp"
 #include "actors/network/network_port.hpp"
+#include "actors/network/transfer_progress.hpp"
 #include "messages/types.hpp"
 
 #include <caf/actor.hpp>
@@ -14,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <span>
 #include <vector>
 
 namespace caps {
@@ -35,12 +37,18 @@ public:
     uint64_t messages_sent = 0;
     /// Whether `extend` added the link during the run, as for a new neighbor.
     bool added = false;
+    /// Whether the node has waited for a slow transfer since its last message
+    /// on this link; see `transfer_watch`.
+    bool is_late = false;
   };
 
   /// @param owner the node; must outlive this object
   /// @param seed the scenario seed, for the links' random streams
-  outbox(caf::scheduled_actor& owner, node_id id, uint64_t seed)
-    : owner_(owner), id_(id), seed_(seed) {}
+  /// @param progress_interval see `exchange_plan::progress_interval`
+  outbox(caf::scheduled_actor& owner, node_id id, uint64_t seed,
+         std::chrono::nanoseconds progress_interval)
+    : owner_(owner), id_(id), seed_(seed),
+      progress_interval_(progress_interval) {}
 
   /// Replaces all links with links to `neighbors`. Links not in `models` are
   /// ideal.
@@ -74,12 +82,15 @@ public:
   /// Returns the link to `to`, or null if it is not a neighbor.
   link* find(node_id to);
 
+  std::span<link> all() noexcept { return links_; }
+
   /// Adds a message to the traffic counters.
   void count(link& target, size_t bytes) {
     bytes_sent_ += bytes;
     ++messages_sent_;
     target.bytes_sent += bytes;
     ++target.messages_sent;
+    target.is_late = false;
   }
 
   /// Returns the bytes of the tensors in `content` that the current event has
@@ -111,6 +122,9 @@ public:
   /// injector, ordered after earlier messages. It announces a snapshot or the
   /// end of this node.
   void broadcast_control(const caf::message& content) const;
+
+  /// Sends a notice at once, unless a network partition cuts the link.
+  void notify(node_id to, const transfer_progress& notice);
 
   /// Counts a neighbor's message that timed out.
   void count_missed(node_id from) { ++missed_[from]; }
@@ -150,6 +164,7 @@ private:
   caf::scheduled_actor& owner_;
   node_id id_;
   uint64_t seed_;
+  std::chrono::nanoseconds progress_interval_;
   std::vector<link> links_;
   std::function<caf::actor(node_id)> resolve_peer_;
   /// The handles that `send_directly` has resolved.

@@ -84,9 +84,15 @@ public:
   /// unless the protocol is sure to continue without the sender.
   virtual int64_t unread_posts(node_id from) const = 0;
 
-  /// Tells the neighbors that this peer is alive, while it waits for a full
-  /// edge and so sends them nothing else.
-  virtual void send_keepalives() = 0;
+  // -- slow transfers; see `transfer_watch` -----------------------------------
+
+  /// Returns the nodes whose silence the next event could time out. For a
+  /// timer, these are all nodes that the protocol waits for.
+  virtual std::vector<node_id> awaited_nodes(bool by_timer) const = 0;
+
+  /// Called before such an event if `peer` does not count as silent before the
+  /// time `until`.
+  virtual void process_transfer(node_id peer, node_context::duration until) = 0;
 
   // -- membership -------------------------------------------------------------
 

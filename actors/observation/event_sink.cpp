@@ -65,7 +65,8 @@ bool is_message_name(std::string_view name) {
                          event_kind::down, event_kind::evaluation,
                          event_kind::proposal, event_kind::view,
                          event_kind::gap, event_kind::gradient_ready,
-                         event_kind::timer, event_kind::edge_full},
+                         event_kind::timer, event_kind::edge_full,
+                         event_kind::transfer_progress},
               name)
               == 0;
 }

@@ -209,6 +209,9 @@ public:
   virtual void drain_edge(node_id /*from*/, node_id /*to*/,
                           int64_t /*number*/) {}
 
+  /// Whether the events come from a recording instead of the links and clock.
+  virtual bool is_replaying() const { return false; }
+
   /// Intercepts a message or timer for `to`. Returns true to take over its
   /// delivery from the links and the clock, as a replay does to repeat the
   /// recorded order.
@@ -235,8 +238,11 @@ inline constexpr std::string_view crash = "crash";
 /// A report for `evaluation.interval`; `stamp.sequence` is its position.
 inline constexpr std::string_view evaluation = "evaluation_due";
 /// The node waits for its edge to the node `stamp.sequence`, until its next
-/// `gradient_ready` or `timer`. `stamp.version` is 1 if the wait began earlier.
+/// `gradient_ready` or `timer`.
 inline constexpr std::string_view edge_full = "edge_full";
+/// A slow transfer postpones the timeouts for node `stamp.sequence`; see
+/// `transfer_watch`.
+inline constexpr std::string_view transfer_progress = "transfer_progress";
 /// The node crashes but may restart, whereas `crash` is permanent.
 inline constexpr std::string_view down = "down";
 inline constexpr std::string_view proposal = "proposal";

@@ -31,8 +31,7 @@ caps_sources(engine GROUP planning
   planning/scenario_change.cpp
   planning/stability_checks.cpp
   planning/step_probe.cpp
-  planning/target_plan.cpp
-  planning/target_timeout.cpp)
+  planning/target_plan.cpp)
 
 caps_sources(engine GROUP execution
   execution/real_compute.cpp

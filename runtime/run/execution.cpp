@@ -92,8 +92,6 @@ execution::execution(const run_plan& plan, run_settings& settings,
   open_privacy_ledgers(plan, local_nodes, settings.resumes);
   if (hosts_) {
     check_placement(plan, *hosts_);
-    if (auto text = transfer_timeout_warning(plan))
-      warnings_.push_back(std::move(*text));
   } else if (processes > 1) {
     // Forking is safe only while this process has a single thread.
     settings.setup->without_thread(

@@ -121,9 +121,10 @@ void scenario::visit(scenario_visitor& visitor) {
         "value as theta, a received dual is applied as z = (1 - theta) z + "
         "theta z_received. A value of 1 is unstable under latency");
       keys.text("timeout", exchange_timeout,
-                "maximum wait per exchange, such as \"30s\", after which a "
-                "node continues "
-                "without the missing messages; \"adaptive\": learn a timeout "
+                "silence, such as \"30s\", after which a node continues "
+                "without the missing "
+                "messages of an exchange. A transfer that advances is not "
+                "silence; \"adaptive\": learn a timeout "
                 "for each neighbor, as the median wait plus 4 median absolute "
                 "deviations plus the time of one gradient");
       keys.time("timeout_max", exchange_timeout_max,

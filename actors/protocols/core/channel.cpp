@@ -87,11 +87,6 @@ void channel::post(node_id to, protocol_message content) {
   send(to, std::move(content));
 }
 
-void channel::send_keepalives() {
-  for (auto id : node_.out_neighbors())
-    send_control(id, message_purpose::alive);
-}
-
 bool channel::is_open(const request_id& request) const {
   auto peer = find(request.from);
   if (peer == nullptr)
@@ -166,8 +161,8 @@ wait_id channel::start(pending_wait fresh, duration allowance) {
       round_starts_.erase(round_starts_.begin());
   }
   if (wait.options.best_effort && !wait.members.empty()) {
-    auto timeout = wait.since + best_effort_timeout(wait, allowance);
-    wait.ends = std::min(wait.ends.value_or(timeout), timeout);
+    wait.timeout = best_effort_timeout(wait, allowance);
+    wait.ends = best_effort_end(wait);
   }
   complete_if_done(wait);
   if (wait.ends && !wait.is_complete)
@@ -202,6 +197,7 @@ void channel::add_member(pending_wait& wait, node_id id) {
   } else if (wait.awaits == pending_wait::type::any_message) {
     cancel(std::exchange(expected_[id], wait.id));
   }
+  wait.members.at(id).received_before = peer.data_received;
   if (!wait.options.best_effort)
     schedule_first_probe(wait, id, wait.members.at(id));
 }
@@ -212,9 +208,7 @@ bool channel::has_post(const pending_wait& wait, node_id from) const {
   if (queue == posts.end())
     return false;
   // Where messages can be lost, a later one means that waiting is futile.
-  auto accepts_later
-    = wait.options.best_effort
-      && (plan().loses_messages || node_.view().value_or(0) > 0);
+  auto accepts_later = wait.options.best_effort && may_lose_messages();
   return std::ranges::any_of(queue->second.arrived, [&](const auto& post) {
     return post.number == wait.round
            || (accepts_later && post.number > wait.round);
@@ -259,6 +253,12 @@ void channel::answered(pending_wait& wait, node_id member) {
   wait.members.erase(member);
   ++wait.answers;
   complete_if_done(wait);
+  // This member's transfer may be all that has kept the wait from timing out.
+  if (wait.options.best_effort && !wait.is_complete
+      && wait.ends > wait.since + wait.timeout) {
+    wait.ends = best_effort_end(wait);
+    wake_at(std::max(*wait.ends, node_.now()));
+  }
 }
 
 void channel::drop_member(pending_wait& wait, node_id member,
@@ -399,6 +399,18 @@ int64_t channel::unread_posts(node_id from) const {
   return result;
 }
 
+std::vector<node_id> channel::awaited_nodes() const {
+  std::vector<node_id> result;
+  for (const auto& [id, wait] : waits_)
+    for (const auto& [member, state] : wait.members)
+      result.push_back(member);
+  if (closing_since_)
+    for (const auto& [id, peer] : peers_)
+      if (is_available(id) && peer.has_unacknowledged())
+        result.push_back(id);
+  return result;
+}
+
 // -- peers --------------------------------------------------------------------
 
 bool channel::is_reachable(node_id peer) const {
@@ -514,8 +526,7 @@ void channel::receive_close(node_id from, int64_t data_sent) {
   auto& peer = peers_[from];
   // The notice has overtaken data. Postpone it until that data has arrived,
   // unless message loss or a view change may have dropped the data.
-  if (peer.data_received < data_sent && !plan().loses_messages
-      && node_.view().value_or(0) == 0) {
+  if (peer.data_received < data_sent && !may_lose_messages()) {
     peer.closes_at = data_sent;
     return;
   }
@@ -603,10 +614,7 @@ void channel::begin_closing() {
 
 bool channel::is_drained() const {
   return node_.now() >= *closing_since_ + plan().timeout
-         || std::ranges::none_of(peers_, [this](const auto& peer) {
-              return is_available(peer.first)
-                     && peer.second.has_unacknowledged();
-            });
+         || awaited_nodes().empty();
 }
 
 void channel::close(const std::vector<node_id>& peers) {

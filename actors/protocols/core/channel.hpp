@@ -65,6 +65,7 @@ protected:
 /// repeated. A peer counts as lost only if it is silent for
 /// `communication.max_missed` further timeouts. A peer that computes for a long
 /// time, or itself waits for a dead node, still answers probes and is not lost.
+/// Nor is a peer silent while a slow transfer advances (`transfer_watch`).
 /// A run without faults or long waits has no probes, acknowledgments or stored
 /// copies.
 ///
@@ -91,9 +92,6 @@ public:
 
   /// Answers a request; does nothing unless it `is_open`.
   void reply(const request_id& request, protocol_message content);
-
-  /// See `protocol::send_keepalives`.
-  void send_keepalives();
 
   /// Whether the request is unanswered, and not known to be canceled.
   bool is_open(const request_id& request) const;
@@ -137,6 +135,10 @@ public:
   /// See `protocol::unread_posts`.
   int64_t unread_posts(node_id from) const;
 
+  /// Returns the members of all waits or, while closing, the nodes that owe an
+  /// acknowledgment. It may list a node twice.
+  std::vector<node_id> awaited_nodes() const;
+
   // -- peers ------------------------------------------------------------------
 
   /// Whether the current membership view has an edge to or from `peer`.
@@ -156,6 +158,11 @@ public:
 
   /// @throws error if the message is malformed
   void receive(const protocol_message& content);
+
+  /// A slow transfer explains the lack of messages from `peer` up to `until`.
+  void postpone_silence(node_id peer, duration until) {
+    peers_[peer].silent_from = until;
+  }
 
   /// Handles a `deadline_tick`.
   void tick();
@@ -184,6 +191,11 @@ public:
 
 private:
   const exchange_plan& plan() const { return node_.communication(); }
+
+  /// Whether a link or a change of the membership view may have lost messages.
+  bool may_lose_messages() const {
+    return plan().loses_messages || node_.view().value_or(0) > 0;
+  }
 
   // -- implemented in channel.cpp ---------------------------------------------
 
@@ -219,6 +231,7 @@ private:
                             awaited_member& member);
   duration best_effort_timeout(const pending_wait& wait,
                                duration allowance) const;
+  duration best_effort_end(const pending_wait& wait) const;
   void sample_lateness(peer_record& peer, const protocol_message& post);
   void check_timers(pending_wait& wait);
   void time_out(pending_wait& wait);

@@ -56,6 +56,8 @@ void channel::tick() {
 void channel::check_timers(pending_wait& wait) {
   if (wait.is_complete)
     return;
+  if (wait.options.best_effort && wait.ends && node_.now() >= *wait.ends)
+    wait.ends = best_effort_end(wait);
   if (wait.ends && node_.now() >= *wait.ends) {
     time_out(wait);
     return;
@@ -96,6 +98,25 @@ channel::duration channel::best_effort_timeout(const pending_wait& wait,
   if (lacks_samples)
     of_members = of_all.count() > 0 ? 4 * of_all : plan().timeout;
   return std::min(of_members, plan().timeout);
+}
+
+/// Returns when a best-effort wait ends: once all its members have been silent
+/// for its timeout, or at its deadline.
+channel::duration channel::best_effort_end(const pending_wait& wait) const {
+  auto silent_from = wait.since;
+  for (const auto& [id, member] : wait.members) {
+    // If a member keeps delivering other messages, the awaited one is lost, and
+    // their transfers must not extend the wait forever. One post of each kind
+    // and two requests may be ahead of it.
+    const auto& peer = peers_.at(id);
+    auto others = peer.data_received - member.received_before;
+    if (!may_lose_messages() || others <= std::ssize(peer.posts) + 2)
+      silent_from = std::max(silent_from, peer.silent_from);
+  }
+  auto end = silent_from + wait.timeout;
+  return wait.options.deadline
+           ? std::min(end, wait.since + *wait.options.deadline)
+           : end;
 }
 
 /// Records how long after the start of its wait a post has arrived. Posts that
@@ -184,7 +205,17 @@ void channel::schedule_first_probe(const pending_wait& wait, node_id id,
 
 void channel::probe(pending_wait& wait, node_id id) {
   auto& member = wait.members.at(id);
-  auto silence = node_.now() - std::max(member.since, peers_[id].last_heard);
+  const auto& peer = peers_[id];
+  // A slow transfer shows that the peer is alive, so a probe could only reveal
+  // a lost message.
+  if (peer.silent_from > member.since && !may_lose_messages()
+      && node_.now() < peer.silent_from + plan().timeout) {
+    member.next_probe = peer.silent_from + plan().timeout;
+    member.distance = 0;
+    return;
+  }
+  auto silence
+    = node_.now() - std::max({member.since, peer.last_heard, peer.silent_from});
   // The previous probe is unanswered. Give up once the silence is long enough.
   if (std::exchange(member.is_probed, true)) {
     member.distance = 0;
@@ -206,7 +237,7 @@ void channel::probe(pending_wait& wait, node_id id) {
   // Otherwise probe again, with exponential backoff.
   member.probe_interval = std::min(2 * member.probe_interval, plan().timeout);
   member.next_probe
-    = node_.now()
+    = std::max(node_.now(), peer.silent_from)
       + std::clamp<duration>(member.probe_interval,
                              std::chrono::microseconds{1}, retry_interval());
   send_probe(wait, id);
@@ -375,6 +406,14 @@ void channel::retransmit_if_lost(pending_wait& wait,
 /// Repeats the unacknowledged messages while the node is closing. Once it has
 /// finished, it can no longer answer probes for them.
 void channel::resend_stored() {
+  // A message that is still on its way is not repeated, and its transfer does
+  // not count toward the timeout of `is_drained`.
+  for (auto id : awaited_nodes())
+    if (auto delay = peers_[id].silent_from + retry_interval() - next_resend_;
+        delay.count() > 0) {
+      next_resend_ += delay;
+      *closing_since_ += delay;
+    }
   if (is_drained())
     return;
   if (node_.now() >= next_resend_) {

@@ -90,6 +90,7 @@ void peer_record::reset_edge() {
   fresh.tracked_after = tracked_after;
   fresh.canceled = std::move(canceled);
   fresh.awaited = std::move(awaited);
+  fresh.silent_from = silent_from;
   *this = std::move(fresh);
 }
 

@@ -95,6 +95,9 @@ struct peer_record {
   /// takes effect. Otherwise 0.
   int64_t closes_at = 0;
   std::chrono::nanoseconds last_heard{0};
+  /// Until this time, a slow transfer explains the lack of messages. It is up
+  /// to date only when a timeout is checked; see `transfer_watch`.
+  std::chrono::nanoseconds silent_from{0};
   latency_window latencies;
   /// Best-effort waits in a row that have timed out.
   int64_t misses = 0;
@@ -132,10 +135,11 @@ typename Inspector::result_type inspect(Inspector& f, served_request& served) {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, peer_record& peer) {
   return f(peer.recent_sequences, peer.messages, peer.data_sent,
-           peer.data_received, peer.closes_at, peer.last_heard, peer.latencies,
-           peer.misses, peer.is_lost, peer.is_closed, peer.is_gone, peer.posts,
-           peer.requests, peer.requests_floor, peer.tracked_after,
-           peer.canceled, peer.awaited);
+           peer.data_received, peer.closes_at, peer.last_heard,
+           peer.silent_from, peer.latencies, peer.misses, peer.is_lost,
+           peer.is_closed, peer.is_gone, peer.posts, peer.requests,
+           peer.requests_floor, peer.tracked_after, peer.canceled,
+           peer.awaited);
 }
 
 } // namespace caps

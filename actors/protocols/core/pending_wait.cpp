@@ -34,6 +34,7 @@ void pending_wait::visit_state(state_visitor& visitor, node_context& node) {
   visit_nested(visitor, "then", then);
   visit_value(visitor, "since", since);
   visit_value(visitor, "ends", ends);
+  visit_value(visitor, "timeout", timeout);
   node.visit_serialized(visitor, "request", request);
   node.visit_serialized(visitor, "members", members);
   visit_value(visitor, "answers", answers);

@@ -35,9 +35,9 @@ struct wait_options {
   /// the request when it is back.
   bool persistent = false;
   /// For posts (messages that are collected by round): nothing is
-  /// retransmitted, and the wait ends after `communication.timeout`. It
-  /// delivers all posts up to its round, from any node, so a late post is used
-  /// by a later wait.
+  /// retransmitted, and the wait ends after `communication.timeout` of silence.
+  /// It delivers all posts up to its round, from any node, so a late post is
+  /// used by a later wait.
   bool best_effort = false;
   /// With `best_effort`, also delivers the posts of later rounds.
   bool takes_later_rounds = false;
@@ -61,6 +61,8 @@ struct awaited_member {
   int64_t distance = 0;
   /// Flags of the probes: which copy of the request or answer they ask about.
   uint8_t probe_flags = 0;
+  /// Its `peer_record::data_received` when the wait began.
+  int64_t received_before = 0;
 };
 
 /// An operation that waits for messages or for a time, as plain data.
@@ -86,8 +88,10 @@ struct pending_wait {
   wait_options options{};
   continuation then{};
   std::chrono::nanoseconds since{0};
-  /// When it ends at the latest.
+  /// When it ends, unless a slow transfer extends a best-effort wait.
   std::optional<std::chrono::nanoseconds> ends{};
+  /// The silence after which a best-effort wait ends.
+  std::chrono::nanoseconds timeout{0};
   /// The part of the request that all members get.
   protocol_message request{};
   std::map<node_id, awaited_member> members{};
@@ -113,7 +117,7 @@ template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, awaited_member& member) {
   return f(member.request, member.since, member.next_probe,
            member.probe_interval, member.is_probed, member.distance,
-           member.probe_flags);
+           member.probe_flags, member.received_before);
 }
 
 } // namespace caps

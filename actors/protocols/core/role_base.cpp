@@ -126,6 +126,13 @@ void role_base::process_timer() {
   handle_event([&] { channel_.tick(); });
 }
 
+std::vector<node_id> role_base::awaited_nodes(bool by_timer) const {
+  auto result = by_timer ? channel_.awaited_nodes() : std::vector<node_id>{};
+  for (auto group : groups_)
+    group->add_overdue_nodes(result);
+  return result;
+}
+
 void role_base::process_end() {
   for (auto group : groups_)
     group->end_run();

@@ -264,11 +264,14 @@ public:
   void process_timer() final;
   void process_end() final;
   void process_loss(node_id peer, const std::string& reason) final;
+  std::vector<node_id> awaited_nodes(bool by_timer) const final;
+  void process_transfer(node_id peer, duration until) final {
+    channel_.postpone_silence(peer, until);
+  }
   std::vector<waiting> waits() const override { return channel_.waits(); }
   int64_t unread_posts(node_id from) const final {
     return channel_.unread_posts(from);
   }
-  void send_keepalives() final { channel_.send_keepalives(); }
   std::vector<metric_value> metrics() final;
   void stop_waiting_for(node_id gone) final;
   void neighbors_changed(const edge_changes& changes) final;

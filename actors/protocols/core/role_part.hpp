@@ -46,6 +46,10 @@ public:
     return false;
   }
 
+  /// For groups only: appends the nodes that the group may give up for their
+  /// silence, although it does not wait for them.
+  virtual void add_overdue_nodes(std::vector<node_id>&) const {}
+
   /// A lost neighbor was heard again. Returns whether that was logged.
   virtual bool regain(node_id) { return false; }
 

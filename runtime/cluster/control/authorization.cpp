@@ -7,6 +7,7 @@
 
 #include "runtime/cluster/control/authorization.hpp"
 
+#include "actors/network/transfer_progress.hpp"
 #include "messages/membership.hpp"
 #include "messages/message_checks.hpp"
 #include "messages/protocol_message.hpp"
@@ -62,7 +63,7 @@ std::optional<uint32_t> process_of(const caf::message& message) {
 std::optional<node_id> sender_of(const caf::message& message) {
   return claimed_source_of<protocol_message, sent_in_view, traced_message,
                            state_transfer, node_finished, snapshot_marker,
-                           flow_mark>(message);
+                           flow_mark, transfer_progress>(message);
 }
 
 /// Returns the message inside an envelope; null if `message` is not an
@@ -176,7 +177,8 @@ std::string authorization_error_at_process(const placement& placement,
     auto known
       = to == to_host
           ? has_any_type<all_joined, snapshot_chunk, run_over>(content)
-          : is_head_command(content) || has_any_type<snapshot_marker>(content);
+          : is_head_command(content)
+              || has_any_type<snapshot_marker, transfer_progress>(content);
     return known ? "" : wrong_receiver_error(to == to_host ? "host" : "node");
   }
   if (to == to_host)

@@ -142,13 +142,15 @@ remote_actors node_processes_of(const run_plan& plan,
   };
   result.transfer_allowance = transfer_allowance(plan);
   // Here, heartbeats detect lost processes. The timeout of a change of
-  // membership is only a fallback, so it is at least as long as theirs, plus
-  // the time for a reply that is queued behind a model.
-  if (plan.membership != nullptr)
-    result.proposal_timeout
-      = std::max<std::chrono::nanoseconds>(plan.membership->deadline,
-                                           failure_detector::adaptive_max)
-        + result.transfer_allowance;
+  // membership is only a fallback, so it is at least as long as theirs.
+  if (plan.membership != nullptr) {
+    auto timeout = std::max<std::chrono::nanoseconds>(
+      plan.membership->deadline, failure_detector::adaptive_max);
+    result.proposal_timeout = timeout;
+    result.is_transferring = [&plane, &placement, timeout](node_id id) {
+      return plane.is_receiving(placement.process_of(id), timeout);
+    };
+  }
   result.released = [&released](uint32_t process) { released.add(process); };
   result.is_process_loading = [&loading] { return loading.any(); };
   return result;

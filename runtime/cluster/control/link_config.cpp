@@ -5,6 +5,7 @@
 
 #include "runtime/cluster/control/link_config.hpp"
 
+#include "actors/network/transfer_progress.hpp"
 #include "messages/actors.hpp"
 #include "messages/base/checksums.hpp"
 #include "messages/base/files.hpp"
@@ -118,6 +119,10 @@ std::vector<wire_limits> limits_of(const run_plan& plan,
     auto is_to_head = process == head || result.size() == head;
     result.push_back(limits_for(vector_bytes_of(plan), edges, is_to_head));
     result.back().nodes = plan.training.nodes;
+    // The head's timeouts do not follow `communication.timeout`.
+    if (!is_to_head)
+      result.back().progress_interval
+        = plan.training.communication.progress_interval();
   }
   return result;
 }
@@ -139,18 +144,6 @@ std::chrono::milliseconds transfer_allowance(const run_plan& plan) {
   auto width = static_cast<int64_t>(plan.training.options.dtype().itemsize());
   return std::chrono::milliseconds{plan.model->layout().numel() * width
                                    / bytes_per_millisecond};
-}
-
-std::optional<std::string> transfer_timeout_warning(const run_plan& plan) {
-  // The allowance assumes 100 Mbit/s, and this warning ten times that rate.
-  auto needed = transfer_allowance(plan) / 10;
-  auto timeout = plan.training.communication.timeout;
-  if (needed <= timeout)
-    return std::nullopt;
-  return fmt::format(
-    "communication.timeout ({}) is shorter than the transfer of the model at 1 "
-    "Gbit/s ({}); increase it unless the hosts have faster links",
-    to_text(timeout), to_text(std::chrono::nanoseconds{needed}));
 }
 
 run_identity identity_of(const run_plan& plan) {
@@ -178,6 +171,7 @@ void configure_process(caf::actor_system_config& config, size_t threads,
   config.add_message_type<route_report>("caps::route_report");
   config.add_message_type<remote_transfer>("caps::remote_transfer");
   config.add_message_type<transfer_due>("caps::transfer_due");
+  config.add_message_type<transfer_progress>("caps::transfer_progress");
 }
 
 } // namespace caps

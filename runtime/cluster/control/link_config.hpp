@@ -30,10 +30,6 @@ size_t snapshot_share_bytes_max(const run_plan& plan);
 /// adds it to its timeouts, because a reply can be queued behind a model.
 std::chrono::milliseconds transfer_allowance(const run_plan& plan);
 
-/// Returns a warning if one parameter vector cannot cross a link of 1 Gbit/s
-/// within `communication.timeout`.
-std::optional<std::string> transfer_timeout_warning(const run_plan& plan);
-
 /// Returns the version and the model, data and plugin digests that must match
 /// in all processes.
 run_identity identity_of(const run_plan& plan);

@@ -179,6 +179,17 @@ node_data_plane_settings(const run_plan& plan, const launch_spec& spec,
       over->set({static_cast<int32_t>(exit_code::lost),
                  "lost the connection to the head of the run"});
   };
+  // A slow message holds up those of all nodes of its process.
+  result.advanced = [where = std::make_shared<placement>(spec.placement)](
+                      size_t process, node_id to, const caf::actor& receiver) {
+    if (!where->has(to))
+      return;
+    caf::anon_send(receiver, node_visit{[=](node& visited) {
+                     visited.notice_transfers([&](node_id from) {
+                       return where->is_placed_on(from, process);
+                     });
+                   }});
+  };
   return result;
 }
 

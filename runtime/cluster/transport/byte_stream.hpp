@@ -26,6 +26,10 @@ public:
   /// Number of retransmitted TCP segments.
   virtual uint64_t retransmissions() const noexcept { return 0; }
 
+  /// Number of bytes that have arrived, but that `read` returns only once the
+  /// rest of their block is there. Thread-safe.
+  virtual size_t withheld_bytes() const noexcept { return 0; }
+
   /// Writes as much as possible without blocking. The next call must start with
   /// the bytes that were not accepted. Only one thread may write at a time.
   /// @returns the number of bytes accepted; `nullopt` if the peer has

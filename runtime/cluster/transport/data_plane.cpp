@@ -186,6 +186,11 @@ data_plane::make_link(size_t process, std::unique_ptr<byte_stream> stream) {
   events.broken = std::bind_front(settings_.broken, process);
   if (settings_.closed)
     events.closed = std::bind_front(settings_.closed, process);
+  if (settings_.advanced)
+    events.advanced = [this, process] {
+      for (const auto& [id, receiver] : receivers_)
+        settings_.advanced(process, id, receiver);
+    };
   auto result
     = std::make_shared<wire_link>(io_, std::move(stream), system_, limits,
                                   std::move(events), meter_, slots_for(limits));
@@ -299,6 +304,12 @@ void data_plane::wait_for_streams() {
 bool data_plane::is_opening(size_t process) const {
   auto link = routes_->get(process);
   return link != nullptr && link->is_opening();
+}
+
+bool data_plane::is_receiving(size_t process,
+                              std::chrono::nanoseconds time) const {
+  auto link = routes_->get(process);
+  return link != nullptr && link->time_since_progress() < time;
 }
 
 link_report data_plane::traffic() const {

@@ -52,6 +52,10 @@ public:
     std::optional<size_t> head{};
     /// Called on a node process's I/O thread with the head's route messages.
     std::function<void(const caf::message& content)> route{};
+    /// Called on the I/O thread, for each local receiver, while a slow transfer
+    /// from `process` advances; may be empty.
+    std::function<void(size_t process, node_id to, const caf::actor& receiver)>
+      advanced{};
   };
 
   using stream_factory = std::function<std::unique_ptr<byte_stream>()>;
@@ -104,6 +108,10 @@ public:
 
   /// Whether the current link is still being established.
   bool is_opening(size_t process) const;
+
+  /// Whether a slow transfer from `process` has advanced within `time`.
+  /// Thread-safe.
+  bool is_receiving(size_t process, std::chrono::nanoseconds time) const;
 
   /// Returns the cumulative traffic of all links. Thread-safe.
   link_report traffic() const;

@@ -165,6 +165,7 @@ public:
   std::atomic<bool> ended{false};
   std::atomic<bool> connected{false};
   std::atomic<uint64_t> retransmissions{0};
+  std::atomic<size_t> withheld_bytes{0};
 
 private:
   using clock = std::chrono::steady_clock;
@@ -202,6 +203,7 @@ private:
       progress |= protocol_.receive(*relay_, session_route::relay);
       progress |= protocol_.transmit(*relay_, session_route::relay);
     }
+    withheld_bytes = protocol_.partial_input_bytes();
     if (protocol_.peer_closed())
       end();
     else if (connection_ && protocol_.connection_lost())
@@ -469,6 +471,10 @@ session_stream::~session_stream() {
 
 bool session_stream::connected() const noexcept {
   return driver_->connected;
+}
+
+size_t session_stream::withheld_bytes() const noexcept {
+  return driver_->withheld_bytes;
 }
 
 uint64_t session_stream::retransmissions() const noexcept {

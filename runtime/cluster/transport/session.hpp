@@ -122,6 +122,7 @@ public:
   int handle() const noexcept override { return socket_->handle(); }
   bool connected() const noexcept override;
   uint64_t retransmissions() const noexcept override;
+  size_t withheld_bytes() const noexcept override;
 
   std::optional<size_t> write(std::span<const iovec> parts) override {
     return socket_->write(parts);

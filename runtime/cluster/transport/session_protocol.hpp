@@ -84,6 +84,12 @@ public:
   }
   bool has_undelivered() const noexcept { return !receive_queue_.empty(); }
 
+  /// The received part of the incomplete segments.
+  size_t partial_input_bytes() const noexcept {
+    return state_of(session_route::direct).input.bytes_received
+           + state_of(session_route::relay).input.bytes_received;
+  }
+
   /// Whether `receive` has reached the end of the direct connection.
   bool connection_lost() const noexcept {
     return state_of(session_route::direct).lost;

@@ -335,6 +335,8 @@ void wire_link::read() {
         return;
       }
       bytes_read += *count;
+      if (is_frame_slow())
+        report_progress();
       // One read may fill several buffers, and end in the middle of one.
       for (auto rest = *count; rest > 0;) {
         auto& target = wanted_[next_buffer_];
@@ -349,6 +351,25 @@ void wire_link::read() {
     if (!(this->*next_)())
       return;
   }
+}
+
+bool wire_link::is_frame_slow() const {
+  // Small frames do not count, or the notices of progress, which are such
+  // frames, could keep causing each other on a link with a high latency.
+  constexpr size_t small_frame_bytes = 4096;
+  if (next_ != &wire_link::on_payloads
+      && (next_ != &wire_link::on_body || text_.size() <= small_frame_bytes))
+    return false;
+  auto since = std::min(head_arrived_at_, send_time().value_or(INT64_MAX));
+  return wire_time() - limits_.progress_interval.count() >= since;
+}
+
+void wire_link::report_progress() {
+  if (time_since_progress() < limits_.progress_interval)
+    return;
+  advanced_at_ = wire_time();
+  if (events_.advanced)
+    events_.advanced();
 }
 
 bool wire_link::read_frame_header() {
@@ -386,6 +407,7 @@ bool wire_link::on_header() {
       || head_.payloads > message_payloads_max
       || head_.message_bytes > message_text_bytes_max(limits_.vector_bytes))
     return fail("an invalid frame header");
+  head_arrived_at_ = wire_time();
   text_.resize(head_.message_bytes + head_.payloads * sizeof(wire_entry));
   expect_bytes(text_.data(), text_.size(), &wire_link::on_body);
   return true;
@@ -495,6 +517,10 @@ void wire_link::probe_peer_clock() {
     if (closed_)
       return;
   }
+  // On a very slow link, `read` gets nothing until a whole segment has arrived.
+  auto before = std::exchange(withheld_bytes_, stream_->withheld_bytes());
+  if (before > 0 && withheld_bytes_ > before)
+    report_progress();
   probe_sent_at_ = wire_time();
   send_probe({}, probe_sent_at_);
   probe_timer_.emplace(socket_->get_executor(), clock_probe_interval);

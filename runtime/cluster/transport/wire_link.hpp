@@ -37,6 +37,8 @@ struct wire_limits {
   node_id nodes = 0;
   /// Limit on all payloads of one message together.
   size_t message_bytes = message_payload_bytes_max(vector_bytes);
+  /// A message that is still arriving this long after it was sent is slow.
+  std::chrono::nanoseconds progress_interval = std::chrono::seconds{1};
 
   bool has_node(node_id id) const noexcept {
     return id > no_node && id < nodes;
@@ -54,6 +56,9 @@ struct wire_events {
   /// Called when the link has closed; may be empty. The data plane passes this
   /// on to its own `closed` callback.
   std::function<void()> closed;
+  /// Called while bytes of a slow message arrive, at most once per
+  /// `progress_interval`; may be empty. All later messages wait behind it.
+  std::function<void()> advanced{};
 };
 
 /// A message connection between two processes: a byte stream plus, within one
@@ -94,6 +99,11 @@ public:
 
   /// Whether the link is still being established. Thread-safe.
   bool is_opening() const noexcept { return opening_; }
+
+  /// Returns the time since bytes of a slow message last arrived. Thread-safe.
+  std::chrono::nanoseconds time_since_progress() const noexcept {
+    return std::chrono::nanoseconds{wire_time() - advanced_at_};
+  }
 
   /// Closes the link as if the peer had disconnected. Thread-safe.
   void end();
@@ -137,6 +147,9 @@ private:
   void open();
   void read();
   void wait_to_read();
+  /// Whether the current frame carries data and is slow.
+  bool is_frame_slow() const;
+  void report_progress();
   bool read_frame_header();
   /// Whether `downstream_` has no room for further messages.
   bool is_throttled() const;
@@ -184,6 +197,11 @@ private:
   size_t next_buffer_ = 0;
   step next_ = nullptr;
   wire_header head_;
+  /// When `head_` arrived, and when `wire_events::advanced` was last due.
+  int64_t head_arrived_at_ = 0;
+  std::atomic<int64_t> advanced_at_{0};
+  /// `byte_stream::withheld_bytes` at the last clock probe.
+  size_t withheld_bytes_ = 0;
   wire_probe probe_;
   /// The offset of the peer's clock, for measuring the latency of messages.
   clock_offset_estimator clock_;

@@ -44,6 +44,8 @@ caf::message message_for(due_delivery pending) {
     return computed_message();
   if (pending.what == due_delivery::kind::crash)
     return caf::make_message(crash_due{pending.crash_at});
+  if (pending.what == due_delivery::kind::progress)
+    return caf::make_message(pending.notice);
   throw input_error("snapshot field 'what' is out of range");
 }
 
@@ -234,6 +236,8 @@ void resumed_run::schedule(due_delivery pending,
     network.schedule_tick(time);
     return;
   }
+  if (pending.what == due_delivery::kind::progress && pending.to == no_node)
+    return schedule_on_clock(clock, time, actors.network, message_for(pending));
   if (pending.to < 0 || static_cast<size_t>(pending.to) >= actors.nodes.size())
     throw input_error("snapshot field 'to' is out of range");
   const auto& to = actors.nodes[static_cast<size_t>(pending.to)];

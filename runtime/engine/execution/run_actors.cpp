@@ -136,8 +136,13 @@ run_actors::run_actors(caf::actor_system& system, const run_plan& plan,
     spawn_nodes(services, local, remote);
     spawn_coordination(services, *local.observer, remote);
     coordinator_address.set_value(actors_.coordinator.address());
-    actors_.network = adopt(caf::actor_cast<caf::actor>(
-      system.spawn<network_injector>(environment.network, environment.seed)));
+    std::vector<caf::actor> nodes;
+    for (const auto& own : plan.nodes)
+      nodes.push_back(resolve_(no_node, own.id));
+    actors_.network
+      = adopt(caf::actor_cast<caf::actor>(system.spawn<network_injector>(
+        environment.network, environment.seed, std::move(nodes),
+        environment.communication.progress_interval())));
     for (auto& [handle, table] : peer_tables())
       caf::anon_send(handle, std::move(table));
   }
@@ -204,6 +209,7 @@ void run_actors::spawn_coordination(const actor_services& services,
     auto rules = make_membership_config(plan_, config);
     rules.evaluator = actors_.evaluator;
     rules.proposal_timeout = remote.proposal_timeout;
+    rules.is_transferring = remote.is_transferring;
     rules.released = remote.released;
     rules.is_process_loading = remote.is_process_loading;
     install_snapshot_hooks(services, rules);

@@ -60,6 +60,8 @@ struct remote_actors {
   /// At the head: how long the nodes have to answer a proposed change of
   /// membership.
   std::optional<std::chrono::nanoseconds> proposal_timeout{};
+  /// At the head: whether a slow transfer from a node's process is advancing.
+  std::function<bool(node_id)> is_transferring{};
   /// At the head: called once a process that asked to leave may exit.
   std::function<void(uint32_t process)> released{};
   /// At the head: whether a restarted process is alive and still loading.

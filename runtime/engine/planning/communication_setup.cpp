@@ -9,7 +9,6 @@
 #include "runtime/engine/planning/key_checks.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
 #include "runtime/engine/planning/ring_plan.hpp"
-#include "runtime/engine/planning/target_timeout.hpp"
 #include "runtime/scenario/node_count.hpp"
 
 #include <fmt/format.h>
@@ -144,7 +143,8 @@ void require_two_way_edges(const graph& topology,
       topology.directed ? "topology" : "communication.kind"));
 }
 
-exchange_plan make_exchange_plan(scenario& scenario, const graph& topology,
+exchange_plan make_exchange_plan(const scenario& scenario,
+                                 const graph& topology,
                                  const source_map& locations) {
   exchange_plan result;
   auto per_step = locations.locate("communication.kind", [&] {
@@ -162,9 +162,6 @@ exchange_plan make_exchange_plan(scenario& scenario, const graph& topology,
     require_two_way_edges(topology, *result.schedule, locations);
   if (result.mode == communication_mode::overlap)
     result.dual_relaxation = scenario.dual_relaxation;
-  // If the run simulates the costs of a large model ([target]), lengthen the
-  // default timeout to allow for its slower transfers.
-  adapt_timeout_to_target(scenario, topology, *result.schedule, locations);
   result.adaptive = scenario.exchange_timeout == "adaptive";
   result.timeout = scenario.exchange_timeout_max;
   if (!result.adaptive)

@@ -1,7 +1,7 @@
 // Derives how long each node's computations take on the virtual clock, from
 // [compute], [[node]] and [target]. With [target], the nodes train a small
-// proxy model, but are charged the time of a large target model. Also estimates
-// stragglers for the default timeout, and counts tokens for reports.
+// proxy model, but are charged the time of a large target model. Also counts
+// tokens for reports.
 
 #include "runtime/engine/planning/compute_plan.hpp"
 
@@ -260,76 +260,7 @@ std::vector<compute_model> compute_models(const run_plan& plan,
   return result;
 }
 
-/// The seconds that a node needs for the work of the target model.
-struct node_pace {
-  double shortest_step = 0;
-  double longest_step = 0;
-  /// The time of one pass over the parameters in memory.
-  double pass = 0;
-};
-
-/// Estimates a node's range of step times from the scenario alone, without a
-/// plan.
-node_pace pace_of(compute_model node, const scenario& scenario,
-                  const target_model& target, const std::string& key,
-                  const source_map& locations) {
-  // Random times count up to 4 standard deviations above their mean. The
-  // optimizer is assumed to be Adam, which makes 7 passes over memory.
-  constexpr double deviations = 4;
-  constexpr double optimizer_passes = 7;
-  auto parameters = static_cast<double>(target.layout.numel());
-  auto batches = static_cast<double>(scenario.accumulation_steps);
-  auto mean = batches * to_seconds(node.step_time);
-  if (node.total_tflops() > 0)
-    mean = (node.flops > 0 ? batches * node.flops
-                           : flops_per_token(scenario, parameters)
-                               * static_cast<double>(target.tokens_per_step))
-           / (node.total_tflops() * 1e12 * node.mfu);
-  auto spread = deviations * batches * to_seconds(node.step_time_std);
-  locations.locate(key + ".trace", [&] { node.read_trace(); });
-  if (node.trace_times) {
-    auto [shortest, longest] = std::ranges::minmax(*node.trace_times);
-    mean = to_seconds(shortest);
-    spread = to_seconds(longest - shortest);
-  }
-  auto bandwidth = locations.locate(key + ".memory_bandwidth", [&] {
-    return parse_bandwidth(node.memory_bandwidth);
-  });
-  auto pass = node.slowdown * parameters * (scenario.dtype == "float64" ? 8 : 4)
-              / bandwidth;
-  auto step
-    = node.slowdown * mean + to_seconds(node.delay) + optimizer_passes * pass;
-  return {step,
-          step + node.slowdown * spread
-            + deviations * to_seconds(node.delay_std),
-          pass};
-}
-
 } // namespace
-
-double straggler_seconds(const scenario& scenario, const target_model& target,
-                         int64_t steps, const source_map& locations) {
-  // Allow for the memory passes of one exchange: 12 for an update and its
-  // compression, and one to decompress the message of each node.
-  auto passes = 12 + static_cast<double>(scenario.nodes);
-  // The worst case pairs the fastest step of any node with the slowest.
-  auto extremes
-    = pace_of(scenario.compute, scenario, target, "compute", locations);
-  for (size_t i = 0; i < scenario.node_overrides.size(); ++i) {
-    auto own = pace_of(scenario.node_overrides[i].compute, scenario, target,
-                       fmt::format("node[{}]", i), locations);
-    extremes = {std::min(extremes.shortest_step, own.shortest_step),
-                std::max(extremes.longest_step, own.longest_step),
-                std::max(extremes.pass, own.pass)};
-  }
-  // A server may compress a reply for each node.
-  auto compressed_bytes = 4 * static_cast<double>(target.layout.numel())
-                          * static_cast<double>(1 + scenario.nodes);
-  return static_cast<double>(steps)
-           * (extremes.longest_step - extremes.shortest_step)
-         + passes * extremes.pass
-         + compressed_bytes / compression_rate(scenario, locations);
-}
 
 std::string charged_compressor(const scenario& scenario) {
   if (auto own = scenario.protocol.factory()->timing().compressor; !own.empty())

@@ -25,13 +25,6 @@ void plan_compute(run_plan& plan, const source_map& locations);
 /// `network.compression_rates`; empty if the scenario compresses nothing.
 std::string charged_compressor(const scenario& scenario);
 
-/// Estimates how far a node may fall behind the fastest one within `steps`
-/// steps of a target model and one exchange, so that planning can choose a
-/// communication timeout that is long enough. Needs no data.
-/// @throws input_error with the source location of an invalid key
-double straggler_seconds(const scenario& scenario, const target_model& target,
-                         int64_t steps, const source_map& locations);
-
 /// Returns where the nodes' step times come from: "actual" on the real clock;
 /// "default" if any node assumes the default; otherwise "given", "trace",
 /// "measured", "flops", or "mixed" for several of these.

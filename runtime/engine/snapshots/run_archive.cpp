@@ -119,6 +119,8 @@ void visit_due(state_visitor& visitor, caf::actor_system& system,
                  visit_value(visitor, "crash_at", pending.crash_at);
                if (pending.what == due_delivery::kind::transfer)
                  visit_value(visitor, "ticket", pending.ticket);
+               if (pending.what == due_delivery::kind::progress)
+                 visit_serialized(system, visitor, "notice", pending.notice);
                visitor.leave();
              });
 }

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "actors/network/transfer_progress.hpp"
 #include "actors/node/node.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "actors/observation/run_observer.hpp"
@@ -51,6 +52,9 @@ struct due_delivery {
     /// A message that the network injector holds. `time` exceeds the time of
     /// the snapshot by the delay that follows its transfer.
     transfer,
+    /// A `transfer_progress` for a node or, if `to` is `no_node`, for the
+    /// network injector.
+    progress,
   };
 
   std::chrono::nanoseconds time{0};
@@ -61,6 +65,7 @@ struct due_delivery {
   std::chrono::nanoseconds crash_at{0};
   /// The network model's ticket, for `kind::transfer`.
   uint64_t ticket = 0;
+  transfer_progress notice{};
 
   bool has_message() const noexcept {
     return what == kind::message || what == kind::transfer;

@@ -215,17 +215,22 @@ sim_snapshotter::delivery_of(const virtual_clock::delivery& scheduled) const {
     result.what = due_delivery::kind::membership_tick;
     return result;
   }
+  const auto& content = scheduled.element->content();
+  auto is_notice = content.match_elements<transfer_progress>();
   if (scheduled.to->id() == actors_.network.id()) {
-    result.what = due_delivery::kind::network_tick;
+    result.what = is_notice ? due_delivery::kind::progress
+                            : due_delivery::kind::network_tick;
     return result;
   }
   auto to = ids_.find(scheduled.to->id());
   if (to == ids_.end())
     return std::nullopt;
   result.to = to->second;
-  const auto& content = scheduled.element->content();
   if (auto message = saved_form(content)) {
     result.msg = std::move(*message);
+  } else if (is_notice) {
+    result.what = due_delivery::kind::progress;
+    result.notice = content.get_as<transfer_progress>(0);
   } else if (content.match_elements<computed>()) {
     result.what = due_delivery::kind::computation;
   } else if (content.match_elements<crash_due>()) {

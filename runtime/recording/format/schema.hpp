@@ -62,12 +62,14 @@ struct recording_table {
 ///   (permanent), "down" (temporary), "proposal" and "view" (the two phases of
 ///   a membership change), "gradient_ready", "timer", "gap" (stands for the
 ///   events of a missing recording part), "evaluation_due" (see
-///   `evaluation.interval`), "edge_full" (the node waits for a full edge)
+///   `evaluation.interval`), "edge_full" (the node waits for a full edge),
+///   "transfer_progress" (a slow transfer postpones a timeout)
 /// - source (-1: not a node), destination
 /// - message: the sender's sequence number, starting at v * 10^9 in view v; a
 ///   per-node counter for computations and timers; the view number for
 ///   membership events; the position for "evaluation_due"; the edge's receiver
-///   for "edge_full"
+///   for "edge_full"; the node that is not silent for "transfer_progress",
+///   whose version is for how long
 /// - step, version: from the message stamp; the version of a "start" is the
 ///   time since training began, which is 0 unless the process joined later
 /// - staleness: receiver steps since that version; 0 if the sender was ahead

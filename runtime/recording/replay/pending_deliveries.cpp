@@ -10,6 +10,7 @@
 #include "actors/node/node.hpp"
 #include "actors/observation/event_sink.hpp"
 #include "messages/actors.hpp"
+#include "messages/base/options.hpp"
 #include "messages/membership.hpp"
 #include "runtime/engine/execution/run.hpp"
 
@@ -77,8 +78,17 @@ std::string deliver_control_event(const event_row& event,
     return {};
   }
   if (event.kind == event_kind::edge_full) {
-    caf::anon_send(
-      to, edge_full{static_cast<node_id>(event.message), event.version != 0});
+    caf::anon_send(to, edge_full{static_cast<node_id>(event.message)});
+    return {};
+  }
+  if (event.kind == event_kind::transfer_progress) {
+    auto peer = static_cast<node_id>(event.message);
+    std::chrono::nanoseconds lasts{event.version};
+    if (lasts < -duration_max || lasts > duration_max)
+      return "its duration is out of range";
+    caf::anon_send(to, node_visit{[=](node& visited) {
+                     visited.report_transfer(peer, lasts);
+                   }});
     return {};
   }
   auto due = actor_object<node>(to).crash_time();

@@ -83,6 +83,7 @@ private:
   std::optional<snapshot_frequency> snapshots() const override;
   bool wants_run_snapshot() const override;
   void add_run_snapshot(run_snapshot snapshot) override;
+  bool is_replaying() const override { return held_.has_value(); }
   bool take(node_id to, const observed_message& message,
             std::chrono::nanoseconds delay) override;
 

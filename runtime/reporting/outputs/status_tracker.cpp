@@ -237,8 +237,8 @@ void status_tracker::check_edge(const edge_row& row) {
   if (late_edge_.empty() && row.missed >= 3
       && 4 * row.missed > 3 * row.messages_sent)
     late_edge_ = fmt::format(
-      "node {} stopped waiting for {} of {} messages from node {}; if the "
-      "links are slow, increase communication.timeout",
+      "node {} stopped waiting for {} of {} messages from node {}; if that "
+      "node is slow, increase communication.timeout",
       row.to, row.missed, row.messages_sent, row.from);
 }
 

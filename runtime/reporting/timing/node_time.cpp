@@ -259,7 +259,9 @@ std::vector<node_time> node_times(recording_file& file,
     time_splitter splitter{events, path, rounds, own.front(), result.back()};
     auto last = own.front();
     for (auto event : own) {
-      if (events.kinds()[events[event].kind] == event_kind::evaluation)
+      if (const auto& kind = events.kinds()[events[event].kind];
+          kind == event_kind::evaluation
+          || kind == event_kind::transfer_progress)
         continue;
       splitter.add(event, late.contains(events.number_of(event)));
       last = event;

@@ -297,8 +297,9 @@ public:
       scheduler_(
         dynamic_cast<caf::scheduler::test_coordinator&>(system_.scheduler())),
       receiver_(system_.spawn(receiver)),
-      injector_(
-        system_.spawn(caps::delay_injector, traffic_of(std::move(link)))),
+      injector_(system_.spawn(
+        caps::delay_injector, traffic_of(std::move(link)), caps::node_id{0},
+        /*progress_interval=*/std::chrono::nanoseconds::max())),
       sender_(system_) {
     run();
   }

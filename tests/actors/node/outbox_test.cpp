@@ -27,7 +27,8 @@ TEST_CASE("a link added at run time follows a change of the default model",
   auto sender
     = system.spawn([&](caf::event_based_actor* self) -> caf::behavior {
         auto handle = caf::actor_cast<caf::actor>(self);
-        auto links = std::make_shared<outbox>(*self, node_id{0}, uint64_t{1});
+        auto links = std::make_shared<outbox>(*self, node_id{0}, uint64_t{1},
+                                              std::chrono::seconds{1});
         links->open({{1, handle}}, [handle](node_id) { return handle; }, {});
         links->extend({2, 3}, {}, {});
         links->change({{3, link_model{.latency = 7ms}}}, {.latency = 5ms});

@@ -66,7 +66,7 @@ caps_pytest_folder(methods
   feature_table federated
   low_communication objective per_tensor primal_dual ringmaster robust)
 caps_pytest_folder(networks
-  backpressure edge_list network real_network transport)
+  backpressure edge_list network real_network slow_transfers transport)
 caps_pytest_folder(recordings
   branches checkpoints diagnosis kept_sources replay result_models saved_runs
   task_recordings)

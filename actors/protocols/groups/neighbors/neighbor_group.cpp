@@ -415,12 +415,16 @@ void neighbor_group::detect_silence(size_t index) {
   if (!std::exchange(from.is_excluded, true))
     node_.note(fmt::format("node {} excludes silent node {} from its updates",
                            node_.id(), id));
-  // A neighbor that waits for a full edge sends only keepalives.
-  auto was_heard = peer != nullptr && peer->messages > 0
-                   && node_.now() - peer->last_heard <= plan.timeout;
-  if (verdict == silence_detector::verdict::failed && !was_heard)
+  if (verdict == silence_detector::verdict::failed
+      && (peer == nullptr || node_.now() - peer->silent_from > plan.timeout))
     owner_.give_up(
       id, fmt::format("no message for more than {}", to_text(plan.timeout)));
+}
+
+void neighbor_group::add_overdue_nodes(std::vector<node_id>& nodes) const {
+  for (size_t i = 0; i < edges_.size(); ++i)
+    if (edges_[i].silence.is_overdue_next())
+      nodes.push_back(node_.in_neighbors()[i].id);
 }
 
 // -- averaging ----------------------------------------------------------------

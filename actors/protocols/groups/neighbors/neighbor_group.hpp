@@ -195,6 +195,7 @@ public:
   void enter_view(const edge_changes& changes) override;
   void observe(const gradient_ready& batch) override;
   void end_run() override;
+  void add_overdue_nodes(std::vector<node_id>& nodes) const override;
   void add_metrics(std::vector<metric_value>& metrics) override;
 
 protected:

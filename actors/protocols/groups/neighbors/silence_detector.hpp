@@ -38,6 +38,11 @@ public:
   /// Records an exchange that was due at time `now`.
   verdict exchange_due(duration now, duration timeout) noexcept;
 
+  /// Whether the neighbor is overdue at the next `exchange_due`.
+  bool is_overdue_next() const noexcept {
+    return silence_ >= tolerance * longest_;
+  }
+
   /// Whether even the first message is overdue. If that still holds at the
   /// node's last step, `neighbor_group` marks the run as degraded.
   bool never_heard() const noexcept { return messages_ == 0 && overdue(); }

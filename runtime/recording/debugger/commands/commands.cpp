@@ -97,7 +97,8 @@ Columns:
   time, seconds    simulated or elapsed time, in nanoseconds and in seconds
   wall             wall-clock nanoseconds since the recording started
   kind             parameters, gradient, dual, ...: a message; gradient_ready: a
-                   node's own computation; timer, start, stop, evaluation_due
+                   node's own computation; timer, start, stop, evaluation_due,
+                   transfer_progress
   source           sending node (-1: none)
   destination, node  receiving node; use source to select a worker's gradients
   message          per-sender sequence number

@@ -138,6 +138,7 @@ void event_index::track_full_edge(int32_t receiver) {
     if (kind == event_kind::edge_full)
       waits.push_back({.first = index, .receiver = receiver});
   } else if (kind != event_kind::edge_full && kind != event_kind::evaluation
+             && kind != event_kind::transfer_progress
              && !event_kind::is_membership_event(kind)) {
     // A message may have started a computation during the wait.
     auto has_computed

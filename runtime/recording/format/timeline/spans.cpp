@@ -72,7 +72,8 @@ void node_spans::wait_until(uint32_t event) {
 void node_spans::add_event(uint32_t event) {
   const auto& current = (*events_)[event];
   const auto& kind = events_->kinds()[current.kind];
-  if (kind == event_kind::evaluation || kind == event_kind::edge_full)
+  if (kind == event_kind::evaluation || kind == event_kind::edge_full
+      || kind == event_kind::transfer_progress)
     return;
   if (!current.travels() && current.cause < last_crash_)
     return; // a computation or timer that the crash abandoned

@@ -58,7 +58,6 @@ def check(box, *settings, file="s.toml"):
         ["network={latency='100ms', max_window=65536}"],
         ["network={latency='50ms', packet_loss=0.01}"],
         ["link.bandwidth=1MB/s"],
-        ["node=[{id=1, slowdown=5000}]"],
         ["node=[{id=1, memory_bandwidth='1MB/s'}]"],
     ],
 )
@@ -72,18 +71,6 @@ def test_default_timeout_outlasts_every_wait(box, settings):
 def test_default_timeout_is_short_on_fast_links(box):
     """The neighbors of a crashed node wait for it until their exchanges time out."""
     assert run(box, "fault=[{node=1, at='2s'}]")["virtual_seconds"] < 200
-
-
-@pytest.mark.parametrize(
-    "settings, key", [([], "timeout"), (["communication.timeout=adaptive"], "timeout_max")]
-)
-def test_default_timeout_is_recorded(box, settings, key):
-    """Two messages of 4 GB take 6.7 s; the timeout is 10 s more than four times that.
-
-    The saved scenario keeps this value, even if the network is then made slower.
-    """
-    run(box, *settings)
-    assert f'\n{key} = "37s"' in check(box, SLOW, file="out/scenario.toml")
 
 
 # -- long transfers and runs ----------------------------------------------------------------------

@@ -286,12 +286,9 @@ def target(case):
     resolved = tomllib.loads((case.folder() / FILE).read_text())
     tensors = [x for x in json.loads(layout[0][0]) if x["kind"] != "buffer"]
     shapes = [f"{x['kind']} {'x'.join(map(str, x['shape']))}" for x in tensors]
-    waits = resolved["communication"]
-    timeout = "timeout_max" if waits["timeout"] == "adaptive" else "timeout"
     code = case.train(
         "target",
         f"--set=target={{shapes={shapes}, dtype='{resolved['model']['dtype']}'}}",
-        f"--set=communication.{timeout}='{waits[timeout]}'",  # a target extends the default
     )
     case.expect(code)
     costs = "virtual_seconds", "bytes_sent", "messages_sent"

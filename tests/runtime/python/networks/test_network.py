@@ -227,9 +227,9 @@ def test_latencies_add_up_along_a_route(box):
     assert {ends: found[ends] for ends in expected} == expected
 
 
-def test_messages_that_always_time_out_cause_a_warning(box):
+def test_transfers_that_outlast_the_timeout_cause_no_warning(box):
     box.train("s", "network.uplink=400kbit/s", "communication.timeout=800ms")
-    assert "increase communication.timeout" in summary(box)["warnings"][0]
+    assert summary(box)["warnings"] == []
 
 
 def test_packet_loss_delays_messages_and_loses_none(box):

@@ -96,14 +96,14 @@ e),setTimeout(t)},r=setTimeout(n,35);zn&&(e=requestAnimationFrame(n))}function e
 var e=I;t.__c=t.__(),I=e}function Ot(t,e){return!t||t.length!==e.length||e.some(function(n,r){return n!==t[r]})}function Wn(t,e){return typeof e=="function"?e(t):
 e}function it(t,e){document.cookie=`caps_${t}=${e}; max-age=31536000; samesite=strict`}function Le(t){let e=`caps_${t}=`;return document.cookie.split("; ").find(n=>n.
 startsWith(e))?.slice(e.length)}function pe(t,e){let n=0;for(let r=0;r<e;++r)Bn.has(t.kinds[r]??"")||++n;return Bn.has(t.kinds[e]??"")?-1:n%6}var Bn=new Set(["start","stop","evaluation_due","e\
-dge_full","gradient_ready","timer","crash","down","proposal","view"]),Ht,Vn=[];function Ao(){let t=getComputedStyle(document.documentElement),e=n=>t.getPropertyValue(
-`--${n}`).trim();return{text:e("text"),muted:e("muted"),faint:e("faint"),line:e("line"),edge:e("edge"),background:e("background"),accent:e("accent"),computing:e(
-"computing"),waiting:e("waiting"),idle:e("idle"),down:e("down"),kinds:[1,2,3,4,5,6].map(n=>e(`kind-${n}`)),series:[1,2,3,4,5,6,7,8].map(n=>e(`series-${n}`)),font:t.
-fontFamily}}function $(){return Ht??=Ao(),Ht}function ye(t){Vn.push(t)}function Un(){Ht=void 0;for(let t of Vn)t()}matchMedia("(prefers-color-scheme: dark)").addEventListener(
-"change",Un);function at(){let t=document.documentElement,e=getComputedStyle(t).colorScheme==="dark";t.dataset.theme=e?"light":"dark",it("theme",t.dataset.theme),
-Un()}function jn(){let t=Le("theme");t&&(document.documentElement.dataset.theme=t)}var qn=matchMedia("(prefers-reduced-motion: reduce)"),st=[[0,34,78],[50,65,109],
-[87,93,109],[112,113,115],[138,134,120],[165,156,116],[195,179,105],[225,204,85],[254,232,56]];function Ae(t){let e=Math.min(Math.max(t,0),1)*(st.length-1),n=Math.
-min(Math.floor(e),st.length-2),r=st[n],o=st[n+1];return`rgb(${r.map((s,a)=>Math.round(s+(o[a]-s)*(e-n))).join(",")})`}function L(t,...e){let[,n]=rt(o=>o+1,0),r=t.state;return A(()=>(t.state!==r&&n(0),t.subscribe(o=>e.some(i=>o.has(i))&&n(0))),[t]),t.state}function Gn(){let[,t]=rt(
+dge_full","transfer_progress","gradient_ready","timer","crash","down","proposal","view"]),Ht,Vn=[];function Ao(){let t=getComputedStyle(document.documentElement),
+e=n=>t.getPropertyValue(`--${n}`).trim();return{text:e("text"),muted:e("muted"),faint:e("faint"),line:e("line"),edge:e("edge"),background:e("background"),accent:e(
+"accent"),computing:e("computing"),waiting:e("waiting"),idle:e("idle"),down:e("down"),kinds:[1,2,3,4,5,6].map(n=>e(`kind-${n}`)),series:[1,2,3,4,5,6,7,8].map(n=>e(
+`series-${n}`)),font:t.fontFamily}}function $(){return Ht??=Ao(),Ht}function ye(t){Vn.push(t)}function Un(){Ht=void 0;for(let t of Vn)t()}matchMedia("(prefers-c\
+olor-scheme: dark)").addEventListener("change",Un);function at(){let t=document.documentElement,e=getComputedStyle(t).colorScheme==="dark";t.dataset.theme=e?"li\
+ght":"dark",it("theme",t.dataset.theme),Un()}function jn(){let t=Le("theme");t&&(document.documentElement.dataset.theme=t)}var qn=matchMedia("(prefers-reduced-m\
+otion: reduce)"),st=[[0,34,78],[50,65,109],[87,93,109],[112,113,115],[138,134,120],[165,156,116],[195,179,105],[225,204,85],[254,232,56]];function Ae(t){let e=Math.
+min(Math.max(t,0),1)*(st.length-1),n=Math.min(Math.floor(e),st.length-2),r=st[n],o=st[n+1];return`rgb(${r.map((s,a)=>Math.round(s+(o[a]-s)*(e-n))).join(",")})`}function L(t,...e){let[,n]=rt(o=>o+1,0),r=t.state;return A(()=>(t.state!==r&&n(0),t.subscribe(o=>e.some(i=>o.has(i))&&n(0))),[t]),t.state}function Gn(){let[,t]=rt(
 e=>e+1,0);A(()=>ye(()=>t(0)),[])}function Kn(t){let[e,n]=M({width:0,height:0});return Hn(()=>{let r=t.current,o=new ResizeObserver(()=>n({width:r.clientWidth,height:r.
 clientHeight}));return o.observe(r),()=>o.disconnect()},[]),e}function xe(t,e,n){let[r,o]=M({result:null,error:""});return A(()=>{let i=!0;if(!n)return;let s=setTimeout(
 ()=>{P("command",{recording:t,event:e,line:n}).then(a=>i&&o({result:a,error:""}),a=>i&&o({result:null,error:a.message}))},80);return()=>{i=!1,clearTimeout(s)}},
@@ -118,10 +118,10 @@ function X(t){return t.replaceAll("_"," ")}function ut(t){return t.charAt(0).toU
 let r=n<0?"":` for ${O(t,n)}`;return ue[e]+r}function pt(t,e){let n=i=>t.nodes.find(s=>s.id===i)?.name??`node ${i}`,o=e.source>=0&&e.source!==e.destination?` fr\
 om ${n(e.source)}`:"";return`${n(e.destination)} ${Io(e)}${o}`}function Io(t){return t.kind==="gradient_ready"?t.norm===null?"finished computing":"computed a gr\
 adient":t.kind==="start"?"started":t.kind==="stop"?"stopped":t.kind==="evaluation_due"?"reported its model":t.kind==="crash"||t.kind==="down"?"went down":t.kind===
-"timer"?"handled a timer":t.kind==="edge_full"?"waited for a full edge":`received \u201C${X(t.kind)}\u201D`}function Xn(t){let{protocol:e,model:n,data:r}=t.scenario,
-o=new Map;for(let a of t.nodes)o.set(a.role,(o.get(a.role)??0)+1);let i=[...o].map(([a,c])=>`${c} ${a}${c===1?"":"s"}`).join(", "),s=[e,n&&r?`${n} on ${r}`:n];return[
-i,...s,`${t.clock} clock`,R(t.end)].filter(Boolean).join(" \xB7 ")}function J(t,e){let n=t[e];return n?t.filter(o=>o.name===n.name).length===1?n.name:n.file.split(
-"/").at(-2)??n.file:""}var re=7;function mt(t){let e=Math.floor(Math.log10(t));return[1,2,5,10].map(n=>+`${n}e${e}`).find(n=>n>=t*(1-1e-9))}function Bt(t,e,n){let r=Math.ceil(t/n-1e-9),
+"timer"?"handled a timer":t.kind==="edge_full"?"waited for a full edge":t.kind==="transfer_progress"?"waited for a slow transfer":`received \u201C${X(t.kind)}\u201D`}
+function Xn(t){let{protocol:e,model:n,data:r}=t.scenario,o=new Map;for(let a of t.nodes)o.set(a.role,(o.get(a.role)??0)+1);let i=[...o].map(([a,c])=>`${c} ${a}${c===
+1?"":"s"}`).join(", "),s=[e,n&&r?`${n} on ${r}`:n];return[i,...s,`${t.clock} clock`,R(t.end)].filter(Boolean).join(" \xB7 ")}function J(t,e){let n=t[e];return n?
+t.filter(o=>o.name===n.name).length===1?n.name:n.file.split("/").at(-2)??n.file:""}var re=7;function mt(t){let e=Math.floor(Math.log10(t));return[1,2,5,10].map(n=>+`${n}e${e}`).find(n=>n>=t*(1-1e-9))}function Bt(t,e,n){let r=Math.ceil(t/n-1e-9),
 o=Math.floor(e/n+1e-9)-r+1;return Array.from({length:o},(i,s)=>Number(((r+s)*n).toPrecision(15)))}function Vt(t){return Math.max(0,Math.ceil(-Math.log10(t)-1e-9))}
 function ft(t,e,n){let[r,o]=Wt(e),i=u=>mt(Math.max(1,(e-t)*u/Math.max(n,u))),s=(u,d)=>u===0?"0":`${(u/o).toFixed(Vt(d/o))} ${r}`,a=s(e,i(56)).length*re,c=i(Math.
 max(56,a+16,n/14));return Bt(Math.max(t,0),e,c).map(u=>({value:u,label:s(u,c)}))}function Q(t){let e=Number.POSITIVE_INFINITY,n=Number.NEGATIVE_INFINITY;for(let r of t)r!==null&&(e=Math.min(e,r),n=Math.max(n,r));return[e,n]}var Ut=t=>t.filter(

@@ -89,6 +89,7 @@ function actionOf(event: RunEvent): string {
   if (event.kind === "crash" || event.kind === "down") return "went down";
   if (event.kind === "timer") return "handled a timer";
   if (event.kind === "edge_full") return "waited for a full edge";
+  if (event.kind === "transfer_progress") return "waited for a slow transfer";
   return `received “${humanize(event.kind)}”`;
 }
 

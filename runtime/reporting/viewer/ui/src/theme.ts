@@ -36,6 +36,7 @@ const localEventKinds = new Set([
   "stop",
   "evaluation_due",
   "edge_full",
+  "transfer_progress",
   "gradient_ready",
   "timer",
   "crash",
