@@ -16,7 +16,8 @@ tcp_status tcp_status_of(int socket) {
   ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size);
   return {std::chrono::milliseconds{info.tcpi_last_data_recv},
           info.tcpi_total_retrans, info.tcpi_backoff,
-          info.tcpi_state == TCP_CLOSE_WAIT};
+          info.tcpi_state == TCP_CLOSE_WAIT,
+          std::chrono::microseconds{info.tcpi_rtt}};
 }
 
 } // namespace caps

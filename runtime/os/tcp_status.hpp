@@ -17,6 +17,8 @@ struct tcp_status {
   int backoff = 0;
   /// Whether the peer has closed its end in an orderly way (FIN).
   bool peer_closed = false;
+  /// The smoothed round-trip time, which includes the queues of a full link.
+  std::chrono::microseconds round_trip{0};
 };
 
 tcp_status tcp_status_of(int socket);

@@ -64,6 +64,9 @@ private:
 /// Time for local peers to accept the connections of a restarted process.
 constexpr auto rejoin_connect_timeout = std::chrono::seconds{10};
 
+/// Time for the direct connections to other hosts, which a firewall may block.
+constexpr auto direct_connect_timeout = std::chrono::seconds{1};
+
 /// Maximum number of edges per link report.
 constexpr size_t report_edges_max = 1000;
 
@@ -142,6 +145,13 @@ void wait_for_routes(run_outcome_latch& over, const data_plane& plane,
   // Across hosts, it suffices that the head has announced this process. Each
   // peer receives that announcement before the head's later messages.
   while (peers != nullptr && !peers->is_ready())
+    if (over.wait_for(interval))
+      return;
+  // Until two hosts are connected, the head relays their messages. On a thin
+  // link, a relayed model would delay that connection and then be sent again.
+  deadline = std::chrono::steady_clock::now() + direct_connect_timeout;
+  while (peers != nullptr && !peers->is_connected()
+         && std::chrono::steady_clock::now() < deadline)
     if (over.wait_for(interval))
       return;
 }

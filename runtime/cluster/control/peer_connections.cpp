@@ -79,6 +79,13 @@ void peer_connections::start(data_plane& plane) {
   });
 }
 
+bool peer_connections::is_connected() const {
+  std::lock_guard lock{mutex_};
+  return std::ranges::all_of(sessions_, [](const auto& entry) {
+    return entry.second.session.connected();
+  });
+}
+
 void peer_connections::handle(const caf::message& content) {
   if (content.match_elements<peer_started>())
     add(content.get_as<peer_started>(0));

@@ -44,6 +44,9 @@ public:
   /// and those to this one. Thread-safe.
   bool is_ready() const noexcept { return announced_; }
 
+  /// Whether all sessions have a direct connection. Thread-safe.
+  bool is_connected() const;
+
 private:
   /// A peer whose session has begun.
   struct peer_session {

@@ -193,10 +193,10 @@ private:
   bool exchange_segments() {
     auto progress = protocol_.collect(application_);
     if (connection_) {
-      if (protocol_.receive(*connection_)) {
+      auto has_segment = protocol_.receive(*connection_);
+      if (has_segment || protocol_.partial_input_bytes() > withheld_bytes)
         silent_ticks_ = 0;
-        progress = true;
-      }
+      progress |= has_segment;
       progress |= protocol_.transmit(*connection_);
     }
     if (relay_) {
@@ -258,7 +258,11 @@ private:
     if (!connection_)
       return clock::now() - lost_at_ > settings_.stall_timeout;
     auto status = tcp_status_of(connection_->handle());
-    return status.silent_for > settings_.stall_timeout
+    // On a thin, full link, TCP needs several long round trips to repair a
+    // loss. A new connection would only discard the data that is on its way.
+    constexpr int repair_round_trips = 8;
+    return status.silent_for > std::max<std::chrono::nanoseconds>(
+             settings_.stall_timeout, repair_round_trips * status.round_trip)
            || status.backoff >= connection_stall_backoff;
   }
 
@@ -418,7 +422,7 @@ private:
   bool is_preferred_ = false;
   /// When the latest connection was made.
   std::optional<clock::time_point> connected_at_;
-  /// Ticks since a segment arrived on a direct connection.
+  /// Ticks since bytes arrived on a direct connection.
   int silent_ticks_ = 0;
   std::unique_ptr<relay_stream> relay_;
   route_selector routes_;
@@ -438,6 +442,11 @@ private:
 bool session_handle::ended() const {
   auto driver = driver_.lock();
   return driver == nullptr || driver->ended;
+}
+
+bool session_handle::connected() const {
+  auto driver = driver_.lock();
+  return driver != nullptr && driver->connected;
 }
 
 void session_handle::attach(std::unique_ptr<byte_stream> connection) const {

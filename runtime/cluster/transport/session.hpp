@@ -81,6 +81,9 @@ public:
 
   bool ended() const;
 
+  /// Whether the session has a direct connection.
+  bool connected() const;
+
   /// Continues the session on an authenticated TCP connection, which replaces
   /// the current one.
   void attach(std::unique_ptr<byte_stream> connection) const;

@@ -26,11 +26,11 @@ class Throttle(Fault):
 
 @pytest.mark.parametrize("protocol", ["dsgd", "sync_sgd"])
 def test_transfer_that_advances_is_not_silence(tmp_path, protocol):
-    """The model has 0.9 MB and takes 24 s, and 10 or 20 s of silence would fail the run."""
+    """The model has 2.6 MB and takes 21 s, and 10 or 20 s of silence would fail the run."""
     settings = [*protocol_settings(protocol), "training.epochs=1", "membership.elastic=false"]
     settings += ["data.train=160", "data.test=20", "training.batch_size=16"]
-    settings += ["model.name=mlp", "model.hidden=[450, 450]"]
+    settings += ["model.name=mlp", "model.hidden=[790, 790]"]
     settings += ["communication.max_missed=0"]
     run_unharmed(
-        tmp_path, settings, [Throttle(BEFORE_START, FOREVER, "h2", "300kbit")], stall_limit=300
+        tmp_path, settings, [Throttle(BEFORE_START, FOREVER, "h2", "1mbit")], stall_limit=300
     )
