@@ -123,6 +123,7 @@ caps_sources(actors GROUP coordination
   evaluation/early_stopping.cpp
   evaluation/evaluation_queue.cpp
   evaluation/evaluator.cpp
+  evaluation/model_assembler.cpp
   evaluation/model_scorer.cpp
   evaluation/node_reports.cpp
   evaluation/peer_cuts.cpp

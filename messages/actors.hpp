@@ -30,8 +30,12 @@ using coordinator_actor = caf::typed_actor<
   caf::reacts_to<node_event>,
   // Forwards protocol metrics to the observer.
   caf::reacts_to<node_metrics>,
+  // Receives a node's answer to a `model_request`.
+  caf::reacts_to<evaluation_report>,
   // Receives a node's snapshot marker.
   caf::reacts_to<snapshot_marker>,
+  // Checks whether a run snapshot has ended, or the next one is due.
+  caf::reacts_to<caf::update_atom>,
   // Expects markers only from the members of a new view.
   caf::reacts_to<node_view>,
   // Stops the run with an error.

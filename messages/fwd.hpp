@@ -53,6 +53,7 @@ struct snapshot_marker;
 struct flow_mark;
 struct start_training;
 struct stop_training;
+struct model_request;
 struct deadline_tick;
 struct node_handle;
 struct peer_table;

@@ -65,5 +65,6 @@ CAF_BEGIN_TYPE_ID_BLOCK(caps_messages, first_custom_type_id)
   CAF_ADD_TYPE_ID(caps_messages, (caps::protocol_message))
   CAF_ADD_TYPE_ID(caps_messages, (caps::evaluation_due))
   CAF_ADD_TYPE_ID(caps_messages, (caps::evaluator_status))
+  CAF_ADD_TYPE_ID(caps_messages, (caps::model_request))
 
 CAF_END_TYPE_ID_BLOCK(caps_messages)

@@ -259,7 +259,19 @@ struct start_training {
 
 /// Ends a node's training, even in the middle of a step. The node then sends
 /// its final report.
-struct stop_training {};
+struct stop_training {
+  /// To the coordinator: whether to take a run snapshot first, so that `resume`
+  /// can continue at the stop.
+  bool takes_snapshot = false;
+};
+
+/// Asks a node for its current model, to be saved but not scored. The node
+/// sends the coordinator an `evaluation_report` with nothing else in it.
+struct model_request {
+  /// Whether the run is about to stop. The node then suspends training, and its
+  /// final report does not repeat the model.
+  bool is_last = false;
+};
 
 /// A timer that prompts a protocol to check its deadline. Node-local, but
 /// serializable for run snapshots.
@@ -403,8 +415,13 @@ typename Inspector::result_type inspect(Inspector& f, start_training& message) {
 }
 
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stop_training&) {
-  return f(caf::meta::type_name("stop_training"));
+typename Inspector::result_type inspect(Inspector& f, stop_training& message) {
+  return f(caf::meta::type_name("stop_training"), message.takes_snapshot);
+}
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, model_request& message) {
+  return f(caf::meta::type_name("model_request"), message.is_last);
 }
 
 template <class Inspector>

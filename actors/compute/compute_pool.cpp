@@ -41,8 +41,12 @@ compute_pool::ticket compute_pool::submit(compute_work work, callback done) {
   return result;
 }
 
+bool compute_pool::has_ended(const ticket& handle) noexcept {
+  return !handle || handle->ended;
+}
+
 void compute_pool::finish(const ticket& handle) {
-  if (!handle || handle->ended)
+  if (has_ended(handle))
     return;
   std::unique_lock lock{mutex_};
   // Without threads, run the earlier jobs first, to keep the submission order.

@@ -74,6 +74,9 @@ public:
   /// Like `wait`, but does not rethrow; a later `wait` does.
   void finish(const ticket& handle);
 
+  /// Whether `wait` would return at once.
+  static bool has_ended(const ticket& handle) noexcept;
+
 private:
   /// Dequeues the first job that has not started; null if there is none.
   ticket pop_next();

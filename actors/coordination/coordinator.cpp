@@ -2,10 +2,10 @@
 // reports to the observer, requests evaluations by time, stops all nodes if one
 // fails, and reports how the run has ended.
 //
-// It also takes part in run snapshots on the real clock. A node sends a marker
-// once it has saved itself, and `state.gate` holds back that node's later
-// reports until all markers have arrived. `state.states` is the highest
-// snapshot number so far.
+// It also drives run snapshots on the real clock, by sending each node a
+// marker. A node returns a marker once it has saved itself, and `state.gate`
+// holds back that node's later reports until all markers have arrived.
+// `state.states` is the highest snapshot number so far.
 //
 // `has_idle_nodes` marks a federated run, whose clients idle until the server
 // sends them a request.
@@ -30,9 +30,16 @@ namespace {
 using coordinator_pointer
   = coordinator_actor::stateful_pointer<coordinator_state>;
 
-/// The stop timeout is split into this many checks, so that a system suspend or
-/// a load spike of any length consumes only one.
-constexpr int max_idle_checks = 5;
+using namespace std::chrono_literals;
+
+/// How long the nodes may be silent after they were told to stop. The seconds
+/// are counted one by one, so that a system suspend or a load spike of any
+/// length consumes only one.
+constexpr int stop_silence_seconds = 5;
+
+/// The same limit while the run is being saved. A node must first finish its
+/// gradient, and its marker may wait on a slow link between two other hosts.
+constexpr int save_silence_seconds = 60;
 
 exit_code exit_code_of(uint8_t code) {
   switch (static_cast<error_code>(code)) {
@@ -60,20 +67,27 @@ void report_end(coordinator_pointer self) {
 void flush(coordinator_pointer self) {
   auto& state = self->state;
   self->request(state.config.evaluator, caf::infinite, caf::flush_atom::value)
-    .then([self](caf::ok_atom) { report_end(self); },
-          [self](const caf::error& problem) {
-            auto& end = self->state.end;
-            if (end.code == exit_code::success)
-              end = {exit_code::failure,
-                     "the evaluator failed: "
-                       + describe(self->home_system(), problem)};
-            report_end(self);
-          });
+    .then(
+      [self](caf::ok_atom) {
+        self->state.phase = run_phase::awaiting_snapshot;
+        if (!self->state.awaits_snapshot)
+          report_end(self);
+      },
+      [self](const caf::error& problem) {
+        auto& end = self->state.end;
+        if (end.code == exit_code::success)
+          end
+            = {exit_code::failure, "the evaluator failed: "
+                                     + describe(self->home_system(), problem)};
+        report_end(self);
+      });
 }
 
-void schedule_idle_check(coordinator_pointer self) {
-  self->delayed_send(self, self->state.config.stop_timeout / max_idle_checks,
-                     caf::timeout_atom::value);
+/// Moves to a later phase, and starts to measure the nodes' silence anew.
+void enter(coordinator_pointer self, run_phase next) {
+  self->state.silent_seconds = 0;
+  if (std::exchange(self->state.phase, next) == run_phase::training)
+    self->delayed_send(self, 1s, caf::timeout_atom::value);
 }
 
 void stop_nodes(const coordinator_state& state) {
@@ -90,10 +104,10 @@ void end_training(const coordinator_state& state) {
 
 /// Ends training, and gives up on the nodes that do not respond.
 void stop(coordinator_pointer self) {
-  if (std::exchange(self->state.stopping, true))
+  if (self->state.phase >= run_phase::stopping_nodes)
     return;
+  enter(self, run_phase::stopping_nodes);
   end_training(self->state);
-  schedule_idle_check(self);
 }
 
 std::chrono::nanoseconds time_since_start(coordinator_pointer self) {
@@ -115,7 +129,7 @@ void schedule_tick(coordinator_pointer self, std::chrono::nanoseconds now) {
 void follow_time_plan(coordinator_pointer self) {
   const auto& state = self->state;
   const auto& times = state.config.times;
-  if (state.stopping || state.running.empty())
+  if (state.phase != run_phase::training || state.running.empty())
     return;
   auto now = time_since_start(self);
   if (times.is_over(now))
@@ -145,6 +159,7 @@ void report_loss(coordinator_pointer self, const node_failed& failure) {
 /// continues.
 void lose_worker(coordinator_pointer self, const node_failed& failure) {
   auto& state = self->state;
+  state.lost_process = true;
   report_loss(self, failure);
   for (const auto& node : state.config.nodes)
     if (is_server(state, node.id))
@@ -206,42 +221,145 @@ void open_if_complete(coordinator_pointer self) {
   auto& state = self->state;
   if (!state.gate.is_complete())
     return;
-  if (state.config.save_state && !state.stopping) {
+  auto is_for_stop = state.phase == run_phase::taking_snapshot
+                     && state.gate.number() == state.states;
+  if (state.config.save_state && state.phase < run_phase::stopping_nodes) {
     state.config.save_state(state);
     if (state.config.membership)
       self->send(state.config.membership,
                  snapshot_marker{{}, state.gate.number()});
   }
   state.gate.open();
+  // All nodes are saved. The rest of the snapshot completes while they stop.
+  if (is_for_stop) {
+    state.awaits_snapshot = true;
+    stop(self);
+  }
 }
 
-/// Asks inactive nodes to save their state for run snapshot `number`. An active
-/// node learns of a snapshot from its neighbors' messages. But finished and
-/// offline nodes do not handle those messages, and an idle client receives
-/// none.
-void send_marker_to_inactive(coordinator_pointer self, int64_t number) {
+/// Asks all nodes to save their state for run snapshot `number`, unless they
+/// have been asked before.
+void begin_snapshot(coordinator_pointer self, int64_t number) {
   auto& state = self->state;
   if (number <= state.states)
     return;
   state.states = number;
+  state.snapshots.begin(time_since_start(self));
+  // Nodes in other processes may be lost at any time, and their models with
+  // them.
+  auto requests_models
+    = state.config.received_bytes && state.phase == run_phase::training;
+  for (const auto& node : state.config.nodes) {
+    if (requests_models)
+      caf::anon_send(node.handle, model_request{});
+    caf::anon_send(node.handle, snapshot_marker{{}, number});
+  }
+}
+
+/// Notices the end of a run snapshot, and begins the next one when it is due.
+void check_snapshots(coordinator_pointer self) {
+  auto& state = self->state;
+  auto now = time_since_start(self);
+  if (state.snapshots.is_pending()
+      && state.config.last_ended_snapshot() >= state.states)
+    state.snapshots.end(now);
+  if (state.phase == run_phase::awaiting_snapshot
+      && !state.snapshots.is_pending())
+    return report_end(self);
+  if (state.config.first_snapshot_time && state.phase == run_phase::training
+      && !state.running.empty() && !state.lost_process
+      && state.snapshots.is_due(now))
+    begin_snapshot(self, state.states + 1);
+  self->delayed_send(self, state.snapshots.is_pending() ? 5ms : 50ms,
+                     caf::update_atom::value);
+}
+
+/// Takes the snapshot of an interrupted run, once every node that is online
+/// has sent its model.
+void snapshot_if_collected(coordinator_pointer self) {
+  auto& state = self->state;
+  if (state.phase != run_phase::collecting_models)
+    return;
+  auto is_online = [&](node_id id) {
+    return state.running.contains(id) && state.gate.expects(id);
+  };
+  // Drop the nodes that have left since, up to the first that is still awaited.
+  auto& awaited = state.awaited_models;
+  awaited.erase(awaited.begin(), std::ranges::find_if(awaited, is_online));
+  if (!awaited.empty())
+    return;
+  if (state.lost_process || std::ranges::none_of(state.running, is_online))
+    return stop(self);
+  enter(self, run_phase::taking_snapshot);
+  begin_snapshot(self, state.states + 1);
+}
+
+/// Ends the run at the request of its user or its driver.
+void interrupt(coordinator_pointer self, bool takes_snapshot) {
+  auto& state = self->state;
+  if (state.end.code == exit_code::success)
+    state.end = {exit_code::interrupted, "interrupted"};
+  if (!takes_snapshot || !state.config.last_ended_snapshot
+      || state.phase != run_phase::training)
+    return stop(self);
+  enter(self, run_phase::collecting_models);
+  state.awaited_models = state.running;
   for (const auto& node : state.config.nodes)
-    if (state.config.has_idle_nodes || !state.running.contains(node.id)
-        || !state.gate.expects(node.id))
-      caf::anon_send(node.handle, snapshot_marker{{}, number});
+    if (state.running.contains(node.id))
+      caf::anon_send(node.handle, model_request{/*is_last=*/true});
+  snapshot_if_collected(self);
+}
+
+/// Ends the run without the nodes that have not responded to the stop.
+void abandon_nodes(coordinator_pointer self) {
+  // The reports that were held back may include their final messages.
+  self->state.gate.open();
+  if (!std::exchange(self->state.running, {}).empty())
+    flush(self);
+}
+
+/// Expects markers only from the members of a new view. That gives up the run
+/// snapshot in progress, whose nodes would be saved in different views.
+void change_view(coordinator_pointer self, const node_view& view) {
+  auto& state = self->state;
+  state.gate.change_view(view.live_nodes);
+  if (state.snapshots.is_pending() && !state.awaits_snapshot)
+    state.snapshots.end(time_since_start(self));
+  if (state.phase == run_phase::taking_snapshot)
+    stop(self);
+  snapshot_if_collected(self);
+}
+
+/// Runs once per second after training, and ends a phase in which the nodes
+/// have been silent for too long. A transfer that advances is not silence.
+void check_silence(coordinator_pointer self) {
+  auto& state = self->state;
+  auto is_stopping = state.phase == run_phase::stopping_nodes;
+  auto is_flushing = is_stopping && state.running.empty();
+  if (is_flushing && !state.awaits_snapshot)
+    return;
+  self->delayed_send(self, 1s, caf::timeout_atom::value);
+  auto bytes = state.config.received_bytes ? state.config.received_bytes() : 0;
+  if (std::exchange(state.received_bytes, bytes) != bytes || is_flushing)
+    state.silent_seconds = 0;
+  else if (++state.silent_seconds
+           < (is_stopping ? stop_silence_seconds : save_silence_seconds))
+    return;
+  else if (state.phase == run_phase::awaiting_snapshot)
+    report_end(self);
+  else if (!is_stopping)
+    stop(self);
+  else
+    abandon_nodes(self);
 }
 
 /// Handles a node's final message.
 void leave(coordinator_pointer self, const message_stamp& last) {
   auto& state = self->state;
-  auto id = last.source;
   finished(self, last);
-  state.gate.leave(id);
-  // The node may have ended before it saved itself for the current snapshot.
-  if (state.states > 0)
-    for (const auto& node : state.config.nodes)
-      if (node.id == id)
-        caf::anon_send(node.handle, snapshot_marker{{}, state.states});
+  state.gate.leave(last.source);
   open_if_complete(self);
+  snapshot_if_collected(self);
 }
 
 /// Stops the workers once all servers have finished. Workers with a shared step
@@ -305,6 +423,10 @@ void start_nodes(coordinator_pointer self) {
     follow_time_plan(self);
   else
     schedule_tick(self, time_since_start(self));
+  if (state.config.last_ended_snapshot) {
+    state.snapshots = {elapsed, state.config.first_snapshot_time.value_or(0s)};
+    check_snapshots(self);
+  }
   if (state.running.empty()) // the snapshot was taken as the last node finished
     flush(self);
 }
@@ -316,7 +438,7 @@ template <class T, class F>
 void receive_report(coordinator_pointer self, const T& report, F process) {
   if (self->state.running.empty())
     return;
-  self->state.idle_checks = 0;
+  self->state.silent_seconds = 0;
   auto& gate = self->state.gate;
   if (gate.holds(report.stamp.source))
     gate.hold([report, process] { process(report); });
@@ -340,7 +462,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
   return {
     [self](start_training) { start_nodes(self); },
     [self, livelock](const node_view& view) {
-      self->state.gate.change_view(view.live_nodes);
+      change_view(self, view);
       if (livelock->record_view())
         fail_in_livelock(self, livelock->limit());
     },
@@ -370,11 +492,22 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         self->state.config.observer->notify(metrics);
       });
     },
+    [self](evaluation_report& model) {
+      auto& state = self->state;
+      state.silent_seconds = 0;
+      if (model.final)
+        state.awaited_models.erase(model.stamp.source);
+      caf::anon_send(state.config.evaluator, caf::put_atom::value,
+                     std::move(model));
+      snapshot_if_collected(self);
+    },
     [self](const snapshot_marker& marker) {
+      self->state.silent_seconds = 0;
       self->state.gate.mark(marker);
-      send_marker_to_inactive(self, marker.number);
+      begin_snapshot(self, marker.number); // a node may have begun it
       open_if_complete(self);
     },
+    [self](caf::update_atom) { check_snapshots(self); },
     [self](const node_finished& message) {
       receive_report(self, message, [self](const node_finished& last) {
         auto& state = self->state;
@@ -397,7 +530,7 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
         });
         return;
       }
-      self->state.idle_checks = 0;
+      self->state.silent_seconds = 0;
       // Other nodes may be blocked on this one and never send their markers.
       self->state.gate.leave(failure.stamp.source);
       self->state.gate.open();
@@ -408,6 +541,8 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
           && !servers.empty() && failure.stamp.source != no_node
           && !is_server(self->state, failure.stamp.source)) {
         lose_worker(self, failure);
+        if (self->state.phase != run_phase::training)
+          stop(self); // the run cannot be saved without that worker
         finished(self, failure.stamp);
         return;
       }
@@ -423,29 +558,9 @@ coordinator_actor::behavior_type coordinator(coordinator_pointer self,
       stop(self);
       finished(self, failure.stamp);
     },
-    [self](stop_training) {
-      auto& end = self->state.end;
-      if (end.code == exit_code::success)
-        end = {exit_code::interrupted, "interrupted"};
-      stop(self);
-    },
+    [self](stop_training request) { interrupt(self, request.takes_snapshot); },
     [self](caf::tick_atom) { follow_time_plan(self); },
-    [self](caf::timeout_atom) {
-      if (self->state.running.empty())
-        return;
-      if (++self->state.idle_checks < max_idle_checks) {
-        schedule_idle_check(self);
-        return;
-      }
-      // The remaining nodes have not responded to the stop, so end without
-      // them. First process the reports that were held back, which may include
-      // their final messages.
-      self->state.gate.open();
-      if (!self->state.running.empty()) {
-        self->state.running.clear();
-        flush(self);
-      }
-    },
+    [self](caf::timeout_atom) { check_silence(self); },
   };
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/coordination/snapshot_timer.hpp"
 #include "actors/observation/barrier_aligner.hpp"
 #include "actors/observation/run_observer.hpp"
 #include "actors/observation/time_plan.hpp"
@@ -11,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -40,9 +42,15 @@ struct coordinator_config {
   membership_actor membership{};
   /// Outlives the coordinator.
   run_observer* observer = nullptr;
-  /// After a stop request, how long to wait without a message from any
-  /// unfinished node.
-  std::chrono::nanoseconds stop_timeout = std::chrono::seconds{5};
+  /// Returns the bytes of tensors that have arrived from other processes. Empty
+  /// if all nodes run in this one.
+  std::function<uint64_t()> received_bytes{};
+  /// Returns the number of the latest run snapshot that has been stored or
+  /// given up. Empty unless the run takes snapshots on the real clock.
+  std::function<int64_t()> last_ended_snapshot{};
+  /// If the coordinator begins run snapshots by elapsed time, the assumed
+  /// duration of the first one.
+  std::optional<std::chrono::nanoseconds> first_snapshot_time{};
   /// Saves the coordinator for a run snapshot, once all markers have arrived.
   std::function<void(coordinator_state&)> save_state{};
   /// State to resume from on the real clock; null for a new run. Clock times
@@ -51,6 +59,15 @@ struct coordinator_config {
   std::shared_ptr<const coordinator_state> from{};
   /// Called when a restored run continues, to re-emit its earlier results.
   std::function<void()> on_resume{};
+};
+
+/// How far a run has come on its way to the end; see `coordinator`.
+enum class run_phase : uint8_t {
+  training,
+  collecting_models,
+  taking_snapshot,
+  stopping_nodes,
+  awaiting_snapshot,
 };
 
 /// The state of the `coordinator` actor.
@@ -72,13 +89,21 @@ struct coordinator_state {
   /// are kept here because a node forgets both when its process restarts.
   std::map<int64_t, int64_t> steps;
   std::map<int64_t, int64_t> first_steps;
-  /// Highest run snapshot number for which a marker has arrived.
+  /// Whether a worker's process is gone for good, so that no run snapshot can
+  /// be complete.
+  bool lost_process = false;
+  /// The number of the latest run snapshot that has begun.
   int64_t states = 0;
-  /// Whether the run has failed or was interrupted, and the nodes have been
-  /// told to stop.
-  bool stopping = false;
-  /// Timeout checks since the last message from a node, while stopping.
-  int idle_checks = 0;
+  snapshot_timer snapshots;
+  run_phase phase = run_phase::training;
+  /// The nodes that have yet to send their models ahead of a stop.
+  std::set<node_id> awaited_models;
+  /// Whether the run must not end before its latest snapshot has.
+  bool awaits_snapshot = false;
+  /// While the run stops: the seconds since a node's message or any bytes have
+  /// arrived, and `received_bytes` at the last check.
+  int silent_seconds = 0;
+  uint64_t received_bytes = 0;
   /// Whether `end` has been reported to the observer.
   bool ended = false;
   run_end end;
@@ -93,9 +118,16 @@ struct coordinator_state {
 /// is flushed. A run fails if no node survives. It also requests the
 /// evaluations by time, and ends training at `training.duration`.
 ///
-///   started ──node_finished of all──> flushing the evaluator ──> ended
-///      │                                   ^
-///      └──node_failed, stop_training──> stopping (silent for stop_timeout)
+/// An interrupted run on the real clock is saved before it ends. The models
+/// come first, because a scheduler may kill the processes soon.
+///
+///   training ──interrupt──> collecting_models ──> taking_snapshot
+///      │                                                 │
+///      ├──failure, early stop──> stopping_nodes <────────┘
+///      │                               │
+///      └──all have finished──> flushing the evaluator ──> awaiting_snapshot
+///
+/// Each phase after `training` ends early if the nodes fall silent.
 coordinator_actor::behavior_type
 coordinator(coordinator_actor::stateful_pointer<coordinator_state> self,
             coordinator_config config);

@@ -225,10 +225,10 @@ hub_actor::behavior_type hub(hub_pointer self, hub_config config) {
           state.config.membership,
           drain_request{request.process, process.nodes, /*released=*/false});
     },
-    [self](stop_training) {
+    [self](stop_training request) {
       auto& state = self->state;
       if (state.started)
-        caf::anon_send(state.config.coordinator, stop_training{});
+        caf::anon_send(state.config.coordinator, request);
       else
         state.config.observer->notify(
           run_end{exit_code::interrupted, "interrupted"});

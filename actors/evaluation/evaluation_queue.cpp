@@ -9,7 +9,6 @@
 #include "actors/evaluation/evaluation_queue.hpp"
 
 #include "actors/clock/virtual_scheduler.hpp"
-#include "actors/evaluation/node_reports.hpp"
 #include "messages/membership.hpp"
 
 #include <caf/actor_clock.hpp>
@@ -52,6 +51,12 @@ caf::behavior evaluation_queue::make_behavior() {
   return {
     [this](const evaluation_report& report) { add(report); },
     [this](const node_report& report) { add(report); },
+    // The coordinator forwards a node's answer to a `model_request`.
+    [this](caf::put_atom, const evaluation_report& report) {
+      save(report);
+      if (report.final)
+        sent_ahead_[report.stamp.source] = report;
+    },
     [this](evaluation_due cut) { request_cut(cut); },
     [this](const snapshot_marker& message) {
       caf::anon_send(evaluator_, message);
@@ -85,11 +90,17 @@ void evaluation_queue::when_handled(F f) {
       [f](const caf::error&) { f(); });
 }
 
-void evaluation_queue::add(const evaluation_report& report) {
+void evaluation_queue::add(evaluation_report report) {
   if (is_flushed_)
     return; // from an abandoned node
-  if (report.final)
+  if (report.final) {
     save(report);
+    auto ahead = sent_ahead_.extract(report.stamp.source);
+    if (ahead && !report.has_model() && !report.crashed) {
+      report.weights = ahead.mapped().weights;
+      report.buffers = ahead.mapped().buffers;
+    }
+  }
   caf::anon_send(evaluator_, report);
   // This node has reported early because its privacy budget is spent. Ask the
   // others to report too, so that the cut completes and ends the run.
@@ -153,30 +164,13 @@ void evaluation_queue::request_cut(evaluation_due cut) {
       event_severity::warning});
 }
 
-/// Has a final model saved once it is whole. A server reports only its slice of
-/// the parameters. A worker may report only its private tensors, which it never
-/// shares, and then needs the servers' parameters.
 void evaluation_queue::save(const evaluation_report& report) {
-  if (!report.has_model())
-    return;
-  if (std::ranges::count(training_->servers, report.stamp.source,
-                         &server_slice::server)
-      > 0) {
-    slices_[report.stamp.source] = report;
-    if (slices_.size() < training_->servers.size())
-      return;
-    server_model_ = join_slices(std::exchange(slices_, {}));
-    observer_->notify(last_model{*server_model_});
-  } else if (report.weights.empty()) {
-    private_parts_.push_back(report);
-  } else {
-    observer_->notify(last_model{report});
-  }
-  if (server_model_)
-    for (auto& worker : std::exchange(private_parts_, {})) {
-      add_server_model(worker, *server_model_, training_->model->layout());
-      observer_->notify(last_model{std::move(worker)});
-    }
+  auto& assembler = report.final ? last_models_ : interim_models_;
+  for (auto& model : assembler.add(report, *training_))
+    if (report.final)
+      observer_->notify(last_model{std::move(model)});
+    else
+      observer_->notify(interim_model{std::move(model)});
 }
 
 } // namespace caps

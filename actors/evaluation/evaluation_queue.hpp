@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/evaluation/model_assembler.hpp"
 #include "actors/node/node_config.hpp"
 #include "actors/observation/run_observer.hpp"
 
@@ -40,8 +41,12 @@ public:
 
   void on_exit() override;
 
+  /// Passes on the whole models that `report` completes, without scoring them:
+  /// as `last_model` if it is final, and otherwise as `interim_model`.
+  void save(const evaluation_report& report);
+
 private:
-  void add(const evaluation_report& report);
+  void add(evaluation_report report);
   void add(const node_report& report);
   /// Calls `f` once the evaluator has handled all messages forwarded so far.
   template <class F>
@@ -53,8 +58,6 @@ private:
   /// Asks all nodes to report for a cut by time (one evaluation at a multiple
   /// of `evaluation.interval`), unless the evaluator is behind.
   void request_cut(evaluation_due cut);
-  /// Reports a `last_model` for each model that `report` completes.
-  void save(const evaluation_report& report);
 
   std::shared_ptr<const training_config> training_;
   run_observer* observer_;
@@ -71,12 +74,11 @@ private:
   bool has_warned_ = false;
   bool has_stopped_early_ = false;
   bool is_flushed_ = false;
-  /// Final reports that are only part of a model, and wait for the other parts:
-  /// the servers' parameter slices and the workers' private tensors, which they
-  /// never share.
-  std::map<node_id, evaluation_report> slices_;
-  std::vector<evaluation_report> private_parts_;
-  std::optional<evaluation_report> server_model_;
+  model_assembler last_models_;
+  model_assembler interim_models_;
+  /// The models that nodes have sent ahead of a stop, which are already saved.
+  /// Their final reports do not repeat them.
+  std::map<node_id, evaluation_report> sent_ahead_;
 };
 
 } // namespace caps

@@ -87,7 +87,7 @@ using evaluator_pointer = evaluator_actor::stateful_pointer<evaluator_state>;
 void open_if_complete(evaluator_state& state) {
   if (!state.gate.is_complete())
     return;
-  if (state.parts.config.save_state && !state.parts.stopping.stopped_at())
+  if (state.parts.config.save_state)
     state.parts.config.save_state(state);
   state.gate.open();
 }

@@ -75,6 +75,18 @@ delay_injector(injector_pointer self, const link_traffic& traffic, node_id from,
                         progress_interval);
       caf::anon_send(network, std::move(message));
     },
+    [self](transfer& control, const caf::actor& network) {
+      const auto& link = *self->state.traffic;
+      auto queued = link.queueing_delay(self->clock().now().time_since_epoch());
+      // An earlier message's timer was set a moment after its delay was drawn.
+      auto delay = link.longest_delay() + std::chrono::milliseconds{10};
+      if (!network)
+        return deliver(self, {control.destination, control.content},
+                       queued + delay);
+      control.request.edge_time = queued;
+      control.outcome.delays[0] = delay;
+      caf::anon_send(network, std::move(control));
+    },
     [self](const link_model& model) { self->state.traffic->change(model); },
   };
 }

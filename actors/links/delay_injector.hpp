@@ -33,6 +33,9 @@ using delay_injector_actor = caf::typed_actor<
   // Adds the link's properties to a transfer, given its full size in bytes and
   // whether it may be lost, and forwards it to the network's injector.
   caf::reacts_to<transfer, size_t, bool, caf::actor>,
+  // Delivers a control message after all earlier messages: through the
+  // network's injector, or directly if that is null.
+  caf::reacts_to<transfer, caf::actor>,
   // Reconfigures the link for subsequent messages.
   caf::reacts_to<link_model>>;
 

@@ -50,6 +50,7 @@ send_outcome link_traffic::draw_outcome(bool may_be_lost) {
   if (link_.duplicate > 0)
     result.delays[1] = link_.trace_latencies ? latency : draw_latency();
   result.copies = lost ? 0 : twice ? 2 : 1;
+  longest_delay_ = std::max(longest_delay_, std::ranges::max(result.delays));
   return result;
 }
 

@@ -39,6 +39,9 @@ public:
     return std::max(free_at_, now) - now;
   }
 
+  /// Returns the longest delay that any message has had after its transmission.
+  duration longest_delay() const noexcept { return longest_delay_; }
+
   /// Replaces the link model for subsequent messages.
   void change(link_model link) { link_ = std::move(link); }
 
@@ -64,6 +67,8 @@ private:
   /// Time at which the transmit queue becomes empty.
   duration free_at_{0};
   size_t next_in_trace_ = 0;
+  /// Not saved, because only the real clock needs it.
+  duration longest_delay_{0};
 };
 
 } // namespace caps

@@ -23,6 +23,20 @@ void evaluation_gate::update(const evaluator_status& status, int64_t step,
     suspended_at_ = now;
   else if (!must_wait_)
     postpone_timers(step, now);
+  handle_held();
+}
+
+void evaluation_gate::open_after_snapshot() {
+  is_closed_for_snapshot_ = false;
+  handle_held();
+}
+
+void evaluation_gate::open_after_stop() {
+  is_closed_for_stop_ = false;
+  handle_held();
+}
+
+void evaluation_gate::handle_held() {
   while (!held_.empty() && !is_closed()) {
     auto handle = std::move(held_.front());
     held_.pop_front();

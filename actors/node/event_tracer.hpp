@@ -80,6 +80,22 @@ public:
     sink_->save_node(std::move(saved));
   }
 
+  /// Forwards to `event_sink::latest_snapshot`.
+  int64_t latest_snapshot() const {
+    return sink_ != nullptr ? sink_->latest_snapshot() : 0;
+  }
+
+  /// Forwards to `event_sink::has_remote_nodes`.
+  bool has_remote_nodes() const {
+    return sink_ != nullptr && sink_->has_remote_nodes();
+  }
+
+  /// Forwards to `event_sink::discard`.
+  void discard(const observed_message& message) {
+    if (sink_ != nullptr)
+      sink_->discard(id_, message);
+  }
+
   /// Clock time of the current event; constant until the next event.
   duration time() const noexcept { return time_; }
 

@@ -79,6 +79,9 @@ public:
   /// `computed` arrives.
   void wait() const { environment_->compute->pool().finish(ticket_); }
 
+  /// Whether `wait` would block.
+  bool is_running() const noexcept { return !compute_pool::has_ended(ticket_); }
+
   /// Like `wait`, and returns whether the job has not thrown.
   bool succeeds() const;
 

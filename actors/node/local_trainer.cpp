@@ -28,7 +28,7 @@ constexpr int64_t sequence_samples_max = 1 << 20;
 
 /// Wall-clock limits of a sequence on the virtual and the real clock. They
 /// bound how long a signal, such as Ctrl-C, or a message has to wait.
-constexpr std::chrono::seconds simulated_sequence_time{20};
+constexpr std::chrono::seconds simulated_sequence_time{10};
 constexpr std::chrono::seconds real_sequence_time{2};
 
 /// Ordinary steps to take for each discarded step. Even if a protocol

@@ -53,6 +53,13 @@ public:
   /// continues afterward.
   void inspect(const std::function<void()>& read);
 
+  /// Whether the Python executor is still computing the pending step, as part
+  /// of a sequence.
+  bool is_record_pending() const noexcept {
+    return is_job_in_sequence_ && !compute_pool::has_ended(ticket_)
+           && !sequence_->record(taken_);
+  }
+
 private:
   /// Returns the steps of a new sequence; empty if the job should run alone.
   std::vector<step_sequence::planned_step> plan_steps();

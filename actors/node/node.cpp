@@ -62,6 +62,16 @@ bool is_protocol_timer([[maybe_unused]] const Message& message) {
   return std::is_same_v<Message, deadline_tick>;
 }
 
+/// Returns the latest run snapshot that a message's sender has taken, if known.
+template <class Message>
+int64_t snapshot_number_in([[maybe_unused]] const Message& message) {
+  if constexpr (std::is_same_v<Message, observed_message>)
+    return message.origin.states;
+  else if constexpr (std::is_same_v<Message, snapshot_marker>)
+    return message.number;
+  return 0;
+}
+
 } // namespace
 
 node::node(caf::actor_config& config,
@@ -140,6 +150,10 @@ auto node::unless_suspended() {
     unless_paused<Message>()(message);
   };
   return [this, pass](const Message& message) {
+    if constexpr (std::is_same_v<Message, computed>)
+      snapshotter_.save_if_deferred();
+    else
+      snapshotter_.defer(snapshot_number_in(message));
     if (!parts_.reporter.gate().is_closed())
       return pass(message);
     parts_.reporter.gate().hold([this, pass, message, since = clock().now()] {
@@ -204,10 +218,17 @@ node::behavior_type node::make_behavior() {
     unless_paused<peer_table>(),
     unless_paused<start_training>(),
     at_once<stop_training>(),
+    at_once<model_request>(),
     at_once<evaluation_due>(),
     at_once<evaluator_status>(),
     unless_suspended<node_finished>(),
-    unless_suspended<snapshot_marker>(),
+    [this](const snapshot_marker& marker) {
+      // A neighbor's marker must stay behind that neighbor's held messages.
+      if (marker.stamp.source != no_node)
+        unless_suspended<snapshot_marker>()(marker);
+      else if (!snapshotter_.defer(marker.number))
+        handle(marker);
+    },
     unless_paused<node_visit>(),
     unless_paused<crash_due>(),
     at_once<resume_node>(),
@@ -446,9 +467,11 @@ void node::handle(const caf::message& unknown) {
 }
 
 void node::handle(const observed_message& message) {
-  if (parts_.environment->is_elastic)
+  if (parts_.status.is_finished())
+    parts_.events.discard(message);
+  else if (parts_.environment->is_elastic)
     receive_in_view(message);
-  else if (!parts_.status.is_finished())
+  else
     deliver(message);
 }
 
@@ -575,6 +598,15 @@ void node::handle(evaluation_due request) {
               [&] { stepper_.report_cut(request.position); });
 }
 
+void node::handle(model_request request) {
+  if (request.is_last)
+    parts_.reporter.gate().close_for_stop();
+  parts_.reporter.send_model(request.is_last);
+  // Selecting the model runs the protocol's code, which may fail.
+  if (parts_.status.take_end())
+    report_end(node_reporter::trigger::end_of_training);
+}
+
 void node::handle(evaluator_status status) {
   parts_.reporter.gate().update(status, parts_.step(), clock().now());
 }
@@ -642,6 +674,8 @@ void node::handle(stop_training) {
   else if (!parts_.status.is_finished())
     run_event({.kind = event_kind::stop}, no_message,
               [this] { stepper_.stop(); });
+  // A run snapshot may be waiting for the held messages and markers.
+  parts_.reporter.gate().open_after_stop();
 }
 
 void node::handle(abandon_training) {
@@ -727,8 +761,7 @@ void node::report_end(node_reporter::trigger when) {
   stepper_.report_results(when);
   parts_.reporter.record_weights(snapshot_reason::end);
   // Neighbors in other processes must learn that nothing more will come.
-  if (auto events = parts_.environment->events;
-      events != nullptr && events->end_node(id()))
+  if (parts_.events.has_remote_nodes())
     parts_.messenger.links().broadcast_control(
       caf::make_message(node_finished{{id(), parts_.step(), 0, 0}}));
   parts_.reporter.send_end();

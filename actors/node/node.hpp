@@ -84,6 +84,9 @@ public:
   /// `lasts`. A replay calls it for each such event of the recording.
   void report_transfer(node_id peer, duration lasts);
 
+  /// See `node_reporter::current_model`.
+  evaluation_report current_model() { return parts_.reporter.current_model(); }
+
   /// Returns the node's pending waits, for deadlock diagnostics.
   std::vector<waiting> waits() const;
 
@@ -186,6 +189,7 @@ private:
   void handle(const peer_table& peers);
   void handle(const start_training& signal);
   void handle(stop_training);
+  void handle(model_request request);
   void handle(evaluation_due request);
   void handle(evaluator_status status);
   void handle(computed);

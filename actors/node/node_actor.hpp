@@ -60,6 +60,8 @@ using node_actor = caf::typed_actor<
   caf::reacts_to<start_training>,
   // Ends training early, keeping the results so far.
   caf::reacts_to<stop_training>,
+  // Sends the coordinator the current model, to be saved.
+  caf::reacts_to<model_request>,
   // Reports the model, for an evaluation at a multiple of
   // `evaluation.interval`.
   caf::reacts_to<evaluation_due>,
@@ -67,7 +69,7 @@ using node_actor = caf::typed_actor<
   caf::reacts_to<evaluator_status>,
   // A neighbor in another process will send nothing more.
   caf::reacts_to<node_finished>,
-  // Saves the node for a run snapshot, if no event will.
+  // Saves the node for a run snapshot, unless an event has done so.
   caf::reacts_to<snapshot_marker>,
   // Gives the engine direct access to the node.
   caf::reacts_to<node_visit>,

@@ -67,8 +67,29 @@ void node_reporter::visit_state(state_visitor& visitor) {
 }
 
 void node_reporter::send_marker(const snapshot_marker& marker) {
-  caf::anon_send(coordinator_, marker);
+  // The evaluator comes first, because the coordinator may stop all nodes as
+  // soon as it has their markers.
   caf::anon_send(evaluator_, marker);
+  caf::anon_send(coordinator_, marker);
+}
+
+evaluation_report node_reporter::current_model() {
+  evaluation_report report;
+  // A new stamp would advance the sequence numbers of the node's messages.
+  report.stamp = {config_.id, training_.step(), 0, 0};
+  report.final = true;
+  report.time = messenger_.now().count();
+  if (status_.is_training())
+    add_model(trigger::interval, report);
+  return disclosures_.release(std::move(report));
+}
+
+void node_reporter::send_model(bool is_last) {
+  auto report = current_model();
+  report.final = is_last;
+  if (is_last && report.has_model())
+    sent_version_ = model_version();
+  caf::anon_send(coordinator_, std::move(report));
 }
 
 message_stamp node_reporter::next_stamp() {
@@ -229,6 +250,10 @@ void node_reporter::send_results(trigger when, batch_metrics& batches,
   if (training_.idles() && was_idle && report.has_model()
       && !environment_.times.is_enabled())
     report.position = environment_.length();
+  // On a slow link, there may be no time to send the model twice. The
+  // evaluation queue adds it again.
+  if (sent_version_ == model_version() && report.final)
+    report.weights = report.buffers = {};
   // Filter the finished report, so that no field bypasses the release policy.
   report = disclosures_.release(std::move(report));
   // On the real clock, `evaluator_` is the queue itself, which confirms each

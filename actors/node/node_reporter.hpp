@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace caps {
@@ -69,6 +70,11 @@ public:
   /// Sends a snapshot marker to both recipients.
   void send_marker(const snapshot_marker& marker);
 
+  /// Returns a final report with only the model that the node would report if
+  /// it were stopped now; it has none unless the node is training. This changes
+  /// no state, and may be called between events.
+  evaluation_report current_model();
+
   // -- to the evaluator -------------------------------------------------------
 
   /// Sends the model, training metrics and traffic counters. Resets `batches`.
@@ -114,6 +120,9 @@ public:
   void send_online();
 
   // -- to the coordinator -----------------------------------------------------
+
+  /// Answers a `model_request`.
+  void send_model(bool is_last);
 
   /// Sends metrics, if there are any, for the last reported position.
   void send_metrics(std::vector<metric_value> values);
@@ -166,6 +175,10 @@ private:
   bool reports_model() const;
   bool reports_own_model() const;
   bool is_byzantine() const;
+  /// Changes whenever the model does.
+  std::pair<int64_t, uint64_t> model_version() const {
+    return {training_.step(), training_.weights_version()};
+  }
   /// Returns the model to evaluate and save.
   reported_model select_model(trigger when);
   void add_privacy_steps(evaluation_report& report, privacy_budget& privacy);
@@ -191,6 +204,8 @@ private:
   int64_t reported_activity_ = 0;
   int64_t unreported_steps_ = 0;
   bool has_reported_spent_budget_ = false;
+  /// The version of the model that was sent ahead of a stop.
+  std::optional<std::pair<int64_t, uint64_t>> sent_version_;
   /// The step of the model that was scored within the server's current update.
   /// Snapshots omit it, because an update takes only one event.
   std::optional<int64_t> scored_step_;

@@ -2,15 +2,14 @@
 // can be saved only if it is settled: no membership change, pause or network
 // partition involves it.
 //
-// On the real clock, the run cannot be halted for a snapshot. Once a snapshot
-// is pending, `node::run_event` calls `save_and_mark` before the node's next
-// event. Messages between processes carry their sender's snapshot number, by
-// which `distributed_snapshot` recognizes those in flight.
+// On the real clock, training continues during a snapshot. A node saves itself
+// when a marker reaches it, or before its first event after the snapshot has
+// begun in its process. Messages between processes carry their sender's
+// snapshot number, by which `distributed_snapshot` recognizes those in flight.
 //
 // A marker tells its receiver that the sender's earlier messages precede the
-// snapshot. Markers go to the coordinator and the evaluator. Neighbors get them
-// only in a federated run (`has_idle_nodes`), where an edge may carry no
-// further message.
+// snapshot. Markers go to the coordinator and the evaluator, and to the
+// neighbors if the run has several processes.
 
 #include "actors/node/node_snapshotter.hpp"
 
@@ -20,6 +19,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace caps {
@@ -90,26 +90,39 @@ void node_snapshotter::save_and_mark(int64_t number) {
   snapshot_marker marker{
     {parts_.id(), parts_.step(), parts_.messenger.sequence(), 0}, number};
   parts_.reporter.send_marker(marker);
-  // An idle client may have no further event that would make it save itself.
-  if (parts_.environment->has_idle_nodes)
+  if (parts_.events.has_remote_nodes())
     parts_.messenger.links().broadcast_control(caf::make_message(marker));
 }
 
-void node_snapshotter::handle_marker(const snapshot_marker& marker) {
-  const auto& environment = *parts_.environment;
-  auto from = marker.stamp.source; // `no_node` for the coordinator
-  auto is_due = parts_.events.lacks_snapshot(marker.number);
-  if (!parts_.status.is_training()) {
-    if (is_due && from == no_node)
-      save(marker.number);
+bool node_snapshotter::defer(int64_t number) {
+  number = std::max(number, parts_.events.latest_snapshot());
+  auto& gate = parts_.reporter.gate();
+  if (!parts_.events.lacks_snapshot(number) || gate.is_stopping()
+      || !stepper_.is_result_pending())
+    return false;
+  deferred_ = std::max(deferred_, number);
+  gate.close_for_snapshot();
+  return true;
+}
+
+void node_snapshotter::save_if_deferred() {
+  if (deferred_ == 0)
     return;
+  handle_marker({{}, std::exchange(deferred_, 0)});
+  parts_.reporter.gate().open_after_snapshot();
+}
+
+void node_snapshotter::handle_marker(const snapshot_marker& marker) {
+  auto from = marker.stamp.source; // `no_node` for the coordinator
+  if (parts_.events.lacks_snapshot(marker.number)) {
+    // Nobody expects a marker from a node that is finished or offline.
+    if (parts_.status.is_training())
+      save_and_mark(marker.number);
+    else if (from == no_node)
+      save(marker.number);
   }
-  if (!environment.has_idle_nodes)
-    return; // its next event saves it
-  if (is_due)
-    save_and_mark(marker.number);
-  if (from != no_node && environment.events != nullptr)
-    environment.events->drain_edge(from, parts_.id(), marker.number);
+  if (auto events = parts_.environment->events; events && from != no_node)
+    events->drain_edge(from, parts_.id(), marker.number);
 }
 
 } // namespace caps

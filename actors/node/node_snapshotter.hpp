@@ -10,8 +10,8 @@ namespace caps {
 
 /// Saves and restores the complete state of a node.
 ///
-/// On the real clock, the run cannot be halted for a snapshot. Each node then
-/// saves itself before its next event. It sends the coordinator and the
+/// On the real clock, training continues during a snapshot, and each node
+/// saves itself between two of its events. It sends the coordinator and the
 /// evaluator a `snapshot_marker`, which tells them that its earlier reports
 /// precede the snapshot. `distributed_snapshot` saves the messages that are in
 /// flight between nodes.
@@ -31,12 +31,22 @@ public:
   void visit_state(state_visitor& visitor);
 
   /// Saves the node for run snapshot `number`, and sends markers to the
-  /// coordinator, the evaluator and federated neighbors.
+  /// coordinator, the evaluator and any neighbors in other processes.
   void save_and_mark(int64_t number);
 
-  /// Saves a node that may have no further events: one that is finished,
-  /// offline, or part of a federated run.
+  /// Saves the node unless an event has done so. A neighbor's marker also tells
+  /// that its edge holds no more messages from before the snapshot.
   void handle_marker(const snapshot_marker& marker);
+
+  /// Call it before a message that may make the node save itself for snapshot
+  /// `number`. If that would wait for a gradient, it closes the node's gate
+  /// until `save_if_deferred` instead. Waiting would block a thread that other
+  /// actors need, and keep the node from saving its weights at a stop.
+  /// @returns whether the snapshot is deferred
+  bool defer(int64_t number);
+
+  /// Call it when the node's computation has completed.
+  void save_if_deferred();
 
 private:
   /// Waits for the pending computation and passes the state to the event sink.
@@ -45,6 +55,8 @@ private:
   node_parts& parts_;
   node_stepper& stepper_;
   node_membership& membership_;
+  /// The snapshot that waits for the node's gradient; 0 for none.
+  int64_t deferred_ = 0;
 };
 
 } // namespace caps

@@ -33,6 +33,11 @@ public:
     return gradients_.in_progress() != nullptr;
   }
 
+  /// Whether a snapshot would now have to wait for the computation.
+  bool is_result_pending() const noexcept {
+    return gradients_.is_running() || trainer_.is_record_pending();
+  }
+
   /// Blocks until a pending computation has its result.
   void wait() const {
     trainer_.settle();

@@ -116,15 +116,17 @@ void outbox::route(const link& target, caf::message&& content,
   }
 }
 
-/// Sends an uncounted message that must arrive after all earlier ones. A delay
-/// injector could reorder or lose it, so links with one are skipped.
+/// Sends an uncounted message that must arrive after all earlier ones, so it
+/// takes the same path as they do.
 void outbox::broadcast_control(const caf::message& content) const {
   for (const auto& outgoing : links_) {
+    transfer control{{id_, outgoing.to}, outgoing.handle, content};
+    auto network
+      = network_.carries(outgoing.to) ? network_.injector() : caf::actor{};
     if (outgoing.injector)
-      continue;
-    if (network_.carries(outgoing.to))
-      caf::anon_send(network_.injector(),
-                     transfer{{id_, outgoing.to}, outgoing.handle, content});
+      caf::anon_send(outgoing.injector, std::move(control), network);
+    else if (network)
+      caf::anon_send(network, std::move(control));
     else
       outgoing.handle->enqueue(owner_.ctrl(), caf::make_message_id(), content,
                                owner_.context());

@@ -158,6 +158,15 @@ struct saved_node {
   std::vector<node_id> senders{};
 };
 
+/// When a run takes run snapshots.
+enum class run_snapshot_times : uint8_t {
+  never,
+  /// Only when it is interrupted.
+  at_stop,
+  /// Also while it trains.
+  regularly,
+};
+
 /// Receives every event that nodes handle; implemented by the recorder and by
 /// replay. On the real clock, nodes call it concurrently, but the events of one
 /// node never overlap.
@@ -178,8 +187,12 @@ public:
   /// those at the start and end.
   virtual std::optional<snapshot_frequency> snapshots() const { return {}; }
 
-  /// Whether to take a run snapshot once all events at the current simulated
-  /// time are handled (virtual clock).
+  virtual run_snapshot_times run_snapshots() const {
+    return run_snapshot_times::never;
+  }
+
+  /// Whether the nodes' progress makes a run snapshot due. On the virtual
+  /// clock, it is taken once all events at the current time are handled.
   virtual bool wants_run_snapshot() const { return false; }
 
   /// Receives a snapshot of the run after the last event.
@@ -191,14 +204,22 @@ public:
   /// @param bytes its size; 0 if it was abandoned
   virtual void count_run_snapshot(size_t /*bytes*/) {}
 
-  /// Receives a node's state before the event whose ticket requested it. An
-  /// inactive node has no events, so the coordinator requests its state.
+  /// Receives a node's state, from before the event whose ticket requested it
+  /// or when a marker reaches the node.
   /// NOLINTNEXTLINE(performance-unnecessary-value-param): sink argument.
   virtual void save_node(saved_node /*saved*/) {}
 
-  /// Called when a node ends. Returns whether it must notify its neighbors, so
-  /// that run snapshots on the real clock stop waiting for its messages.
-  virtual bool end_node(node_id) { return false; }
+  /// Returns the number of the latest run snapshot that has begun on the real
+  /// clock; the next event will ask its node to save itself for it.
+  virtual int64_t latest_snapshot() const { return 0; }
+
+  /// Whether some nodes run in other processes. A run snapshot then waits for a
+  /// marker or for `node_finished` on each edge.
+  virtual bool has_remote_nodes() const { return false; }
+
+  /// Receives a message that has reached `to` after its end, and so causes no
+  /// event. It may still belong to a run snapshot.
+  virtual void discard(node_id /*to*/, const observed_message&) {}
 
   /// Called when `to` learns that `from` has ended, after all other messages on
   /// that edge.

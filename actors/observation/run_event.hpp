@@ -196,6 +196,12 @@ struct last_model {
   evaluation_report report;
 };
 
+/// A node's model at a run snapshot. It is saved only if the run ends without
+/// that node's last model.
+struct interim_model {
+  evaluation_report report;
+};
+
 /// The time for which training was suspended until the evaluator had caught up;
 /// at most one per run.
 struct evaluation_wait {
@@ -243,11 +249,10 @@ typename Inspector::result_type inspect(Inspector& f, privacy_spent& x) {
 /// Anything that a run reports to its observer; `run_end` comes last. The
 /// evaluation reports of several parameter servers are merged and attributed to
 /// the first server.
-using run_event
-  = std::variant<run_started, run_resumed, step_progress, steps_taken,
-                 node_done, node_loss, node_failure, node_event, node_metrics,
-                 evaluation_report, snapshot_evaluated, metrics_row, edge_row,
-                 round_row, view_row, link_report, stopping_report,
-                 privacy_spent, last_model, evaluation_wait, run_end>;
+using run_event = std::variant<
+  run_started, run_resumed, step_progress, steps_taken, node_done, node_loss,
+  node_failure, node_event, node_metrics, evaluation_report, snapshot_evaluated,
+  metrics_row, edge_row, round_row, view_row, link_report, stopping_report,
+  privacy_spent, last_model, interim_model, evaluation_wait, run_end>;
 
 } // namespace caps

@@ -55,6 +55,9 @@ struct run_snapshot {
   /// membership state implies, or none if membership is fixed.
   std::vector<int64_t> views{};
 
+  /// Whether this share only says that its process has given up the snapshot.
+  bool is_abandoned() const noexcept { return run.empty(); }
+
   size_t size_bytes() const noexcept {
     auto result = run.size();
     for (const auto& share : processes)

@@ -160,7 +160,7 @@ void executor_channel::await(short events) {
 }
 
 void executor_channel::fail_with_timeout() {
-  process_.reset(); // the executor prints its stack on SIGTERM
+  process_.reset(); // the executor prints its stack
   throw executor_lost_error(fmt::format(
     "the Python executor did not respond within {}; if the {} is only slow, "
     "increase {}",

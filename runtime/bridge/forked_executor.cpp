@@ -147,7 +147,9 @@ std::string executor_pytorch_version() {
   return first_pytorch_version.load();
 }
 
-forked_executor::forked_executor(const forked_executor_options& options) {
+forked_executor::forked_executor(const forked_executor_options& options)
+  : stop_signal_(std::string_view{options.role} == "program" ? SIGTERM
+                                                             : SIGALRM) {
   static std::mutex one_at_a_time; // so that only one thread starts a server
   std::lock_guard lock{one_at_a_time};
   if (auto server = current_python_fork_server();
@@ -163,9 +165,9 @@ forked_executor::forked_executor(const forked_executor_options& options) {
 forked_executor::~forked_executor() {
   if (pid_ < 0 || wait({}))
     return;
-  // Send SIGTERM first, on which the executor prints its stack. If that does
-  // not end it, closing the lifeline kills its process group.
-  ::kill(-pid_, SIGTERM);
+  // If the signal does not end the executor, closing the lifeline kills its
+  // process group.
+  ::kill(-pid_, stop_signal_);
   if (wait(termination_grace))
     return;
   lifeline_ = {};

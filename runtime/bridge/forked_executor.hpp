@@ -38,7 +38,7 @@ public:
   /// @throws input_error if the interpreter cannot be started
   explicit forked_executor(const forked_executor_options& options);
 
-  /// Sends SIGTERM to a running executor, and SIGKILL two seconds later.
+  /// Sends a running executor `stop_signal_`, and SIGKILL two seconds later.
   ~forked_executor();
 
   /// Negative if the executor was never started.
@@ -56,6 +56,10 @@ private:
   bool request(const python_fork_server& server,
                const forked_executor_options& options);
 
+  /// An executor survives SIGTERM, which schedulers send to all processes of a
+  /// job, because the runtime still needs it to save the run. So this is
+  /// SIGALRM, on which it prints its stack, except for a launched program.
+  int stop_signal_;
   /// Receives the process id, and later the wait status.
   unique_fd reports_;
   /// Closing this pipe kills the process group.

@@ -22,6 +22,7 @@ caps_sources(reporting GROUP outputs
   outputs/privacy_report.cpp
   outputs/summary.cpp
   outputs/throughput.cpp
+  outputs/weight_files.cpp
   tensorboard/event_file.cpp
   tensorboard/hyperparameters.cpp
   tensorboard/row_scalars.cpp

@@ -201,9 +201,11 @@ exit_code join_head(const job& job, const scheduler_options& options) {
   ignore_sigpipe();
   // Only the head exits with the run's outcome. A scheduler would react to a
   // failure here by killing the head, which is still writing the results.
-  join_job(job, options, service_settings);
-  return *service_settings.interrupted ? exit_code::interrupted
-                                       : exit_code::success;
+  auto head_outcome = join_job(job, options, service_settings);
+  // A host that is signaled by itself leaves a run that needs it.
+  return *service_settings.interrupted && head_outcome != exit_code::interrupted
+           ? exit_code::interrupted
+           : exit_code::success;
 }
 
 } // namespace caps

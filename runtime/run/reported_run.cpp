@@ -19,11 +19,15 @@
 #include "runtime/engine/planning/run_length.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/subprocess.hpp"
 #include "runtime/os/version.hpp"
+#include "runtime/recording/format/query.hpp"
+#include "runtime/recording/replay/fork.hpp"
 #include "runtime/recording/store/latest_snapshot.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/recording/store/recording_metadata.hpp"
 #include "runtime/recording/store/recording_part.hpp"
+#include "runtime/recording/store/run_snapshot_io.hpp"
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
 #include "runtime/reporting/outputs/client_report.hpp"
 #include "runtime/reporting/outputs/console.hpp"
@@ -34,12 +38,14 @@
 #include "runtime/reporting/outputs/status_tracker.hpp"
 #include "runtime/reporting/outputs/summary.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
+#include "runtime/reporting/outputs/weight_files.hpp"
 #include "runtime/reporting/timing/timing_run.hpp"
 #include "runtime/run/external_observer.hpp"
 #include "runtime/run/final_diagnosis.hpp"
 #include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/part_merging.hpp"
 #include "runtime/run/resource_estimate.hpp"
+#include "runtime/run/resume_run.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
@@ -227,7 +233,9 @@ public:
         fmt::format("{}; {} is unchanged", end.text, folder_.path().string()),
         end.code);
     folder_.commit();
-    folder_.drop_carried();
+    // Without a new model of a node, the earlier one is the newest.
+    if (end.code == exit_code::success)
+      folder_.drop_carried();
   }
 
 private:
@@ -344,7 +352,7 @@ recorder_options recording_options(const run_plan& plan) {
   result.snapshots = intervals_of(plan).snapshots;
   result.snapshot_steps = plan.scenario.recording_steps;
   result.budget = plan.scenario.recording_budget;
-  result.takes_run_snapshots = !skips_run_snapshots(plan);
+  result.run_snapshots = run_snapshot_times_of(plan);
   result.disclosures = plan.training.disclosures;
   return result;
 }
@@ -522,14 +530,32 @@ const availability* add_csv_writers(const run_plan& plan,
   return availability_stats;
 }
 
+/// Returns the nodes that always have final weights. Workers and clients have
+/// them only if they have trained a personal model.
+std::vector<node_id> nodes_with_weights(const run_plan& plan) {
+  if (plan.result.server)
+    return {*plan.result.server};
+  std::vector<node_id> result;
+  for (const auto& planned : plan.nodes)
+    if (planned.duties.reports_model && planned.attacks.empty())
+      result.push_back(planned.id);
+  return result;
+}
+
 /// Adds the writers of the final weights and of the checkpoints.
-void add_weight_writers(const run_plan& plan, const report_options& options,
-                        const output_directory& results, observers& all) {
+void add_weight_writers(const run_plan& plan, const run_settings& settings,
+                        const report_options& options,
+                        const output_directory& results, status_tracker& all) {
   const auto& out = options.out;
   auto run_metadata = data_metadata(plan);
   run_metadata["scenario"] = plan.scenario.name;
-  if (plan.facts.has_weights)
-    add_weights_files(all, out, plan.model, run_metadata);
+  if (plan.facts.has_weights) {
+    const auto& files = all.add<weight_files>(weight_files::options{
+      out, plan.model, run_metadata, nodes_with_weights(plan),
+      settings.processes > 1 || settings.has_remote_hosts
+        || !plan.scenario.faults.empty() || plan.changes != nullptr});
+    all.check_at_end(std::bind_front(&weight_files::warnings, &files));
+  }
   if (checkpoint_options checkpointing{
         intervals_of(plan).checkpoint, intervals_of(plan).evaluation,
         plan.scenario.checkpoint_keep, plan.scenario.checkpoint_best,
@@ -537,6 +563,29 @@ void add_weight_writers(const run_plan& plan, const report_options& options,
       checkpointing.wanted())
     all.add<checkpoint_files>(out, previous_results_directory(results, options),
                               checkpointing, plan.model, run_metadata);
+}
+
+/// Says where `resume` will continue a run that has not finished.
+std::string describe_resumption(const run_plan& plan,
+                                const std::filesystem::path& out,
+                                const run_end& end) {
+  auto command = "caps_runtime resume " + shell_quote(out.string());
+  recording_file file{out / "run.caps"};
+  auto position
+    = last_run_snapshot_position(file, last_before_end(file, end) + 1);
+  if (!position)
+    return fmt::format("the recording has no run snapshot, so `{}` would start "
+                       "from the beginning",
+                       command);
+  // With a server, only its steps measure the progress of the whole run.
+  query steps{file, "SELECT max(node_step) FROM event WHERE sequence <= ? AND "
+                    "destination >= ?"};
+  steps.bind(*position).bind(plan.result.server.value_or(0));
+  steps.next();
+  return fmt::format("`{}` continues after {} {}", command,
+                     plan.training.unit == progress_unit::round ? "round"
+                                                                : "step",
+                     steps.integer(0).value_or(0));
 }
 
 /// Prints the error of a failed run, and the diagnosis of a run that diverged
@@ -549,6 +598,15 @@ void explain_run_end(const run_plan& plan, const run_settings& settings,
                       && options.extra_observer->cancel_requested;
   if (!end.text.empty() && !was_canceled)
     print_diagnostic("error: {}\n", end.text);
+  if (!is_final(end.code) && exists(options.out / "run.caps"))
+    try {
+      auto text = describe_resumption(plan, options.out, end);
+      log.info("{}", text);
+      if (!options.quiet && !was_canceled)
+        print_diagnostic("note: {}\n", text);
+    } catch (const error&) {
+      // The run has already reported why its recording is unusable.
+    }
   // A quiet run explains only its divergence.
   if (end.code == exit_code::diverged
       || (end.code == exit_code::success && !options.quiet && !options.json))
@@ -646,7 +704,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   auto event_files = plan.scenario.report_tensorboard
                        ? &add_tensorboard_observer(plan, out, all)
                        : nullptr;
-  add_weight_writers(plan, options, results, all);
+  add_weight_writers(plan, settings, options, results, all);
   const auto& rates = all.add<throughput>(plan, std::move(longer_runs));
   auto& outcome = all.add<summary>(out / "summary.json", description, memory);
   outcome.attach(rates);
@@ -679,8 +737,11 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   // fields.
   if (plan.training.projection && settings.from == nullptr
       && options.changes.empty())
-    all.check_after_success(
-      [&] { return unused_field_size_warnings(*plan.training.projection); });
+    all.check_at_end([&](exit_code code) {
+      return code == exit_code::success
+               ? unused_field_size_warnings(*plan.training.projection)
+               : std::vector<std::string>{};
+    });
 
   // Train. With [privacy], events first pass `privacy`, which adds epsilon.
   run_services services{privacy ? static_cast<run_observer&>(*privacy) : all};

@@ -270,7 +270,11 @@ double due_run_snapshots(const run_plan& plan, const memory_cost& state) {
   if (!records_events(plan))
     return 0;
   auto rounds = static_cast<double>(snapshot_rounds(plan));
-  if (rounds == 0 || intervals_of(plan).snapshots.is_required)
+  auto frequency = intervals_of(plan).snapshots;
+  // On the real clock, their number depends on the run's wall time.
+  if (plan.scenario.clock == "real" && !frequency.is_required)
+    return frequency.every > 0 ? 1 : 0;
+  if (rounds == 0 || frequency.is_required)
     return rounds;
   // Default snapshots are limited to a size that grows with the bytes sent. One
   // that is due waits until the limit allows it, so all traffic of the run
@@ -719,9 +723,9 @@ std::optional<std::string> check_memory(const run_plan& plan,
   if (!run_snapshots_too_large(plan, state))
     return std::nullopt;
   return fmt::format(
-    "run snapshots are off, because each would take about {} of memory, so "
-    "'resume' and 'fork' will recompute the run from its start; to take them "
-    "anyway, set {}",
+    "run snapshots are off until the run is interrupted, because each would "
+    "take about {} of memory; 'fork', and 'resume' after a crash, will "
+    "recompute the run from its start; to take them anyway, set {}",
     human_bytes(run_snapshot_bytes(plan, state)),
     plan.training.unit == progress_unit::round
       ? "recording.snapshot_every to 2 or more rounds"
@@ -743,8 +747,12 @@ void check_simulation_memory(const run_plan& plan) {
     check_host_memory(plan, {});
 }
 
-bool skips_run_snapshots(const run_plan& plan) {
-  return run_snapshots_too_large(plan, memory_of_nodes(plan));
+run_snapshot_times run_snapshot_times_of(const run_plan& plan) {
+  if (!plan.facts.can_save_state)
+    return run_snapshot_times::never;
+  return run_snapshots_too_large(plan, memory_of_nodes(plan))
+           ? run_snapshot_times::at_stop
+           : run_snapshot_times::regularly;
 }
 
 } // namespace caps

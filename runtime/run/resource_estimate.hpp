@@ -60,7 +60,7 @@ resource_estimate estimate_resources(const run_plan& plan, size_t threads,
 /// no gradient and thus ignores activations.
 /// @param processes the processes on this machine; `nullopt` for a run on
 ///   several hosts, each of which calls `check_host_memory`
-/// @returns a warning if `skips_run_snapshots`
+/// @returns a warning if run snapshots are too large to be taken regularly
 /// @throws input_error with the sizes of the main items
 [[nodiscard]] std::optional<std::string>
 check_memory(const run_plan& plan, std::optional<size_t> processes);
@@ -74,8 +74,9 @@ void check_host_memory(const run_plan& plan, std::span<const node_id> nodes);
 /// have been on other hosts.
 void check_simulation_memory(const run_plan& plan);
 
-/// Whether the run must go without its default run snapshots, because each
-/// would occupy more than an eighth of the memory.
-bool skips_run_snapshots(const run_plan& plan);
+/// Returns when the run takes run snapshots. If each would occupy more than an
+/// eighth of the memory, it risks one only at a stop, after the weights are
+/// saved.
+run_snapshot_times run_snapshot_times_of(const run_plan& plan);
 
 } // namespace caps

@@ -273,11 +273,21 @@ inline auto fields(const start_training& x) {
 }
 
 inline stop_training sample(of<stop_training>, const sample_actors&) {
-  return {};
+  return {true};
 }
 
-inline auto fields(const stop_training&) {
-  return std::tuple{};
+inline auto fields(const stop_training& x) {
+  const auto& [takes_snapshot] = x;
+  return std::tuple{takes_snapshot};
+}
+
+inline model_request sample(of<model_request>, const sample_actors&) {
+  return {true};
+}
+
+inline auto fields(const model_request& x) {
+  const auto& [is_last] = x;
+  return std::tuple{is_last};
 }
 
 inline evaluation_due sample(of<evaluation_due>, const sample_actors&) {

@@ -132,6 +132,8 @@ agent(agent_actor::stateful_pointer<agent_state> self, agent_config config) {
   return {
     [self](const heartbeat_request& request) {
       self->state.hear_from_head();
+      if (request.is_interrupted)
+        self->state.config.delegate->on_head_interrupted();
       if (!request.revocations.empty())
         self->state.config.delegate->on_revocations(request.revocations);
       return agent_reply{

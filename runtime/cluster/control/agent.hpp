@@ -29,6 +29,8 @@ public:
   virtual std::filesystem::path find_part(const stop_request&) { return {}; }
 
   virtual void on_process_exited(const process_exited&) {}
+  /// Called for each heartbeat of a head that is saving an interrupted run.
+  virtual void on_head_interrupted() {}
   /// Receives the head's list of revoked certificates.
   virtual void on_revocations(const std::string&) {}
   /// Called for the head's last request, once it has stored the recording part.

@@ -88,9 +88,10 @@ receiver_and_claimed_source(node_id receiver, const caf::message& message) {
     return {"membership",
             claimed_source_of<view_bound, node_joined, rejoin_request,
                               update_rejected>(message)};
-  return {"coordinator",
-          claimed_source_of<progress, node_event, node_metrics, snapshot_marker,
-                            node_finished, node_failed>(message)};
+  return {
+    "coordinator",
+    claimed_source_of<progress, node_event, node_metrics, snapshot_marker,
+                      evaluation_report, node_finished, node_failed>(message)};
 }
 
 /// Whether `message` is a command to nodes that only the head may send.
@@ -98,7 +99,7 @@ bool is_head_command(const caf::message& message) {
   return has_any_type<start_training, stop_training, worker_lost, view_proposal,
                       node_view, inject_crash, pause_node, resume_node,
                       abandon_training, partition_links, heal_links,
-                      evaluation_due, evaluator_status>(message);
+                      evaluation_due, evaluator_status, model_request>(message);
 }
 
 /// Returns a node in a link report that `process` may not report on, if any.

@@ -25,6 +25,8 @@ namespace caps {
 struct heartbeat_request {
   /// The text of the `revocation_list` if it has changed; otherwise empty.
   std::string revocations;
+  /// Whether the head has been interrupted, and is saving the run.
+  bool is_interrupted = false;
 };
 
 /// Starts a node process.
@@ -106,7 +108,7 @@ struct part_chunk {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, heartbeat_request& x) {
-  return f(x.revocations);
+  return f(x.revocations, x.is_interrupted);
 }
 
 template <class Inspector>

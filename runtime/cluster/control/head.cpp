@@ -140,7 +140,7 @@ remote_actors node_processes_of(const run_plan& plan,
   result.node_proxy = [&plane, &placement](node_id, node_id to) {
     return plane.make_proxy(to_coordinator, to, placement.process_of(to));
   };
-  result.transfer_allowance = transfer_allowance(plan);
+  result.received_bytes = plane.payload_counter();
   // Here, heartbeats detect lost processes. The timeout of a change of
   // membership is only a fallback, so it is at least as long as theirs.
   if (plan.membership != nullptr) {
@@ -271,7 +271,8 @@ run_end supervise_run(completion_observer& watch, const run_settings& settings,
       = settings.interrupted != nullptr && *settings.interrupted;
     if (!stopping && (is_interrupted || watch.has_stopped_early())) {
       stopping = true;
-      caf::anon_send(hub.hub, stop_training{});
+      caf::anon_send(
+        hub.hub, stop_training{/*takes_snapshot=*/!watch.has_stopped_early()});
     }
   }
   return *watch.end();
@@ -332,8 +333,11 @@ run_end run_head(const run_plan& plan, const run_settings& settings,
     auto hub = std::make_shared<hub_handle>();
     data_plane plane{system, head_data_plane_settings(
                                plan, group, std::move(streams), hub, watch)};
-    auto owner = process.spawn(node_processes_of(plan, group.node_placement(),
-                                                 plane, released, loading));
+    auto remote = node_processes_of(plan, group.node_placement(), plane,
+                                    released, loading);
+    if (assembler)
+      remote.last_ended_snapshot = [&] { return assembler->last_ended(); };
+    auto owner = process.spawn(remote);
     const auto& actors = owner.get();
     {
       std::lock_guard lock{hub->mutex};

@@ -107,6 +107,8 @@ struct host_monitor_state {
     silent += agent_heartbeat_interval;
     self->delayed_send(self, agent_heartbeat_interval, caf::tick_atom::value);
     heartbeat_request request;
+    request.is_interrupted
+      = config.interrupted != nullptr && *config.interrupted;
     // Forward the revocation list only when it has changed. If it now revokes
     // this host, `check` throws, which closes the session.
     if (auto text = session.revocations.text(); text != revocations_sent) {

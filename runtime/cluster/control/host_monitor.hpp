@@ -5,6 +5,7 @@
 #include "runtime/cluster/control/control_plane.hpp"
 #include "runtime/cluster/pki/revocation_list.hpp"
 
+#include <atomic>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -36,6 +37,9 @@ struct host_monitor_config {
   agent_session session{};
   /// Destination of the host's recording part; empty to collect none.
   std::filesystem::path part_file{};
+
+  /// Set when the head is interrupted; may be null.
+  const std::atomic<bool>* interrupted = nullptr;
 
   // The callbacks run on the monitor's thread.
 

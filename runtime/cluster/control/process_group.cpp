@@ -117,7 +117,8 @@ private:
 process_group::process_group(const run_plan& plan, const run_settings& run,
                              settings group_settings)
   : settings_(std::move(group_settings)), part_paths_(run.parts),
-    is_elastic_(plan.membership != nullptr), members_(settings_.names.size()),
+    interrupted_(run.interrupted), is_elastic_(plan.membership != nullptr),
+    members_(settings_.names.size()),
     delegate_(std::make_unique<local_delegate>(*this, plan.training.nodes)),
     plane_(settings_.network.has_value()) {
   request_.name = plan.scenario.name;
@@ -187,6 +188,7 @@ void process_group::add_remote_host(size_t process, host_spec host,
                                     agent_session session,
                                     std::function<void()> on_closed) {
   auto config = monitor_config(process, 1);
+  config.interrupted = interrupted_;
   config.session = std::move(session);
   config.session.failure_timeout = request_.failure_timeout;
   if (part_paths_)

@@ -176,6 +176,7 @@ private:
 
   settings settings_;
   recording_part_paths part_paths_;
+  const std::atomic<bool>* interrupted_;
   bool is_elastic_;
   /// The fields that all processes share.
   launch_request request_;

@@ -26,6 +26,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cctype>
 #include <fstream>
 #include <mutex>
@@ -46,6 +47,10 @@ constexpr auto head_dial_timeout = 10s;
 constexpr auto head_redial_timeout = 2s;
 constexpr auto dial_interval = 1s;
 constexpr auto session_poll_interval = 100ms;
+
+/// A scheduler signals all processes of a job, but not at the same instant. An
+/// interrupted host waits this long to learn whether its head was signaled too.
+constexpr auto head_interrupt_delay_max = 2s;
 
 /// With `--once`: how long to wait for a head after a session that had no run.
 constexpr std::chrono::nanoseconds head_reconnect_timeout = 1min;
@@ -80,7 +85,7 @@ public:
     : settings_(settings), own_(identity), listener_(listener) {}
 
   fs::path prepare(launch_request& request) override {
-    outcome_.had_run = outcome_.lost_run = true;
+    has_run_ = outcome_.had_run = outcome_.lost_run = true;
     auto text = admit_scenario(settings_.policy, request.scenario,
                                request.file_digests);
     // Replace the paths and the policy that the head sent by this host's own.
@@ -104,6 +109,16 @@ public:
   void on_process_exited(const process_exited& exited) override {
     log("node process " + exited.reason);
   }
+
+  void on_head_interrupted() override { is_run_ending_ = true; }
+
+  /// Whether this host's node process has state that the head may yet collect.
+  /// Thread-safe.
+  bool has_run() const noexcept { return has_run_; }
+
+  /// Whether the head is ending the run, and will then end the session.
+  /// Thread-safe.
+  bool is_run_ending() const noexcept { return is_run_ending_; }
 
   /// Saves the head's list where this host's processes check their peers. A
   /// host that has a head's identity keeps its own list.
@@ -198,6 +213,8 @@ private:
   /// The recording part, until the head has stored it.
   fs::path part_file_;
   session_outcome outcome_;
+  std::atomic<bool> has_run_ = false;
+  std::atomic<bool> is_run_ending_ = false;
   std::once_flag head_lost_;
   std::string head_loss_;
 };
@@ -328,8 +345,13 @@ private:
     self->monitor(agent);
     plane.publish_agent({*head.stream, head.subject.name,
                          caf::actor_cast<caf::strong_actor_ptr>(agent), stop});
+    std::optional<clock::time_point> leave_at;
     for (auto running = true; running;) {
-      if (interrupted(settings_))
+      // If the whole job is being stopped, stay until the head has saved it.
+      if (!leave_at && interrupted(settings_))
+        leave_at
+          = clock::now() + (session.has_run() ? head_interrupt_delay_max : 0s);
+      if (leave_at && clock::now() >= *leave_at && !session.is_run_ending())
         stop({});
       else if (is_head_deposed())
         stop(fmt::format("of term {} was deposed", term_));

@@ -116,6 +116,12 @@ public:
   /// Returns the cumulative traffic of all links. Thread-safe.
   link_report traffic() const;
 
+  /// Returns a function that tells `link_meter::payload_bytes`. It is
+  /// thread-safe and may outlive this object.
+  std::function<uint64_t()> payload_counter() const {
+    return [meter = meter_] { return meter->payload_bytes(); };
+  }
+
   /// Runs handlers on the I/O thread.
   auto executor() { return io_.get_executor(); }
 

@@ -3,6 +3,7 @@
 #include "messages/run_control.hpp"
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -50,12 +51,19 @@ public:
   /// Records a received message and its latency since it was queued.
   void receive(node_id from, node_id to, int64_t nanoseconds);
 
+  /// Records bytes of tensors as they arrive, even in the middle of a message.
+  /// Unlike the other statistics, this includes messages to and from the head.
+  void receive_payload(size_t bytes) noexcept { payload_bytes_ += bytes; }
+
+  uint64_t payload_bytes() const noexcept { return payload_bytes_; }
+
   /// Appends the cumulative statistics to `result`.
   void add_to(link_report& result) const;
 
 private:
   using edge = std::pair<node_id, node_id>;
 
+  std::atomic<uint64_t> payload_bytes_ = 0;
   mutable std::mutex mutex_;
   std::map<edge, sent_on_edge> sent_;
   std::map<edge, latency_histogram> latency_;

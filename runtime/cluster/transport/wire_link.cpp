@@ -337,6 +337,8 @@ void wire_link::read() {
       bytes_read += *count;
       if (is_frame_slow())
         report_progress();
+      if (next_ == &wire_link::on_payloads)
+        meter_->receive_payload(*count);
       // One read may fill several buffers, and end in the middle of one.
       for (auto rest = *count; rest > 0;) {
         auto& target = wanted_[next_buffer_];

@@ -45,7 +45,9 @@ run_end supervise_run(completion_observer& watch, const actor_handles& actors,
     watch.report_stall();
     if (!stopping && (should_stop_run(settings) || watch.has_stopped_early())) {
       stopping = true;
-      caf::anon_send(actors.coordinator, stop_training{});
+      caf::anon_send(
+        actors.coordinator,
+        stop_training{/*takes_snapshot=*/!watch.has_stopped_early()});
     }
   }
   return *watch.end();

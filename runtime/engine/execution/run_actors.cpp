@@ -204,7 +204,7 @@ void run_actors::spawn_coordination(const actor_services& services,
   config.shared_steps = plan_.facts.shares_steps;
   config.has_idle_nodes = training.has_idle_nodes;
   config.observer = &observer;
-  config.stop_timeout += remote.transfer_allowance;
+  config.received_bytes = remote.received_bytes;
   if (plan_.membership != nullptr) {
     auto rules = make_membership_config(plan_, config);
     rules.evaluator = actors_.evaluator;
@@ -216,6 +216,9 @@ void run_actors::spawn_coordination(const actor_services& services,
     config.membership = system_.spawn(membership, std::move(rules));
   }
   install_snapshot_hooks(services, config);
+  // With several processes, a snapshot needs more than the head's own share.
+  if (config.last_ended_snapshot && remote.last_ended_snapshot)
+    config.last_ended_snapshot = remote.last_ended_snapshot;
   actors_.coordinator
     = adopt(caf::actor_cast<caf::actor>(system_.spawn(coordinator, config)));
   actors_.membership = adopt(caf::actor_cast<caf::actor>(config.membership));

@@ -54,9 +54,9 @@ struct remote_actors {
   std::function<caf::actor(node_id from, node_id to)> node_proxy{};
   /// In a node process: stand-ins for the head's actors; `nodes` is unused.
   actor_handles head{};
-  /// At the head: extra time for the nodes to stop, because their replies may
-  /// be queued behind a model.
-  std::chrono::nanoseconds transfer_allowance{0};
+  /// At the head: see `coordinator_config`.
+  std::function<uint64_t()> received_bytes{};
+  std::function<int64_t()> last_ended_snapshot{};
   /// At the head: how long the nodes have to answer a proposed change of
   /// membership.
   std::optional<std::chrono::nanoseconds> proposal_timeout{};

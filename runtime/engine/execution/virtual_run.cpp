@@ -25,8 +25,9 @@ namespace caps {
 
 namespace {
 
-/// How often to check for a stop request.
-constexpr int events_per_stop_check = 64;
+/// How long an interrupted simulation may continue, on the wall clock, to reach
+/// a state that a run snapshot can hold; see `sim_snapshotter::capture`.
+constexpr std::chrono::seconds settling_time_max{5};
 
 /// Lists the pending waits when no events remain.
 std::string describe_deadlock(const actor_handles& actors,
@@ -83,21 +84,61 @@ std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
   return result;
 }
 
-/// Passes a run snapshot to the recorder. Returns false if this run cannot be
-/// snapshotted.
-bool take_run_snapshot(sim_snapshotter& run, observation_log& log,
-                       event_sink& sink) {
-  try {
-    if (auto state = run.capture(log))
-      sink.add_run_snapshot(std::move(*state));
-    return true;
-  } catch (const std::exception&) {
-    // Forks will replay from the start. If a computation threw, its node
-    // reports the error later.
-    log.stop();
-    return false;
+/// Takes a simulation's run snapshots: when the recorder asks for one, and when
+/// the run is interrupted.
+class snapshot_taker {
+public:
+  /// @param sink may be null
+  snapshot_taker(sim_snapshotter& run, observation_log& log, event_sink* sink)
+    : run_(run), log_(log), sink_(sink) {
+    if (sink_ == nullptr)
+      log_.stop();
   }
-}
+
+  /// Saves the models at once, and the run as soon as that is possible. A
+  /// snapshot waits for the pending gradients, and the run may be killed first.
+  void save_run() {
+    if (sink_ == nullptr || sink_->run_snapshots() == run_snapshot_times::never)
+      return;
+    run_.save_models();
+    is_saving_ = true;
+    deadline_ = std::chrono::steady_clock::now() + settling_time_max;
+  }
+
+  /// Whether the snapshot that `save_run` has requested is still to come.
+  bool is_saving() const noexcept { return is_saving_; }
+
+  /// @pre all actors are idle
+  void take_if_due() {
+    if (sink_ == nullptr || !(is_saving() || sink_->wants_run_snapshot()))
+      return;
+    if (take() || std::chrono::steady_clock::now() > deadline_)
+      is_saving_ = false;
+  }
+
+private:
+  /// Returns false if a later attempt may succeed.
+  bool take() {
+    try {
+      auto state = run_.capture(log_);
+      if (!state)
+        return false;
+      sink_->add_run_snapshot(std::move(*state));
+    } catch (const std::exception&) {
+      // Forks will replay from the start. If a computation threw, its node
+      // reports the error later.
+      log_.stop();
+      sink_ = nullptr;
+    }
+    return true;
+  }
+
+  sim_snapshotter& run_;
+  observation_log& log_;
+  event_sink* sink_;
+  bool is_saving_ = false;
+  std::chrono::steady_clock::time_point deadline_{};
+};
 
 /// Sends the coordinator a tick whenever `evaluation.interval` or
 /// `training.duration` has elapsed, after all other events of that instant. No
@@ -197,11 +238,9 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
     resumed->continue_simulation(actors.get(), actors.local_nodes(), sequencer);
     log.clear(); // earlier snapshots hold the re-emitted results
   }
-  auto sink = environment->events;
+  snapshot_taker snapshots{states, log, environment->events};
+  bool is_interrupted = false;
   bool stopping = false;
-  bool takes_snapshots = sink != nullptr;
-  if (!takes_snapshots)
-    log.stop();
   int64_t events = 0;
   if (settings.setup != nullptr)
     settings.setup->end();
@@ -218,10 +257,14 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
 
   // The event loop. Each iteration runs one actor, or advances the clock.
   tick_source ticks{plan.training.times, time};
-  for (int64_t iteration = 0; !watch.end(); ++iteration) {
-    auto is_interrupted
-      = iteration % events_per_stop_check == 0 && should_stop_run(settings);
-    if (!stopping && (is_interrupted || watch.has_stopped_early())) {
+  while (!watch.end()) {
+    if (!is_interrupted && !stopping && should_stop_run(settings)) {
+      is_interrupted = true;
+      snapshots.save_run();
+    }
+    if (!stopping
+        && ((is_interrupted && !snapshots.is_saving())
+            || watch.has_stopped_early())) {
       stopping = true;
       caf::anon_send(actors.get().coordinator, stop_training{});
     }
@@ -234,8 +277,9 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
     states.change_faults(changed_rules(plan, *environment));
     states.change_crash_times(*environment);
     states.change_network(changed_network(plan, *environment), *environment);
-    if (takes_snapshots && sink->wants_run_snapshot())
-      takes_snapshots = take_run_snapshot(states, log, *sink);
+    snapshots.take_if_due();
+    if (is_interrupted && !stopping && !snapshots.is_saving())
+      continue; // stop at the very event that was saved
     if (!stopping && ticks.send_if_next(actors.get().coordinator))
       continue;
     // If nothing is scheduled either, no node can ever continue.

@@ -10,6 +10,7 @@
 #include "runtime/engine/snapshots/distributed_snapshot.hpp"
 
 #include "actors/clock/virtual_clock.hpp"
+#include "messages/base/checked_arithmetic.hpp"
 #include "messages/base/errors.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
@@ -41,6 +42,16 @@ bool duplicates(const run_plan& plan) {
   });
 }
 
+/// The duration of a snapshot before one has been measured: a few vectors per
+/// node, at the speed of a disk.
+std::chrono::nanoseconds assumed_snapshot_time(const run_plan& plan) {
+  constexpr double bytes_per_parameter = 16;
+  constexpr double bytes_per_second = 1e9;
+  auto parameters = static_cast<double>(plan.model->layout().numel())
+                    * static_cast<double>(plan.nodes.size());
+  return bounded_duration(parameters * bytes_per_parameter / bytes_per_second);
+}
+
 void append(tensor_file& to, tensor_file file) {
   std::ranges::move(file.tensors, std::back_inserter(to.tensors));
   for (auto& [key, value] : file.metadata) {
@@ -57,8 +68,10 @@ distributed_snapshot::distributed_snapshot(
   std::function<void(run_snapshot)> submit)
   : next_(next), plan_(plan), system_(system), is_local_(plan.nodes.size()),
     local_node_count_(local_nodes.size()), submit_(std::move(submit)),
+    follows_recorder_(next.snapshots() && next.snapshots()->is_required),
     // A duplicated message would be tracked only once.
-    enabled_(!duplicates(plan)) {
+    enabled_(next.run_snapshots() != run_snapshot_times::never
+             && !duplicates(plan)) {
   for (auto id : local_nodes)
     is_local_[static_cast<size_t>(id)] = true;
   if (observer == nullptr)
@@ -75,12 +88,22 @@ void distributed_snapshot::install_hooks(coordinator_config& config) {
   config.save_state = [this](coordinator_state& state) {
     save_head_actor("coordinator", state, *coordinator_log_);
   };
+  if (!enabled_)
+    return;
+  config.last_ended_snapshot = [this] { return last_ended_.load(); };
+  if (next_.run_snapshots() == run_snapshot_times::regularly
+      && !follows_recorder_)
+    config.first_snapshot_time = assumed_snapshot_time(plan_);
 }
 
 void distributed_snapshot::install_hooks(evaluator_config& config) {
   config.observer = &*evaluator_log_;
   config.save_state = [this](evaluator_state& state) {
-    save_head_actor("evaluator", state, *evaluator_log_);
+    if (!state.parts.stopping.stopped_at())
+      return save_head_actor("evaluator", state, *evaluator_log_);
+    // After an early stop, the run has nothing left to resume.
+    std::lock_guard lock{mutex_};
+    abandon(state.gate.number());
   };
 }
 
@@ -91,51 +114,48 @@ void distributed_snapshot::install_hooks(membership_config& config) {
 }
 
 event_ticket distributed_snapshot::begin(const event_begin& event) {
-  event_ticket result;
-  {
-    std::lock_guard lock{mutex_};
-    result = next_.begin(event);
-    if (!enabled_)
-      return result;
-    // Give up the snapshot when membership changes, because it could wait
-    // forever for a node that has left.
-    if (event_kind::is_membership_event(event.origin.kind))
-      abandon_current();
-    // Cut before this event if its sender has already taken a newer snapshot
-    // (Lai and Yang), or if the recorder asks for one.
-    auto before = result.sequence - 1;
-    if (event.origin.states > states_)
-      open(event.origin.states, before);
-    else if (!state_ && !submitting_ && next_.wants_run_snapshot())
-      open(states_ + 1, before);
-    // From `states`, the node learns whether it must save its state before this
-    // event. The event's message is no longer in flight.
-    position_ = result.sequence;
-    time_ = result.time;
-    result.states = states_;
-    in_flight_.erase(in_flight_key_of(event.node, event.origin));
-    // A message from another process may be the last thing that the snapshot
-    // waits for.
-    if (!state_ || event.origin.stamp.source == no_node
-        || is_local_node(event.origin.stamp.source))
-      return result;
-    record_remote_message(event);
-    if (!is_complete())
-      return result;
-  }
-  finish();
+  std::lock_guard lock{mutex_};
+  auto result = next_.begin(event);
+  if (!enabled_)
+    return result;
+  // Give up the snapshot when membership changes, because it could wait
+  // forever for a node that has left.
+  if (event_kind::is_membership_event(event.origin.kind))
+    abandon(states_);
+  // Cut before this event if its sender has already taken a newer snapshot
+  // (Lai and Yang), or if the recorder asks for one.
+  auto before = result.sequence - 1;
+  if (event.origin.states > states_)
+    open(event.origin.states, before);
+  else if (follows_recorder_ && !state_ && !submitting_
+           && next_.wants_run_snapshot())
+    open(states_ + 1, before);
+  // From `states`, the node learns whether it must save its state before this
+  // event. The event's message is no longer in flight.
+  position_ = result.sequence;
+  time_ = result.time;
+  result.states = states_;
+  in_flight_.erase(in_flight_key_of(event.node, event.origin));
+  if (state_)
+    record_remote_message(event.node, {event.content, event.origin});
   return result;
 }
 
-void distributed_snapshot::record_remote_message(const event_begin& event) {
-  auto from = event.origin.stamp.source;
-  if (event.origin.states >= state_->number) {
-    state_->edges.erase({from, event.node});
-    state_->drained.emplace(from, event.node);
-  } else {
-    state_->in_flight_messages[in_flight_key_of(event.node, event.origin)]
-      = {{event.content, event.origin}, {}};
-  }
+void distributed_snapshot::discard(node_id to,
+                                   const observed_message& message) {
+  // The node may have been saved before it ended.
+  std::lock_guard lock{mutex_};
+  if (state_ && state_->edges.contains({message.origin.stamp.source, to}))
+    record_remote_message(to, message);
+}
+
+void distributed_snapshot::record_remote_message(
+  node_id to, const observed_message& message) {
+  auto from = message.origin.stamp.source;
+  if (from != no_node && !is_local_node(from)
+      && message.origin.states < state_->number)
+    state_->in_flight_messages[in_flight_key_of(to, message.origin)]
+      = {message, {}};
 }
 
 void distributed_snapshot::open(int64_t number, int64_t position) {
@@ -151,9 +171,21 @@ void distributed_snapshot::open(int64_t number, int64_t position) {
   snapshot.nodes_missing = local_node_count_;
 }
 
-void distributed_snapshot::abandon_current() {
-  if (std::exchange(state_, std::nullopt))
+void distributed_snapshot::abandon(int64_t number) {
+  auto is_current = state_ && state_->number == number;
+  // A snapshot that is not in progress has either ended, or never begun here.
+  if (!is_current && number <= (enabled_ ? states_ : last_ended_))
+    return;
+  if (is_current) {
+    state_.reset();
     next_.count_run_snapshot(0);
+  }
+  last_ended_ = number;
+  if (!submit_)
+    return;
+  run_snapshot notice;
+  notice.number = number;
+  submit_(std::move(notice));
 }
 
 void distributed_snapshot::prune_dropped_messages() {
@@ -186,12 +218,10 @@ void distributed_snapshot::save_node(saved_node saved) {
     std::lock_guard lock{mutex_};
     if (enabled_ && saved.number > states_)
       open(saved.number, position_);
+    if (!enabled_ || !saved.is_settled)
+      return abandon(saved.number);
     if (!state_ || state_->number != saved.number)
       return;
-    if (!saved.is_settled) {
-      abandon_current();
-      return;
-    }
     state_->nodes[static_cast<size_t>(saved.id)] = std::move(saved.state);
     state_->views[static_cast<size_t>(saved.id)] = saved.view;
     --state_->nodes_missing;
@@ -206,19 +236,6 @@ void distributed_snapshot::save_node(saved_node saved) {
         state_->edges.insert(in);
   }
   finish();
-}
-
-bool distributed_snapshot::end_node(node_id node) {
-  {
-    std::lock_guard lock{mutex_};
-    if (state_)
-      std::erase_if(state_->edges,
-                    [node](const edge& x) { return x.second == node; });
-  }
-  finish();
-  // Neighbors in other processes must be told, or they would wait for its
-  // edges.
-  return enabled_ && local_node_count_ < plan_.nodes.size();
 }
 
 void distributed_snapshot::end_edge(node_id from, node_id to) {
@@ -249,10 +266,8 @@ void distributed_snapshot::save_membership(membership_state& actor_state,
     std::lock_guard lock{mutex_};
     if (!state_ || state_->number != number)
       return;
-    if (!actor_state.is_settled()) {
-      abandon_current();
-      return;
-    }
+    if (!actor_state.is_settled())
+      return abandon(number);
     state_writer own;
     own.enter("membership");
     actor_state.visit_state(own, system_, plan_.nodes.size());
@@ -280,7 +295,8 @@ void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
                                            observation_log& observations) {
   if (!enabled_) {
     observations.stop();
-    return;
+    std::lock_guard lock{mutex_};
+    return abandon(actor_state.gate.number());
   }
   try {
     state_writer own;
@@ -304,10 +320,13 @@ void distributed_snapshot::save_head_actor(const char* name, Head& actor_state,
     // A head without nodes sees no events, so it first learns of a snapshot
     // here. The evaluator may lag by several snapshots. The coordinator
     // therefore skips new ones while the current one still waits for the
-    // evaluator.
+    // evaluator, except for the snapshot at a stop.
     constexpr auto is_evaluator = std::is_same_v<Head, evaluator_state>;
+    auto may_skip = false;
+    if constexpr (!is_evaluator)
+      may_skip = actor_state.phase == run_phase::training;
     if (local_node_count_ == 0 && number > states_
-        && (is_evaluator || !state_ || state_->has_evaluator))
+        && !(may_skip && state_ && !state_->has_evaluator))
       open(number, 0);
     if (!state_ || state_->number != number)
       return;
@@ -333,6 +352,9 @@ bool distributed_snapshot::is_complete() const {
 }
 
 void distributed_snapshot::finish() {
+  if (std::lock_guard lock{mutex_}; !is_complete())
+    return;
+  std::lock_guard in_order{submit_mutex_};
   std::optional<partial_snapshot> whole;
   std::vector<std::string> observed;
   {
@@ -342,15 +364,14 @@ void distributed_snapshot::finish() {
     // Nodes that saved their state in different views are inconsistent. With
     // several processes, `snapshot_assembler` checks this.
     if (!submit_ && plan_.membership != nullptr
-        && state_->views != state_->expected_views) {
-      abandon_current();
-      return;
-    }
+        && state_->views != state_->expected_views)
+      return abandon(state_->number);
     whole = std::exchange(state_, std::nullopt);
     observed = std::exchange(observed_, {});
     submitting_ = true;
   }
   // Serialize without the lock, which every event of a node needs.
+  auto number = whole->number;
   try {
     // The head's share says which views it expects, and a node process's share
     // which views its nodes saved. `snapshot_assembler` compares them.
@@ -368,6 +389,7 @@ void distributed_snapshot::finish() {
     abandon_snapshots(); // an unregistered attachment
   }
   std::lock_guard lock{mutex_};
+  last_ended_ = std::max(last_ended_.load(), number);
   submitting_ = false;
 }
 
@@ -429,7 +451,7 @@ distributed_snapshot::translate_snapshot(partial_snapshot snapshot) {
 void distributed_snapshot::abandon_snapshots() {
   enabled_ = false;
   std::lock_guard lock{mutex_};
-  state_.reset();
+  abandon(states_);
   observed_.clear();
   in_flight_.clear();
 }

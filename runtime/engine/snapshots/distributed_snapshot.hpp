@@ -27,7 +27,8 @@ namespace caps {
 
 /// Takes consistent run snapshots on the real clock without pausing the nodes
 /// (Chandy and Lamport, "Distributed Snapshots", 1985). It sits between the
-/// nodes and the recorder, which requests the snapshots.
+/// nodes and the recorder. The coordinator begins snapshots by elapsed time and
+/// at a stop, and the recorder at an interval that the user has set.
 ///
 /// A snapshot is a cut after one event, in event start order. Each node saves
 /// its state before its next event, and messages sent before the cut but not
@@ -39,13 +40,9 @@ namespace caps {
 /// higher number makes the receiver take that snapshot first, and a lower
 /// number marks the message as in flight.
 ///
-/// Finished nodes learn of snapshots from the coordinator and close their
-/// outgoing edges. Edges with injected delays are not closed, so no further
-/// snapshots complete if such an edge crosses processes.
-///
-/// Federated clients and their edges may be idle indefinitely. In such runs,
-/// the coordinator sends a marker to every node, and each node sends one over
-/// every edge without injected delays.
+/// An edge may be idle for a long time, so each node also sends a marker over
+/// its edges. A share is complete once every edge from another process has
+/// delivered a marker, or its sender has finished.
 ///
 /// Under elastic membership, the membership actor is saved after the
 /// coordinator. A snapshot is valid only if it and all members are in the same
@@ -82,7 +79,11 @@ public:
     return next_.snapshots();
   }
   void save_node(saved_node saved) override;
-  bool end_node(node_id node) override;
+  int64_t latest_snapshot() const override { return states_; }
+  bool has_remote_nodes() const override {
+    return local_node_count_ < plan_.nodes.size();
+  }
+  void discard(node_id to, const observed_message& message) override;
   void end_edge(node_id from, node_id to) override;
   void drain_edge(node_id from, node_id to, int64_t number) override;
   bool take(node_id to, const observed_message& message,
@@ -103,7 +104,7 @@ private:
     in_flight_map in_flight_messages;
     /// Remote in-edges that may still deliver messages from before the cut.
     std::set<edge> edges;
-    /// Remote in-edges that have delivered a message from after the cut.
+    /// Remote in-edges that have delivered their marker.
     std::set<edge> drained;
     /// Serialized state by node id; empty until the node has saved it.
     std::vector<std::string> nodes;
@@ -123,11 +124,10 @@ private:
   }
   /// Begins snapshot `number`, whose cut follows the event `position`.
   void open(int64_t number, int64_t position);
-  /// Saves a remote message as in flight, or completes its edge if it was sent
-  /// after the cut.
-  void record_remote_message(const event_begin& event);
-  /// Gives up the snapshot in progress; later ones are unaffected.
-  void abandon_current();
+  /// Saves a message as in flight if another process sent it before the cut.
+  void record_remote_message(node_id to, const observed_message& message);
+  /// Gives up snapshot `number`, and tells the head; later ones are unaffected.
+  void abandon(int64_t number);
   void prune_dropped_messages();
   template <class Head>
   void save_head_actor(const char* name, Head& actor_state,
@@ -154,6 +154,11 @@ private:
   std::optional<observation_log> coordinator_log_;
   std::optional<observation_log> evaluator_log_;
 
+  /// Whether the recorder decides when snapshots are due.
+  bool follows_recorder_;
+
+  /// Held while a snapshot is passed on, to keep the snapshots in order.
+  std::mutex submit_mutex_;
   std::mutex mutex_;
   /// Messages in flight to local nodes.
   in_flight_map in_flight_;
@@ -167,12 +172,14 @@ private:
   int64_t position_ = 0;
   int64_t time_ = 0;
   /// The number of the latest snapshot that has begun; 0 before the first.
-  int64_t states_ = 0;
+  std::atomic<int64_t> states_ = 0;
   /// The snapshot in progress, if any.
   std::optional<partial_snapshot> state_;
   /// Whether a snapshot is being passed to the recorder.
   bool submitting_ = false;
   std::atomic<bool> enabled_ = true;
+  /// The latest snapshot that this process has passed on or given up.
+  std::atomic<int64_t> last_ended_ = 0;
 };
 
 } // namespace caps

@@ -6,6 +6,7 @@
 
 #include "actors/clock/virtual_scheduler.hpp"
 #include "actors/coordination/coordinator.hpp"
+#include "actors/evaluation/evaluation_queue.hpp"
 #include "actors/evaluation/evaluator.hpp"
 #include "actors/network/network_injector.hpp"
 #include "actors/node/actor_object.hpp"
@@ -94,7 +95,8 @@ std::optional<run_snapshot>
 sim_snapshotter::capture(observation_log& observed) {
   // A change in progress is not part of the saved state, so wait until it is
   // over.
-  if (coordinator_of(actors_).stopping || !network().is_settled()
+  if (coordinator_of(actors_).phase != run_phase::training
+      || !network().is_settled()
       || (actors_.membership && !membership_of(actors_).is_settled()))
     return std::nullopt;
   for (size_t i = 0; i < actors_.nodes.size(); ++i)
@@ -125,6 +127,12 @@ sim_snapshotter::capture(observation_log& observed) {
   }
   observed.clear();
   return result;
+}
+
+void sim_snapshotter::save_models() {
+  auto& queue = actor_object<evaluation_queue>(actors_.evaluation_queue);
+  for (size_t i = 0; i < actors_.nodes.size(); ++i)
+    queue.save(at(i).current_model());
 }
 
 void sim_snapshotter::begin(run_observer& observer) {

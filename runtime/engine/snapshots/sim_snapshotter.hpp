@@ -44,6 +44,10 @@ public:
   /// @throws error if a pending message has an unregistered attachment
   std::optional<run_snapshot> capture(observation_log& observed);
 
+  /// Has the nodes' current models saved, as if the run had stopped. This sends
+  /// no message, so it changes no event, and the actors need not be idle.
+  void save_models();
+
   /// Marks the start of a run whose nodes are started by the caller.
   void begin(run_observer& observer);
 

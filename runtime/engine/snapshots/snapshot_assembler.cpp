@@ -11,6 +11,7 @@
 #include "models/io/safetensors.hpp"
 #include "runtime/engine/snapshots/run_archive.hpp"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -71,6 +72,11 @@ snapshot_assembler::snapshot_assembler(
 void snapshot_assembler::add(size_t process, run_snapshot share) {
   std::lock_guard lock{mutex_};
   auto number = share.number;
+  auto end = [&] { last_ended_ = std::max(last_ended_.load(), number); };
+  if (share.is_abandoned()) {
+    pending_.erase(number);
+    return end();
+  }
   auto is_head = process == nodes_by_process_.size();
   if (is_head) {
     // Keep the head's results even if this snapshot never completes, because no
@@ -91,7 +97,9 @@ void snapshot_assembler::add(size_t process, run_snapshot share) {
   shares[process] = std::move(share);
   if (is_complete(shares)) {
     completed_ = number;
-    on_complete_(assemble(std::move(shares)));
+    if (is_consistent(shares))
+      on_complete_(assemble(std::move(shares)));
+    end();
     // Keep only the snapshot for which the head has sent its latest share. The
     // head has skipped the others that began in the meantime.
     std::erase_if(pending_, [&](const auto& entry) {
@@ -106,18 +114,23 @@ bool snapshot_assembler::is_complete(const share_map& shares) const {
   auto head = shares.find(nodes_by_process_.size());
   if (head == shares.end())
     return false;
-  // Each reachable node must have saved its state in the membership view that
-  // the head expects.
-  const auto& expected = head->second.views;
   for (size_t process = 0; process < nodes_by_process_.size(); ++process)
-    for (auto id : nodes_by_process_[process]) {
-      auto i = static_cast<size_t>(id);
-      auto share = shares.find(process);
-      if (is_reachable_in(head->second, id)
-          && (share == shares.end()
-              || (!expected.empty() && share->second.views[i] != expected[i])))
+    for (auto id : nodes_by_process_[process])
+      if (is_reachable_in(head->second, id) && !shares.contains(process))
         return false;
-    }
+  return true;
+}
+
+/// Whether each reachable node has saved its state in the membership view that
+/// the head expects.
+bool snapshot_assembler::is_consistent(const share_map& shares) const {
+  const auto& head = shares.at(nodes_by_process_.size());
+  for (size_t process = 0; process < nodes_by_process_.size(); ++process)
+    for (auto id : nodes_by_process_[process])
+      if (auto i = static_cast<size_t>(id);
+          !head.views.empty() && is_reachable_in(head, id)
+          && shares.at(process).views[i] != head.views[i])
+        return false;
   return true;
 }
 

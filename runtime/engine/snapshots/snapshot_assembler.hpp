@@ -3,6 +3,7 @@
 #include "actors/observation/run_snapshot.hpp"
 #include "messages/fwd.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -41,6 +42,9 @@ public:
   /// process's.
   void add(size_t process, run_snapshot share);
 
+  /// Returns the number of the latest snapshot that is complete or given up.
+  int64_t last_ended() const noexcept { return last_ended_; }
+
 private:
   /// Maps a process index to that process's share of one snapshot.
   using share_map = std::map<size_t, run_snapshot>;
@@ -50,6 +54,7 @@ private:
   static constexpr size_t pending_max = 3;
 
   bool is_complete(const share_map& shares) const;
+  bool is_consistent(const share_map& shares) const;
   run_snapshot assemble(share_map shares);
 
   std::vector<std::vector<node_id>> nodes_by_process_;
@@ -64,6 +69,7 @@ private:
   /// Numbers of the last complete snapshot and of the head's last share.
   int64_t completed_ = 0;
   int64_t head_number_ = 0;
+  std::atomic<int64_t> last_ended_ = 0;
 };
 
 } // namespace caps

@@ -99,8 +99,14 @@ std::optional<snapshot_frequency> replay_driver::snapshots() const {
                                       : options_.snapshots;
 }
 
-bool replay_driver::wants_run_snapshot() const {
+run_snapshot_times replay_driver::run_snapshots() const {
   return options_.recorder != nullptr && !held_
+           ? options_.recorder->run_snapshots()
+           : run_snapshot_times::never;
+}
+
+bool replay_driver::wants_run_snapshot() const {
+  return run_snapshots() != run_snapshot_times::never
          && options_.recorder->wants_run_snapshot();
 }
 

@@ -81,6 +81,7 @@ private:
   void note(node_id id, const event_ticket& event, bool failure,
             const std::string& text) override;
   std::optional<snapshot_frequency> snapshots() const override;
+  run_snapshot_times run_snapshots() const override;
   bool wants_run_snapshot() const override;
   void add_run_snapshot(run_snapshot snapshot) override;
   bool is_replaying() const override { return held_.has_value(); }

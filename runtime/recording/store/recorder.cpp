@@ -286,10 +286,15 @@ std::optional<snapshot_frequency> recorder::snapshots() const {
   return options_.snapshots;
 }
 
+run_snapshot_times recorder::run_snapshots() const {
+  return options_.snapshots.every > 0 ? options_.run_snapshots
+                                      : run_snapshot_times::never;
+}
+
 bool recorder::wants_run_snapshot() const {
   std::lock_guard lock{mutex_};
-  return !stopped_ && options_.takes_run_snapshots
-         && options_.snapshots.every > 0 && cadence_.is_due();
+  return !stopped_ && run_snapshots() == run_snapshot_times::regularly
+         && cadence_.is_due();
 }
 
 void recorder::add_run_snapshot(run_snapshot snapshot) {

@@ -60,9 +60,9 @@ struct recorder_options {
   /// For a node process's part of a resumed run: the elapsed time of its first
   /// event, in nanoseconds.
   std::optional<int64_t> start_time{};
-  /// Whether to request run snapshots, from which a run can resume. Each is a
-  /// copy of the run's state in memory until it is written.
-  bool takes_run_snapshots = true;
+  /// When to take run snapshots, from which a run can resume. Each is a copy of
+  /// the run's state in memory until it is written.
+  run_snapshot_times run_snapshots = run_snapshot_times::regularly;
   /// The privacy rules, which decide whether the recording may describe a crash
   /// of this process.
   release_policy disclosures{};
@@ -128,6 +128,7 @@ public:
   void note(node_id node, const event_ticket& event, bool failure,
             const std::string& text) override;
   std::optional<snapshot_frequency> snapshots() const override;
+  run_snapshot_times run_snapshots() const override;
   bool wants_run_snapshot() const override;
   void add_run_snapshot(run_snapshot snapshot) override;
   void count_run_snapshot(size_t bytes) override;

@@ -71,6 +71,10 @@ private:
 /// Decides when the recorder takes a run snapshot: after each round of node
 /// snapshots, provided the write overhead stays low. A node snapshot holds one
 /// model; a run snapshot holds the state needed to resume the entire run.
+///
+/// A simulation must decide this without a clock, so that its recording is
+/// repeatable. The real clock uses this class only for an interval that the
+/// user has set, and otherwise `snapshot_timer`.
 class run_snapshot_policy {
 public:
   /// To bound the write time, run snapshots may total at most this many bytes

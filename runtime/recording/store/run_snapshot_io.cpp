@@ -82,6 +82,14 @@ void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to) {
   }
 }
 
+std::optional<int64_t> last_run_snapshot_position(recording_file& file,
+                                                  int64_t event) {
+  query newest{file, "SELECT max(sequence) FROM snapshot WHERE kind IN (?, ?) "
+                     "AND sequence < ?"};
+  newest.bind(run_state_kind::run).bind(run_state_kind::reference).bind(event);
+  return newest.next() ? newest.integer(0) : std::nullopt;
+}
+
 std::optional<run_snapshot> run_states_before(recording_file& file,
                                               int64_t event, int64_t after) {
   // Beyond the recording's size budget, the latest run snapshot is kept in a

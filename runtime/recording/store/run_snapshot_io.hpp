@@ -53,4 +53,9 @@ run_snapshot_before(recording_file& file, int64_t event, int64_t after = 0);
 std::optional<run_snapshot> run_states_before(recording_file& file,
                                               int64_t event, int64_t after = 0);
 
+/// Returns the position of the last run snapshot before `event`, without
+/// reading it.
+std::optional<int64_t> last_run_snapshot_position(recording_file& file,
+                                                  int64_t event);
+
 } // namespace caps

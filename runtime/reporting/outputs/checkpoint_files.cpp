@@ -1,5 +1,5 @@
-// Saves the nodes' models as safetensors files: each node's final model, and
-// periodic and best checkpoints during a run. A position is the epoch, step,
+// Saves the nodes' models as safetensors files, for the periodic and best
+// checkpoints during a run. A position is the epoch, step,
 // round or interval of an evaluation. A resumed run keeps the checkpoints from
 // before its resume point.
 
@@ -8,7 +8,6 @@
 #include "actors/node/payload_tensor.hpp"
 #include "messages/base/options.hpp"
 #include "models/io/safetensors.hpp"
-#include "runtime/os/file_descriptors.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
@@ -77,46 +76,6 @@ void write_weights(const std::filesystem::path& folder, const task& model,
     contents.metadata[node_step_key] = std::to_string(report.stamp.step);
   write_safetensors(folder / fmt::format("{}.safetensors", report.stamp.source),
                     contents, sync_mode);
-}
-
-void add_weights_files(observers& all, const std::filesystem::path& folder,
-                       const std::shared_ptr<const task>& model,
-                       const std::map<std::string, std::string>& run_metadata) {
-  struct saved_models {
-    /// The nodes whose `last_model` is written, but has not yet been evaluated.
-    std::set<node_id> nodes;
-    /// An early stop selects other models than the nodes' last ones.
-    bool has_stopped_early = false;
-  };
-  auto saved = std::make_shared<saved_models>();
-  auto write = [=](const evaluation_report& report) {
-    write_weights(folder, *model, report, run_metadata, fsync_mode::later);
-  };
-  // Save each node's last model as soon as it arrives. The final report, which
-  // follows the evaluation, is written only if the node has no file yet or an
-  // early stop has selected another model.
-  all.subscribe(
-    [=](const last_model& last) {
-      if (saved->has_stopped_early)
-        return;
-      write(last.report);
-      saved->nodes.insert(last.report.stamp.source);
-    },
-    [=](const stopping_report& report) {
-      saved->has_stopped_early = !report.reason.empty();
-    },
-    [=](const evaluation_report& report) {
-      if (report.final
-          && (saved->nodes.erase(report.stamp.source) == 0
-              || saved->has_stopped_early))
-        write(report);
-    },
-    [=](const run_end&) {
-      if (saved->has_stopped_early) // the deciding evaluation lacked these
-        for (auto node : saved->nodes)
-          fs::remove(folder / fmt::format("{}{}", node, file_ending));
-      sync_file_system(folder);
-    });
 }
 
 checkpoint_files::checkpoint_files(

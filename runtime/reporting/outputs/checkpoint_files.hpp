@@ -21,12 +21,6 @@ void write_weights(const std::filesystem::path& folder, const task& model,
                    std::map<std::string, std::string> more,
                    fsync_mode sync_mode = fsync_mode::now);
 
-/// Writes each node's final parameters and buffers to "<node>.safetensors".
-/// @param run_metadata saved in every file
-void add_weights_files(observers& all, const std::filesystem::path& folder,
-                       const std::shared_ptr<const task>& model,
-                       const std::map<std::string, std::string>& run_metadata);
-
 /// Options for saving model checkpoints during a run.
 struct checkpoint_options {
   /// Interval between checkpoints, which are written at evaluations; 0 disables

@@ -127,8 +127,8 @@ run_end status_tracker::assess(run_end end) const {
   if (auto first = timed_warnings_.upper_bound(time_);
       first != timed_warnings_.end() && end.code == exit_code::success)
     end.warnings.push_back(first->second);
-  if (final_check_ && end.code == exit_code::success)
-    for (auto& text : final_check_())
+  for (const auto& check : final_checks_)
+    for (auto& text : check(end.code))
       end.warnings.push_back(std::move(text));
   // A successful run may still have trained little or not at all.
   if (end.code == exit_code::success && !stop_reason_.empty()

@@ -52,11 +52,11 @@ public:
   }
 
   /// Returns warnings that are known only at the end of a run.
-  using final_check = std::function<std::vector<std::string>()>;
+  using final_check = std::function<std::vector<std::string>(exit_code)>;
 
-  /// Adds the warnings of `check` if the run ends successfully.
-  void check_after_success(final_check check) {
-    final_check_ = std::move(check);
+  /// Adds the warnings of `check`, which gets the run's outcome.
+  void check_at_end(final_check check) {
+    final_checks_.push_back(std::move(check));
   }
 
   /// Adds status, warnings and excluded nodes to `end`. A successful run
@@ -98,7 +98,7 @@ private:
   std::optional<node_id> result_server_;
   /// Empty unless the run has stopped early.
   std::string stop_reason_;
-  final_check final_check_;
+  std::vector<final_check> final_checks_;
   /// Describes an edge on which nearly all messages timed out; empty for none.
   std::string late_edge_;
   /// For each node with a row: whether the last one has an evaluated model.

@@ -17,7 +17,7 @@ function(caps_system_test name python)
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
 endfunction()
 
-foreach(name checks faults fencing routes schedulers schedules slow_links slurm_studies)
+foreach(name checks faults fencing routes schedulers schedules slow_links slurm_studies stops)
   caps_system_test(${name} ${CAPS_TEST_PYTHON})
 endforeach()
 caps_test_without_forks(cluster.slurm_studies)

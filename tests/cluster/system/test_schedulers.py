@@ -74,6 +74,32 @@ def test_slurm_requeue_resumes(slurm):
     assert_matches_simulation(slurm.directory, results)
 
 
+def test_slurm_job_that_needs_three_time_limits(slurm):
+    """With a limit of two minutes, Slurm sends the script's signal after 30 to 60 s."""
+    write_scenario(slurm.directory, epochs=1)
+    scenario = slurm.directory / "scenarios/ring3.toml"
+    # 1,300 steps of 0.1 s, in less than one epoch and with little traffic.
+    text = scenario.read_text().replace("train = 3200", "train = 300000")
+    text = text.replace("epochs = 1", "steps = 1300")
+    scenario.write_text(f'{text}\n[protocol]\nname = "diloco"\nlocal_steps = 50\n')
+    job = slurm.submit(code_block("#SBATCH"), "--time=2")
+
+    def has_ended():
+        state = slurm.show(job)["JobState"]
+        if state == "PENDING":
+            slurm.start_now(job)
+        return state in ("COMPLETED", "FAILED", "TIMEOUT")
+
+    wait_until(has_ended, seconds=900, interval=2)
+    slurm.wait_for_success(job)
+    assert int(slurm.show(job)["Restarts"]) >= 2
+    output = (slurm.directory / "job.log").read_text()
+    resumptions = re.findall(r"resuming from the run snapshot after event (\d+) of (\d+)", output)
+    assert len(resumptions) == int(slurm.show(job)["Restarts"])
+    assert all(saved == last for saved, last in resumptions)
+    assert_matches_simulation(slurm.directory, slurm.directory / "runs/mine")
+
+
 def test_slurm_job_with_several_runs(slurm):
     write_scenario(slurm.directory, epochs=1)
     header = re.findall(r"^#(?:!|SBATCH).*\n", code_block("#SBATCH"), re.MULTILINE)

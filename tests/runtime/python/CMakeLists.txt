@@ -58,7 +58,7 @@ caps_pytest_folder(extensions
   protocol_model protocols)
 caps_pytest_folder(faults
   availability counts late_start losses lost_directory recovery rejoin resume_locks
-  server_faults slow_hosts)
+  server_faults slow_hosts stops)
 caps_pytest_folder(generated
   generated)
 caps_pytest_folder(methods

@@ -34,6 +34,19 @@ def die_with_parent(parent: int, by: signal.Signals) -> None:
         os._exit(1)
 
 
+def survive_sigterm() -> None:
+    """Makes this process, but not its children, ignore SIGTERM.
+
+    A scheduler sends that signal to every process of a job, and the runtime then needs its
+    executors to save the run. Their children must still end on `terminate()`, as libraries such as
+    `multiprocessing` expect.
+    """
+    # Unlike SIG_IGN, a handler does not survive `exec`.
+    signal.signal(signal.SIGTERM, lambda *_: None)
+    signal.siginterrupt(signal.SIGTERM, False)
+    os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
+
+
 def command_tied_to_thread(command: list[str]) -> list[str]:
     """Wraps a command so that it receives SIGTERM when the thread that starts it ends.
 

@@ -177,6 +177,7 @@ def _supervise(executor: int, request: ForkRequest) -> NoReturn:
     The client sends nothing to the executor before the first report.
     """
     try:
+        linux.survive_sigterm()
         request.close(keep=(request.reports_fd, request.lifeline_fd))
         os.setpgid(executor, executor)
         linux.kill_group_on_hangup(request.lifeline_fd, executor)

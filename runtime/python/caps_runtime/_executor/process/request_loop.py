@@ -9,6 +9,7 @@ import socket
 import sys
 from collections.abc import Callable
 
+from .. import linux
 from ..errors import CorruptModelError, format_error
 from ..transport.channel import Channel, RequestHandler
 from ..transport.channel_wire import Failure, KeptSources
@@ -23,10 +24,10 @@ def answer_requests(
     `role` is "task", "protocol" or "program". An error of `make_executor` answers the first
     request.
     """
-    # On SIGTERM, print where a timed-out task hangs. Not for a launched program, all of whose
-    # processes get that signal when one of them fails.
+    # A launched program keeps the signals that it would get from its own launcher.
     if role != "program":
-        faulthandler.register(signal.SIGTERM, chain=True)
+        linux.survive_sigterm()
+        faulthandler.register(signal.SIGALRM, chain=True)  # prints where a timed-out task hangs
     channel = Channel(socket.socket(fileno=socket_fd))
     executor = reply = None
     # The first message holds the source files that an earlier run saved, if any. A replay or a
@@ -48,4 +49,4 @@ def answer_requests(
                 raise
             # A corrupt model is shared by all nodes, so the runtime must replace this executor.
             channel.send(Failure(format_error(error, role), isinstance(error, CorruptModelError)))
-    faulthandler.unregister(signal.SIGTERM)  # a slow interpreter shutdown is not a hang
+    faulthandler.unregister(signal.SIGALRM)  # a slow interpreter shutdown is not a hang

@@ -1,0 +1,89 @@
+// Saves each node's final model as a safetensors file, or the newest earlier
+// one if a run has to end without it.
+
+#include "runtime/reporting/outputs/weight_files.hpp"
+
+#include "runtime/os/file_descriptors.hpp"
+#include "runtime/reporting/outputs/checkpoint_files.hpp"
+
+#include <fmt/format.h>
+
+namespace caps {
+
+void weight_files::notify(const run_event& event) {
+  match(
+    event, [&](const run_started&) { has_started_ = true; },
+    [&](const last_model& last) {
+      if (has_stopped_early_)
+        return;
+      write(last.report);
+      unscored_.insert(last.report.stamp.source);
+    },
+    [&](const interim_model& interim) { keep(interim.report); },
+    [&](const snapshot_evaluated& scored) { keep(scored.report); },
+    [&](const stopping_report& report) {
+      has_stopped_early_ = !report.reason.empty();
+    },
+    // The final report follows the evaluation. It is written only if the node
+    // has no file yet, or an early stop has selected another model.
+    [&](const evaluation_report& report) {
+      if (report.final
+          && (unscored_.erase(report.stamp.source) == 0 || has_stopped_early_))
+        write(report);
+    },
+    [&](const run_end& end) { finish(end.code); });
+}
+
+void weight_files::write(const evaluation_report& report) {
+  write_weights(options_.folder, *options_.model, report, options_.metadata,
+                fsync_mode::later);
+  written_.insert(report.stamp.source);
+  earlier_.erase(report.stamp.source);
+}
+
+void weight_files::keep(const evaluation_report& report) {
+  auto node = report.stamp.source;
+  if (!options_.may_lose_nodes || report.weights.empty()
+      || written_.contains(node))
+    return;
+  // A scored model may arrive after a newer one that was not scored.
+  auto [kept, is_first] = earlier_.try_emplace(node, report);
+  if (!is_first && report.time >= kept->second.time)
+    kept->second = report;
+}
+
+void weight_files::finish(exit_code outcome) {
+  if (has_stopped_early_) // the deciding evaluation lacked these
+    for (auto node : unscored_)
+      remove(options_.folder / fmt::format("{}.safetensors", node));
+  if (outcome != exit_code::success)
+    for (const auto& [node, report] : earlier_)
+      write_weights(options_.folder, *options_.model, report, options_.metadata,
+                    fsync_mode::later);
+  sync_file_system(options_.folder);
+}
+
+std::vector<std::string> weight_files::warnings(exit_code outcome) const {
+  constexpr size_t listed_max = 8;
+  std::vector<std::string> result;
+  if (outcome == exit_code::success || !has_started_)
+    return result;
+  size_t missing = 0;
+  for (auto node : options_.nodes) {
+    if (written_.contains(node) || ++missing > listed_max)
+      continue;
+    auto kept = earlier_.find(node);
+    result.push_back(
+      kept == earlier_.end()
+        ? fmt::format("the run ended without any weights of node {}", node)
+        : fmt::format("the run ended without the final weights of node {0}; "
+                      "{0}.safetensors has those after step {1}",
+                      node, kept->second.stamp.version));
+  }
+  if (missing > listed_max)
+    result.push_back(
+      fmt::format("{} more nodes have no final weights", missing - listed_max));
+  return result;
+}
+
+} // namespace caps
