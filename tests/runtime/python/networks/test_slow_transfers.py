@@ -71,9 +71,9 @@ class Chain(caps.Protocol):
             node.send(1, self.receive, {"weights": node.weights})
 
     @caps.on_message
-    def receive(self, node, weights):
+    def receive(self, node, message):
         if node.id != 0:
-            node.send((node.id + 1) % 6, self.receive, {"weights": weights})
+            node.send((node.id + 1) % 6, self.receive, {"weights": message["weights"]})
         node.train(then=self.end)
 
     def end(self, node):
