@@ -97,6 +97,9 @@ struct exchange_plan {
   std::chrono::nanoseconds timeout = std::chrono::seconds{10};
   /// Whether the timeout shrinks for neighbors that usually respond faster.
   bool adaptive = false;
+  /// Whether a neighbor that is computing does not count as silent, however
+  /// long it takes. Otherwise the timeout also skips stragglers.
+  bool waits_for_stragglers = false;
   /// Consecutive exchanges a neighbor may miss before the node stops waiting
   /// for it. With 0, the first miss ends the run.
   int64_t missed_max = 3;

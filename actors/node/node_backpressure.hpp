@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/node/node_actor.hpp"
 #include "actors/node/node_parts.hpp"
 
 #include <caf/message.hpp>

@@ -3,6 +3,7 @@
 
 #include "actors/node/transfer_watch.hpp"
 
+#include "actors/clock/virtual_scheduler.hpp"
 #include "messages/base/options.hpp"
 #include "models/tensor/state_values.hpp"
 
@@ -93,23 +94,49 @@ void transfer_watch::relay(const entry& cause) {
 /// Notifies the neighbors whose next message this node is still working on.
 void transfer_watch::announce_work() {
   auto& messenger = parts_.messenger;
-  auto is_sending
-    = backpressure_.is_waiting() || messenger.queue_time() >= interval();
-  if (!is_sending && (peers_.empty() || !stepper_.is_computing()))
-    return;
   if (auto sent = messenger.links().messages_sent();
       std::exchange(messages_sent_, sent) != sent || quiet_since_.count() == 0)
     quiet_since_ = now();
   auto lasts = notice_duration(now() - quiet_since_, interval());
-  for (const auto& link : messenger.links().all()) {
-    if (!is_sending && !link.is_late)
-      continue;
-    notify(link.to, lasts, /*hops=*/1);
+  auto delays_all
+    = backpressure_.is_waiting() || messenger.queue_time() >= interval();
+  if (auto step = long_computation()) {
+    delays_all = true;
+    lasts = std::max(lasts, *step);
+  }
+  if (delays_all || (!peers_.empty() && stepper_.is_computing()))
+    for (const auto& link : messenger.links().all())
+      if (delays_all || link.is_late) {
+        notify(link.to, lasts, /*hops=*/1);
+        has_timer_ = true;
+      }
+  // On the real clock, only a timer can reveal that a computation is long.
+  if (!has_timer_ && announces_computations()
+      && virtual_scheduler::of(self_.system()) == nullptr) {
     has_timer_ = true;
+    lasts = interval();
   }
   if (has_timer_)
     messenger.send_after(lasts,
                          caf::make_message(transfer_progress{{parts_.id()}}));
+}
+
+bool transfer_watch::announces_computations() const {
+  // A server probes its workers instead.
+  return parts_.environment->communication.waits_for_stragglers
+         && parts_.config.role == node_role::peer && stepper_.is_computing();
+}
+
+std::optional<transfer_watch::duration>
+transfer_watch::long_computation() const {
+  if (!announces_computations())
+    return std::nullopt;
+  auto pass = stepper_.pending_backward_pass();
+  auto modeled = pass ? pass->ends_after : duration{0};
+  auto threshold = parts_.environment->communication.timeout / 4;
+  if (now() - quiet_since_ + modeled < threshold)
+    return std::nullopt;
+  return std::max(modeled, threshold);
 }
 
 void transfer_watch::notify(node_id to, duration lasts, node_id hops) const {
@@ -133,7 +160,6 @@ transfer_watch::take_news(bool is_timer) {
 }
 
 void transfer_watch::visit_state(state_visitor& visitor) {
-  // Most runs have no slow transfer.
   auto is_used = !peers_.empty() || quiet_since_.count() > 0;
   visit_value(visitor, "is_used", is_used);
   if (!is_used)

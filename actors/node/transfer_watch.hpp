@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -22,7 +23,9 @@ namespace caps {
 /// - to its neighbors, while it waits for a node that it has a notice about, or
 ///   while its own messages wait for its device or a full edge;
 /// - after such a wait, to each neighbor until its next message to that
-///   neighbor, as long as it computes, because that message is late too.
+///   neighbor, as long as it computes, because that message is late too;
+/// - to its neighbors, while it computes for long without sending, if
+///   `exchange_plan::waits_for_stragglers`.
 ///
 /// A crashed, paused or partitioned node sends none.
 ///
@@ -70,6 +73,11 @@ private:
   entry longest_awaited() const;
   void relay(const entry& cause);
   void announce_work();
+  /// Whether the node is computing, and its neighbors are to wait for that.
+  bool announces_computations() const;
+  /// If the node's computation keeps it quiet for a good part of the timeout,
+  /// returns for how long to announce it.
+  std::optional<duration> long_computation() const;
   void notify(node_id to, duration lasts, node_id hops) const;
 
   caf::scheduled_actor& self_;

@@ -121,10 +121,11 @@ void scenario::visit(scenario_visitor& visitor) {
         "value as theta, a received dual is applied as z = (1 - theta) z + "
         "theta z_received. A value of 1 is unstable under latency");
       keys.text("timeout", exchange_timeout,
-                "silence, such as \"30s\", after which a node continues "
-                "without the missing "
+                "silence after which a node continues without the missing "
                 "messages of an exchange. A transfer that advances is not "
-                "silence; \"adaptive\": learn a timeout "
+                "silence; \"auto\": 10 s, and a neighbor that is computing is "
+                "not silent either; a time, such as \"30s\": also skip "
+                "stragglers after that time; \"adaptive\": learn such a time "
                 "for each neighbor, as the median wait plus 4 median absolute "
                 "deviations plus the time of one gradient");
       keys.time("timeout_max", exchange_timeout_max,

@@ -127,7 +127,7 @@ struct scenario {
   component<exchange_schedule_factory> communication;
   std::string mode = "auto";
   double dual_relaxation = 0.5;
-  std::string exchange_timeout = "10s";
+  std::string exchange_timeout = "auto";
   std::chrono::nanoseconds exchange_timeout_max = std::chrono::seconds{10};
   int64_t max_missed = 3;
 

@@ -163,8 +163,12 @@ exchange_plan make_exchange_plan(const scenario& scenario,
   if (result.mode == communication_mode::overlap)
     result.dual_relaxation = scenario.dual_relaxation;
   result.adaptive = scenario.exchange_timeout == "adaptive";
-  result.timeout = scenario.exchange_timeout_max;
-  if (!result.adaptive)
+  result.waits_for_stragglers = scenario.exchange_timeout == "auto";
+  if (result.adaptive)
+    result.timeout = scenario.exchange_timeout_max;
+  else if (result.waits_for_stragglers)
+    result.timeout = std::chrono::seconds{10};
+  else
     locations.locate("communication.timeout", [&] {
       result.timeout = parse_duration(scenario.exchange_timeout);
     });

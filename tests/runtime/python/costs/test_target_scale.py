@@ -58,6 +58,7 @@ def check(box, *settings, file="s.toml"):
         ["network={latency='100ms', max_window=65536}"],
         ["network={latency='50ms', packet_loss=0.01}"],
         ["link.bandwidth=1MB/s"],
+        ["node=[{id=1, slowdown=5000}]"],
         ["node=[{id=1, memory_bandwidth='1MB/s'}]"],
     ],
 )

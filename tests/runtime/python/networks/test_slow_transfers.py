@@ -184,3 +184,30 @@ def test_emulated_link_on_the_real_clock(box, flag, link):
     box.train("s", *settings, flags=[flag])
     assert weights(box, "out") == weights(box, "simulated")
     assert_verifies(box, "out")
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        [STEPS],
+        [STEPS, "communication.mode=async"],
+        # No single step is long, but the straggler's round is.
+        [
+            "protocol={name='local_sgd', local_steps=100, collective='neighbors'}",
+            "training.steps=300",
+            "compute.step_time=100ms",
+        ],
+    ],
+)
+def test_peers_wait_for_a_straggler_unless_the_timeout_is_set(sandbox, settings):
+    (sandbox.path / "s.toml").write_text(SCENARIO)
+    settings = [*settings, "node=[{id=1, slowdown=9}]"]
+    sandbox.train("s", *settings)
+    sandbox.train("s", *settings, PATIENT, out="patient")
+    assert summary(sandbox)["warnings"] == summary(sandbox, "patient")["warnings"]
+    assert (sandbox.path / "out/0.safetensors").read_bytes() == (
+        sandbox.path / "patient/0.safetensors"
+    ).read_bytes()
+    if "communication.mode=async" not in settings:
+        sandbox.train("s", *settings, "communication.timeout=10s", out="deadline")
+        assert summary(sandbox, "deadline")["status"] == "degraded"
