@@ -54,9 +54,9 @@ TEST_CASE("a process may send only as itself or its nodes", "[authorization]") {
 
   CHECK_THAT(at_head(1, to_hub, link_report{0, {}, {}}),
              contains("forged source process 0"));
-  CHECK_THAT(at_head(1, to_hub, link_report{1, {{2, 0, 8, 1, 0, 0, 0}}, {}}),
+  CHECK_THAT(at_head(1, to_hub, link_report{1, {{2, 0, 8, 1, 0, 0}}, {}}),
              contains("forged source node 2"));
-  CHECK_THAT(at_head(1, to_hub, link_report{1, {{3, 9, 8, 1, 0, 0, 0}}, {}}),
+  CHECK_THAT(at_head(1, to_hub, link_report{1, {{3, 9, 8, 1, 0, 0}}, {}}),
              contains("forged source node 3"));
   CHECK_THAT(at_head(1, to_hub, link_report{1, {}, {{0, 2, 0.1, 0.2}}}),
              contains("forged source node 2"));

@@ -101,7 +101,7 @@ TEST_CASE("link statistics combine both endpoints", "[metrics]") {
   CHECK(before["links"].empty());
   CHECK_THAT(status_text(before), !contains("waiting"));
   board.notify(
-    link_report{0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {{1, 0, 0.002, 0.1}}});
+    link_report{0, {{0, 1, 5'000'000, 10, 1, 0}}, {{1, 0, 0.002, 0.1}}});
   board.notify(link_report{0, {{0, 1, 7'000'000, 12, 3, 1}}, {}});
   auto links = to_json(board.current_status())["links"];
   REQUIRE(links.size() == 2);
@@ -128,7 +128,7 @@ TEST_CASE("metrics use the Prometheus text format", "[metrics]") {
   live_status_tracker board{next, "ring", 2};
   board.notify(run_started{});
   board.notify(row(1, 4));
-  board.notify(link_report{0, {{0, 1, 5'000'000, 10, 1, 2, 0}}, {}});
+  board.notify(link_report{0, {{0, 1, 5'000'000, 10, 1, 0}}, {}});
   board.notify(link_report{1, {}, {{0, 1, 0.002, 0.1}}});
   metrics_server server{0, [&] { return board.current_status(); }};
   auto response = response_to(server.port(), get("/metrics"));
