@@ -247,6 +247,7 @@ void gradient_job::visit_state(state_visitor& visitor,
     visit_nested(visitor, "optimizer", *optimizer);
   }
   visit_value(visitor, "batch_count", batch_count);
+  visit_value(visitor, "ends_after", backward.ends_after);
   if (environment->is_elastic)
     visit_value(visitor, "modeled_time", modeled_time);
   visit_value(visitor, "loss", summary.loss);

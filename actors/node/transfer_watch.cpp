@@ -97,14 +97,18 @@ void transfer_watch::announce_work() {
   if (auto sent = messenger.links().messages_sent();
       std::exchange(messages_sent_, sent) != sent || quiet_since_.count() == 0)
     quiet_since_ = now();
-  auto lasts = notice_duration(now() - quiet_since_, interval());
   auto delays_all
     = backpressure_.is_waiting() || messenger.queue_time() >= interval();
+  if (!delays_all && !stepper_.is_computing()) {
+    quiet_since_ = {}; // a node that waits for others has no work to announce
+    return;
+  }
+  auto lasts = notice_duration(now() - quiet_since_, interval());
   if (auto step = long_computation()) {
     delays_all = true;
     lasts = std::max(lasts, *step);
   }
-  if (delays_all || (!peers_.empty() && stepper_.is_computing()))
+  if (delays_all || !peers_.empty())
     for (const auto& link : messenger.links().all())
       if (delays_all || link.is_late) {
         notify(link.to, lasts, /*hops=*/1);

@@ -30,6 +30,7 @@ caps_sources(engine GROUP tasks
   python_training.cpp
   python_executor.cpp
   shared_heap.cpp
+  state_dict_form.cpp
   wire_codec.cpp
   executor_channel.cpp
   executor_pool.cpp)

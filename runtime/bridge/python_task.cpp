@@ -8,6 +8,7 @@
 #include "runtime/bridge/python_optimizer.hpp"
 #include "runtime/bridge/python_training.hpp"
 #include "runtime/bridge/remote_dataset.hpp"
+#include "runtime/bridge/state_dict_form.hpp"
 #include "runtime/scenario/parameter_roles.hpp"
 
 #include <c10/util/accumulate.h>
@@ -17,6 +18,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <sstream>
 #include <utility>
@@ -32,9 +34,13 @@ public:
               std::unique_ptr<python_executor> first)
     : task(std::move(description)), heap_(config.heap),
       allocation_(heap_, describe().start.weights.nbytes()),
+      has_plain_state_dict_(first->description().has_plain_state_dict),
       pool_(std::move(config), std::move(first)) {}
 
-  void reserve(size_t threads) const override { pool_.reserve(threads); }
+  void reserve(size_t threads) const override {
+    pool_.reserve(threads);
+    learn_form(); // now, because no executor may be free at a stop
+  }
 
   gradient_summary gradient(gradient_tensors& tensors,
                             const gradient_request& request) const override {
@@ -93,16 +99,9 @@ public:
                          const at::Tensor& buffers) const override {
     heap_->trim(); // the recorder needs other memory to save the same model
     auto host = weights.to(describe().start.weights.options());
-    auto reply = query(host, buffers, task_wire::state_dict{});
-    tensor_file result{{}, std::move(reply.metadata)};
-    // Entries without a value are views of the weights, which saves a copy.
-    for (const auto& [name, shape, value, start] : reply.tensors)
-      result.tensors.push_back(
-        {name,
-         value
-           ? *value
-           : host.narrow(0, start, c10::multiply_integers(shape)).view(shape)});
-    return result;
+    if (const auto& form = learn_form())
+      return form->fill(host, buffers.to(host.options()));
+    return query_state_dict(host, buffers);
   }
 
   void load_state_dict(const tensor_file& contents, const std::string& origin,
@@ -179,11 +178,40 @@ private:
     return reply;
   }
 
+  /// @param weights on the CPU
+  tensor_file query_state_dict(const at::Tensor& weights,
+                               const at::Tensor& buffers) const {
+    auto reply = query(weights, buffers, task_wire::state_dict{});
+    tensor_file result{{}, std::move(reply.metadata)};
+    // Entries without a value are views of the weights, which saves a copy.
+    for (const auto& [name, shape, value, start] : reply.tensors)
+      result.tensors.push_back(
+        {name, value ? *value
+                     : weights.narrow(0, start, c10::multiply_integers(shape))
+                         .view(shape)});
+    return result;
+  }
+
+  /// Returns the form of the state dictionary, unless only an executor can
+  /// build one. The first call asks an executor for an example.
+  const std::optional<state_dict_form>& learn_form() const {
+    std::lock_guard lock{form_mutex_};
+    if (const auto& start = describe().start;
+        has_plain_state_dict_ && !std::exchange(has_learned_form_, true))
+      form_ = state_dict_form::of(
+        query_state_dict(start.weights, start.buffers), layout());
+    return form_;
+  }
+
   std::shared_ptr<shared_heap> heap_;
   /// While it exists, LibTorch allocates all model-sized CPU tensors in
   /// `heap_`, so that requests need not copy weights and gradients.
   shared_allocation allocation_;
+  bool has_plain_state_dict_;
   mutable python_executor_pool pool_;
+  mutable std::mutex form_mutex_;
+  mutable bool has_learned_form_ = false;
+  mutable std::optional<state_dict_form> form_;
 };
 
 task_description

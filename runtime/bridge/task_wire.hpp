@@ -134,6 +134,9 @@ struct description {
   bool is_on_device = false;
   bool has_custom_step = false;
   bool clips_per_sample = false;
+  /// Whether the model's `state_dict` only lists its tensors, and runs none of
+  /// the user's code.
+  bool has_plain_state_dict = false;
   std::optional<opacus_settings> privacy{};
   /// The task's optimizers, keyed by their field of `Task`: "optimizer" or
   /// "outer_optimizer".

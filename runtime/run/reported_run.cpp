@@ -45,7 +45,6 @@
 #include "runtime/run/optional_outputs.hpp"
 #include "runtime/run/part_merging.hpp"
 #include "runtime/run/resource_estimate.hpp"
-#include "runtime/run/resume_run.hpp"
 #include "runtime/scenario/reader.hpp"
 #include "runtime/scenario/source_files.hpp"
 #include "runtime/scenario/writer.hpp"
@@ -565,27 +564,34 @@ void add_weight_writers(const run_plan& plan, const run_settings& settings,
                               checkpointing, plan.model, run_metadata);
 }
 
-/// Says where `resume` will continue a run that has not finished.
-std::string describe_resumption(const run_plan& plan,
-                                const std::filesystem::path& out,
-                                const run_end& end) {
-  auto command = "caps_runtime resume " + shell_quote(out.string());
-  recording_file file{out / "run.caps"};
-  auto position
-    = last_run_snapshot_position(file, last_before_end(file, end) + 1);
+/// Returns the step or round from which `resume` continues an interrupted run;
+/// nothing if its recording has no usable run snapshot.
+std::optional<int64_t>
+resumed_step(const run_plan& plan, const std::filesystem::path& recording) try {
+  recording_file file{recording};
+  auto position = last_run_snapshot_position(file, last_before_stop(file) + 1);
   if (!position)
-    return fmt::format("the recording has no run snapshot, so `{}` would start "
-                       "from the beginning",
-                       command);
+    return std::nullopt;
   // With a server, only its steps measure the progress of the whole run.
   query steps{file, "SELECT max(node_step) FROM event WHERE sequence <= ? AND "
                     "destination >= ?"};
   steps.bind(*position).bind(plan.result.server.value_or(0));
-  steps.next();
-  return fmt::format("`{}` continues after {} {}", command,
-                     plan.training.unit == progress_unit::round ? "round"
-                                                                : "step",
-                     steps.integer(0).value_or(0));
+  return steps.next() ? steps.integer(0).value_or(0) : 0;
+} catch (const error&) {
+  return std::nullopt; // the run has already said why its recording failed
+}
+
+/// Says where `resume` will continue an interrupted run.
+std::string describe_resumption(const run_plan& plan,
+                                const std::filesystem::path& out) {
+  auto command = "caps_runtime resume " + shell_quote(out.string());
+  if (auto step = resumed_step(plan, out / "run.caps"))
+    return fmt::format(
+      "`{}` continues after {} {}", command,
+      plan.training.unit == progress_unit::round ? "round" : "step", *step);
+  return fmt::format("the recording has no run snapshot, so `{}` would start "
+                     "from the beginning",
+                     command);
 }
 
 /// Prints the error of a failed run, and the diagnosis of a run that diverged
@@ -596,17 +602,14 @@ void explain_run_end(const run_plan& plan, const run_settings& settings,
   auto was_canceled = end.code == exit_code::interrupted
                       && options.extra_observer != nullptr
                       && options.extra_observer->cancel_requested;
+  if (end.code == exit_code::interrupted && exists(options.out / "run.caps")) {
+    auto text = describe_resumption(plan, options.out);
+    log.info("{}", text);
+    if (!options.quiet && !was_canceled)
+      print_diagnostic("note: {}\n", text);
+  }
   if (!end.text.empty() && !was_canceled)
     print_diagnostic("error: {}\n", end.text);
-  if (!is_final(end.code) && exists(options.out / "run.caps"))
-    try {
-      auto text = describe_resumption(plan, options.out, end);
-      log.info("{}", text);
-      if (!options.quiet && !was_canceled)
-        print_diagnostic("note: {}\n", text);
-    } catch (const error&) {
-      // The run has already reported why its recording is unusable.
-    }
   // A quiet run explains only its divergence.
   if (end.code == exit_code::diverged
       || (end.code == exit_code::success && !options.quiet && !options.json))

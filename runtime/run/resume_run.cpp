@@ -225,7 +225,10 @@ exit_code resume_run(const resume_options& options,
   // Find the last event to keep. The events of the stop or failure must not be
   // repeated, nor the final rounds of a run that is being extended.
   setup.begin("finding the resume point");
-  auto last = last_before_end(file, end.value_or(run_end{}));
+  auto has_failed
+    = end && !is_final(end->code) && end->code != exit_code::interrupted;
+  auto last = has_failed ? last_before_failure(file, end->text)
+                         : last_before_stop(file);
   auto on_real_clock = plan.scenario.clock == "real";
   if (!length_settings.empty()) {
     last = std::min(last, last_before_final_rounds(file, plan));

@@ -42,6 +42,10 @@ bool duplicates(const run_plan& plan) {
   });
 }
 
+bool has_required_interval(const event_sink& recorder) {
+  return recorder.snapshots() && recorder.snapshots()->is_required;
+}
+
 /// The duration of a snapshot before one has been measured: a few vectors per
 /// node, at the speed of a disk.
 std::chrono::nanoseconds assumed_snapshot_time(const run_plan& plan) {
@@ -68,7 +72,8 @@ distributed_snapshot::distributed_snapshot(
   std::function<void(run_snapshot)> submit)
   : next_(next), plan_(plan), system_(system), is_local_(plan.nodes.size()),
     local_node_count_(local_nodes.size()), submit_(std::move(submit)),
-    follows_recorder_(next.snapshots() && next.snapshots()->is_required),
+    follows_recorder_(has_required_interval(next)
+                      || plan.scenario.recording_snapshots > 1),
     // A duplicated message would be tracked only once.
     enabled_(next.run_snapshots() != run_snapshot_times::never
              && !duplicates(plan)) {
@@ -92,7 +97,7 @@ void distributed_snapshot::install_hooks(coordinator_config& config) {
     return;
   config.last_ended_snapshot = [this] { return last_ended_.load(); };
   if (next_.run_snapshots() == run_snapshot_times::regularly
-      && !follows_recorder_)
+      && !has_required_interval(next_))
     config.first_snapshot_time = assumed_snapshot_time(plan_);
 }
 

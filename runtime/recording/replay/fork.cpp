@@ -84,15 +84,15 @@ int64_t last_before_stop(recording_file& file) {
   return crash.integer(0).value_or(first) - 1;
 }
 
-int64_t last_before_end(recording_file& file, const run_end& end) {
+/// Returns the event from which `resume` continues a run that has failed with
+/// `error_text`.
+int64_t last_before_failure(recording_file& file,
+                            const std::string& error_text) {
   auto last = last_before_stop(file);
-  if (end.code == exit_code::success || end.code == exit_code::diverged
-      || end.code == exit_code::interrupted)
-    return last;
   query failure{file, "SELECT min(note.sequence) FROM note JOIN event ON "
                       "event.sequence = note.sequence AND destination = node "
                       "WHERE note.kind = 'failure' AND text = ?"};
-  failure.bind(end.text);
+  failure.bind(error_text);
   auto first = failure.next() ? failure.integer(0) : std::nullopt;
   return first ? std::min(last, *first - 1) : last;
 }

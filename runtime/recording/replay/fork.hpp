@@ -23,10 +23,10 @@ replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
 /// prefix that the request did not affect.
 int64_t last_before_stop(recording_file& file);
 
-/// Returns the last event that `resume` keeps of a run that has ended with
-/// `end`. Like `last_before_stop`, but also excludes the event at which a node
-/// failed.
-int64_t last_before_end(recording_file& file, const run_end& end);
+/// Like `last_before_stop`, but also excludes the event at which a node failed.
+/// @param error_text the error with which the run ended
+int64_t last_before_failure(recording_file& file,
+                            const std::string& error_text);
 
 /// Returns the last "gap" event, if any. A merge inserts such an event where
 /// the events of a recording part are missing.

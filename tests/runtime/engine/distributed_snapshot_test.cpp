@@ -148,7 +148,7 @@ TEST_CASE("distributed snapshots span multiple processes",
   cli_sandbox sandbox;
   auto got = sandbox.train(
     {"--processes", processes, "--set", "protocol.name=" + protocol, "--set",
-     "training.epochs=60", "--set", "recording.snapshot_steps=0"});
+     "training.epochs=60", "--set", "recording.snapshot_every=4"});
   INFO(got.err);
   REQUIRE(got.code == 0);
   recording_file file{sandbox / "out/run.caps"};

@@ -98,7 +98,9 @@ TEST_CASE("an interrupted run saves its results", "[interrupt]") {
   auto got = run->wait(shutdown_timeout);
   CHECK_FALSE(got.timed_out);
   CHECK(got.code == 130);
-  CHECK(got.err == "error: interrupted\n");
+  CHECK_THAT(got.err,
+             Catch::Matches("note: `caps_runtime resume out` continues after "
+                            "step [0-9]+\nerror: interrupted\n"));
   CHECK_THAT(got.out, contains("  node   steps  train loss"));
   for (auto child : children)
     CHECK_FALSE(is_alive(child));
@@ -224,7 +226,7 @@ TEST_CASE("Ctrl-Z suspends all processes, and they resume together",
   run->send_signal(SIGINT);
   auto got = run->wait(shutdown_timeout);
   CHECK(got.code == 130);
-  CHECK(got.err == "error: interrupted\n");
+  CHECK_THAT(got.err, Catch::Matches("note: .*\nerror: interrupted\n"));
 }
 
 TEST_CASE("processes end when their launcher dies", "[interrupt]") {

@@ -140,7 +140,10 @@ std::map<std::string, std::string> results_in(const fs::path& folder) {
 }
 
 /// Checks that two runs have identical output, except for wall times.
-void check_same(const fs::path& one, const fs::path& other) {
+/// @param was_stopped whether one has the run snapshot of a stop, which also
+///   shifts the later ones
+void check_same(const fs::path& one, const fs::path& other,
+                bool was_stopped = false) {
   auto one_files = results_in(one);
   auto other_files = results_in(other);
   CHECK(one_files.size() >= 8);
@@ -156,8 +159,12 @@ void check_same(const fs::path& one, const fs::path& other) {
   a.file = one / "run.caps";
   recorded_run b;
   b.file = other / "run.caps";
+  auto snapshots = was_stopped
+                     ? "(SELECT sequence, node, step, epoch, kind FROM "
+                       "snapshot WHERE kind IN ('parameters', 'buffers'))"
+                     : "snapshot";
   for (auto table :
-       {"meta", "node", "event", "metric", "note", "snapshot", "payload"}) {
+       {"meta", "node", "event", "metric", "note", snapshots, "payload"}) {
     INFO(table);
     CHECK(caps::test::contents(a, table) == caps::test::contents(b, table));
   }
@@ -305,7 +312,7 @@ TEST_CASE("an interrupted run resumes, and a finished run is left unchanged",
   INFO(got.err);
   REQUIRE(got.code == 0);
   CHECK(nlohmann::json::parse(got.out)["exit_code"] == 0);
-  check_same(sandbox / "whole", sandbox / "out");
+  check_same(sandbox / "whole", sandbox / "out", /*was_stopped=*/true);
   auto whole = bytes_in(sandbox / "out");
   got = sandbox.caps({"resume", "out"});
   CHECK(got.code == 0);

@@ -236,14 +236,15 @@ def test_scores_that_depend_on_unsaved_state_are_warned_of(box):
 
 @pytest.mark.matrix(2)
 @pytest.mark.parametrize("clock", [[], ["clock.kind=real", "compute.delay=10ms"]])
-def test_a_reset_server_leaves_no_result(box, clock):
+def test_a_reset_server_leaves_its_last_scored_model(box, clock):
     fault = f"fault=[{{node={SERVER}, kind='restart', at='500ms', duration='50ms'}}]"
     box.train("built_in", "protocol.name=fedavg", "training.rounds=99", fault, *clock, code=5)
     run = caps.load(box.path / "out")
     assert run.summary["mean_test_acc"] is run.summary["mean_model_test_acc"] is None
-    assert not list(run.folder.glob("*.safetensors"))
-    with pytest.raises(FileNotFoundError, match="no final model"):
-        run.state_dict()
+    # The file must not hold the untrained model of the restarted server.
+    saved = rf"{SERVER}\.safetensors has those after step [1-9]"
+    assert any(re.search(saved, text) for text in run.summary["warnings"])
+    assert [file.name for file in run.folder.glob("*.safetensors")] == [f"{SERVER}.safetensors"]
 
 
 def test_a_reset_client_is_not_a_result(box):

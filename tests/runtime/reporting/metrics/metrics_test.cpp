@@ -118,8 +118,8 @@ TEST_CASE("link statistics combine both endpoints", "[metrics]") {
                            {"latency_median", 0.002},
                            {"latency_p99", 0.1}}));
   auto text = status_text(to_json(board.current_status()));
-  CHECK_THAT(text, contains("0       1         7.0         3         2"));
-  CHECK_THAT(text, contains("1       0         0.0         0         0"
+  CHECK_THAT(text, contains("0       1         7.0         3           -"));
+  CHECK_THAT(text, contains("1       0         0.0         0"
                             "           2         100"));
 }
 

@@ -42,6 +42,21 @@ def extra_state(state_dict: Mapping[str, Any]) -> dict[str, Any]:
     return result
 
 
+def has_plain_state_dict(model: torch.nn.Module) -> bool:
+    """Whether no module overrides or hooks what `state_dict` returns."""
+    methods = "state_dict", "_save_to_state_dict", "get_extra_state"
+    return not any(
+        module._state_dict_hooks
+        or getattr(module, "_state_dict_pre_hooks", None)
+        or any(
+            getattr(getattr(module, name, None), "__func__", None)
+            is not getattr(torch.nn.Module, name)
+            for name in methods
+        )
+        for module in model.modules()
+    )
+
+
 def split_state_dict(state_dict: Mapping[str, Any], extra: set[str]) -> tuple[dict, Tensors]:
     """Returns safetensors metadata, which holds the entries named in `extra`, and tensors."""
     metadata = {"format": "pt"}

@@ -660,6 +660,9 @@ class Executor(RequestHandler):
             is_on_device=self._objective.device.type != "cpu",
             has_custom_step=self._task.step is not None,
             clips_per_sample=self._clipper is not None,
+            # With privacy, the executor must check the model before it is saved.
+            has_plain_state_dict=self._privacy_level() == "none"
+            and checkpoint.has_plain_state_dict(self._model),
             privacy=None if self._privacy is None else wire.OpacusSettings(**self._privacy),
             optimizers=optimizers,
             warnings=list(dict.fromkeys(self._warnings)),

@@ -123,6 +123,7 @@ class Description:
     is_on_device: bool
     has_custom_step: bool
     clips_per_sample: bool
+    has_plain_state_dict: bool
     privacy: Optional[OpacusSettings]
     optimizers: dict[str, OptimizerDescription]
     warnings: list[str]
