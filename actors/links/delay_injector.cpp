@@ -7,8 +7,14 @@
 
 #include "actors/network/transfer_progress.hpp"
 
+#include "actors/clock/virtual_scheduler.hpp"
+
 #include <caf/actor_clock.hpp>
 #include <caf/send.hpp>
+
+#include <map>
+#include <memory>
+#include <utility>
 
 namespace caps {
 
@@ -30,6 +36,33 @@ void deliver(injector_pointer self, const envelope& message,
     self->clock().schedule_message(self->clock().now() + delay,
                                    std::move(destination), std::move(element));
 }
+
+/// Delivers a link's messages. On the real clock, it also remembers those that
+/// are still delayed, so that a stopped run need not wait for them.
+class delayed_messages {
+public:
+  void add(injector_pointer self, const envelope& message,
+           link_traffic::duration delay) {
+    deliver(self, message, delay);
+    if (virtual_scheduler::of(self->system()) != nullptr)
+      return;
+    auto now = self->clock().now();
+    by_arrival_.erase(by_arrival_.begin(), by_arrival_.lower_bound(now));
+    by_arrival_.emplace(now + delay, message);
+  }
+
+  /// Delivers them now. Their timers cannot be canceled, but these later copies
+  /// reach only nodes that have stopped.
+  void flush(injector_pointer self) {
+    auto now = self->clock().now();
+    for (const auto& [arrival, message] : std::exchange(by_arrival_, {}))
+      if (arrival >= now)
+        deliver(self, message, {});
+  }
+
+private:
+  std::multimap<caf::actor_clock::time_point, envelope> by_arrival_;
+};
 
 /// Schedules the notices for a message that was sent at `now`, up to the time
 /// at which its last byte has left.
@@ -53,6 +86,7 @@ delay_injector(injector_pointer self, const link_traffic& traffic, node_id from,
   // A snapshot may have been restored into the state before the actor starts.
   if (!self->state.traffic)
     self->state.traffic = traffic;
+  auto delayed = std::make_shared<delayed_messages>();
   return {
     [=](const envelope& message) {
       auto now = self->clock().now().time_since_epoch();
@@ -61,7 +95,7 @@ delay_injector(injector_pointer self, const link_traffic& traffic, node_id from,
       auto outcome
         = self->state.traffic->send(now, message.bytes, message.may_be_lost);
       for (size_t i = 0; i < outcome.copies; ++i)
-        deliver(self, message, outcome.delays[i]);
+        delayed->add(self, message, outcome.delays[i]);
       if (outcome.copies > 0)
         report_progress(self, message.destination, from, now,
                         progress_interval);
@@ -75,14 +109,16 @@ delay_injector(injector_pointer self, const link_traffic& traffic, node_id from,
                         progress_interval);
       caf::anon_send(network, std::move(message));
     },
-    [self](transfer& control, const caf::actor& network) {
+    [=](transfer& control, const caf::actor& network) {
+      if (!network && control.content.match_elements<caf::flush_atom>())
+        return delayed->flush(self);
       const auto& link = *self->state.traffic;
       auto queued = link.queueing_delay(self->clock().now().time_since_epoch());
       // An earlier message's timer was set a moment after its delay was drawn.
       auto delay = link.longest_delay() + std::chrono::milliseconds{10};
       if (!network)
-        return deliver(self, {control.destination, control.content},
-                       queued + delay);
+        return delayed->add(self, {control.destination, control.content},
+                            queued + delay);
       control.request.edge_time = queued;
       control.outcome.delays[0] = delay;
       caf::anon_send(network, std::move(control));

@@ -674,8 +674,13 @@ void node::handle(stop_training) {
   else if (!parts_.status.is_finished())
     run_event({.kind = event_kind::stop}, no_message,
               [this] { stepper_.stop(); });
-  // A run snapshot may be waiting for the held messages and markers.
-  parts_.reporter.gate().open_after_stop();
+  // A run snapshot may be waiting for the messages and markers that emulated
+  // links and the gate still hold.
+  auto& gate = parts_.reporter.gate();
+  if (gate.is_stopping() && parts_.events.has_remote_nodes())
+    parts_.messenger.links().broadcast_control(
+      caf::make_message(caf::flush_atom::value));
+  gate.open_after_stop();
 }
 
 void node::handle(abandon_training) {

@@ -117,7 +117,8 @@ void outbox::route(const link& target, caf::message&& content,
 }
 
 /// Sends an uncounted message that must arrive after all earlier ones, so it
-/// takes the same path as they do.
+/// takes the same path as they do. A `caf::flush_atom` is not delivered, but
+/// makes an emulated link deliver those earlier messages at once.
 void outbox::broadcast_control(const caf::message& content) const {
   for (const auto& outgoing : links_) {
     transfer control{{id_, outgoing.to}, outgoing.handle, content};
@@ -127,7 +128,7 @@ void outbox::broadcast_control(const caf::message& content) const {
       caf::anon_send(outgoing.injector, std::move(control), network);
     else if (network)
       caf::anon_send(network, std::move(control));
-    else
+    else if (!content.match_elements<caf::flush_atom>())
       outgoing.handle->enqueue(owner_.ctrl(), caf::make_message_id(), content,
                                owner_.context());
   }

@@ -585,6 +585,8 @@ resumed_step(const run_plan& plan, const std::filesystem::path& recording) try {
 std::string describe_resumption(const run_plan& plan,
                                 const std::filesystem::path& out) {
   auto command = "caps_runtime resume " + shell_quote(out.string());
+  if (!plan.scenario.plugins.empty() || plan.scenario.sources->revision() > 0)
+    command += " --trust"; // the run's code needs permission
   if (auto step = resumed_step(plan, out / "run.caps"))
     return fmt::format(
       "`{}` continues after {} {}", command,

@@ -5,7 +5,7 @@ set(modules_models
   tensor kernels io nets data optim mixing rules compression training)
 
 set(modules_actors
-  network links clock compute observation node membership evaluation
+  network clock links compute observation node membership evaluation
   coordination
   protocols/core
   protocols/groups/neighbors protocols/groups/ring protocols/groups/servers

@@ -19,7 +19,7 @@
 #include <algorithm>
 #include <chrono>
 #include <exception>
-#include <unordered_map>
+#include <map>
 #include <utility>
 
 namespace caps {
@@ -40,6 +40,8 @@ struct network_client_state {
   static inline const char* name = "network_client";
 
   void hold(transfer transfer) {
+    if (transfer.content.match_elements<caf::flush_atom>())
+      return flush(transfer.request.from, transfer.request.to);
     transfer_ticket ticket{config.incarnation, next_ticket++};
     // Report even a message that will be lost, because it too uses bandwidth.
     caf::anon_send(config.server,
@@ -56,6 +58,17 @@ struct network_client_state {
     deliver(entry->second, context);
     if (--entry->second.outcome.copies == 0)
       held.erase(entry);
+  }
+
+  /// Delivers the held messages of one edge now, because the run has stopped.
+  void flush(node_id from, node_id to) {
+    std::erase_if(held, [&](const auto& entry) {
+      const auto& request = entry.second.request;
+      auto is_on_edge = request.from == from && request.to == to;
+      if (is_on_edge)
+        deliver(entry.second, nullptr);
+      return is_on_edge;
+    });
   }
 
   void deliver(const transfer& transfer, caf::execution_unit* context) const {
@@ -75,7 +88,7 @@ struct network_client_state {
   network_client_config config;
   /// The held transfers, keyed by ticket number. `outcome.copies` counts the
   /// copies that are not due yet.
-  std::unordered_map<uint64_t, transfer> held;
+  std::map<uint64_t, transfer> held;
   uint64_t next_ticket = 0;
 };
 

@@ -32,9 +32,18 @@ std::optional<int64_t> last_stored_position(recording_file& file, int64_t event,
 run_snapshot read_stored_states(recording_file& file, int64_t position) {
   run_snapshot result;
   result.position = position;
-  query ids{file, "SELECT id FROM snapshot WHERE sequence = ? AND kind IN "
-                  "('run', 'node') ORDER BY id"};
-  ids.bind(position);
+  // On the real clock, several snapshots may follow the same event. Take the
+  // rows of the last one that is complete.
+  query ids{file,
+            "WITH last(id) AS (SELECT max(id) FROM snapshot WHERE sequence = "
+            "?1 AND kind = 'node' AND node = ?2 AND id <= ?3) SELECT id FROM "
+            "snapshot WHERE sequence = ?1 AND kind IN ('run', 'node') AND id "
+            "BETWEEN (SELECT max(id) FROM snapshot WHERE sequence = ?1 AND "
+            "kind = 'run' AND id < (SELECT id FROM last)) AND (SELECT id FROM "
+            "last) ORDER BY id"};
+  ids.bind(position)
+    .bind(static_cast<int64_t>(file.nodes().size()) - 1)
+    .bind(file.readable().snapshots);
   read_snapshot_rows(file, ids, result);
   return result;
 }
@@ -93,9 +102,9 @@ std::optional<int64_t> last_run_snapshot_position(recording_file& file,
 std::optional<run_snapshot> run_states_before(recording_file& file,
                                               int64_t event, int64_t after) {
   // Beyond the recording's size budget, the latest run snapshot is kept in a
-  // separate file. Use that only if it is newer than the last stored one.
+  // separate file. Use that unless it is older than the last stored one.
   auto stored = last_stored_position(file, event, after);
-  auto result = read_latest_snapshot(file, event, stored.value_or(after));
+  auto result = read_latest_snapshot(file, event, stored ? *stored - 1 : after);
   if (!result && stored)
     result = read_stored_states(file, *stored);
   return result;

@@ -142,7 +142,9 @@ def test_resume_continues_at_the_stop(job, family, model, placement):
     ((stop,),) = query(recording, "SELECT min(sequence) FROM event WHERE kind = 'stop'")
     ((saved,),) = query(recording, "SELECT max(sequence) FROM snapshot WHERE kind = 'run'")
     assert saved == stop - 1
-    step = int(re.search(r"resume out` continues after (?:step|round) (\d+)", output)[1])
+    step = int(
+        re.search(r"resume out(?: --trust)?` continues after (?:step|round) (\d+)", output)[1]
+    )
     assert step > 0
 
     # Resume, and stop a second time. Both are part of a run that is then repeated without stops.
@@ -203,6 +205,38 @@ def test_the_weights_wait_for_no_gradient_and_no_task_is_loaded_again(job, place
     assert len(weight_files(job)) == 3
     assert (job.path / "loads").read_text() == loads
     assert "continues after step" in output
+
+
+@pytest.mark.matrix(2)
+@pytest.mark.parametrize(
+    "link", ["link.latency=1000s", "link.bandwidth=1B/s", "network.uplink=8bit/s"]
+)
+@pytest.mark.parametrize("processes", [1, 3])
+def test_a_stop_does_not_wait_for_emulated_links(job, processes, link):
+    """No message arrives, so several snapshots also follow the same event."""
+    settings = [*MODELS["built-in"], "training.steps=4", "communication.timeout=1000h"]
+    run = start(job, *settings, link, flags=["--clock=real", f"--processes={processes}"])
+    log = job.path / "out/log.txt"
+    wait_for(lambda: log.exists() and "all nodes start" in log.read_text(), run)
+    time.sleep(1)
+    run.terminate()
+    code, output = job.finish(run)
+    assert code == 130, output
+    ((stop,),) = query(
+        job.path / "out/run.caps", "SELECT min(sequence) FROM event WHERE kind = 'stop'"
+    )
+    job.command("replay", "--verify", "out")
+    run = job.start("resume", "out", "--threads=1")
+    # A restored message is due at once, and the next ones are delayed again.
+    delivered = "SELECT count(*) FROM event WHERE source NOT IN (destination, -1)"
+
+    def has_delivered():
+        with contextlib.suppress(sqlite3.Error):
+            return query(job.path / "out/run.caps", delivered)[0][0] >= 6
+
+    wait_for(has_delivered, run)
+    run.terminate()
+    assert f"snapshot after event {stop - 1} of {stop - 1}" in job.finish(run)[1]
 
 
 @pytest.mark.parametrize("processes", [1, 2])
