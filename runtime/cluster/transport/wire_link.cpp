@@ -152,10 +152,18 @@ bool wire_link::send(node_id from, node_id to, const caf::message& content,
   if (may_block && !io_.get_executor().running_in_this_thread())
     emptied_.wait(lock, [&] { return has_room(frame.bytes()); });
   // Marks stay out of the statistics of their edge.
-  if (content.match_elements<flow_mark>())
+  auto is_mark = content.match_elements<flow_mark>();
+  if (is_mark)
     from = to = no_node;
-  if (!closed_)
-    push(from, to, std::move(frame));
+  if (closed_)
+    return false;
+  push(from, to, std::move(frame));
+  // Behind this side's own data, an acknowledgment would come so late that the
+  // other side's link runs idle. So it overtakes the frames that still wait.
+  if (is_mark && !queue_.empty() && !queue_.back().begun
+      && content.get_as<flow_mark>(0).use == flow_mark::purpose::acknowledgment)
+    queue_.splice(std::ranges::find(queue_, false, &queued_frame::begun),
+                  queue_, std::prev(queue_.end()));
   return !closed_;
 }
 
