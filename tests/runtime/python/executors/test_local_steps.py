@@ -43,12 +43,12 @@ def results(sandbox, out, *ignored):
     return values, [row | dict.fromkeys(["wall_time", *ignored]) for row in sandbox.metrics(out)]
 
 
-def requests(sandbox, *settings, out="out", **options):
+def requests(sandbox, *settings, out="out", flags=(), **options):
     """Trains, and returns how often the executors have received each kind of request."""
     log = sandbox.path / f"{out}.log"
-    sandbox.train("stages", *settings, f"task.options.log={log}", out=out, **options)
-    # After the weights are saved, a diagnosis may replay the run.
-    return collections.Counter(log.read_text().rpartition("state_dict")[0].split())
+    flags = [*flags, "--quiet"]  # otherwise a diagnosis may replay the run
+    sandbox.train("stages", *settings, f"task.options.log={log}", out=out, flags=flags, **options)
+    return collections.Counter(log.read_text().split())
 
 
 def two_rounds(name, steps):
