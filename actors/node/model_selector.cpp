@@ -90,12 +90,18 @@ reported_model model_selector::with_reported_tensors(reported_model model) {
   if (!protocol_
       || !(config_.duties.reports_model || config_.duties.has_personal_model))
     return model;
-  if (auto weights = protocol_->reported_weights(); weights.defined())
+  auto weights = protocol_->reported_weights();
+  if (weights.defined())
     model.weights = copy_of_reported("reported_weights", weights,
                                      training_.stored_weights().handle());
   if (auto buffers = protocol_->reported_buffers(); buffers.defined())
     model.buffers
       = copy_of_reported("reported_buffers", buffers, model.buffers);
+  else if (weights.defined() && !has_outer_model_
+           && environment_.layout().averaged_numel() > 0)
+    throw error("the model of reported_weights needs buffers of its own, such "
+                "as BatchNorm statistics; name them in reported_buffers, as "
+                "the example ditto.py does");
   return model;
 }
 
@@ -161,15 +167,6 @@ bool model_selector::omits_undeclared_round(const reported_model& model) const {
   return config_.role == node_role::peer
          && training_.step() - model.step
               > std::max(model.step, environment_.protocol->local_steps());
-}
-
-/// Whether the protocol reports weights of its own but no buffers for them. The
-/// node's buffers are then used, with a warning.
-bool model_selector::lacks_reported_buffers() {
-  return protocol_ && !has_outer_model_
-         && environment_.layout().averaged_numel() > 0
-         && protocol_->reported_weights().defined()
-         && !protocol_->reported_buffers().defined();
 }
 
 void model_selector::visit_state(state_visitor& visitor) {

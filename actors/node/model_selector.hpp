@@ -63,9 +63,6 @@ public:
   /// declared the length of its rounds, so the reporter warns.
   bool omits_undeclared_round(const reported_model& model) const;
 
-  /// Whether the protocol reports a second model without buffers of its own.
-  bool lacks_reported_buffers();
-
   /// @pre the training state and the protocol have been visited
   void visit_state(state_visitor& visitor);
 

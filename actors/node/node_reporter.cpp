@@ -154,11 +154,6 @@ reported_model node_reporter::select_model(trigger when) {
   if (when == trigger::start)
     return models_.own_model();
   try {
-    if ((when == trigger::end_of_training || when == trigger::stop)
-        && models_.lacks_reported_buffers())
-      warn("reported_weights does not cover buffers, so its model was scored "
-           "and saved with the node's own, such as BatchNorm statistics; give "
-           "it its own with reported_buffers, as the example ditto.py does");
     auto model
       = models_.select(environment_.times.is_enabled()
                        && (when == trigger::interval || when == trigger::stop));

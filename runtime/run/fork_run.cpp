@@ -144,7 +144,7 @@ public:
       for (const auto& text : plan_.findings.warnings)
         print_diagnostic("warning: {}\n", text);
     if (!changes_of(file_).empty())
-      warn("the parent is itself a fork; the settings that it changed during "
+      note("the parent is itself a fork; the settings that it changed during "
            "its run do not apply, unless you repeat them");
     check_memory(plan_, 1);
     for (const auto& text : load_all_node_data(plan_))

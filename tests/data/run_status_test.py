@@ -57,6 +57,18 @@ class RunStatus(FolderTest):
                 self.assertEqual((got["status"], got["warnings"]), ("ok", ""))
                 self.assertIn("excludes stalled node", (self.folder / "out/log.txt").read_text())
 
+    def test_a_planned_pause_explains_a_lack_of_progress(self):
+        got = self.summary(
+            CLASSIFICATION.replace("training.epochs = 25", 'training.duration = "3s"'),
+            "protocol.name=allreduce_sgd",
+            "evaluation.every=200ms",
+            "communication.timeout=1h",
+            "membership.failure_timeout=1h",
+            "fault=[{node=2, kind='pause', at='500ms', duration='4s'}]",
+        )
+        self.assertEqual(got["steps"], 6 * 8)  # until the pause
+        self.assertEqual(got["warnings"], "")
+
     def test_a_steadily_slow_async_node_is_kept(self):
         got = self.summary(
             CLASSIFICATION,

@@ -121,9 +121,11 @@ public:
     declare<&personal_client::begin_training>("train");
     declare<&personal_client::upload>();
     state("personal", personal_);
+    state("personal_buffers", personal_buffers_);
   }
 
   at::Tensor reported_weights() override { return personal_; }
+  at::Tensor reported_buffers() override { return personal_buffers_; }
 
 private:
   void measure(const incoming<loss_request>& asked) {
@@ -146,11 +148,13 @@ private:
 
   void upload(const batch_totals& batches) {
     personal_ = weights();
+    personal_buffers_ = buffers().clone();
     model_.upload(fit_reply{weights()}, batches);
   }
 
   client_model model_;
   at::Tensor personal_;
+  at::Tensor personal_buffers_;
 };
 
 class worst_client final : public federated_factory {

@@ -192,7 +192,9 @@ void warn_unreached_milestones(const run_plan& plan, source_map& locations) {
                     goal.position, name, units, hint));
 }
 
-void warn_of_lossy_links(const run_plan& plan, source_map& locations) {
+/// Refuses to lose compressed updates on a one-way edge, which cannot carry the
+/// request for a full copy, and notes if the protocol needs every message.
+void check_lossy_links(const run_plan& plan, source_map& locations) {
   const auto& scenario = plan.scenario;
   // Lost messages are retransmitted, except in the exchanges between neighbors
   // that [communication] schedules. Only protocols that use those are at risk.
@@ -200,12 +202,22 @@ void warn_of_lossy_links(const run_plan& plan, source_map& locations) {
       factory->tolerates_drops()
       || !factory->uses(plan.training.communication).communication)
     return;
-  auto text = scenario.protocol.name() + " does not tolerate dropped messages";
+  auto check = [&](const std::string& key, bool is_one_way) {
+    if (is_one_way && parts_of(scenario).compression.compresses)
+      throw input_error(fmt::format(
+        "{}: {}: a compressed update that is lost on a one-way edge cannot be "
+        "recovered; use an undirected topology, or remove protocol.compressor",
+        locations.location(key), key));
+    locations.note(key, scenario.protocol.name()
+                          + " does not tolerate dropped messages");
+  };
   if (scenario.link.drop > 0)
-    return locations.warn("link.message_loss", text);
+    return check("link.message_loss", plan.topology.directed);
   for (size_t i = 0; i < scenario.link_overrides.size(); ++i)
-    if (scenario.link_overrides[i].link.drop > 0)
-      locations.warn(fmt::format("edge[{}].message_loss", i), text);
+    if (const auto& edge = scenario.link_overrides[i]; edge.link.drop > 0)
+      check(fmt::format("edge[{}].message_loss", i),
+            !std::ranges::count(plan.topology.out[static_cast<size_t>(edge.to)],
+                                edge.from));
 }
 
 /// Warns if `availability.file`, the trace of when each node is online, takes
@@ -533,7 +545,7 @@ findings find_ineffective_keys(const run_plan& plan, source_map locations) {
                    "several nodes in one of them");
 
   // Settings that have an effect, but probably not the intended one.
-  warn_of_lossy_links(plan, locations);
+  check_lossy_links(plan, locations);
   warn_of_idle_trace(plan, locations);
   warn_of_late_messages(plan, locations);
   note_frozen_copies(plan, locations);

@@ -156,7 +156,7 @@ void check_target(const run_plan& plan, findings& found) {
   // The projection scales the proxy's shared parameters up to the whole target,
   // so it cannot leave a part of the target out.
   if (plan.describe_model().personal)
-    found.warn(
+    found.note(
       "target: personal tensors do not shrink the projected messages; describe "
       "only the shared tensors in [target], and set compute.flops");
   if (!parts_of(plan.scenario).compression.fixed_size)

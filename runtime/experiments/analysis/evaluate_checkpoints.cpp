@@ -150,7 +150,7 @@ make_checkpoint_eval_context(const fs::path& scenario, const fs::path& weights,
     result.samples = plan.result.validation;
   } else {
     if (!plan.training.disclosures.allows(disclosure::batch_statistics))
-      print_diagnostic("warning: metrics of the training data have no noise, "
+      print_diagnostic("note: metrics of the training data have no noise, "
                        "so the run's epsilon does not cover them\n");
     auto& [data, indices] = result.samples.common;
     data = plan.data.train;

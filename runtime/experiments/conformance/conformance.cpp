@@ -300,6 +300,9 @@ private:
     auto outcome = run(name, extra_settings);
     if (may_abort && aborted_cleanly(outcome))
       pass(check, "aborts cleanly: " + outcome.end.text);
+    else if (may_abort && outcome.end.exited_normally
+             && outcome.end.code == exit_code::bad_input)
+      skip(check, outcome.end.text); // as with a compressor on one-way edges
     else if (succeeded(check, outcome, advice))
       pass(check, fmt::format("{:.0f} steps, {:.2f} s of simulated time",
                               outcome.number("steps"),

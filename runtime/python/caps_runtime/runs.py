@@ -114,14 +114,15 @@ class Run:
 
         If the task has parts, the run has only the joined model, so pass no `node`.
 
-        If each node trains a personal model, pass `node` to choose one. Otherwise you get the
-        first, with a warning, because no single model is the result of such a run.
+        If each node trains a personal model, you must pass `node` to choose one, because no single
+        model is the result of such a run.
 
         With ``checkpoint.tensors = "trained"``, the frozen tensors are absent, so call
         ``load_state_dict`` with ``strict=False``.
 
         Raises:
             FileNotFoundError: The run has no final weights of that node.
+            RunError: The run has several personal models, and `node` is None.
         """
         return self._read_weights(node)[1]
 
@@ -178,13 +179,12 @@ class Run:
         if node is None:
             if not nodes:
                 raise FileNotFoundError(f"{self.folder}: the run has no final model")
-            node = nodes[0]
             if are_personal and len(nodes) > 1:
-                warnings.warn(
-                    f"the run's scores are means over {len(nodes)} personal models, and this is "
-                    f"only that of node {node}; pass `node` to choose one",
-                    stacklevel=4,
+                raise InputError(
+                    f"{self.folder}: the run's result is {len(nodes)} personal models; "
+                    f"choose one, as in node={nodes[0]}"
                 )
+            node = nodes[0]
         reason = (
             f"node {node} does not exist, never trained or did not finish, "
             "or a server holds its weights"

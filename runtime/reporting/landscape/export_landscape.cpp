@@ -276,7 +276,7 @@ exit_code export_landscape(const landscape_options& options,
   auto plan = plan_landscape(inputs, settings);
   setup.end();
   for (const auto& remark : inputs.remarks)
-    print_diagnostic("warning: {}\n", remark);
+    print_diagnostic("{}\n", remark);
   stopwatch time;
   landscape_outcome outcome;
   {

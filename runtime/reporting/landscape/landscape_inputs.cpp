@@ -104,13 +104,13 @@ private:
                             static_cast<size_t>(std::max<int64_t>(2, points)));
     if (run_trajectories.empty())
       result_.remarks.push_back(
-        fmt::format("{}: no parameter snapshots for a trajectory; record with "
-                    "recording.level = \"events\"",
+        fmt::format("warning: {}: no parameter snapshots for a trajectory; "
+                    "record with recording.level = \"events\"",
                     reader.run().source.string()));
     if (plan.result.are_personal)
       result_.remarks.push_back(
-        fmt::format("{}: the run's scores are those of personal models, but "
-                    "the landscape shows one model on the samples of all nodes",
+        fmt::format("note: {}: the run scores personal models, but the "
+                    "landscape shows one model on the samples of all nodes",
                     reader.run().source.string()));
     if (is_first)
       set_origin(reader, plan, run_trajectories);

@@ -44,7 +44,7 @@ struct landscape_inputs {
   at::Tensor buffers;
   /// From all runs; empty if none has snapshots.
   std::vector<trajectory> trajectories;
-  /// One warning for each run without a trajectory.
+  /// Warnings and notes about the runs, as lines to print.
   std::vector<std::string> remarks;
 };
 

@@ -135,7 +135,11 @@ std::optional<std::string> status_tracker::progress_warning() const {
       "result is untrained; increase training.duration{}",
       expects_pauses_ ? ", or check that clients stay online for a whole round"
                       : "");
-  if (*stepped_at_ < time_ / 2 && !expects_pauses_)
+  auto is_hit = [&](const auto& entry) {
+    return faults_.has_hit(entry.first, bounded_duration(time_));
+  };
+  if (*stepped_at_ < time_ / 2 && !expects_pauses_ && lost_.empty()
+      && std::ranges::none_of(is_evaluated_, is_hit))
     return fmt::format(
       "no step or round was completed after {:.4g} s of {:.4g} s; the nodes "
       "may be deadlocked or cut off from each other",

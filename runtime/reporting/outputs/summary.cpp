@@ -117,11 +117,6 @@ void add_extrapolation(json_object& out, const extrapolated_totals& estimate) {
   out["virtual_seconds"] = estimate.totals.seconds;
   out["extrapolated_seconds_min"] = estimate.seconds_min;
   out["extrapolated_seconds_max"] = estimate.seconds_max;
-  if (estimate.seconds_max - estimate.seconds_min
-      > 0.1 * estimate.totals.seconds)
-    out["warnings"].push_back(
-      "the short runs differ in pace by over 10 %, so the extrapolated time is "
-      "uncertain; set target.extrapolate = \"never\"");
 }
 
 void add_throughput(json_object& out, const throughput::results& measured) {

@@ -202,9 +202,8 @@ TEST_CASE_METHOD(status_fixture, "push-sum reports a vanishing weight",
   auto summary = run({"protocol={name='push_sum'}", "training.batch_size=2",
                       "edge=[{from=0, to=1, message_loss=0.4}]",
                       "communication.max_missed=100"});
-  CHECK_THAT(summary["warnings"].dump(),
-             contains("edge[0].message_loss: push_sum does not tolerate")
-               && contains("set protocol.step_on"));
+  CHECK_THAT(summary["warnings"].dump(), !contains("does not tolerate")
+                                           && contains("set protocol.step_on"));
 }
 
 TEST_CASE_METHOD(status_fixture,

@@ -35,8 +35,6 @@ DEMONSTRATED = {
     "reproductions/lars/small.toml": [OVERRUN],
     "reproductions/lars/large.study.toml": [OVERRUN],
     "reproductions/lars/warmup.study.toml": [OVERRUN, "lr_schedule.warmup: has no effect"],
-    # These compare methods under conditions that break some of them.
-    "reproductions/p2p/ring8-lossy/choco_sgd.toml": ["does not tolerate dropped messages"],
     # The published program combines momentum with stale gradients, and these show the result.
     **{
         f"reproductions/ps/{name}.study.toml": ["async_sgd may be unstable"]

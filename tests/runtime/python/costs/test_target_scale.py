@@ -116,8 +116,8 @@ def test_frozen_parameters_cost_flops_but_no_traffic(box):
     assert computing == approx(4 * 1000 * (6 * 1e6 + 4 * 1e9) / 1e12)
 
 
-def test_warning_about_personal_tensors(box):
-    assert "personal tensors do not shrink" in check(box, "model.tensors={'fc1.*'='personal'}")
+def test_note_about_personal_tensors(box):
+    assert "note: target: personal tensors" in check(box, "model.tensors={'fc1.*'='personal'}")
 
 
 def test_check_says_that_it_ignores_compression(box):

@@ -14,6 +14,7 @@ from torch.testing import assert_close
 
 from caps_runtime import Task
 from caps_runtime._executor import linux
+from caps_runtime._executor.errors import TaskError
 from caps_runtime._executor.transport import task_wire as wire
 from executor_client import ExecutorClient, training_batch
 from tasks import metered
@@ -159,18 +160,17 @@ def values_in_a_kept_view(kind, is_late):
     return seen
 
 
-@pytest.mark.filterwarnings("error:the task keeps")
 @pytest.mark.parametrize(
     ("kind", "is_late"),
-    # The last case, a late NumPy view, only gets a warning; see the next test.
+    # The last case, a late NumPy view, is refused; see the next test.
     [(kind, is_late) for kind in VIEWS for is_late in (False, True)][:-1],
 )
 def test_a_kept_view_shows_the_weights_of_each_node(kind, is_late):
     assert values_in_a_kept_view(kind, is_late) == [0, 1, 2, 3, 4, 5]
 
 
-def test_a_late_numpy_view_gets_a_warning():
-    with pytest.warns(UserWarning, match="keeps a NumPy view"):
+def test_a_late_numpy_view_is_refused():
+    with pytest.raises(TaskError, match="keeps a NumPy view"):
         values_in_a_kept_view("numpy", is_late=True)
 
 

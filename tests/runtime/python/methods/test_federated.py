@@ -529,8 +529,8 @@ def test_roles_select_clients_and_report_personal_models(sandbox):
     assert summary(sandbox)["mean_test_loss"] == pytest.approx(mean)
     assert summary(sandbox)["mean_model_test_loss"] == pytest.approx(loss(weights, SHARDS[0]))
     run = caps.load(sandbox.path / "out")
-    with pytest.warns(UserWarning, match="personal models"):
-        torch.testing.assert_close(flat(run.state_dict()), personal[min(personal)])
+    with pytest.raises(caps.RunError, match="personal models; choose one"):
+        run.state_dict()
     torch.testing.assert_close(flat(run.state_dict(client)), personal[client])
 
 

@@ -42,6 +42,16 @@ def test_directed_graph(sandbox):
     assert used_edges(sandbox, graph, *settings) == set(graph.edges)
 
 
+def test_a_compressed_update_must_not_be_lost_on_a_one_way_edge(sandbox):
+    (sandbox.path / "graph.edges").write_text("0 1\n1 0\n1 2\n2 3\n3 0\n")
+    settings = *EDGES, "nodes.count=4", "topology.directed=true", "topology.mixing=uniform"
+    settings += ("protocol={name='dsgd', compressor='top_k'}",)
+    for loss in "link.message_loss=0.1", "edge=[{from=1, to=2, message_loss=0.1}]":
+        assert "lost on a one-way edge" in check(sandbox, *settings, loss, code=2)
+    output = check(sandbox, *settings, "edge=[{from=0, to=1, message_loss=0.1}]")
+    assert "note: edge[0].message_loss: dsgd does not tolerate" in output
+
+
 @pytest.mark.parametrize(("count", "directed"), [("5\n", "false"), ("", "false"), ("", "true")])
 @pytest.mark.matrix(3)
 def test_edges_in_both_directions_are_undirected(sandbox, count, directed):

@@ -124,14 +124,12 @@ def test_a_study_target_waits_for_all_clients(box):
     assert cost["seconds_to_target"] == row["time"]
 
 
-def test_results_of_only_some_personal_models_are_warned_of(box):
-    box.train("built_in", *DITTO, "protocol.clients_per_round=1", "stopping.target=0.001")
-    assert any(
-        "only 1 of 3 nodes" in warning
-        for warning in caps.load(box.path / "out").summary["warnings"]
-    )
+def test_a_result_of_only_some_personal_models_says_so(box):
+    output = box.train("built_in", *DITTO, "protocol.clients_per_round=1", "stopping.target=0.001")
+    assert "personal models of 1 of 3 nodes" in output
+    assert len(caps.load(box.path / "out").summary["result"]["nodes"]) == 1
     options = "--directions=random", "--grid=3", "--samples=10", "--trust"
-    assert "the landscape shows one model" in box.command("landscape", "out", *options)
+    assert "note: out: the run scores personal models" in box.command("landscape", "out", *options)
 
 
 def test_a_fork_stops_with_the_same_personal_models(box):

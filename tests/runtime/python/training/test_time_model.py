@@ -142,7 +142,6 @@ def test_peers_have_rounds_unless_they_declare_otherwise(asynchronous, steps, sa
 def test_personal_models_of_ditto_have_their_own_statistics(task):
     shared, data = task
     run = train_clients(f"{EXAMPLES}/ditto.py:Ditto", 3)
-    assert "reported_buffers" not in str(run.summary["warnings"])
     personal = [copy.deepcopy(shared) for _ in data]
     for _ in range(3):
         uploads = [copy.deepcopy(shared) for _ in data]
@@ -159,10 +158,11 @@ def test_personal_models_of_ditto_have_their_own_statistics(task):
         torch.testing.assert_close(run.state_dict(1)[name], expected, rtol=0, atol=1e-4)
 
 
-def test_a_second_model_without_buffers_is_warned_of(task):
+def test_a_second_model_without_buffers_is_refused(task):
     source = (EXAMPLES / "ditto.py").read_text()
     Path("bare.py").write_text(source.replace('reported_buffers = "personal_buffers"', ""))
-    assert "reported_buffers" in str(train_clients("bare.py:Ditto", 1).summary["warnings"])
+    with pytest.raises(caps.RunError, match="name them in reported_buffers"):
+        train_clients("bare.py:Ditto", 1)
 
 
 def test_evaluate_uses_evaluation_mode(task):

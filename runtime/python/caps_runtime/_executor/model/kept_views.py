@@ -13,13 +13,13 @@ import ctypes
 import gc
 import inspect
 import itertools
-import warnings
 import weakref
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 import torch
 
+from ..errors import TaskError
 from ..transport.heap import Splitter, addresses_of
 from ..transport.tensors import span_of
 from .slots import Slot
@@ -114,10 +114,9 @@ class KeptViews:
             self._kept.append(_KeptView(weakref.ref(tensor), old))
             _move(self._kept[-1], old, new)
         if self._kept and any(map(self._is_lasting_array, self._kept)):
-            warnings.warn(
+            raise TaskError(
                 "the task keeps a NumPy view of a parameter between steps, which shows the weights "
-                "of other nodes; keep the parameter, or a copy from numpy().copy()",
-                stacklevel=1,
+                "of other nodes; keep the parameter, or a copy from numpy().copy()"
             )
 
     def _is_lasting_array(self, kept: _KeptView) -> bool:

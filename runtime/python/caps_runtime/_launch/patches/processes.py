@@ -137,11 +137,6 @@ class StartedProcesses:
         # run them. Otherwise, they were no ranks either, and must really start.
         if not self._run_in_place(held.pop(index)):
             self._start_helpers(held, "another of the started processes created no process group")
-        elif not held and self._placement.hosts > 1 and not self._node.settings.hosts:
-            self._node.warn(
-                "each node was a host of its own, and started one process with the index 0; if "
-                "the script assumes one machine, list all nodes in one [[host]]"
-            )
 
     def _run_in_place(self, process: _Process) -> bool:
         """Runs the process's function here, and returns whether it created a process group."""
