@@ -19,6 +19,8 @@
 #include "models/io/state_archive.hpp"
 #include "models/tensor/state_values.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <iterator>
 #include <limits>
@@ -296,6 +298,15 @@ void server_cuts::close(evaluation_report whole) {
   if (!stopping().stops_after(rows, whole.stamp.version,
                               whole.final || is_flushed_))
     return;
+  if (auto scored = std::ssize(rows) - 1;
+      !is_result && config().stopping.options.is_enabled()
+      && scored + std::ssize(offline_) < *config().result.server) {
+    auto text = fmt::format(
+      "the run stopped early with the personal models of only {} of {} nodes; "
+      "the final metrics leave out the others",
+      scored, *config().result.server);
+    notify(node_event{{}, whole.time, text, event_severity::warning});
+  }
   // The run stops here, so this cut's models become the final ones.
   slices_.clear();
   whole.final = true;
