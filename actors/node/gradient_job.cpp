@@ -225,10 +225,11 @@ void gradient_job::commit(training_state& training, bool updates_buffers) {
     return;
   // The job has the averaged buffers and the node's local tensors in one
   // vector, whereas the node stores them separately.
-  if (auto averaged = before.numel(); averaged < held.buffers.numel()) {
-    training.take_local(held.buffers.slice(0, averaged));
-    held.buffers = held.buffers.slice(0, 0, averaged).clone();
-  }
+  training.take_local(held.buffers);
+  if (before.numel() == 0)
+    return;
+  if (before.numel() < held.buffers.numel())
+    held.buffers = held.buffers.slice(0, 0, before.numel()).clone();
   auto& buffers = target.buffers();
   if (buffers.version() == buffers_version) {
     buffers.commit(std::move(held.buffers));

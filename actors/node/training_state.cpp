@@ -19,6 +19,7 @@
 #include "models/io/state_archive.hpp"
 #include "models/kernels/norms.hpp"
 #include "models/optim/update.hpp"
+#include "models/tensor/range_copy.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <ATen/ops/zeros.h>
@@ -171,9 +172,11 @@ void training_state::take_gradient(at::Tensor gradient,
     vectors_.gradient().commit(std::move(gradient));
 }
 
-void training_state::take_local(const at::Tensor& values) {
-  if (!values.is_cpu() || !values.equal(vectors_.local().read()))
-    vectors_.local().commit(values.clone());
+void training_state::take_local(const at::Tensor& all_buffers) {
+  if (auto first = vectors_.layout().averaged_numel();
+      first < all_buffers.numel()
+      && !has_tail(all_buffers, first, vectors_.local().read()))
+    vectors_.local().commit(all_buffers.slice(0, first).clone());
 }
 
 void training_state::take_vectors(gradient_tensors trained, bool is_remote) {
@@ -183,12 +186,9 @@ void training_state::take_vectors(gradient_tensors trained, bool is_remote) {
     vectors_.weights().commit(std::move(trained.weights));
   --version_offset_; // each update has been counted
   take_gradient(std::move(trained.gradient), trained.may_stay_on_device);
-  const auto& layout = vectors_.layout();
-  auto averaged = layout.averaged_numel();
-  if (layout.buffer_numel() > 0)
+  if (auto averaged = vectors_.layout().averaged_numel(); averaged > 0)
     vectors_.buffers().commit(trained.buffers.slice(0, 0, averaged).clone());
-  if (layout.buffer_numel() > averaged)
-    take_local(trained.buffers.slice(0, averaged));
+  take_local(trained.buffers);
 }
 
 void training_state::take_optimizers(optimizer_copies& trained) {

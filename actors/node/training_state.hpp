@@ -105,9 +105,9 @@ public:
   /// Replaces the gradient, which may be on the executor's GPU.
   void take_gradient(at::Tensor gradient, bool may_stay_on_device);
 
-  /// Copies the local vector, unless it is unchanged. Most clients thus share
-  /// the initial one.
-  void take_local(const at::Tensor& values);
+  /// Copies the local vector from the end of a task's buffers, [B], unless it
+  /// is unchanged. Most clients thus share the initial one.
+  void take_local(const at::Tensor& all_buffers);
 
   /// Takes the state of the copies, but not their learning rate.
   void take_optimizers(optimizer_copies& trained);

@@ -77,8 +77,11 @@ void parameter_vector::set_counters(const at::Tensor& values) {
 }
 
 at::Tensor parameter_vector::all_buffers() const {
-  return local_.read().numel() > 0 ? at::cat({buffers_.read(), local_.read()})
-                                   : buffers_.read();
+  if (local_.read().numel() == 0)
+    return buffers_.read();
+  return buffers_.read().numel() == 0
+           ? local_.read()
+           : at::cat({buffers_.read(), local_.read()});
 }
 
 /// Repairs the `mean` of several nodes' buffers: integers and counters must not

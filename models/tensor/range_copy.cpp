@@ -35,4 +35,14 @@ void copy_range(const at::Tensor& source, int64_t from,
   narrowed(target, to).copy_(narrowed(source, from));
 }
 
+bool has_tail(const at::Tensor& vector, int64_t from, const at::Tensor& tail) {
+  return vector.is_cpu() && vector.is_contiguous() && tail.is_cpu()
+         && tail.is_contiguous() && vector.dtype() == tail.dtype()
+         && vector.numel() - from == tail.numel()
+         && std::memcmp(static_cast<std::byte*>(vector.data_ptr())
+                          + from * vector.element_size(),
+                        tail.data_ptr(), tail.nbytes())
+              == 0;
+}
+
 } // namespace caps

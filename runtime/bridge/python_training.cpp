@@ -7,6 +7,7 @@
 
 #include "models/optim/update.hpp"
 #include "models/tensor/memory_traffic.hpp"
+#include "models/tensor/range_copy.hpp"
 #include "models/training/accumulation.hpp"
 #include "runtime/bridge/python_optimizer.hpp"
 #include "runtime/bridge/remote_dataset.hpp"
@@ -14,7 +15,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
-#include <cstring>
 #include <iterator>
 #include <utility>
 
@@ -290,9 +290,8 @@ private:
     }
     // Replace the node's weights only if they have changed. The comparison is
     // cheap after a step, because it ends at the first difference.
-    auto before = tensors_.weights.to(weights.options()).contiguous();
-    if (std::memcmp(weights.data_ptr(), before.data_ptr(), weights.nbytes())
-        != 0)
+    if (!has_tail(weights, 0,
+                  tensors_.weights.to(weights.options()).contiguous()))
       tensors_.weights = spillable(weights.to(tensors_.weights.options()));
   }
 

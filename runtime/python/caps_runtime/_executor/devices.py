@@ -63,10 +63,13 @@ def make_current(device: torch.device) -> None:
 
 def read_scalars(scalars: Iterable[Scalar]) -> list[float]:
     """Like ``float`` for each, but waits for a device only once."""
-    values = [value.detach() if torch.is_tensor(value) else value for value in scalars]
-    remote = {
-        i: value for i, value in enumerate(values) if torch.is_tensor(value) and not value.is_cpu
-    }
+    values, remote = list(scalars), {}
+    for i, value in enumerate(values):
+        if isinstance(value, torch.Tensor):
+            if value.is_cpu:
+                values[i] = value.item()
+            else:
+                remote[i] = value.detach()
     if remote:
         device = next(iter(remote.values())).device
         parts = [value.reshape(()).to(device, torch.float64) for value in remote.values()]

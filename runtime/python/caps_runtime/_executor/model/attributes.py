@@ -61,9 +61,10 @@ class Attributes:
         self.initial = self._loaded = self.values()
         self._sizes = [1 if type(value) is bool else 1 + _NUMBER_BYTES for value in self.initial]
         self.numel = 0 if are_fixed else -(-sum(self._sizes) // len(_PLACE_VALUES))
+        self._decode = functools.lru_cache(64)(self._decode_uncached)
         #: The encoding of `_loaded`.
         self._encoded = np.zeros(self.numel)
-        self._decode = functools.lru_cache(64)(self._decode_uncached)
+        self._initially = self.initial, self._encoded
 
     def values(self) -> list[Any]:
         """Returns the model's current values, in the order of `names`."""
@@ -95,12 +96,11 @@ class Attributes:
         return [self.names[i] for i in _differing(earlier, self.values())]
 
     def reset(self) -> None:
-        self._loaded, self._encoded = self.initial, np.zeros(self.numel)
+        self._loaded, self._encoded = self._initially
         self.assign(self.initial)
 
     def load(self, encoded: np.ndarray) -> None:
-        self._encoded = encoded.astype(np.float64)
-        self._loaded = self._decode(self._encoded.tobytes())
+        self._loaded, self._encoded = self._decode(encoded.tobytes(), encoded.dtype)
         self.assign(self._loaded)
 
     def store(self, encoded: np.ndarray) -> None:
@@ -150,10 +150,12 @@ class Attributes:
             f"register_buffer, or pass Task(caches=['{name}']) if it affects no result"
         )
 
-    def _decode_uncached(self, encoded: bytes) -> list[Any]:
+    def _decode_uncached(self, content: bytes, dtype: np.dtype) -> tuple[list[Any], np.ndarray]:
+        """Returns the values, and their encoding as an array."""
         if not self.numel:
-            return self.initial
-        data = (np.frombuffer(encoded).astype(np.int64)[:, None] // _PLACE_VALUES).astype(np.uint8)
+            return self._initially
+        encoded = np.frombuffer(content, dtype)
+        data = (encoded.astype(np.int64)[:, None] // _PLACE_VALUES).astype(np.uint8)
         result = list(self.initial)
         for i, start in enumerate(itertools.accumulate([0, *self._sizes[:-1]])):
             tag = data.flat[start]
@@ -163,7 +165,7 @@ class Attributes:
                 )
             elif tag != _INITIAL:
                 result[i] = None if tag == _NONE else bool(tag == _TRUE)
-        return result
+        return result, encoded
 
 
 def _is_scalar(value: Any) -> bool:

@@ -93,9 +93,11 @@ class Buffers:
     def round(self) -> None:
         """Rounds the values to the vector's dtype, as `store` followed by `load` would.
 
-        Results thus do not depend on whether the model stays in the executor between steps.
+        Results thus do not depend on whether the model stays in the executor between steps. The
+        guard's check after each step has done that for the attributes.
         """
-        self.attributes.round()
+        if not self._slots:
+            return
         self._find_replaced()
         slots = [self._slots[i] for i in self._others]
         values = [_checked_value(slot).to(self._dtype, copy=True) for slot in slots]

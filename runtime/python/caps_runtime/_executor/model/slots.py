@@ -19,6 +19,11 @@ from ..user_code.hidden_state import sampling_stride
 #: Larger lists and dictionaries are taken for constant tables.
 _MAX_ENTRIES = 16
 
+#: Before PyTorch 2.5, only a write advances the versions of a list of tensors.
+_advance_versions: Any = (
+    torch._C._increment_version if torch.__version__ >= "2.5" else torch._foreach_zero_
+)
+
 
 class Slot:
     """A place in a module that holds a tensor or a number: a parameter, buffer or attribute.
@@ -149,7 +154,7 @@ class Versions:
 
     def advance(self) -> None:
         if self._aliases:
-            torch._foreach_zero_(self._aliases)
+            _advance_versions(self._aliases)
 
 
 def parameter_slots(model: torch.nn.Module) -> list[Slot]:

@@ -198,9 +198,11 @@ class SharedVectors:
         for name, gradient in gradients.items():
             self.parameters[name].begin_update(gradient)
 
-    def end_update(self, gradients: Gradients) -> None:
+    def end_update(self, gradients: Gradients, may_assign: bool) -> None:
+        """An optimizer that `may_assign` may have set ``parameter.data``."""
         updated = [self.parameters[name] for name in gradients]
-        self._take_assigned(updated)
+        if may_assign:
+            self._take_assigned(updated)
         for parameter in updated:
             parameter.end_update()
 
@@ -316,8 +318,8 @@ class DeviceVectors(SharedVectors):
         self._flatten(gradients, vector)
         self._memory.put(place, vector)
 
-    def end_update(self, gradients: Gradients) -> None:
-        super().end_update(gradients)
+    def end_update(self, gradients: Gradients, may_assign: bool) -> None:
+        super().end_update(gradients, may_assign)
         self._has_stepped = True
 
     def _open(self, offset: int, is_written: bool) -> None:

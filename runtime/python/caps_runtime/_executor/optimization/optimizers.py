@@ -53,7 +53,7 @@ class OptimizerSet:
         sparse = [member for member in self.nested if isinstance(member, torch.optim.SparseAdam)]
         self._sparse_groups = parameter_groups(sparse)
         self.state = OptimizerState(self.nested, parameters, classes, keeps_gradients)
-        self._constants = {id(value): value for _, value in self.state.constants()}
+        self._constants: dict[int, Any] = {}
 
     @contextlib.contextmanager
     def hooked(self) -> Iterator[Any]:
@@ -68,6 +68,12 @@ class OptimizerSet:
 
     def parameters(self) -> list[torch.Tensor]:
         return [parameter for group in self.groups for parameter in group["params"]]
+
+    def note_constants(self) -> list[tuple[str, Any]]:
+        """Lists the entries that the state leaves out, and keeps them for `replaced_entries`."""
+        result = self.state.constants()
+        self._constants = {id(value): value for _, value in result}
+        return result
 
     def replaced_entries(self) -> Iterator[str]:
         """Names the parameter groups and unsaved attributes that are not the first ones anymore."""
@@ -159,12 +165,12 @@ class TaskOptimizer:
         """Watches what a node does not keep of optimizers, if the user's code could change it."""
         if self.is_stock and not self.has_custom_step:
             return None
-        roots = optimizers.state.constants() + [("hook", hook) for _, _, hook in optimizers.hooks]
+        roots = optimizers.note_constants() + [("hook", hook) for _, _, hook in optimizers.hooks]
         named = [(f"{self.field}.{name}", value) for name, value in roots]
         return watch_task(self._task, self._model, roots=named)
 
     def unkept_change(self, optimizers: OptimizerSet) -> str | None:
-        """After ``state.save``, names an entry that a step has replaced and that was not saved."""
+        """After `watch` and ``state.save``, names an unsaved entry that a step has replaced."""
         paths = (f"{self.field}.{name}" for name in optimizers.replaced_entries())
         return next((path for path in paths if not is_declared_cache(self._task, path)), None)
 

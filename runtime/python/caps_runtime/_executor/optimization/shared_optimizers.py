@@ -24,7 +24,7 @@ from ..transport.device_memory import DeviceMemory
 from ..transport.heap import Heap
 from ..transport.task_wire import OptimizerInput, OptimizerOutput, Place, StepRates
 from ..transport.tensors import Tensors, aligned
-from ..user_code.reproducibility import digest
+from ..user_code.reproducibility import derive_seed
 from .loaded_state import LoadedState
 from .optimizer_state import TensorLists
 from .optimizers import OptimizerSet, TaskOptimizer
@@ -96,7 +96,7 @@ class SharedOptimizer:
                 for name, tensor in own_gradients.items()
             }
         # All nodes get the same random numbers, so that replicas stay equal.
-        self._seed(digest(self._source.field, rates.position, self._steps))
+        self._seed(derive_seed(self._source.field, rates.position, self._steps))
         with self._confined(own_gradients):
             self._apply(own_gradients, rates)
 
@@ -152,7 +152,8 @@ class SharedOptimizer:
         state, tensors = self._optimizers.state.save(
             source.parameters if source.has_custom_step else set(self.names)
         )
-        self._refuse_change(source.unkept_change(self._optimizers))
+        if self._watch is not None:
+            self._refuse_change(source.unkept_change(self._optimizers))
         if (structure := json.dumps(state).encode()) != self._structure:
             result.structure = self._structure = structure
             self._parsed = None
@@ -190,7 +191,7 @@ class SharedOptimizer:
                 with self.scheduled(rates) as optimizers:
                     optimizers.step(self.is_stock)
         finally:
-            self._vectors.end_update(gradients)
+            self._vectors.end_update(gradients, may_assign=not self.is_stock)
 
     def _create_if_new(self) -> None:
         if self._is_new:
@@ -228,7 +229,7 @@ class SharedOptimizer:
                     if tensor.grad is not None and "step" in state:
                         state["step"] *= 0
         finally:
-            self._vectors.end_update(gradients)
+            self._vectors.end_update(gradients, may_assign=not self.is_stock)
 
     @contextlib.contextmanager
     def _confined(self, own: Gradients) -> Iterator[None]:

@@ -61,7 +61,12 @@ from ..transport.device_memory import DeviceMemory, is_out_of_memory
 from ..transport.heap import Heap
 from ..user_code.generators import Generators
 from ..user_code.loading import load_task
-from ..user_code.reproducibility import digest, seed_generators, use_deterministic_kernels
+from ..user_code.reproducibility import (
+    derive_seed,
+    digest,
+    seed_generators,
+    use_deterministic_kernels,
+)
 from . import loss_scaling
 from .functions import FunctionCall
 from .per_sample import PerSampleClipper, is_prepared_by_opacus, unwrap_opacus
@@ -489,7 +494,7 @@ class Executor(RequestHandler):
         self._clipper.check(read, self._splits[name].size, self._generators.seed)
 
     def _seed_step(self, seed: int) -> None:
-        self._generators.seed(digest(self._settings.seed, seed))
+        self._generators.seed(derive_seed(self._settings.seed, seed))
 
     def _try_optimizer(
         self, optimizer: TaskOptimizer, batch: Callable[[int], Any]

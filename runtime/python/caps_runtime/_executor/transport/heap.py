@@ -7,7 +7,6 @@ vectors into views. The C++ side is runtime/bridge/shared_heap.hpp.
 
 from __future__ import annotations
 
-import contextlib
 import ctypes
 import functools
 import mmap
@@ -89,10 +88,11 @@ class ReadOnlyInput:
             self.note_writes()
         self._offset, self._may_be_written = offset, True
         if self._copy_on_write is not None:
-            with contextlib.suppress(OSError):  # the system may limit private mappings
+            try:
                 self._shown = self._copy_on_write.vector(self._dtype, self._numel, offset)
                 return self._shown
-            self._copy_on_write = None
+            except OSError:  # the system may limit private mappings
+                self._copy_on_write = None
         self._shown = self._copy.copy_(self._original())
         return self._shown
 

@@ -10,6 +10,7 @@ import contextlib
 import copy
 import ctypes
 import dataclasses
+import functools
 import hashlib
 import os
 import random
@@ -61,6 +62,12 @@ def digest(*values: Any) -> int:
     for chunk in _chunks(values):
         result.update(raw_bytes(chunk) if torch.is_tensor(chunk) else chunk.tobytes())
     return int.from_bytes(result.digest()[:8], "little")
+
+
+@functools.lru_cache(64)
+def derive_seed(*values: int | str) -> int:
+    """Like `digest`, for the values of a step, which are often the same for all nodes."""
+    return digest(*values)
 
 
 def content_size(value: Any) -> int:
