@@ -263,6 +263,7 @@ def countdown():
         (Slotted(), lambda self: setattr(self.kept, "gain", 2)),
         (Table(), lambda self: setattr(self.kept, "gain", 2)),
         ([1] * 100, lambda self: self.kept.__setitem__(90, 2)),
+        (bytearray(4), lambda self: self.kept.__setitem__(2, 1)),
         (torch.ones(30, 30), lambda self: self.kept.data[0, 7].zero_()),
     ],
 )
@@ -278,6 +279,22 @@ def test_a_late_change_of_any_kind_of_value_is_refused(value, change):
     for _ in range(5):
         client.compute_gradient(training_batch([0]))
     with pytest.raises(TaskError, match="pass Task"):
+        client.compute_gradient(training_batch([0]))
+
+
+def test_a_hook_must_not_be_exchanged_for_another():
+    def scale(self, _):
+        if self.calls == 6:
+            handle.remove()
+            self.weight.register_hook(torch.neg)
+        return 1
+
+    model = Layer(scale)
+    handle = model.weight.register_hook(torch.clone)
+    client = client_of(model)
+    for _ in range(5):
+        client.compute_gradient(training_batch([0]))
+    with pytest.raises(TaskError, match="a hook of a parameter"):
         client.compute_gradient(training_batch([0]))
 
 

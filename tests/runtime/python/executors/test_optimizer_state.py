@@ -212,6 +212,26 @@ def test_a_rate_factor_scales_all_groups_without_compounding():
     assert_close(node(adamw).train(rate_factor=0.5), plain_loop(adamw, halved), atol=1e-7, rtol=0)
 
 
+class StepsThroughViews(optim.Optimizer):
+    """Keeps views of the weights in its state, which always show the current values."""
+
+    def __init__(self, model):
+        super().__init__(model.parameters(), {"lr": 0.1})
+
+    def step(self):
+        for weight in self.param_groups[0]["params"]:
+            state = self.state[weight]
+            if not state:
+                state.update(all=weight.data, column=weight.data[1:, 1])
+            if weight.grad is not None:
+                state["all"].sub_(0.1 * weight.grad)
+                state["column"].mul_(0.9)
+
+
+def test_a_view_of_a_parameter_in_the_state_follows_the_weights():
+    assert_matches_plain_loop(lambda model: StepsThroughViews(model))
+
+
 class Average:
     def __init__(self):
         self.window = collections.deque(maxlen=3)

@@ -179,7 +179,7 @@ class SharingGuard:
         self._ignored = {*unwatched, *attributes.names}
         self._watch = watch_task(task, model, self._ignored)
         self._parameters = list(model.parameters())
-        self._hook_count = self._count_hooks()
+        self._hooks = self._current_hooks()
 
     def check(self, is_evaluation: bool = False) -> None:
         """Raises `TaskError`. What an evaluation has stored in a module is discarded instead."""
@@ -197,7 +197,7 @@ class SharingGuard:
                 f"the task read '{path}' as an earlier step has left it, but all nodes of an "
                 f"executor share it; {shared_state_advice(path)}"
             )
-        if self._count_hooks() != self._hook_count:
+        if self._current_hooks() != self._hooks:
             raise CorruptModelError(
                 "the task added or removed a global hook or a hook of a parameter, which all nodes "
                 "of an executor share; register it when you build the model, and let it test a "
@@ -206,8 +206,9 @@ class SharingGuard:
         if not is_evaluation:
             self._attributes.round()
 
-    def _count_hooks(self) -> int:
-        return sum(map(len, _GLOBAL_HOOKS + tensor_hooks(self._parameters)))
+    def _current_hooks(self) -> list[Any]:
+        tables = [*filter(None, _GLOBAL_HOOKS), *tensor_hooks(self._parameters)]
+        return [hook for table in tables for hook in table.items()]
 
     def _check_constants(self) -> None:
         for slot in self._fingerprints.changed():

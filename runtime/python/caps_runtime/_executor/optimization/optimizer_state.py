@@ -7,6 +7,7 @@ every tensor, and both need pickle for anything else. Restoring runs no code fro
 
 from __future__ import annotations
 
+import bisect
 import collections
 import contextlib
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -17,7 +18,7 @@ import torch
 from torch.optim import Optimizer
 
 from ..errors import TaskError
-from ..transport.tensors import DTYPE_NAMES, aligned, is_storable
+from ..transport.tensors import DTYPE_NAMES, aligned, is_storable, span_of
 from .loaded_state import LoadedState
 
 #: The tensors of a state by kind, such as "exp_avg.F32". Each list travels as one vector.
@@ -88,7 +89,7 @@ class OptimizerState:
 
     def save(self, names: Collection[str]) -> tuple[Any, TensorLists]:
         """Returns JSON data and its tensors, leaving out parameters other than `names`."""
-        encoder = _Encoder(self._names, self._classes)
+        encoder = self._encoder()
         others = {key for key, name in self._names.items() if name not in names}
         try:
             states = [
@@ -116,8 +117,9 @@ class OptimizerState:
             gradients = [(tensor, _parts_of(tensor.grad)) for tensor in self._parameters.values()]
             data["gradients"] = encoder.encode(gradients, "grad")
         tensors = encoder.tensor_lists()
-        if self._device != _CPU:
-            data["host_kinds"] = [kind for kind, parts in tensors.items() if parts[0].is_cpu]
+        # Most states thus have the same size on a device, and take as long to send.
+        if unusual := [kind for kind in tensors if not encoder.is_usual(kind, tensors[kind][0])]:
+            data["unusual_kinds"] = unusual
         return data, tensors
 
     def constants(self) -> list[tuple[str, Any]]:
@@ -125,7 +127,7 @@ class OptimizerState:
         return [
             (key, value)
             for table in self._tables
-            for saved in [_Encoder(self._names, self._classes).encode_table(table)]
+            for saved in [self._encoder().encode_table(table)]
             for key, value in table.items()
             if key not in saved and key not in ("state", "param_groups", "defaults")
         ]
@@ -139,9 +141,7 @@ class OptimizerState:
         they are misaligned. Returns a `LoadedState` if the decoded objects can be reused for
         another node's state with the same `data`, and otherwise None.
         """
-        decoder = _Decoder(
-            self._parameters, self._classes, vectors, aligns, self._device, "host_kinds" in data
-        )
+        decoder = _Decoder(self._parameters, self._classes, vectors, aligns, self._device)
         # Decode in the order of `save`, since each tensor takes the next part of its vector.
         for state, saved in zip(self._states(), data["states"]):
             state.clear()
@@ -183,6 +183,9 @@ class OptimizerState:
             and entry.shape == parameter.shape
         }
 
+    def _encoder(self) -> _Encoder:
+        return _Encoder(self._parameters, self._classes, self._device)
+
     def _states(self) -> Iterator[dict[Any, Any]]:
         return iter(
             {id(optimizer.state): optimizer.state for optimizer in self._optimizers}.values()
@@ -202,7 +205,7 @@ def state_by_name(data: Any, vectors: Mapping[str, torch.Tensor]) -> dict[Any, A
 
 def is_on_host(kind: str, data: Any) -> bool:
     """Whether the vector of a kind belongs in host memory, although the model is on a device."""
-    return kind in data["host_kinds"] if "host_kinds" in data else _is_counter(kind)
+    return _is_counter(kind) != (kind in data.get("unusual_kinds", ()))
 
 
 def _parts_of(gradient: torch.Tensor | None) -> Any:
@@ -228,8 +231,14 @@ class _UnsupportedError(Exception):
 class _Encoder:
     """Encodes scalars as themselves, and all else as a list that starts with a tag."""
 
-    def __init__(self, names: Mapping[int, str], classes: dict[str, type]) -> None:
-        self._names = names
+    def __init__(
+        self, parameters: Mapping[str, torch.Tensor], classes: dict[str, type], device: torch.device
+    ) -> None:
+        self._parameters, self._device = parameters, device
+        self._names = {id(tensor): name for name, tensor in parameters.items()}
+        self._starts = sorted(
+            (tensor.data_ptr(), name) for name, tensor in parameters.items() if is_storable(tensor)
+        )
         self._classes: dict[str, type] | None = classes
         #: The index, kind and value of each tensor by its id.
         self._tensors: dict[int, tuple[int, str, torch.Tensor]] = {}
@@ -239,6 +248,10 @@ class _Encoder:
         for _, kind, tensor in self._tensors.values():
             result[kind].append(tensor)
         return result
+
+    def is_usual(self, kind: str, tensor: torch.Tensor) -> bool:
+        """Whether a tensor is on the device on which torch.optim would keep it."""
+        return self._device == _CPU or tensor.is_cpu == _is_counter(kind)
 
     def encode_table(self, table: dict[str, Any]) -> dict[str, Any]:
         """Encodes the plain data among an optimizer's attributes or a group's entries."""
@@ -266,7 +279,7 @@ class _Encoder:
         if id(value) in self._names:
             return ["parameter", self._names[id(value)]]
         if kind in (torch.Tensor, torch.nn.Parameter) and is_storable(value):
-            return self._tensor(value, label)
+            return self._view(value) or self._tensor(value, label)
         if kind is int:
             # An integer may be the id() of a parameter, which differs between executors.
             return ["id", self._names[value]] if value in self._names else value
@@ -299,6 +312,18 @@ class _Encoder:
             for key, value in table.items()
         ]
 
+    def _view(self, tensor: torch.Tensor) -> list[Any] | None:
+        """Encodes a view of a parameter, such as its ``data``, which must follow the weights."""
+        address = tensor.data_ptr()
+        if not (index := bisect.bisect_left(self._starts, (address + 1,))):
+            return None
+        start, name = self._starts[index - 1]
+        owner = self._parameters[name]
+        if address not in span_of(owner) or owner.dtype != tensor.dtype or not tensor.numel():
+            return None
+        offset = (address - start) // tensor.element_size()
+        return ["view", name, tensor.shape, tensor.stride(), offset]
+
     def _tensor(self, tensor: torch.Tensor, label: str) -> list[Any]:
         if id(tensor) in self._tensors:
             return ["alias", self._tensors[id(tensor)][0]]
@@ -306,7 +331,7 @@ class _Encoder:
         self._tensors[id(tensor)] = len(self._tensors), kind, tensor
         # The memory format decides which kernels run, and thus the rounding.
         strides = None if tensor.is_contiguous() or 0 in tensor.stride() else tensor.stride()
-        return ["tensor", kind, tensor.shape, strides, tensor.is_cpu]
+        return ["tensor", kind, tensor.shape, strides, self.is_usual(kind, tensor)]
 
 
 class _Decoder:
@@ -319,9 +344,8 @@ class _Decoder:
         vectors: Mapping[str, torch.Tensor],
         aligns: bool = False,
         device: torch.device = _CPU,
-        is_from_device: bool = False,
     ) -> None:
-        self._aligns, self._device, self._is_from_device = aligns, device, is_from_device
+        self._aligns, self._device = aligns, device
         self._parameters, self._classes, self._vectors = parameters, classes, vectors
         self._offsets = dict.fromkeys(vectors, 0)
         self._tensors: list[torch.Tensor] = []
@@ -334,7 +358,7 @@ class _Decoder:
         if type(encoded) is not list:
             return encoded
         result = getattr(self, f"_decode_{encoded[0]}")(*encoded[1:])
-        self.has_opaque_values |= encoded[0] in ("numpy", "generator", "object")
+        self.has_opaque_values |= encoded[0] in ("numpy", "generator", "object", "view")
         if isinstance(result, (dict, list, collections.deque)):
             self.containers.append(result)
         return result
@@ -345,20 +369,23 @@ class _Decoder:
     def _decode_id(self, name: str) -> int:
         return id(self._parameters[name])
 
+    def _decode_view(self, name: str, shape: list[int], strides: list[int], offset: int) -> Any:
+        data = self._parameters[name].data
+        return data.as_strided(shape, strides, data.storage_offset() + offset)
+
     def _decode_alias(self, index: int) -> torch.Tensor:
         return self._tensors[index]
 
     def _decode_tensor(
-        self, kind: str, shape: list[int], strides: list[int] | None, is_cpu: bool
+        self, kind: str, shape: list[int], strides: list[int] | None, is_usual: bool
     ) -> torch.Tensor:
         start = self._offsets[kind]
         end = self._offsets[kind] = start + torch.Size(shape).numel()
         result = view = self._vectors[kind][start:end].view(shape)
-        # A tensor returns to where it was when it was saved. A state that was saved on the CPU does
-        # not tell, so all but its counters go to the device.
+        # A tensor returns to where it was when it was saved. In a state that was saved on the CPU,
+        # all count as usual, so all but the counters go to the device.
         if self._device != _CPU:
-            stays = is_cpu if self._is_from_device else _is_counter(kind)
-            result = result.to(_CPU if stays else self._device)
+            result = result.to(_CPU if is_usual == _is_counter(kind) else self._device)
         if self._aligns:
             result = aligned(result)
         if strides is not None:
@@ -405,14 +432,14 @@ class _Decoder:
 class _PlainDecoder(_Decoder):
     """Decodes a state for inspection, without the task's code.
 
-    A parameter becomes its name, an object a dictionary of its attributes, and a generator its
-    state.
+    A parameter or a view of it becomes its name, an object a dictionary of its attributes, and a
+    generator its state.
     """
 
-    def _decode_parameter(self, name: str) -> Any:
+    def _decode_parameter(self, name: str, *_: Any) -> Any:
         return name
 
-    _decode_id = _decode_parameter
+    _decode_id = _decode_view = _decode_parameter  # type: ignore[assignment]
 
     def _decode_generator(self, is_cpu: bool, state: Any) -> Any:
         return self.decode(state)

@@ -184,7 +184,7 @@ def _holders(value: Any) -> list[Any]:
     """Returns the objects whose direct references change whenever a member of `value` does."""
     if isinstance(value, _CONTAINERS):
         return [value] if len(value) <= _MAX_COMPARED_ITEMS else []
-    if torch.is_tensor(value) or isinstance(value, np.ndarray) or _is_builtin_iterator(value):
+    if isinstance(value, (torch.Tensor, np.ndarray, bytearray)) or _is_builtin_iterator(value):
         return []
     if type(value) is FunctionType:
         scope = [value.__globals__] if global_names(value) else []
@@ -240,6 +240,8 @@ def _reader_of(value: Any) -> Callable[[], dict[Any, Any]]:
     """Returns a function that lists an object's members. The name None summarizes the whole."""
     if type(value) is np.ndarray and value.dtype.kind in "biufc":
         return lambda: {None: _sample(value)}
+    if type(value) is bytearray:
+        return lambda: {None: _sample(np.frombuffer(value, np.uint8))}
     if type(value) in (torch.Tensor, torch.nn.Parameter):
         return _tensor_reader(value)
     return functools.partial(_contents, value)
