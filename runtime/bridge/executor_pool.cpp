@@ -81,11 +81,12 @@ void python_executor_pool::attempt(slot& taken, const job_function& job) {
       // Each repetition evicts more, until the executor reports a plain error.
     } catch (const executor_lost_error& e) {
       taken.executor.reset();
-      auto message = std::string{e.what()}
-                     + "\nThe executor's GPU held weights or optimizer state, "
-                       "so continue from the last snapshot with 'resume'";
-      if (residents().lose(taken.index, message))
-        throw executor_lost_error(message, e.code());
+      // Only a job that needs one of its vectors fails for that reason.
+      residents().lose(taken.index,
+                       std::string{e.what()}
+                         + "\nThe executor's GPU held weights or optimizer "
+                           "state, so continue from the last snapshot with "
+                           "'resume'");
       throw;
     }
   }

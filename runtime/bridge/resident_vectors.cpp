@@ -87,17 +87,13 @@ void resident_vectors::note_fetched(const at::Tensor& vector) {
   entry_of(vector).only_holder.reset();
 }
 
-bool resident_vectors::lose(size_t executor, const std::string& message) {
+void resident_vectors::lose(size_t executor, const std::string& message) {
   std::lock_guard lock{mutex_};
-  auto result = false;
   for (auto& [address, known] : entries_) {
     known.executors.erase(executor);
-    if (known.only_holder == executor && !is_last_reference(known.vector)) {
+    if (known.only_holder == executor && !is_last_reference(known.vector))
       known.loss = message;
-      result = true;
-    }
   }
-  return result;
 }
 
 void resident_vectors::note_read(const at::Tensor& vector) {

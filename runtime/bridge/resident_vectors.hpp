@@ -54,9 +54,9 @@ public:
   /// Notes that the host's memory has the values of `vector`.
   void note_fetched(const at::Tensor& vector);
 
-  /// Forgets an executor's copies, and returns whether one was the only copy of
-  /// a vector in use. That vector is lost, with `message` as the error.
-  bool lose(size_t executor, const std::string& message);
+  /// Forgets an executor's copies. A vector without another copy is lost, and
+  /// its next use throws `message`.
+  void lose(size_t executor, const std::string& message);
 
   // -- prefetching ------------------------------------------------------------
 

@@ -228,11 +228,21 @@ def test_evictions_change_no_bit(name):
 def test_resume_repairs_the_loss_of_a_device(name):
     settings = [f"protocol.name={name}", *every(name, 24), "recording.snapshot_every=4"]
     whole = Run("whole", *settings, executors=2)
-    lost = Run("lost", *settings, executors=2, dies_at=len(whole.requests) * 2 // 3)
+    steps = [index for index, request in enumerate(whole.requests) if request["steps"]]
+    lost = Run("lost", *settings, executors=2, dies_at=steps[len(steps) * 2 // 3])
     assert "with 'resume'" in " ".join(lost.output.split())
     lost.assert_close(whole)
     for weights in lost.saved.values():  # not whatever the host's memory held
         assert weights["front.weight"].abs().min() > 0
+
+
+def test_the_loss_of_a_device_after_training_costs_nothing():
+    settings = ["protocol.name=diloco", *every("diloco", 8)]
+    whole = Run("whole", *settings)
+    methods = [request["method"] for request in whole.requests]
+    Path(f"die-{len(methods) - 1 - methods[::-1].index('state_dict')}").touch()
+    Run("lost", *settings).assert_close(whole)
+    assert not list(Path().glob("die-*"))
 
 
 def test_tensors_do_not_mix():
