@@ -465,7 +465,7 @@ private:
                   ? "convergence"
                   : fmt::format("convergence-{}-{}", speed, length);
     final_position result{
-      run(name, settings, /*threads=*/1, /*processes=*/1, length)};
+      run(name, settings, /*threads=*/1, /*processes=*/1, 3 * length)};
     if (!result.outcome.succeeded())
       return result;
     auto plan = make_plan(scenario_with(settings));
@@ -501,8 +501,9 @@ private:
       "{}. If an option is a step size or a penalty, adapt it with --set to a "
       "loss with a curvature of up to 100.",
       found.distance < 1
-        ? "Check that each update uses what the other nodes have sent, and "
-          "that dual variables are updated"
+        ? "Check that each update uses what the other nodes have sent, that "
+          "dual variables are updated, and that the result is assigned to the "
+          "weights (in Python, average() only returns it)"
         : "Check that the nodes adopt the weights that they receive, and the "
           "sign and scale of each update");
     if (speed > 1 && found.distance == first_distance)

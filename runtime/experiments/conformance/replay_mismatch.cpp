@@ -48,7 +48,7 @@ std::string explain_mismatch(recording_file& file, const run_plan& plan,
     "Restored from a snapshot after event {}, node {} (a {}) {} than in the "
     "original run, at {}.\nThe usual cause is a member that changes, but is "
     "missing from state(), or in Python from the attribute 'state'. This role "
-    "declares: {}.",
+    "declares: {}. Replace a random generator of your own by node().stream().",
     *restored_after, id,
     kind == node_role::peer     ? "peer"
     : kind == node_role::worker ? "worker"
