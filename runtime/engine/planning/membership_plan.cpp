@@ -396,8 +396,10 @@ membership_plan plan_membership(const scenario& scenario,
   auto is_present = [&](int64_t id) {
     return !rules->absent.contains(static_cast<node_id>(id));
   };
-  if (auto loss = find_lost_part(rules->parts, is_present))
-    throw input_error("task.python: at the start of the run, " + *loss);
+  locations.locate("task.python", [&] {
+    if (auto loss = find_lost_part(rules->parts, is_present))
+      throw input_error("task.python: at the start of the run, " + *loss);
+  });
   rules->restore_own_state = scenario.state_from == "file";
   locations.locate("membership.state_from", [&] {
     if (rules->restore_own_state && !is_peer_to_peer)
