@@ -6,7 +6,7 @@ scenarios with faults, stragglers and message loss also run.
 
 import json
 import os
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, contextmanager
 from fnmatch import fnmatch
 from pathlib import Path
 
@@ -57,7 +57,6 @@ FOREIGN_TASKS = (
     "heart_disease.py",
     "image_folder.py",
     "torchvision_ring.py",
-    "two_stages.py",
     "lars_task.py",
     "gpt_task.py",
 )
@@ -103,25 +102,29 @@ def run_warnings(box, queries, file, settings=()):
     return json.loads((box.path / "out/summary.json").read_text())["warnings"]
 
 
+@contextmanager
 def cells_of(name):
-    """Returns the base scenario and the settings of each cell of a study, by the cell's name.
+    """Yields the base scenario and the settings of each cell of a study, by the cell's name.
 
     A cell that is tuned gets the middle one of its candidates.
     """
-    study = study_file.parse(
-        Document.read(FOLDER / name),
-        "study",
-        lambda _cells, metric: Objective(metric or "acc"),
-        lambda *_: None,
-        before=(),
-        after=(),
-        stack=ExitStack(),
-    )
-    result = {}
-    for cell in study.cells:
-        tuned = cell.candidates[len(cell.candidates) // 2].settings if cell.candidates else ()
-        result[cell.name] = cell.base.resolve(), [*cell.settings, *tuned]
-    return result
+    with ExitStack() as stack:  # a base that is a table is a temporary file
+        study = study_file.parse(
+            Document.read(FOLDER / name),
+            "study",
+            lambda _cells, metric: Objective(metric or "acc"),
+            lambda *_: None,
+            before=(),
+            after=(),
+            stack=stack,
+        )
+        result = {}
+        for cell in study.cells:
+            tuned = cell.candidates[len(cell.candidates) // 2].settings if cell.candidates else ()
+            # The shipped studies are run from the top of the repository.
+            settings = [text.replace('="scenarios/', f'="{FOLDER}/') for text in cell.settings]
+            result[cell.name] = cell.base.resolve(), [*settings, *tuned]
+        yield result
 
 
 def assert_only_demonstrated(name, warnings, is_complete=True):
@@ -143,10 +146,11 @@ def test_check_of_a_scenario(shared_sandbox, queries, name):
 @pytest.mark.parametrize("name", STUDIES)
 @pytest.mark.matrix(3)
 def test_check_of_every_cell(shared_sandbox, queries, name):
-    warnings = {
-        cell: checked_warnings(shared_sandbox, queries, *scenario)
-        for cell, scenario in matrix_cases(20, cells_of(name).items())
-    }
+    with cells_of(name) as cells:
+        warnings = {
+            cell: checked_warnings(shared_sandbox, queries, *scenario)
+            for cell, scenario in matrix_cases(20, cells.items())
+        }
     assert_only_demonstrated(name, warnings, is_complete=LONG_TESTS)
 
 
@@ -167,8 +171,9 @@ def test_run_of_a_scenario(shared_sandbox, queries, name):
 @pytest.mark.long
 @pytest.mark.parametrize("name", ["stragglers.study.toml", "bench/orphans.study.toml"])
 def test_run_of_every_cell(shared_sandbox, queries, name):
-    warnings = {
-        cell: run_warnings(shared_sandbox, queries, *scenario)
-        for cell, scenario in cells_of(name).items()
-    }
+    with cells_of(name) as cells:
+        warnings = {
+            cell: run_warnings(shared_sandbox, queries, *scenario)
+            for cell, scenario in cells.items()
+        }
     assert_only_demonstrated(name, warnings)
