@@ -14,8 +14,11 @@
 #include "actors/node/serialized_state.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/tensor/memory_traffic.hpp"
+#include "models/tensor/range_copy.hpp"
 #include "models/tensor/state_values.hpp"
 #include "models/training/accumulation.hpp"
+
+#include <ATen/EmptyTensor.h>
 
 #include <algorithm>
 #include <tuple>
@@ -34,6 +37,16 @@ void require_own_weights(const node_environment& environment) {
     throw input_error("the forward pass modified the parameters (as Embedding "
                       "does with max_norm), but the servers would overwrite "
                       "them; use a decentralized protocol or local steps");
+}
+
+/// Like `clone`, whose dispatch takes longer than the copy of a few buffers.
+at::Tensor copy_of(const at::Tensor& vector) {
+  if (!vector.is_cpu())
+    return vector.clone();
+  at::Tensor result{
+    at::detail::empty_cpu(vector.sizes(), vector.scalar_type())};
+  copy_range(vector, 0, result, 0, vector.numel());
+  return result;
 }
 
 /// Splits the job's gradient, [P + Q]. The part of the Q personal parameters
@@ -100,7 +113,7 @@ void gradient_job::bind(training_state& training) {
   if (vectors.layout().buffer_numel() > 0) {
     // Copy the buffers: they may be read or averaged during the computation.
     buffers_before = vectors.buffers().read();
-    tensors.buffers = vectors.all_buffers().clone();
+    tensors.buffers = copy_of(vectors.all_buffers());
   }
 }
 
