@@ -9,6 +9,11 @@ namespace caps {
 
 namespace {
 
+/// Empty vectors, as of a model without shared parameters, have no address.
+void* key_of(const at::Tensor& vector) {
+  return vector.numel() > 0 ? vector.data_ptr() : vector.unsafeGetTensorImpl();
+}
+
 bool is_last_reference(const at::Tensor& vector) {
   return vector.use_count() == 1 && vector.storage().use_count() == 1;
 }
@@ -16,7 +21,7 @@ bool is_last_reference(const at::Tensor& vector) {
 } // namespace
 
 resident_vectors::entry& resident_vectors::entry_of(const at::Tensor& vector) {
-  return entries_.try_emplace(vector.data_ptr(), entry{vector}).first->second;
+  return entries_.try_emplace(key_of(vector), entry{vector}).first->second;
 }
 
 void resident_vectors::begin_step(const at::Tensor& vector,
@@ -30,12 +35,12 @@ void resident_vectors::end_step(const at::Tensor& vector) {
   auto& known = entry_of(vector);
   known.step = {};
   if (known.executors.empty())
-    entries_.erase(vector.data_ptr());
+    entries_.erase(key_of(vector));
 }
 
 void resident_vectors::await(const at::Tensor& vector) const {
   std::unique_lock lock{mutex_};
-  auto known = entries_.find(vector.data_ptr());
+  auto known = entries_.find(key_of(vector));
   if (known == entries_.end() || !known->second.step.valid())
     return;
   auto step = known->second.step;
@@ -74,7 +79,7 @@ std::vector<at::Tensor> resident_vectors::held_by(size_t executor) {
 std::optional<size_t>
 resident_vectors::only_holder(const at::Tensor& vector) const {
   std::lock_guard lock{mutex_};
-  auto known = entries_.find(vector.data_ptr());
+  auto known = entries_.find(key_of(vector));
   if (known == entries_.end())
     return std::nullopt;
   if (!known->second.loss.empty())
@@ -98,7 +103,7 @@ void resident_vectors::lose(size_t executor, const std::string& message) {
 
 void resident_vectors::note_read(const at::Tensor& vector) {
   std::lock_guard lock{mutex_};
-  if (auto known = entries_.find(vector.data_ptr());
+  if (auto known = entries_.find(key_of(vector));
       known != entries_.end() && known->second.kind)
     reads_[*known->second.kind] |= 1;
 }

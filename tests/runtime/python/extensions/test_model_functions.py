@@ -136,6 +136,13 @@ def test_fedmd(sandbox, recipe):
     check_costs(sandbox, 2 * (2 * COUNT - 1) * 4 * consensus.numel(), work, work)
 
 
+def test_single_steps_without_shared_parameters(sandbox):
+    """A crash makes the other client hand its empty weights to the optimizer step by step."""
+    crash = "fault=[{node=0, kind='crash', at='15ms'}]", "membership.failure_timeout=3ms"
+    run(sandbox, "fedmd.py:FedMD", *crash, "membership.elastic=true", "compute.step_time=10ms")
+    assert (sandbox.path / "out/node1.safetensors").exists()
+
+
 @with_each_optimizer
 def test_split_model(sandbox, recipe):
     run(sandbox, "split.py:Split", *recipe)
