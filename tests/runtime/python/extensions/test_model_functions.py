@@ -140,7 +140,7 @@ def test_single_steps_without_shared_parameters(sandbox):
     """A crash makes the other client hand its empty weights to the optimizer step by step."""
     crash = "fault=[{node=0, kind='crash', at='15ms'}]", "membership.failure_timeout=3ms"
     run(sandbox, "fedmd.py:FedMD", *crash, "membership.elastic=true", "compute.step_time=10ms")
-    assert (sandbox.path / "out/node1.safetensors").exists()
+    assert sandbox.weights(node=1)
 
 
 @with_each_optimizer
