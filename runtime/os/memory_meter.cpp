@@ -27,8 +27,8 @@ namespace caps {
 
 namespace {
 
-/// Repeats a job at an interval, or less often if it would take more than 1% of
-/// a core.
+/// Repeats a job at an interval, or less often if it would take more than 0.5%
+/// of a core. The meter has two such jobs.
 class sampling_schedule {
 public:
   explicit sampling_schedule(std::chrono::milliseconds interval)
@@ -41,7 +41,7 @@ public:
     auto before = cpu_time();
     job();
     due_ = std::chrono::steady_clock::now()
-           + std::max(interval_, 100 * (cpu_time() - before));
+           + std::max(interval_, 200 * (cpu_time() - before));
   }
 
 private:
