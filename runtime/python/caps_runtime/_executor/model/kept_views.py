@@ -14,7 +14,7 @@ import gc
 import inspect
 import itertools
 import weakref
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 import torch
@@ -166,8 +166,11 @@ def _storage_id(tensor: torch.Tensor) -> int:
     return int(get_storage()._cdata)
 
 
-def _reference_count(storage: int) -> int:
-    if hasattr(torch._C, "_storage_Use_Count"):  # since PyTorch 2.1
-        return int(torch._C._storage_Use_Count(storage))
-    # In all earlier versions, the count follows the pointer to the virtual functions.
+def _read_reference_count(storage: int) -> int:
+    """Before PyTorch 2.1, a storage's count follows the pointer to its virtual functions."""
     return ctypes.c_size_t.from_address(storage + ctypes.sizeof(ctypes.c_void_p)).value
+
+
+_reference_count: Callable[[int], int] = getattr(
+    torch._C, "_storage_Use_Count", _read_reference_count
+)

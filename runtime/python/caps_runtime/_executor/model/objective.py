@@ -236,15 +236,18 @@ def _classification_loss(model: torch.nn.Module, batch: Any) -> tuple[torch.Tens
     if not _is_short(target):  # without reading a number from a device
         correct, labels = (predicted == target).sum(), (target >= 0).sum()
         return loss, {"accuracy": correct.double() / labels.clamp(min=1)}
-    matches = sum(map(operator.eq, predicted.tolist(), target.tolist()))
-    return loss, {"accuracy": matches / max(1, _count_labels(target))}
+    listed = target.tolist()
+    matches = sum(map(operator.eq, predicted.tolist(), listed))
+    return loss, {"accuracy": matches / max(1, _count_listed(listed))}
 
 
 def _count_labels(target: torch.Tensor) -> int:
     """Counts the labels that are not negative; ``cross_entropy`` ignores the label -100."""
-    if _is_short(target):
-        return len([label for label in target.tolist() if label >= 0])
-    return int((target >= 0).sum())
+    return _count_listed(target.tolist()) if _is_short(target) else int((target >= 0).sum())
+
+
+def _count_listed(labels: list[int]) -> int:
+    return len([label for label in labels if label >= 0])
 
 
 def _is_short(labels: torch.Tensor) -> bool:

@@ -96,9 +96,12 @@ class SharedVectors:
     def edit_weights(self, offset: int) -> None:
         """Like `edit`, for an optimizer's step. A `CopiedParameter` then needs its `load`."""
         self._open(offset, is_written=True)
+        self.clear_gradients()
+
+    def hide_earlier_steps(self) -> None:
+        """Keeps the user's code from seeing what other nodes' steps have left in the modules."""
         self._outputs.arm()
         self.buffers.attributes.reset()
-        self.clear_gradients()
 
     def isolate(self, values: torch.Tensor | None = None) -> None:
         """Points the model at a scratch copy of `values`, or of the current weights."""

@@ -81,13 +81,16 @@ class SharedOptimizer:
         else:
             self._loaded = self._optimizers.state.load(self._parsed, vectors, not self.is_stock)
 
+    def runs_user_code(self) -> bool:
+        """Whether the next step does, if only to create the optimizer for a new state."""
+        return self._is_new or not self.is_stock
+
     def step(self, gradients: Gradients, rates: StepRates) -> None:
         """Updates the parameters of the optimizer. The optimizer may modify `gradients`."""
         own_gradients = {name: gradients.get(name) for name in self.names}
         if not own_gradients:
             return
-        # PyTorch's own optimizers need none of the precautions below, once they exist.
-        if self.is_stock and not self._is_new:
+        if not self.runs_user_code():  # then none of the precautions below is needed
             self._apply(own_gradients, rates)
             return
         if not self.is_stock:  # it may assign to the ``data`` of a cached view

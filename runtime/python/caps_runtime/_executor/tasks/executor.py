@@ -251,6 +251,8 @@ class Executor(RequestHandler):
         # Only this optimizer's parameters take part, so load and store no others.
         vectors.edit_weights(request.weights)
         (optimizer,) = self._optimizer_pool.load_state(request.optimizer_state)
+        if optimizer.runs_user_code():
+            vectors.hide_earlier_steps()
         for name in optimizer.names:
             vectors.parameters[name].load()
         stepped = [name for name, skip in zip(optimizer.names, request.skipped) if not skip]

@@ -44,15 +44,17 @@ class StepResult:
 
         Personal tensors, which a node never sends, count for the clipping but not for `norm`.
         """
+        if not (step.max_grad_norm or step.measures_norm):
+            return
         frozen, personal = set(step.frozen), set(step.personal)
         trained = {
             i: gradient
             for i, gradient in enumerate(self.gradients.values())
             if gradient is not None and i not in frozen
         }
-        if not (trained and (step.max_grad_norm or step.measures_norm)):
+        if not trained:
             return
-        norms = self._read_with_scores(_norms(list(trained.values())))
+        norms = self._read_norms(list(trained.values()))
         squares = {index: norm * norm for index, norm in zip(trained, norms)}
         scale = step.max_grad_norm / (sum(squares.values()) ** 0.5 + 1e-6)
         if step.max_grad_norm and scale < 1:
@@ -60,14 +62,14 @@ class StepResult:
                 gradient.mul_(scale)
         else:
             scale = 1
-        self.norm = scale * sum(squares[index] for index in squares if index not in personal) ** 0.5
+        self.norm = scale * sum([squares[i] for i in squares if i not in personal]) ** 0.5
 
-    def _read_with_scores(self, scalars: Sequence[torch.Tensor]) -> list[float]:
-        """Reads `scalars`, and with them the scores, so that a step waits for its device once."""
-        if all(scalar.is_cpu for scalar in scalars):
-            return [scalar.item() for scalar in scalars]
+    def _read_norms(self, tensors: list[torch.Tensor]) -> list[float]:
+        """On a device, this also reads the scores, so that a step waits for it only once."""
+        if all([tensor.is_cpu for tensor in tensors]):
+            return [norm.item() for norm in torch._foreach_norm(tensors)]
         means = [value for own, _ in self.scores for value in (own.loss, *own.metrics.values())]
-        numbers = iter(read_scalars([*means, *scalars]))
+        numbers = iter(read_scalars([*means, *_norms(tensors)]))
         for scores, _ in self.scores:
             scores.loss = torch.tensor(next(numbers), dtype=torch.float64, device="cpu")
             scores.metrics = {name: next(numbers) for name in scores.metrics}

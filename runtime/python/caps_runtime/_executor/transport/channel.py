@@ -64,8 +64,10 @@ class Channel:
         self._queued.append(LoadedSource(path, content))
 
     def _write(self, parts: Parts) -> None:
-        self._stream.write(sum(map(len, parts)).to_bytes(8, sys.byteorder))
-        self._stream.writelines(parts)
+        size = sum(map(len, parts))
+        parts.insert(0, size.to_bytes(8, sys.byteorder))
+        # One write is faster than many, but joining a large tensor would need memory for a copy.
+        self._stream.writelines([b"".join(parts)] if size <= io.DEFAULT_BUFFER_SIZE else parts)
 
 
 class RequestHandler:
