@@ -82,6 +82,11 @@ class Cell:
     inputs: tuple[str, ...] = ()
     sources: dict[str, Entry] = field(default_factory=dict)
 
+    @property
+    def label(self) -> str:
+        """The method and the setting as the table names them, such as "D-SGD (5 ms)"."""
+        return f"{self.method} ({self.setting})" if self.setting else self.method
+
     def matches(self, text: str) -> bool:
         """Return whether the name contains `text`, given as labels or in path form."""
         if slugify(text) == "-":  # only symbols, which the name omits

@@ -104,7 +104,7 @@ def _remarks(finished: Finished, results: list[CellResult]) -> list[str]:
         if result.warnings:
             first, *others = result.warnings
             more = f" (and {len(others)} more)" if others else ""
-            lines.append(f"Warning in {result.cell.name}: {first}{more}")
+            lines.append(f"Warning in {result.cell.label}: {first}{more}")
     return lines + [text for search in finished.searches.values() for text in search.warnings]
 
 

@@ -53,12 +53,16 @@ class Search:
     def warnings(self) -> list[str]:
         """Says why nothing was chosen, or which chosen values are at an end of their range."""
         if self._failed:
-            problems = [f"not tuned, because {self._failed[0].name} failed; repeat the command"]
+            candidate = self._failed[0].candidate
+            assert candidate is not None
+            problems = [
+                f"not tuned, because a run with {candidate.label} failed; repeat the command"
+            ]
         elif self.all_diverged:
             problems = ["not tuned, because every candidate diverged; try smaller steps"]
         else:
             problems = list(filter(None, map(self._edge_warning, self.chosen)))
-        return [f"Warning in {self.cell.name}: {problem}" for problem in problems]
+        return [f"Warning in {self.cell.label}: {problem}" for problem in problems]
 
     def _rank(self, candidate: Candidate) -> float:
         return self._objective.score(self.scores.get(candidate, math.nan))

@@ -142,7 +142,7 @@ def test_untrusted_text_breaks_neither_the_terminal_nor_the_table(finished):
     (CELLS / run / "summary.json").write_text(json.dumps(hostile))
     Path("steps.study.toml").write_text(STEPS.replace("small =", '"small|" ='))
     output = finished.command(*COMMAND, "--seeds=1")
-    assert "small/1-epoch: ?]0;title?" in output
+    assert "Warning in small| (1 epoch): ?]0;title?" in output
     assert "| small\\| |" in (CELLS / "table.md").read_text()
     Path("steps.study.toml").write_text('"\\u001b" = 1' + STEPS)
     assert "unknown key '?'" in finished.command(*COMMAND, code=2)
@@ -202,6 +202,18 @@ def test_a_mistake_in_an_override_is_not_blamed_on_the_study(empty):
         caps.study(
             {"base": "base.toml", "methods": {"a": {"optimizer.lr": 1}}}, {"optimizer.lr": -1}
         )
+
+
+def test_a_warning_of_a_search_names_the_method_and_the_setting(empty, capsys):
+    definition = {
+        "base": "base.toml",
+        "tune": {"optimizer.lr": [1e-9, 0.1]},
+        "metric": "mean_train_loss",
+        "methods": {"My SGD": {}},
+        "settings": {"5 ms": {"link.latency": "5ms"}},
+    }
+    caps.study(definition, jobs=2, threads=1)
+    assert "Warning in My SGD (5 ms): the best optimizer.lr" in capsys.readouterr().out
 
 
 def test_all_output_fits_the_console(empty, monkeypatch, capsys):
