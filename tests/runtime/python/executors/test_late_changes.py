@@ -319,6 +319,31 @@ def test_a_step_must_not_rebuild_its_optimizer(in_folder, change):
         run_steps(task, 10)
 
 
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda optimizer: optimizer.defaults.update(lr=2),
+        lambda optimizer: optimizer.defaults["history"].append(1),
+        lambda optimizer: setattr(optimizer, "defaults", {"lr": 2}),
+    ],
+)
+def test_an_optimizer_must_not_change_its_defaults(in_folder, change):
+    class Changing(torch.optim.Optimizer):
+        def step(self):
+            self.param_groups[0]["calls"] += 1
+            if self.param_groups[0]["calls"] == 6:
+                change(self)
+
+    def make_optimizer(model):
+        return Changing(model.parameters(), {"lr": 1, "calls": 0, "history": []})
+
+    task = caps.Task(
+        one_parameter(0), [0, 1], loss=lambda model, _: model.w.sum(), optimizer=make_optimizer
+    )
+    with pytest.raises(caps.RunError, match=r"optimizer changed 'optimizer\.defaults"):
+        run_steps(task, 10)
+
+
 def first_weights(self, _):
     self.kept = self.weight.detach().clone() if self.kept is None else self.kept
     return self.kept

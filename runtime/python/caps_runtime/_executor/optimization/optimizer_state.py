@@ -109,7 +109,7 @@ class OptimizerState:
             (key, value)
             for table, saved in zip(self._tables, tables)
             for key, value in table.items()
-            if not (key in saved or _is_structure(key) or callable(value))
+            if (key == "defaults" or not (key in saved or _is_structure(key) or callable(value)))
             and not isinstance(value, (torch.device, torch.dtype))
         ]
         data: dict[str, Any] = {"states": states, "tables": tables}
@@ -129,7 +129,7 @@ class OptimizerState:
             for table in self._tables
             for saved in [self._encoder().encode_table(table)]
             for key, value in table.items()
-            if key not in saved and key not in ("state", "param_groups", "defaults")
+            if key not in saved and key not in ("state", "param_groups")
         ]
 
     def load(
