@@ -838,6 +838,37 @@ await test("keeps the moment and the charts in another branch", async () => {
   await from.end();
 });
 
+await test("shows the same colors and difference in each branch", async () => {
+  const parent = stragglerRecording("straggler");
+  const out = `${folder}/runs/farther`;
+  execFileSync(program, [
+    ...["fork", parent, "--at", "300ms", "--set", "compute.step_time=12ms"],
+    ...["--out", out, "--force", "--quiet", "--threads", "1"],
+  ]);
+  const from = await view([out]);
+  const timeIn = async (recording) =>
+    (await ask(from, "apart", { recording, other: 1 - recording })).time;
+  const times = [await timeIn(0), await timeIn(1)];
+  assert.notEqual(times[0], times[1]);
+  const earlier = Math.min(...times) / 1e6;
+  const colors = [];
+  for (const recording of [0, 1]) {
+    const page = await open(`#recording=${recording}&event=0`, { from });
+    const link = page.locator(':text("first difference")');
+    assert.equal(await link.textContent(), `first difference at ${earlier} ms`);
+    await link.click();
+    await page.waitForSelector(`.clock:has-text("${earlier} ms")`);
+    // The legend lists the current branch first.
+    const swatches = page.locator(".charts > .chart-legend i");
+    colors.push(await swatches.evaluateAll((all) => all.map((x) => x.style.background)));
+    await page.screenshot({ path: `${folder}/screenshots/branch${recording}.png` });
+    await page.context().close();
+  }
+  assert.equal(new Set(colors[0]).size, 2);
+  assert.deepEqual(colors[0], colors[1].reverse());
+  await from.end();
+});
+
 await test("plays a run or fork that had no events when it opened", async () => {
   const from = await view([ring]);
   const speedOf = (page) => page.textContent('[aria-label="Speed"]');

@@ -69,9 +69,18 @@ export function comparable({ recordings, recording }: State): number[] {
     .slice(0, maxRecordings - 1);
 }
 
-/** Returns a recording's color, which does not depend on the hidden ones. */
+/** Returns a recording's color, whichever recordings are current or hidden. */
 export function recordingColor(state: State, recording: number): string {
-  return seriesColor(comparable(state).indexOf(recording) + 1);
+  // With more recordings than colors, a later one takes the next free color.
+  const taken = new Set<string>();
+  let color = "";
+  for (const i of [state.recording, ...comparable(state)].sort((a, b) => a - b))
+    if (i <= recording) {
+      let index = i;
+      while (taken.has(seriesColor(index))) ++index;
+      taken.add((color = seriesColor(index)));
+    }
+  return color;
 }
 
 export function seriesColor(index: number): string {
@@ -256,7 +265,7 @@ export function seriesOf(
     if (serverCurve && spread.count > 1 && overlay.recordings.length === 1)
       add({
         label: nodeName(run, serverCurve.node),
-        color: seriesColor(1),
+        color: seriesColor(color === seriesColor(0) ? 1 : 0),
         emphasis: "normal",
         values: serverCurve.values,
       });

@@ -20,39 +20,57 @@ interface Props {
   cursor: Cursor;
 }
 
-/** Links to the first event that differs from a related recording. */
+/** The first event of one recording that differs from another recording. */
+interface Difference {
+  event: number | null;
+  time: number | null;
+}
+
+/** Links to the time at which the current and a related recording first
+ * differ. Their first differing events may have different times, as when a
+ * fork delays a message. The earlier one counts, whichever run is shown. */
 function FirstDifference({ store, cursor, other }: Props & { other: number }) {
   const { recording, recordings, run } = store.state;
-  const [found, setFound] = useState<{
-    event: number | null;
-    time: number | null;
-  } | null>(null);
+  const [both, setBoth] = useState<[Difference, Difference] | null>(null);
   useEffect(() => {
     let active = true;
-    setFound(null);
+    setBoth(null);
     if (run.state === LoadState.complete)
-      request<typeof found>("apart", { recording, other })
-        .then((difference) => active && setFound(difference))
+      Promise.all([
+        request<Difference>("apart", { recording, other }),
+        request<Difference>("apart", { recording: other, other: recording }),
+      ])
+        .then((differences) => active && setBoth(differences))
         .catch(() => undefined); // the runs are not comparable
     return () => {
       active = false;
     };
   }, [run, other]);
+  if (!both) return null;
+  const [own, theirs] = both;
   // Even unrelated runs share their startup events. If the runs already differ
   // around there, they have no common history that is worth a link.
   const startupEnd = run.first + 2 * run.nodes.length;
-  if (!found || (found.event !== null && found.event < startupEnd)) return null;
+  if (own.event !== null && own.event < startupEnd) return null;
   const name = recordingName(recordings, other);
-  if (found.event === null) return <span>identical to {name}</span>;
-  if (found.time === null) return <span>ends before {name}</span>;
+  if (own.event === null) return <span>identical to {name}</span>;
+  if (own.time === null) return <span>ends before {name}</span>;
+  const time = Math.min(own.time, theirs.time ?? own.time);
+  const seek = () => {
+    if (time === own.time) return void cursor.go(`goto ${own.event}`);
+    // Only the other recording has an event at that time.
+    store.set({ playing: false });
+    cursor.scrub(time);
+    cursor.show(time);
+  };
   return (
     <button
       type="button"
       class="link"
-      title={`Go to the first event that differs from ${name}`}
-      onClick={() => void cursor.go(`goto ${found.event}`)}
+      title={`Go to the first difference from ${name}`}
+      onClick={seek}
     >
-      first difference at {formatTime(found.time)}
+      first difference at {formatTime(time)}
     </button>
   );
 }
@@ -133,7 +151,8 @@ export function ChartLegend({
     <div class="chart-legend">
       {overlay.recordings.length > 1 && (
         <span>
-          {swatch(seriesColor(0))} {recordingName(recordings, recording)}
+          {swatch(recordingColor(state, recording))}{" "}
+          {recordingName(recordings, recording)}
         </span>
       )}
       {others.map((i) => (
