@@ -313,7 +313,7 @@ function watchDots() {
   const context = CanvasRenderingContext2D.prototype;
   const { arc, clearRect, fillText } = context;
   let dots = [];
-  window.seen = { dots: 0, labels: 0, overlaps: 0 };
+  window.seen = { dots: 0, mostDots: 0, labels: 0, overlaps: 0 };
   context.clearRect = function (...args) {
     dots = [];
     clearRect.apply(this, args);
@@ -322,6 +322,7 @@ function watchDots() {
     if (this.canvas.matches(".front") && radius < 10) {
       dots.push([x, y, radius]);
       ++seen.dots;
+      seen.mostDots = Math.max(seen.mostDots, dots.length);
     }
     arc.call(this, x, y, radius, ...args);
   };
@@ -763,6 +764,26 @@ await test("points to the straggler during fast playback", async () => {
   await page.waitForFunction(() => window.steadyFrames > 20, null, {
     timeout: 60_000,
   });
+  await page.context().close();
+  await from.end();
+});
+
+/** Starts to play ring3, at several steps per second. */
+async function playRing(prepare) {
+  const settings = ["model.name=logistic", "training.epochs=2", smallTestSet];
+  const from = await view([recording("welcome", "ring3", settings)]);
+  const page = await open("#event=0&node=1", { from, prepare });
+  await page.waitForSelector("td.number");
+  await page.keyboard.press("Space");
+  return { from, page };
+}
+
+await test("does not pile up slowed messages on an edge", async () => {
+  const { from, page } = await playRing(watchDots);
+  await page.waitForFunction(() => seen.dots > 300, null, { timeout: 60_000 });
+  await page.screenshot({ path: `${folder}/screenshots/dots.png` });
+  // Each direction of the three edges has at most one message in flight.
+  assert.equal(await page.evaluate(() => seen.mostDots), 6);
   await page.context().close();
   await from.end();
 });

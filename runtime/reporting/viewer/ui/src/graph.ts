@@ -41,7 +41,7 @@ import {
   drawNode,
   type NodeActivity,
 } from "./node_shapes";
-import { minFlightSeconds, type Player } from "./player";
+import type { Player } from "./player";
 import type { Store } from "./store";
 import { range } from "./value_scale";
 import { chains, type Cursor } from "./cursor";
@@ -433,16 +433,13 @@ export class Graph {
 
   /** Returns whether the delivery animation needs another frame. */
   #drawMessages(ctx: CanvasRenderingContext2D, time: number): boolean {
-    const { playing, speed, event } = this.store.state;
+    const { playing, event } = this.store.state;
     const size = Math.min(6, Math.max(1.2, this.#radius * 0.3));
     if (playing) {
-      for (const [, kind, source, node, begin, end] of this.player.eventsAt(
-        time,
-      )) {
-        // Slow down a fast message, which would otherwise be invisible.
-        const duration = Math.max(end - begin, speed * minFlightSeconds);
-        const progress = (time - begin) / duration;
-        if (source >= 0 && progress > 0 && progress < 1)
+      const messages = this.player.messagesAt(time);
+      for (const [, kind, source, node, begin, end] of messages) {
+        const progress = (time - begin) / (end - begin);
+        if (progress > 0 && progress < 1)
           this.#drawDot(ctx, kind, source, node, progress, size);
       }
       return false;

@@ -15,7 +15,7 @@ import type { Cursor } from "./cursor";
 const prefetchSeconds = 4;
 /** A message stays visible for at least this many seconds of playback, even if
  * its real flight is shorter. */
-export const minFlightSeconds = 0.5;
+const minFlightSeconds = 0.5;
 /** The timeline widens during playback, so that it pages no faster than this. */
 const minPageSeconds = 3;
 const maxChunkEvents = 1500;
@@ -27,7 +27,8 @@ const maxFollowedSpeed = 6;
 interface Chunk {
   from: number;
   to: number;
-  events: TrafficEvent[];
+  /** See `visibleMessages`. */
+  messages: TrafficEvent[];
   spans: Map<number, Span[]>;
 }
 
@@ -51,6 +52,39 @@ function mainSpan({ spans, shades, causes }: Lane, time: number): Span {
   const [activity = Activity.idle, other = -1] =
     main?.[0].split(" ").map(Number) ?? [];
   return [time, time, activity, other];
+}
+
+/** Returns the messages to draw, each lasting at least `minFlight`. Slowed
+ * messages would pile up on an edge like a queue. So this omits a message if its
+ * edge would then show more of that kind than are in flight when it is sent. */
+function visibleMessages(
+  events: TrafficEvent[],
+  minFlight: number,
+  previous: Chunk | undefined,
+): TrafficEvent[] {
+  const result: TrafficEvent[] = [];
+  const wasVisible = new Set(previous?.messages.map(([number]) => number));
+  // The end times of the messages on each edge: the real ones and the drawn.
+  const edges = new Map<string, { real: number[]; drawn: number[] }>();
+  const bySendTime = [...events].sort((a, b) => a[4] - b[4]);
+  for (const [number, kind, source, node, begin, end, cause] of bySendTime) {
+    if (source < 0) continue;
+    const key = `${source} ${node} ${kind}`;
+    const isLater = (time: number) => time > begin;
+    const real = [...(edges.get(key)?.real.filter(isLater) ?? []), end];
+    const drawn = edges.get(key)?.drawn.filter(isLater) ?? [];
+    edges.set(key, { real, drawn });
+    // A dot must neither appear nor vanish where two chunks meet.
+    const isVisible =
+      previous && begin < previous.to
+        ? wasVisible.has(number)
+        : drawn.length < real.length;
+    if (!isVisible) continue;
+    const slowedEnd = Math.max(end, begin + minFlight);
+    drawn.push(slowedEnd);
+    result.push([number, kind, source, node, begin, slowedEnd, cause]);
+  }
+  return result;
 }
 
 /** Plays a recording, prefetching messages and spans in chunks. Times are the
@@ -90,9 +124,9 @@ export class Player {
     this.store.set({ playing: !playing, following: false, error: "" });
   }
 
-  /** Returns the events of the chunk that contains `time`. */
-  eventsAt(time: number): TrafficEvent[] {
-    return this.#chunkAt(time)?.events ?? [];
+  /** Returns the messages to draw in the chunk that contains `time`. */
+  messagesAt(time: number): TrafficEvent[] {
+    return this.#chunkAt(time)?.messages ?? [];
   }
 
   /** Returns a node's span at `time`, if its spans are loaded. Fast playback has
@@ -210,7 +244,11 @@ export class Player {
       {
         from: lanes.from,
         to: lanes.to,
-        events: traffic.events,
+        messages: visibleMessages(
+          traffic.events,
+          speed * minFlightSeconds,
+          this.#chunks.at(-1),
+        ),
         spans,
       },
     ];
