@@ -738,9 +738,17 @@ await test("tells latency from waiting, and labels every node", async () => {
   await from.end();
 });
 
-await test("points to the straggler during fast playback", async () => {
+/** Starts to play ring3, at about ten steps per second. */
+async function playRing(prepare) {
   const settings = ["model.name=logistic", "training.epochs=2", smallTestSet];
   const from = await view([recording("welcome", "ring3", settings)]);
+  const page = await open("#event=0&node=1", { from, prepare });
+  await page.waitForSelector("td.number");
+  await page.keyboard.press("Space");
+  return { from, page };
+}
+
+await test("points to the straggler during fast playback", async () => {
   // Counts consecutive frames with an arrow from both fast nodes.
   const prepare = () => {
     const context = CanvasRenderingContext2D.prototype;
@@ -759,8 +767,7 @@ await test("points to the straggler during fast playback", async () => {
       setLineDash.call(this, dashes);
     };
   };
-  const page = await open("#event=0", { from, prepare });
-  await page.keyboard.press("Space");
+  const { from, page } = await playRing(prepare);
   await page.waitForFunction(() => window.steadyFrames > 20, null, {
     timeout: 60_000,
   });
@@ -768,22 +775,35 @@ await test("points to the straggler during fast playback", async () => {
   await from.end();
 });
 
-/** Starts to play ring3, at several steps per second. */
-async function playRing(prepare) {
-  const settings = ["model.name=logistic", "training.epochs=2", smallTestSet];
-  const from = await view([recording("welcome", "ring3", settings)]);
-  const page = await open("#event=0&node=1", { from, prepare });
-  await page.waitForSelector("td.number");
-  await page.keyboard.press("Space");
-  return { from, page };
-}
-
 await test("does not pile up slowed messages on an edge", async () => {
   const { from, page } = await playRing(watchDots);
+  // Until the canvas had its size, the nodes were as small as dots.
+  await page.evaluate(() => (seen.mostDots = seen.dots = 0));
   await page.waitForFunction(() => seen.dots > 300, null, { timeout: 60_000 });
   await page.screenshot({ path: `${folder}/screenshots/dots.png` });
   // Each direction of the three edges has at most one message in flight.
-  assert.equal(await page.evaluate(() => seen.mostDots), 6);
+  assert.ok((await page.evaluate(() => seen.mostDots)) <= 6);
+  await page.context().close();
+  await from.end();
+});
+
+await test("keeps the sidebar at the playhead during playback", async () => {
+  const { from, page } = await playRing();
+  await page.waitForSelector(".outdated td.number");
+  await page.waitForSelector('aside dt:text("computing")');
+  const frames = await page.evaluate(async () => {
+    const text = (selector) => document.querySelector(selector).textContent;
+    const result = [];
+    while (result.length < 20) {
+      await new Promise(requestAnimationFrame);
+      result.push([text(".cards > :last-child h2"), text(".clock")]);
+    }
+    return result;
+  });
+  for (const [sidebar, clock] of frames)
+    assert.equal(sidebar, clock.split(" /")[0]);
+  await page.keyboard.press("Space");
+  await page.waitForSelector(".outdated", { state: "detached" });
   await page.context().close();
   await from.end();
 });

@@ -4,6 +4,7 @@
 import { useState } from "preact/hooks";
 import { Activity, LoadState, type RunEvent } from "./api";
 import { useCommand, useStore } from "./hooks";
+import type { Player } from "./player";
 import type { Store } from "./store";
 import { activities } from "./theme";
 import {
@@ -17,7 +18,15 @@ import {
 import { chains, maxCauses, type Cursor } from "./cursor";
 
 /** Shows the current event and its causal chain. */
-export function EventCard({ store, cursor }: { store: Store; cursor: Cursor }) {
+export function EventCard({
+  store,
+  cursor,
+  player,
+}: {
+  store: Store;
+  cursor: Cursor;
+  player: Player;
+}) {
   const { recording, event, run, playing, chain, capabilities, pinned } =
     useStore(
       store,
@@ -44,7 +53,7 @@ export function EventCard({ store, cursor }: { store: Store; cursor: Cursor }) {
         </p>
       </section>
     );
-  if (playing) return <PlaybackSummary store={store} />;
+  if (playing) return <PlaybackSummary store={store} player={player} />;
   const current = result?.answer.event;
   if (event < run.first || (result && !current))
     return (
@@ -113,13 +122,14 @@ export function togglePin(store: Store): void {
 
 /** Counts the nodes by activity. During playback it replaces the event details,
  * which would flicker. */
-function PlaybackSummary({ store }: { store: Store }) {
-  const { moment, run } = useStore(store, "moment");
-  const count = (activity: number) =>
-    moment?.nodes.filter((nodeState) => nodeState[0] === activity).length ?? 0;
+function PlaybackSummary({ store, player }: { store: Store; player: Player }) {
+  const { moment, run, time } = useStore(store, "moment", "time");
+  const current = run.nodes.map((_, node) => player.activityAt(node, time)[0]);
+  const count = (activity: Activity) =>
+    current.filter((own) => own === activity).length;
   return (
     <section>
-      <h2>{formatTime(moment?.time ?? 0, run.pace / 10)}</h2>
+      <h2>{formatTime(time, run.pace / 10)}</h2>
       <p class="muted">
         event {moment?.event ?? 0} of {run.events}
       </p>

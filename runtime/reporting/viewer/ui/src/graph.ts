@@ -35,12 +35,7 @@ import {
   onThemeChange,
   messageColorIndex,
 } from "./theme";
-import {
-  drawHighlight,
-  drawGroup,
-  drawNode,
-  type NodeActivity,
-} from "./node_shapes";
+import { drawHighlight, drawGroup, drawNode } from "./node_shapes";
 import type { Player } from "./player";
 import type { Store } from "./store";
 import { range } from "./value_scale";
@@ -374,24 +369,12 @@ export class Graph {
     ctx.stroke();
   }
 
-  /** Returns a node's activity; progress is known only during playback. */
-  #activity(node: number, time: number): NodeActivity {
-    const { playing, moment } = this.store.state;
-    const now = playing ? this.player.spanAt(node, time) : undefined;
-    if (now) {
-      const [begin, end, activity, other] = now;
-      return [activity, other, end > begin ? (time - begin) / (end - begin) : -1];
-    }
-    const state = moment?.nodes[node];
-    return state ? [state[0], state[1], -1] : [Activity.idle, -1, -1];
-  }
-
   #drawWaitArrows(ctx: CanvasRenderingContext2D, time: number): void {
     ctx.strokeStyle = activityColor(Activity.waiting);
     ctx.fillStyle = activityColor(Activity.waiting);
     ctx.lineWidth = 2;
     this.store.state.run.nodes.forEach((_, i) => {
-      const [activity, waitedFor] = this.#activity(i, time);
+      const [activity, waitedFor] = this.player.activityAt(i, time);
       if (activity !== Activity.waiting || waitedFor < 0) return;
       const [a, b] = this.#segment(i, waitedFor);
       ctx.setLineDash([2, 5]);
@@ -518,7 +501,9 @@ export class Graph {
     for (const marked of [this.#hovered, node])
       if (marked !== null && group.members.includes(marked))
         drawHighlight(ctx, point, radius + 2, marked === node);
-    const activities = group.members.map((i) => this.#activity(i, time)[0]);
+    const activities = group.members.map(
+      (i) => this.player.activityAt(i, time)[0],
+    );
     drawGroup(
       ctx,
       point,
@@ -536,7 +521,7 @@ export class Graph {
     const radius = this.#radiusOf(node);
     const highlighted = node === selected || node === this.#hovered;
     if (highlighted) drawHighlight(ctx, point, radius, node === selected);
-    const activity = this.#activity(node, time);
+    const activity = this.player.activityAt(node, time);
     const fraction = this.#normalizedMetric([node]);
     const textColor = drawNode(ctx, point, radius, activity, fraction);
     const name = String(run.nodes[node]?.id ?? node);

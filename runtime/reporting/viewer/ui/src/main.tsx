@@ -255,8 +255,8 @@ async function start(): Promise<void> {
   render(
     <>
       <div class="cards">
-        <NodeCard store={store} cursor={cursor} />
-        <EventCard store={store} cursor={cursor} />
+        <NodeCard store={store} cursor={cursor} player={player} />
+        <EventCard store={store} cursor={cursor} player={player} />
       </div>
       <Prompt store={store} cursor={cursor} switchTo={switchTo} />
     </>,

@@ -2,9 +2,10 @@
 // predictions, pending messages, links and options.
 
 import { useState } from "preact/hooks";
-import { Activity, type RunEvent } from "./api";
+import type { RunEvent } from "./api";
 import { useCommandAtCursor, useStore } from "./hooks";
 import { Parameters } from "./parameters";
+import type { Player } from "./player";
 import { PredictionsTab } from "./predictions";
 import type { Store } from "./store";
 import {
@@ -27,12 +28,21 @@ const tabs = [
 type Tab = (typeof tabs)[number];
 
 /** Inspector for the selected node. */
-export function NodeCard({ store, cursor }: { store: Store; cursor: Cursor }) {
-  const { node, run, moment, capabilities } = useStore(
+export function NodeCard({
+  store,
+  cursor,
+  player,
+}: {
+  store: Store;
+  cursor: Cursor;
+  player: Player;
+}) {
+  const { node, run, playing, capabilities } = useStore(
     store,
     "node",
     "run",
     "moment",
+    "playing",
   );
   const [chosen, setTab] = useState<Tab>("Parameters");
   const offered = tabs.filter((name) =>
@@ -43,10 +53,7 @@ export function NodeCard({ store, cursor }: { store: Store; cursor: Cursor }) {
   const tab = offered.includes(chosen) ? chosen : offered[0];
   if (node === null) return null;
   const info = run.nodes[node];
-  const state = moment?.nodes[node];
   if (!info) return null;
-  // `state` continues with the node's step and its messages in flight.
-  const [activity, waitedFor] = state ?? [Activity.idle, -1];
   const slowdown = slowdownOf(run, node);
   return (
     <section>
@@ -61,10 +68,7 @@ export function NodeCard({ store, cursor }: { store: Store; cursor: Cursor }) {
           ×
         </button>
       </div>
-      <p class="muted">
-        {describeActivity(run, node, activity, waitedFor)} · step{" "}
-        {state?.[2] ?? 0} · {state?.[3] ?? 0} inbound
-      </p>
+      <Status store={store} player={player} node={node} />
       {slowdown && (
         <p class="muted">
           Computes {slowdown.toFixed(1)} times as long as the median {info.role}.
@@ -82,14 +86,39 @@ export function NodeCard({ store, cursor }: { store: Store; cursor: Cursor }) {
           </button>
         ))}
       </div>
-      {tab === "Parameters" && (
-        <Parameters store={store} cursor={cursor} node={node} />
-      )}
-      {tab === "Predictions" && <PredictionsTab store={store} node={node} />}
-      {tab === "Inbox" && <Inbox store={store} id={info.id} />}
+      {/* These tabs are too slow to follow playback, and update at a pause. */}
+      <div class={playing ? "outdated" : ""}>
+        {tab === "Parameters" && (
+          <Parameters store={store} cursor={cursor} node={node} />
+        )}
+        {tab === "Predictions" && <PredictionsTab store={store} node={node} />}
+        {tab === "Inbox" && <Inbox store={store} id={info.id} />}
+        {tab === "Options" && <Options store={store} id={info.id} />}
+      </div>
       {tab === "Links" && <Links store={store} node={node} />}
-      {tab === "Options" && <Options store={store} id={info.id} />}
     </section>
+  );
+}
+
+/** Shows a node's activity as the graph draws it, its step, and the number of
+ * messages in flight to it. */
+function Status({
+  store,
+  player,
+  node,
+}: {
+  store: Store;
+  player: Player;
+  node: number;
+}) {
+  const { run, moment, time } = useStore(store, "moment", "time", "playing");
+  const [activity, waitedFor] = player.activityAt(node, time);
+  const [, , step = 0, inbound = 0] = moment?.nodes[node] ?? [];
+  return (
+    <p class="muted">
+      {describeActivity(run, node, activity, waitedFor)} · step {step} ·{" "}
+      {inbound} inbound
+    </p>
   );
 }
 

@@ -8,6 +8,7 @@ import {
   type Span,
   type Traffic,
 } from "./api";
+import type { NodeActivity } from "./node_shapes";
 import { stepSpeed, type Store } from "./store";
 import type { Cursor } from "./cursor";
 
@@ -129,9 +130,21 @@ export class Player {
     return this.#chunkAt(time)?.messages ?? [];
   }
 
+  /** Returns a node's activity; progress is known only during playback. */
+  activityAt(node: number, time: number): NodeActivity {
+    const { playing, moment } = this.store.state;
+    const now = playing ? this.#spanAt(node, time) : undefined;
+    if (now) {
+      const [begin, end, activity, other] = now;
+      return [activity, other, end > begin ? (time - begin) / (end - begin) : -1];
+    }
+    const state = moment?.nodes[node];
+    return state ? [state[0], state[1], -1] : [Activity.idle, -1, -1];
+  }
+
   /** Returns a node's span at `time`, if its spans are loaded. Fast playback has
    * only the `mainSpan` of each chunk. */
-  spanAt(node: number, time: number): Span | undefined {
+  #spanAt(node: number, time: number): Span | undefined {
     const all = this.#chunkAt(time)?.spans.get(node);
     if (!all) return undefined;
     let low = 0;
