@@ -2,6 +2,8 @@
 
 #include "messages/error_code.hpp"
 
+#include "messages/base/errors.hpp"
+
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/atom.hpp>
@@ -46,6 +48,15 @@ std::string to_string(error_code code) {
       return "refused change";
   }
   return "unknown error";
+}
+
+error_code error_code_of(const std::exception& problem) {
+  auto own = dynamic_cast<const error*>(&problem);
+  if (own != nullptr && own->code() == exit_code::diverged)
+    return error_code::diverged;
+  if (own != nullptr && own->code() == exit_code::lost)
+    return error_code::deadline_passed;
+  return error_code::fault;
 }
 
 caf::error make_error(error_code code, std::string text) {

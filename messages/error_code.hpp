@@ -6,6 +6,7 @@
 #include <caf/fwd.hpp>
 
 #include <cstdint>
+#include <exception>
 #include <string>
 
 namespace caps {
@@ -48,6 +49,10 @@ enum class error_code : uint8_t {
 
 /// Returns the display name of `code`.
 std::string to_string(error_code code);
+
+/// Returns the code with which `problem` stops a run. It is never `node_lost`,
+/// which a run may survive.
+error_code error_code_of(const std::exception& problem);
 
 /// An error that carries one line of text for the user.
 caf::error make_error(error_code code, std::string text);

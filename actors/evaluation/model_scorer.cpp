@@ -55,9 +55,7 @@ metric_set model_scorer::score(const std::string& subject,
   try {
     return measure(samples, weights, buffers);
   } catch (const std::exception& cause) {
-    auto own = dynamic_cast<const error*>(&cause);
-    auto is_lost = own != nullptr && own->code() == exit_code::lost;
-    fail(is_lost ? error_code::node_lost : error_code::fault,
+    fail(error_code_of(cause),
          fmt::format("evaluating {}: {}", subject, message_of(cause)));
     return {};
   }

@@ -200,11 +200,8 @@ void local_trainer::end_sequence() noexcept {
   } catch (const std::exception& problem) {
     // The model is not that of the node's step, so it must not be reported.
     parts_.training.set_reset(true);
-    const auto* own = dynamic_cast<const error*>(&problem);
     parts_.status.fail_late(
-      error(fmt::format("cannot repeat its last {} local steps: {}", taken_,
-                        message_of(problem)),
-            own != nullptr ? own->code() : exit_code::failure));
+      problem, fmt::format("cannot repeat its last {} local steps: ", taken_));
   }
   parts_.training.ensure_gradient();
   if (std::exchange(is_job_in_sequence_, false))

@@ -14,19 +14,6 @@
 
 namespace caps {
 
-namespace {
-
-error_code error_code_of(const std::exception& problem) {
-  auto own = dynamic_cast<const error*>(&problem);
-  if (own != nullptr && own->code() == exit_code::diverged)
-    return error_code::diverged;
-  if (own != nullptr && own->code() == exit_code::lost)
-    return error_code::deadline_passed;
-  return error_code::fault;
-}
-
-} // namespace
-
 void node_status::conclude() noexcept {
   if (is_finished())
     return;
@@ -72,10 +59,12 @@ void node_status::fail_in_report(const std::string& text) {
     set_failure(error_code::fault, text);
 }
 
-void node_status::fail_late(const std::exception& problem) {
+void node_status::fail_late(const std::exception& problem,
+                            const std::string& prefix) {
   conclude();
   if (!failure_)
-    set_failure(error_code_of(problem), failure_text(message_of(problem)));
+    set_failure(error_code_of(problem),
+                failure_text(prefix + message_of(problem)));
 }
 
 void node_status::crash(const std::string& text) {

@@ -61,7 +61,8 @@ public:
   void fail_in_report(const std::string& text);
 
   /// Like `fail_in_report`, for an error of work that the node began earlier.
-  void fail_late(const std::exception& problem);
+  /// @param prefix precedes the message of `problem`
+  void fail_late(const std::exception& problem, const std::string& prefix = {});
 
   /// Ends the node at once; the caller sends the last reports.
   void crash(const std::string& text);
