@@ -80,7 +80,7 @@ void evaluation_queue::when_handled(F f) {
         has_stopped_early_ = has_stopped;
         f();
       },
-      // The coordinator reports a failed evaluator at the end of the run.
+      // A failed evaluator has already told the coordinator.
       [f](const caf::error&) { f(); });
 }
 

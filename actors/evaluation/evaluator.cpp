@@ -9,6 +9,7 @@
 #include "actors/evaluation/evaluator.hpp"
 
 #include "actors/node/serialized_state.hpp"
+#include "messages/base/errors.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <type_traits>
@@ -123,11 +124,30 @@ void receive_report(evaluator_pointer self, const T& message) {
   }
 }
 
+/// Stops the run when an exception, such as that of a full GPU, ends the actor.
+/// The nodes would otherwise train to the end without any results.
+caf::error fail_run(evaluator_pointer self, const std::exception_ptr& thrown) {
+  std::string cause = "unknown exception";
+  auto code = error_code::fault;
+  try {
+    std::rethrow_exception(thrown);
+  } catch (const std::exception& problem) {
+    cause = message_of(problem);
+    code = error_code_of(problem);
+  } catch (...) {}
+  self->state.parts.scorer.fail(code, "the evaluator failed: " + cause);
+  return make_error(code, cause);
+}
+
 } // namespace
 
 evaluator_actor::behavior_type evaluator(evaluator_pointer self,
                                          evaluator_config config) {
   self->state.start(std::move(config));
+  self->set_exception_handler(
+    [self](caf::scheduled_actor*, std::exception_ptr& thrown) {
+      return fail_run(self, thrown);
+    });
   return {
     [self](const evaluation_report& message) { receive_report(self, message); },
     [self](const node_report& message) { receive_report(self, message); },

@@ -14,8 +14,10 @@
 #include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 
+#include <future>
 #include <map>
 #include <optional>
+#include <stdexcept>
 
 namespace coordinator_test {
 
@@ -29,9 +31,13 @@ class outputs final : public run_observer {
 public:
   std::map<node_id, int64_t> counted, measured, kept;
   std::optional<run_end> end;
+  /// Whether a row of metrics throws, and so ends the evaluator.
+  bool refuses_rows = false;
 
 private:
   void notify(const run_event& event) override {
+    if (refuses_rows && std::holds_alternative<metrics_row>(event))
+      throw std::runtime_error("out of memory");
     match(
       event, [&](const step_progress& x) { counted[x.node] = x.step; },
       [&](const metrics_row& x) { measured[x.node] = x.step; },
@@ -48,11 +54,13 @@ caf::behavior discarding_actor(caf::event_based_actor* self) {
   return {[](caf::unit_t) {}};
 }
 
-/// An interrupted run with two stub nodes that the test controls.
-class stopped_run {
+/// A run with two stub nodes that the test controls.
+class stub_run {
 public:
-  stopped_run() {
+  stub_run() {
+    std::promise<caf::actor_addr> coordinator_address;
     evaluator_config measure;
+    measure.coordinator = coordinator_address.get_future();
     measure.nodes = 2;
     measure.mean_model = false;
     measure.observer = &seen;
@@ -65,12 +73,12 @@ public:
     all.observer = &seen;
     nodes_ = all.nodes;
     coordinator_ = system_.spawn(coordinator, std::move(all));
+    coordinator_address.set_value(coordinator_.address());
     caf::anon_send(coordinator_, start_training{});
-    caf::anon_send(coordinator_, stop_training{});
     scheduler_.run();
   }
 
-  ~stopped_run() {
+  ~stub_run() {
     for (const auto& [id, handle] : nodes_->actors())
       caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(evaluator_, caf::exit_reason::user_shutdown);
@@ -78,8 +86,13 @@ public:
     scheduler_.run();
   }
 
-  stopped_run(const stopped_run&) = delete;
-  stopped_run& operator=(const stopped_run&) = delete;
+  stub_run(const stub_run&) = delete;
+  stub_run& operator=(const stub_run&) = delete;
+
+  void interrupt() {
+    caf::anon_send(coordinator_, stop_training{});
+    scheduler_.run();
+  }
 
   /// Advances the clock in one jump.
   void sleep(std::chrono::nanoseconds time) {
@@ -87,15 +100,21 @@ public:
     scheduler_.run();
   }
 
-  /// Sends the final snapshot and `node_finished` on behalf of `node`.
-  void finish(node_id node, int64_t steps) {
+  /// Sends the model of the first evaluation on behalf of `node`.
+  void send_model(node_id node, int64_t steps, bool is_final) {
     evaluation_report report;
     report.stamp = {node, steps, 1, 0};
     report.position = 1;
-    report.final = true;
+    report.final = is_final;
     report.weights = to_payload(at::full({2}, 1.));
     report.buffers = to_payload(at::full({0}, 1.));
     caf::anon_send(evaluator_, report);
+    scheduler_.run();
+  }
+
+  /// Sends the final snapshot and `node_finished` on behalf of `node`.
+  void finish(node_id node, int64_t steps) {
+    send_model(node, steps, /*is_final=*/true);
     caf::anon_send(coordinator_, node_finished{{node, steps, 2, 0}});
     scheduler_.run();
   }
@@ -122,7 +141,8 @@ private:
 } // namespace
 
 TEST_CASE("a stopped run waits while nodes keep reporting", "[coordinator]") {
-  stopped_run run;
+  stub_run run;
+  run.interrupt();
   // A system suspend must not count against the nodes.
   run.sleep(1min);
   CHECK_FALSE(run.seen.end);
@@ -141,7 +161,8 @@ TEST_CASE("a stopped run waits while nodes keep reporting", "[coordinator]") {
 
 TEST_CASE("all outputs ignore a node that reports after the stop deadline",
           "[coordinator]") {
-  stopped_run run;
+  stub_run run;
+  run.interrupt();
   run.finish(0, 7);
   for (int i = 0; i < 5; ++i)
     run.sleep(1s);
@@ -151,6 +172,19 @@ TEST_CASE("all outputs ignore a node that reports after the stop deadline",
   CHECK(run.seen.counted == steps);
   CHECK(run.seen.measured == steps);
   CHECK(run.seen.kept == steps);
+}
+
+TEST_CASE("an exception in the evaluator stops the run", "[coordinator]") {
+  stub_run run;
+  run.seen.refuses_rows = true;
+  for (node_id node : {0, 1})
+    run.send_model(node, 7, /*is_final=*/false);
+  // The stub nodes ignore the stop, so the run ends at the stop's deadline.
+  for (int i = 0; i < 5; ++i)
+    run.sleep(1s);
+  REQUIRE(run.seen.end);
+  CHECK(run.seen.end->code == exit_code::failure);
+  CHECK(run.seen.end->text == "the evaluator failed: out of memory");
 }
 
 TEST_CASE("a resumed run requests its latest cut again", "[coordinator]") {
