@@ -5,11 +5,12 @@
 
 #include "actors/observation/event_sink.hpp"
 #include "messages/base/options.hpp"
+#include "runtime/recording/debugger/recorded_event.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <string_view>
+#include <chrono>
 
 namespace caps {
 
@@ -21,6 +22,8 @@ std::string value_text(const T& value) {
     return value;
   else if constexpr (std::is_same_v<T, double>)
     return to_text(value);
+  else if constexpr (std::is_same_v<T, std::chrono::nanoseconds>)
+    return time_text(value.count());
   else
     return std::to_string(value);
 }
@@ -52,8 +55,9 @@ std::vector<std::string> differences(const event_row& recorded,
           result.push_back(fmt::format("{}: {}, {}", name, value_text(expected),
                                        value_text(actual)));
       };
+  using time = std::optional<std::chrono::nanoseconds>;
   compare("sequence", recorded.sequence, now.sequence);
-  compare("time", recorded.time, now.time);
+  compare("time", time{recorded.time}, time{now.time});
   compare("kind", recorded.kind, now.kind);
   compare("source", recorded.source, now.source);
   compare("destination", recorded.destination, now.destination);
@@ -62,7 +66,7 @@ std::vector<std::string> differences(const event_row& recorded,
   compare("version", recorded.version, now.version);
   compare("bytes", recorded.bytes, now.bytes);
   compare("cause", recorded.cause, now.cause);
-  compare("sent", recorded.sent, now.sent);
+  compare("sent", time{recorded.sent}, time{now.sent});
   // The process was killed, or the node failed, during this event. The
   // remaining columns are its results, which are thus unknown.
   if (is_incomplete(recorded))

@@ -65,6 +65,15 @@ TEST_CASE("a run directory is accepted in place of its recording", "[replay]") {
   CHECK_THAT(got.err, contains(".: not a regular file"));
 }
 
+TEST_CASE("diff prints times with their units", "[replay]") {
+  cli_sandbox sandbox;
+  REQUIRE(sandbox.train({"--set", "compute.step_time=10ms"}).code == 0);
+  std::filesystem::rename(sandbox / "out", sandbox / "fast");
+  REQUIRE(sandbox.train({"--set", "compute.step_time=1.5s"}).code == 0);
+  CHECK_THAT(sandbox.caps({"diff", "fast", "out"}).out,
+             contains("time: 10ms, 1.5s\n"));
+}
+
 TEST_CASE("re-execution reproduces the recorded snapshots", "[replay]") {
   cli_sandbox sandbox;
   REQUIRE(sandbox.train().code == 0);
