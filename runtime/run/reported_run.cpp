@@ -37,6 +37,7 @@
 #include "runtime/reporting/outputs/summary.hpp"
 #include "runtime/reporting/outputs/throughput.hpp"
 #include "runtime/reporting/outputs/weight_files.hpp"
+#include "runtime/reporting/report/csv_reader.hpp"
 #include "runtime/reporting/timing/timing_run.hpp"
 #include "runtime/run/divergence_facts.hpp"
 #include "runtime/run/external_observer.hpp"
@@ -470,15 +471,21 @@ void watch_run(const run_plan& plan, status_tracker& status) {
                                                 : plan.result.server);
 }
 
-/// Adds the writers of the CSV files. Returns the observer that measures the
-/// nodes' availability, or null if the run has none.
+/// Returns the column `wall_time` of an earlier metrics.csv.
+std::deque<double> read_wall_times(const std::filesystem::path& file) try {
+  std::deque<double> result;
+  for (csv_reader rows{file, {"wall_time"}}; rows.next();)
+    result.push_back(rows.real("wall_time").value_or(0));
+  return result;
+} catch (const data_error&) {
+  return {}; // a run can be resumed from its recording alone
+}
+
+/// Adds the writers of the CSV files other than metrics.csv. Returns the
+/// observer that measures the nodes' availability, or null if the run has none.
 const availability* add_csv_writers(const run_plan& plan,
-                                    const run_description& description,
-                                    const report_options& options,
+                                    const std::filesystem::path& out,
                                     observers& all) {
-  const auto& out = options.out;
-  all.add<metrics_csv>(out / "metrics.csv", description.declared,
-                       plan.scenario.report_unit(), options.on_row);
   add_edges_csv(all, out / "edges.csv", plan.scenario.report_unit());
   if (plan.scenario.rounds_every > 0)
     add_rounds_csv(all, out / "rounds.csv", predicted_contraction(plan));
@@ -691,7 +698,14 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   auto recording = add_recorder(plan, settings, options, log, all);
   committer.watch(recording);
   auto description = describe_run(plan, settings);
-  auto availability_stats = add_csv_writers(plan, description, options, all);
+  auto& metrics
+    = all.add<metrics_csv>(out / "metrics.csv", description.declared,
+                           plan.scenario.report_unit(), options.on_row);
+  auto resumes_from_snapshot = options.caught_up && settings.from != nullptr;
+  if (resumes_from_snapshot)
+    metrics.restore_wall_times(
+      read_wall_times(results.earlier() / "metrics.csv"));
+  auto availability_stats = add_csv_writers(plan, out, all);
   auto event_files = plan.scenario.report_tensorboard
                        ? &add_tensorboard_observer(plan, out, all)
                        : nullptr;
@@ -721,6 +735,8 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
     if (privacy)
       terminal->attach(*privacy);
     terminal->attach(memory);
+    if (resumes_from_snapshot)
+      terminal->skip_restored_rows();
     if (settings.setup != nullptr)
       settings.setup->begin(""); // erases the stage that a terminal shows
     terminal->print_header(out);

@@ -164,6 +164,7 @@ void console::notify(const run_event& event) {
       recent_steps_ += x.count;
     },
     [&](const run_resumed&) {
+      skips_rows_ = false;
       recent_steps_ = 0;
       fraction_restored_ = fraction_done(0);
     },
@@ -315,6 +316,8 @@ void console::clear_bar() {
 }
 
 void console::print_evaluation(const std::vector<metrics_row>& rows) {
+  if (skips_rows_)
+    return;
   clear_bar();
   auto metrics = metrics_.aggregate(rows);
   const auto& first = rows.front();

@@ -34,6 +34,10 @@ public:
   /// Prints what is about to run, and where its results go.
   void print_header(const std::filesystem::path& results);
 
+  /// Prints no evaluations until `run_resumed`, because the earlier command has
+  /// printed them.
+  void skip_restored_rows() noexcept { skips_rows_ = true; }
+
   /// Adds availability statistics to the final output. `source` must receive
   /// events before this observer and outlive it.
   void attach(const availability& source) { availability_ = &source; }
@@ -86,6 +90,7 @@ private:
   run_description run_;
   bool terminal_;
   bool bar_shown_ = false;
+  bool skips_rows_ = false;
   /// The seconds for which training had to wait for evaluations.
   double evaluation_wait_ = 0;
   stopwatch stopwatch_;

@@ -38,16 +38,23 @@ metrics_csv::metrics_csv(const std::filesystem::path& file,
 void metrics_csv::notify(const run_event& event) {
   match(
     event, [&](const run_started&) { stopwatch_ = {}; },
+    [&](const run_resumed&) { earlier_wall_times_.clear(); },
     [&](const metrics_row& row) { append(row); });
 }
 
 void metrics_csv::append(const metrics_row& row) {
+  auto wall_time = wall_time_offset_ + stopwatch_.seconds();
+  if (!earlier_wall_times_.empty()) {
+    wall_time = wall_time_offset_ = earlier_wall_times_.front();
+    earlier_wall_times_.pop_front();
+    stopwatch_ = {};
+  }
   std::map<std::string, std::string> fields{
     {"node", std::to_string(row.node)},
     {position_key(unit_), std::to_string(row.position)},
     {"step", std::to_string(row.step)},
     {"virtual_time", to_text(row.time)},
-    {"wall_time", fmt::format("{:.3f}", stopwatch_.seconds())}};
+    {"wall_time", fmt::format("{:.3f}", wall_time)}};
   std::vector<std::string> missing;
   for (const auto& [column, value] : column_values(row)) {
     if (!column.declaration->is_in_csv)

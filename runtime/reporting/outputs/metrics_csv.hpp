@@ -4,6 +4,7 @@
 #include "runtime/reporting/outputs/csv_file.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
+#include <deque>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -28,6 +29,12 @@ public:
   metrics_csv(const std::filesystem::path& file, const metric_names& declared,
               progress_unit unit = progress_unit::epoch, listener on_row = {});
 
+  /// Gives the rows before `run_resumed` their earlier values of `wall_time`.
+  /// Later rows continue from the last value that was used.
+  void restore_wall_times(std::deque<double> earlier) {
+    earlier_wall_times_ = std::move(earlier);
+  }
+
   void notify(const run_event& event) override;
 
 private:
@@ -36,6 +43,9 @@ private:
   progress_unit unit_;
   std::vector<std::string> columns_;
   csv_file out_;
+  std::deque<double> earlier_wall_times_;
+  /// The value of `wall_time` at which `stopwatch_` started.
+  double wall_time_offset_ = 0;
   stopwatch stopwatch_;
   listener on_row_;
 };

@@ -227,6 +227,29 @@ TEST_CASE("resuming from any event reproduces the uninterrupted run",
   }
 }
 
+TEST_CASE("resume neither prints nor retimes the restored rows", "[resume]") {
+  cli_sandbox sandbox{some_epochs};
+  make_reference_run(sandbox, {"training.epochs=6"});
+  copy_reference_run(sandbox);
+  truncate_run(sandbox / "out", events_in(sandbox / "whole/run.caps") * 6 / 10);
+  // Pretend that each row took an hour. The run has 3 nodes and 6 epochs.
+  std::string hourly = "wall_time\n";
+  for (int row = 1; row <= 18; ++row)
+    hourly += fmt::format("{}\n", 3600 * row);
+  write_text(sandbox / "out/metrics.csv", hourly);
+  auto got = sandbox.caps({"resume", "out"});
+  REQUIRE(got.code == 0);
+  CHECK_THAT(got.out, !contains("epoch 1/6") && contains("epoch 6/6"));
+  std::vector<double> times;
+  for (auto& row : read_csv(sandbox / "out/metrics.csv").rows)
+    times.push_back(std::stod(row["wall_time"]));
+  REQUIRE(times.size() == 18);
+  CHECK(times[0] == 3600);
+  CHECK(times[2] == 3 * 3600);
+  CHECK(std::ranges::is_sorted(times));
+  CHECK(times.back() < 17 * 3600); // the rows after the snapshot are new
+}
+
 TEST_CASE("a run can be killed and resumed repeatedly", "[resume]") {
   auto settings
     = GENERATE_MATRIX(2, list{"training.epochs=60", "protocol.name=choco_sgd"},
