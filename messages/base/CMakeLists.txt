@@ -18,6 +18,7 @@ caps_sources(base GROUP base
   name_list.cpp
   options.cpp
   prefixed_options.cpp
+  printable.cpp
   random_stream.cpp
   registry.cpp
   run_interval.cpp

@@ -15,12 +15,6 @@ namespace {
 /// A line may end this many columns early, in order to end with a phrase.
 constexpr size_t phrase_slack = 20;
 
-/// Counts the characters of UTF-8 text.
-size_t columns_of(std::string_view text) {
-  return static_cast<size_t>(
-    std::ranges::count_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
-}
-
 /// A word, or several that must stay on one line.
 struct text_chunk {
   /// The spaces before the text.
@@ -138,6 +132,11 @@ std::string unwrapped(std::string_view text) {
 }
 
 } // namespace
+
+size_t columns_of(std::string_view text) {
+  return static_cast<size_t>(
+    std::ranges::count_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
+}
 
 std::string wrapped(std::string_view text) {
   if (std::getenv("CAPS_NO_WRAP") != nullptr)

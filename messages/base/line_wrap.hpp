@@ -10,6 +10,9 @@ namespace caps {
 /// The number of columns that console output fits.
 inline constexpr size_t console_width = 80;
 
+/// Returns the display width of UTF-8 text, counted in code points.
+size_t columns_of(std::string_view text);
+
 /// Breaks the long lines of a text for the console, preferably between phrases.
 ///
 /// A continuation line is indented to the last column of a table row, and stays

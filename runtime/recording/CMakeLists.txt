@@ -10,7 +10,6 @@ caps_sources(recording GROUP store
   format/metric_reader.cpp
   format/near_miss.cpp
   format/node_states.cpp
-  format/printable.cpp
   format/quantiles.cpp
   format/query.cpp
   format/read_guard.cpp

@@ -7,6 +7,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/files.hpp"
+#include "messages/base/printable.hpp"
 #include "messages/base/safe_paths.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/scenario/access_policy.hpp"
@@ -37,15 +38,9 @@ constexpr uintmax_t source_bytes_max = 256 << 20;
 thread_local std::shared_ptr<source_files> sources_being_parsed;
 
 /// Whether a path is absolute, fits on a line of the index, and is safe to
-/// print. It must have no control character, including those from U+0080 to
-/// U+009F (C1), which UTF-8 encodes as 0xc2 and a byte below 0xa0.
+/// print.
 bool is_source_path(std::string_view file) {
-  unsigned char previous = 0;
-  return file.starts_with('/')
-         && std::ranges::none_of(file, [&](unsigned char c) {
-              auto is_c1 = std::exchange(previous, c) == 0xc2 && c < 0xa0;
-              return c < ' ' || c == 0x7f || is_c1;
-            });
+  return file.starts_with('/') && printable(std::string{file}) == file;
 }
 
 /// Prefixes the file name with a part of its digest, because files from

@@ -7,11 +7,11 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/line_wrap.hpp"
+#include "messages/base/printable.hpp"
 #include "runtime/cluster/control/child_process.hpp"
 #include "runtime/os/file_descriptors.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
-#include "runtime/recording/format/printable.hpp"
 
 #include <fmt/format.h>
 

@@ -5,6 +5,7 @@
 #include "runtime/experiments/analysis/replay_branches.hpp"
 
 #include "messages/base/options.hpp"
+#include "messages/base/printable.hpp"
 #include "runtime/experiments/analysis/fork_process.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
@@ -13,7 +14,6 @@
 #include "runtime/recording/debugger/table.hpp"
 #include "runtime/recording/debugger/text_plot.hpp"
 #include "runtime/recording/format/near_miss.hpp"
-#include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/format/recorded_rows.hpp"
 #include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/recording/replay/divergence.hpp"

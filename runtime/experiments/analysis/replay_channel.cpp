@@ -5,10 +5,10 @@
 #include "runtime/experiments/analysis/replay_channel.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/printable.hpp"
 #include "models/io/state_archive.hpp"
 #include "models/io/weights.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
-#include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/rerun_states.hpp"
 

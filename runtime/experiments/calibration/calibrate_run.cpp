@@ -6,12 +6,12 @@
 #include "runtime/experiments/calibration/calibrate_run.hpp"
 
 #include "messages/base/atomic_file.hpp"
+#include "messages/base/printable.hpp"
 #include "runtime/experiments/calibration/calibration.hpp"
 #include "runtime/experiments/calibration/host_cost_fit.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
-#include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/scenario/overrides.hpp"

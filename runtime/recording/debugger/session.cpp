@@ -6,10 +6,10 @@
 #include "runtime/recording/debugger/session.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/printable.hpp"
 #include "messages/base/registry.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
 #include "runtime/recording/debugger/words.hpp"
-#include "runtime/recording/format/printable.hpp"
 
 #include <fmt/format.h>
 

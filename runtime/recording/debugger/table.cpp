@@ -5,7 +5,7 @@
 #include "runtime/recording/debugger/table.hpp"
 
 #include "messages/base/line_wrap.hpp"
-#include "runtime/recording/format/printable.hpp"
+#include "messages/base/printable.hpp"
 
 #include <fmt/format.h>
 
@@ -37,13 +37,6 @@ std::string cell(const nlohmann::ordered_json& content) {
   return content.dump();
 }
 
-/// Returns the display width of UTF-8 text, counted in code points.
-size_t width(const std::string& text) {
-  return static_cast<size_t>(std::ranges::count_if(text, [](char c) {
-    return (static_cast<unsigned char>(c) & 0xc0) != 0x80;
-  }));
-}
-
 } // namespace
 
 table::table(std::vector<std::string> columns) : columns_(std::move(columns)) {}
@@ -58,13 +51,13 @@ std::string table::text() const {
   std::vector<size_t> widths;
   std::vector<bool> left(columns_.size(), false);
   for (const auto& name : columns_)
-    widths.push_back(width(name));
+    widths.push_back(columns_of(name));
   std::vector<std::vector<std::string>> lines{columns_};
   for (const auto& row : rows_) {
     auto& line = lines.emplace_back();
     for (size_t i = 0; i < row.size(); ++i) {
       line.push_back(cell(row[i]));
-      widths[i] = std::max(widths[i], width(line.back()));
+      widths[i] = std::max(widths[i], columns_of(line.back()));
       left[i] = left[i] || row[i].is_string();
     }
   }
@@ -91,7 +84,7 @@ std::string table::text() const {
         // The last column may be very wide, such as a server's neighbors.
         auto is_open = left[i] && i == block.back();
         auto padding
-          = std::string(is_open ? 0 : widths[i] - width(line[i]), ' ');
+          = std::string(is_open ? 0 : widths[i] - columns_of(line[i]), ' ');
         text += i == 0 ? "" : "  ";
         text += left[i] ? line[i] + padding : padding + line[i];
       }

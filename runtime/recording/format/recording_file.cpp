@@ -6,8 +6,8 @@
 #include "runtime/recording/format/recording_file.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/printable.hpp"
 #include "messages/base/safe_paths.hpp"
-#include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/schema.hpp"
 #include "runtime/recording/format/timeline/run_timeline.hpp"

@@ -6,9 +6,9 @@
 #include "runtime/recording/replay/abnormal_value.hpp"
 
 #include "actors/protocols/core/handler_scope.hpp"
+#include "messages/base/printable.hpp"
 #include "runtime/os/subprocess.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
-#include "runtime/recording/format/printable.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/recording/replay/rerun_states.hpp"
 #include "runtime/recording/store/run_snapshot_io.hpp"

@@ -6,10 +6,10 @@
 #include "runtime/recording/replay/kernel_selection.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/printable.hpp"
 #include "models/nets/numerics_revision.hpp"
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/version.hpp"
-#include "runtime/recording/format/printable.hpp"
 
 #include <fmt/format.h>
 

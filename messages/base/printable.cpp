@@ -1,7 +1,7 @@
 // Sanitizes untrusted text for terminal output by replacing ASCII and Unicode
 // (C1) control characters with question marks.
 
-#include "runtime/recording/format/printable.hpp"
+#include "messages/base/printable.hpp"
 
 namespace caps {
 
