@@ -57,6 +57,10 @@ std::optional<int64_t> query::integer(int column) {
   return sqlite3_value_int64(value);
 }
 
+node_id query::node(int column) {
+  return static_cast<node_id>(integer(column).value_or(no_node));
+}
+
 std::optional<double> query::real(int column) {
   auto value = sqlite3_column_value(statement_.get(), column);
   auto type = sqlite3_value_type(value);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "messages/fwd.hpp"
+
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -30,6 +32,8 @@ public:
   std::optional<int64_t> integer(int column);
   std::optional<double> real(int column);
   std::string text(int column);
+  /// Reads a node's id; `no_node` for NULL.
+  node_id node(int column);
   /// Reads a blob; empty for NULL.
   std::string bytes(int column);
 

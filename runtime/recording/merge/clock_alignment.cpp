@@ -121,8 +121,7 @@ clock_alignment compare(const recording_part_list& parts,
                                 "WHERE cause IS NOT NULL "
                                 "AND source <> destination"};
     while (rows.next()) {
-      auto home = part_by_node.find(
-        static_cast<node_id>(rows.integer(0).value_or(no_node)));
+      auto home = part_by_node.find(rows.node(0));
       auto cause = rows.integer(1).value_or(0);
       if (home == part_by_node.end() || hosts.of(home->second) == hosts.of(to)
           || cause < 1 || cause > std::ssize(times[home->second]))

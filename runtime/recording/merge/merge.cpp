@@ -446,9 +446,7 @@ private:
       if (!row.next())
         continue;
       auto bytes = row.bytes(1);
-      writer_.add_payload(
-        number, static_cast<node_id>(row.integer(0).value_or(no_node)),
-        std::as_bytes(std::span{bytes}));
+      writer_.add_payload(number, row.node(0), std::as_bytes(std::span{bytes}));
       commit_if_large();
     }
   }
@@ -471,8 +469,7 @@ private:
                  "SELECT sequence, time, node, kind, text FROM note "
                  "ORDER BY id"};
       while (rows.next()) {
-        note_row note{0, rows.integer(1).value_or(0),
-                      static_cast<node_id>(rows.integer(2).value_or(no_node)),
+        note_row note{0, rows.integer(1).value_or(0), rows.node(2),
                       rows.text(3) == "failure", rows.text(4)};
         // The head's part duplicates most notes.
         if (!seen_notes.insert({note.node, note.text}).second
@@ -507,7 +504,7 @@ private:
                "SELECT epoch, node, max(time) FROM metric WHERE epoch > 0 "
                "AND step IS NOT NULL AND node >= 0 GROUP BY epoch, node"};
     while (rows.next()) {
-      auto node = static_cast<node_id>(rows.integer(1).value_or(no_node));
+      auto node = rows.node(1);
       auto& last = result[rows.integer(0).value_or(0)];
       last = std::max(last, events_until(node, rows.integer(2).value_or(0)));
     }
@@ -522,14 +519,13 @@ private:
                  "SELECT time, node, epoch, step, name, value FROM "
                  "metric ORDER BY id"};
       while (rows.next()) {
-        metric_row metric{
-          0,
-          rows.integer(0).value_or(0),
-          static_cast<node_id>(rows.integer(1).value_or(no_node)),
-          rows.integer(2),
-          rows.integer(3),
-          rows.text(4),
-          rows.real(5)};
+        metric_row metric{0,
+                          rows.integer(0).value_or(0),
+                          rows.node(1),
+                          rows.integer(2),
+                          rows.integer(3),
+                          rows.text(4),
+                          rows.real(5)};
         auto end = ends.find(metric.position.value_or(0));
         metric.sequence = end != ends.end()
                             ? end->second

@@ -72,8 +72,7 @@ recording_metadata merged_metadata(const part_stream_list& parts) {
               "SELECT id, role, name, neighbors FROM node ORDER BY id"};
   while (nodes.next())
     result.nodes.push_back(
-      {static_cast<node_id>(nodes.integer(0).value_or(no_node)), nodes.text(1),
-       nodes.text(2), nodes.text(3)});
+      {nodes.node(0), nodes.text(1), nodes.text(2), nodes.text(3)});
   return result;
 }
 

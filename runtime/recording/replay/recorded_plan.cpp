@@ -126,13 +126,9 @@ delivery_counts counts_of(recording_file& file) {
   query rows{file, "SELECT source, destination, message, count(*) FROM event "
                    "WHERE source >= 0 AND source <> destination GROUP BY "
                    "source, destination, message"};
-  while (rows.next()) {
-    auto id = [&](int column) {
-      return static_cast<node_id>(rows.integer(column).value_or(no_node));
-    };
-    result[{id(0), id(1), rows.integer(2).value_or(0)}]
+  while (rows.next())
+    result[{rows.node(0), rows.node(1), rows.integer(2).value_or(0)}]
       = rows.integer(3).value_or(0);
-  }
   return result;
 }
 

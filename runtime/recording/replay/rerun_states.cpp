@@ -366,8 +366,7 @@ bool rerun_states::restart_from_file(int64_t position, int64_t after) {
                     "sequence <= ? AND (state IS NOT NULL OR kind = "
                     "'gradient_ready') GROUP BY 1"};
   for (last.bind(state->position); last.next();)
-    newest[static_cast<node_id>(last.integer(0).value_or(no_node))]
-      = last.integer(1).value_or(0);
+    newest[last.node(0)] = last.integer(1).value_or(0);
   adopt_rerun(std::move(replay), std::move(newest));
   return true;
 }

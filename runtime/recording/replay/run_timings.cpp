@@ -15,14 +15,6 @@
 
 namespace caps {
 
-namespace {
-
-node_id node_in(query& row, int column) {
-  return static_cast<node_id>(row.integer(column).value_or(no_node));
-}
-
-} // namespace
-
 double run_throughput::mean_staleness() const {
   double sum = 0, count = 0;
   for (auto [versions, messages] : staleness) {
@@ -42,8 +34,8 @@ run_timings measure_run(recording_file& file) {
   query rows{file, "SELECT kind, source, destination, time, sent, staleness "
                    "FROM event ORDER BY sequence"};
   while (rows.next()) {
-    auto source = node_in(rows, 1);
-    auto destination = node_in(rows, 2);
+    auto source = rows.node(1);
+    auto destination = rows.node(2);
     auto time = rows.integer(3).value_or(0);
     auto sent = rows.integer(4);
     first = first.value_or(time);

@@ -24,10 +24,6 @@ int64_t integer(query& row, int column) {
   return row.integer(column).value_or(0);
 }
 
-node_id node_at(query& row, int column) {
-  return static_cast<node_id>(row.integer(column).value_or(no_node));
-}
-
 std::span<const std::byte> bytes_of(const std::string& x) {
   return std::as_bytes(std::span{x});
 }
@@ -39,7 +35,7 @@ void copy_metrics(recording_file& original, int64_t last,
              "FROM metric WHERE sequence <= ? AND id <= ? ORDER BY id"};
   rows.bind(last).bind(original.readable().metrics);
   while (rows.next())
-    copy.add(metric_row{integer(rows, 0), integer(rows, 1), node_at(rows, 2),
+    copy.add(metric_row{integer(rows, 0), integer(rows, 1), rows.node(2),
                         rows.integer(3), rows.integer(4), rows.text(5),
                         rows.real(6)});
 }
@@ -50,7 +46,7 @@ void copy_notes(recording_file& original, int64_t last,
                        "WHERE sequence <= ? AND id <= ? ORDER BY id"};
   rows.bind(last).bind(original.readable().notes);
   while (rows.next())
-    copy.add(note_row{integer(rows, 0), integer(rows, 1), node_at(rows, 2),
+    copy.add(note_row{integer(rows, 0), integer(rows, 1), rows.node(2),
                       rows.text(3) == "failure", rows.text(4)});
 }
 
@@ -107,8 +103,7 @@ copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
   payloads.bind(last);
   while (payloads.next()) {
     auto bytes = payloads.bytes(2);
-    copy.add_payload(integer(payloads, 0), node_at(payloads, 1),
-                     bytes_of(bytes));
+    copy.add_payload(integer(payloads, 0), payloads.node(1), bytes_of(bytes));
     if (copy.uncommitted_bytes() > copied_bytes_per_commit)
       pause();
   }

@@ -163,9 +163,8 @@ void recorder::copy_prefix(bool on_real_clock) {
                                     "metric WHERE sequence <= ?"};
   metrics.bind(options_.after);
   while (metrics.next())
-    copied_->emplace(metrics.text(0),
-                     static_cast<node_id>(metrics.integer(1).value_or(no_node)),
-                     metrics.integer(2), metrics.integer(3));
+    copied_->emplace(metrics.text(0), metrics.node(1), metrics.integer(2),
+                     metrics.integer(3));
 }
 
 void recorder::reopen_part() {

@@ -43,7 +43,7 @@ std::map<node_id, moments> find_snapshots(recording_file& file) {
   while (rows.next()) {
     parameter_snapshot_ref snapshot{rows.integer(0).value_or(0),
                                     rows.integer(2).value_or(0)};
-    auto& own = result[static_cast<node_id>(rows.integer(1).value_or(no_node))];
+    auto& own = result[rows.node(1)];
     auto position = rows.integer(3).value_or(0);
     auto number = int64_t{0};
     if (!own.empty() && own.rbegin()->first.first == position) {

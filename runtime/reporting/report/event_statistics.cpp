@@ -130,7 +130,7 @@ std::vector<idle_time> idle_times(recording_file& file,
   std::map<node_id, int64_t> waits_since;
   auto any = false;
   while (computed.next()) {
-    auto i = ends.find(static_cast<node_id>(computed.integer(0).value_or(-1)));
+    auto i = ends.find(computed.node(0));
     if (i == ends.end())
       continue;
     auto time = computed.integer(1).value_or(0);
