@@ -63,13 +63,6 @@ fs::path fork_trace_directory(const fs::path& out, bool force) {
   return result;
 }
 
-bool changes_network(const std::string& setting) {
-  return std::ranges::any_of(tables_of_setting(setting), [](const auto& table) {
-    return table == "network" || table == "host" || table == "site"
-           || table == "devices";
-  });
-}
-
 /// Plans a new run of `parent` with `settings`.
 /// @pre the user has allowed the code that `parent` names
 run_plan plan_fork_at_start(const scenario& parent,
@@ -92,10 +85,6 @@ run_plan plan_fork_at_start(const scenario& parent,
   auto loaded = derive_scenario(parent, settings, same_code);
   reject_overridden_keys(loaded);
   return make_plan(std::move(loaded));
-}
-
-bool changes_faults(const std::string& setting) {
-  return std::ranges::count(tables_of_setting(setting), "fault") > 0;
 }
 
 /// Prepares and runs one fork.
@@ -245,7 +234,7 @@ private:
     reports_.changes = fork_changes(file_, after, changes);
     auto parent_rules = final_rules();
     plan_ = with_changes(std::move(plan_), reports_.changes, registry_);
-    if (parent_rules && std::ranges::any_of(changes, changes_faults))
+    if (parent_rules && changes_tables(changes, {"fault"}))
       warn_of_repeated_fault(*parent_rules, after);
     if (plan_.changes)
       for (const auto& text : plan_.changes->warnings())
@@ -285,7 +274,8 @@ private:
     reports_.origin += fmt::format("; real clock up to the fork, then virtual "
                                    "clock with the timing traces in {}",
                                    traces_.string());
-    if (std::ranges::any_of(options_.settings, changes_network))
+    if (changes_tables(options_.settings,
+                       {"network", "host", "site", "devices"}))
       warn(
         "the recorded delays stay in effect, and the new network settings add "
         "to them; to predict another network, use 'calibrate'");

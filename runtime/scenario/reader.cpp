@@ -717,6 +717,15 @@ std::vector<std::string> tables_of_setting(const std::string& setting) {
   return result;
 }
 
+bool changes_tables(const std::vector<std::string>& settings,
+                    const std::set<std::string>& tables) {
+  for (const auto& setting : settings)
+    for (const auto& table : tables_of_setting(setting))
+      if (tables.contains(table))
+        return true;
+  return false;
+}
+
 loaded_scenario load_scenario(const std::filesystem::path& file,
                               const std::vector<std::string>& settings,
                               const components& registry) {

@@ -175,4 +175,8 @@ loaded_scenario derive_scenario(const scenario& parent,
 /// @throws input_error if the setting is malformed
 std::vector<std::string> tables_of_setting(const std::string& setting);
 
+/// Whether any of `settings` changes any of these top-level tables.
+bool changes_tables(const std::vector<std::string>& settings,
+                    const std::set<std::string>& tables);
+
 } // namespace caps

@@ -28,10 +28,6 @@ constexpr std::array<std::string_view, 12> changeable{
   "compute",     "devices", "edge", "fault",     "host",     "link",
   "lr_schedule", "network", "node", "optimizer", "protocol", "site"};
 
-bool changes_table(const std::string& setting, std::string_view table) {
-  return std::ranges::count(tables_of_setting(setting), table) > 0;
-}
-
 void check(const std::vector<std::string>& settings) {
   auto can_change = [](std::string_view table) {
     return std::ranges::count(changeable, table) > 0;
@@ -86,11 +82,10 @@ void check_program_change(const scenario& original,
   if (!original.protocol.factory()->program())
     return;
   for (const auto& setting : settings)
-    if (changes_table(setting, "protocol"))
+    if (changes_tables({setting}, {"protocol"}))
       throw input_error(fmt::format(
         "{}: a running program cannot change; launch it again", setting));
-    else if (changes_table(setting, "compute") || changes_table(setting, "node")
-             || changes_table(setting, "devices")) {
+    else if (changes_tables({setting}, {"compute", "node", "devices"})) {
       if (original.compute.measure || setting.find("measure") != setting.npos)
         throw input_error(fmt::format("{}: measured compute times cannot "
                                       "change during a run; launch it again",
@@ -115,9 +110,7 @@ changed_nodes(const run_plan& plan) {
 std::shared_ptr<const protocol_factory>
 changed_protocol(const scenario& original, const run_plan& plan,
                  const std::vector<std::string>& settings) {
-  auto is_protocol_key
-    = [](const std::string& x) { return changes_table(x, "protocol"); };
-  if (std::ranges::none_of(settings, is_protocol_key))
+  if (!changes_tables(settings, {"protocol"}))
     return nullptr;
   const auto& changed = plan.training.protocol;
   auto has_personal_models = [](const protocol_factory& factory) {
@@ -274,9 +267,7 @@ change_schedule::change_schedule(const std::string& scenario_text,
       throw input_error("optimizer.groups: cannot be added or removed during a "
                         "run; start it with at least one group");
     check_devices(original.scenario, plan.scenario);
-    if (std::ranges::any_of(change.settings, [](const std::string& setting) {
-          return changes_table(setting, "fault");
-        })) {
+    if (changes_tables(change.settings, {"fault"})) {
       check_changed_faults(original.scenario, plan.scenario);
       rules = plan.membership;
     }

@@ -23,12 +23,6 @@ namespace caps {
 
 namespace {
 
-bool changes_update_rule(const std::string& setting) {
-  return std::ranges::any_of(tables_of_setting(setting), [](const auto& x) {
-    return x == "optimizer" || x == "lr_schedule" || x == "protocol";
-  });
-}
-
 /// Adds the absolute path and the digest of each new data file, as a resolved
 /// scenario has them.
 std::vector<std::string> with_pinned_files(std::vector<std::string> settings) {
@@ -176,7 +170,7 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
                                  const std::vector<std::string>& settings) {
   const auto& training = plan.training;
   if (!plan.facts.is_ring
-      || std::ranges::none_of(settings, changes_update_rule))
+      || !changes_tables(settings, {"optimizer", "lr_schedule", "protocol"}))
     return at;
   // Find the step of the latest all-reduce that any node has reached.
   query furthest{file, "SELECT max(node_step) FROM event WHERE sequence <= ?"};

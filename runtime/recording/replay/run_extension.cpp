@@ -81,9 +81,8 @@ std::string_view schedule_obstacle(recording_file& file,
     return "its learning rate follows the fraction of the duration";
   // A fork's schedule may count percent of the duration.
   for (const auto& change : changes_of(file))
-    for (const auto& setting : change.settings)
-      if (std::ranges::count(tables_of_setting(setting), "lr_schedule") > 0)
-        return "a fork has changed its learning rate schedule";
+    if (changes_tables(change.settings, {"lr_schedule"}))
+      return "a fork has changed its learning rate schedule";
   return "";
 }
 
