@@ -11,8 +11,7 @@
 namespace caps {
 
 void json_channel::send(const json_object& message) const {
-  send_bytes(message.dump(-1, ' ', false, json_object::error_handler_t::replace)
-             + '\n');
+  send_bytes(json_line(message) + '\n');
 }
 
 void json_channel::send_bytes(std::string_view bytes) const {

@@ -30,6 +30,7 @@
 #include "runtime/reporting/outputs/client_report.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 #include "runtime/reporting/outputs/csv_outputs.hpp"
+#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/privacy_report.hpp"
 #include "runtime/reporting/outputs/run_log.hpp"
@@ -395,8 +396,7 @@ recorder* add_recorder(const run_plan& plan, const run_settings& settings,
   if (options.parent)
     metadata.meta["parent"] = *options.parent;
   if (auto warnings = released_warnings(plan, options); !warnings.empty())
-    metadata.meta["warnings"] = nlohmann::json(warnings).dump(
-      -1, ' ', false, nlohmann::json::error_handler_t::replace);
+    metadata.meta["warnings"] = json_line(warnings);
   if (options.prefix_length > 0)
     metadata.meta["prefix_length"] = std::to_string(options.prefix_length);
   return &all.add<recorder>(std::move(recorder_settings), std::move(metadata));
