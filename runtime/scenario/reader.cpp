@@ -669,6 +669,10 @@ bool source_map::overrides_key(const std::string& a,
          && takes_precedence(first->second.file, second->second.file);
 }
 
+void source_map::refuse(const std::string& key, std::string_view reason) const {
+  throw input_error(fmt::format("{}: {}: {}", location(key), key, reason));
+}
+
 std::string source_map::location(std::string key) const {
   for (;;) {
     auto i = locations_.find(key);

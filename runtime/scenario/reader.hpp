@@ -45,6 +45,16 @@ public:
   /// enclosing table and then to the file.
   std::string location(std::string key) const;
 
+  /// Throws `input_error` with the location and the name of `key`.
+  [[noreturn]] void refuse(const std::string& key,
+                           std::string_view reason) const;
+
+  void refuse_if(bool is_wrong, const std::string& key,
+                 std::string_view reason) const {
+    if (is_wrong)
+      refuse(key, reason);
+  }
+
   /// Calls `f` and prefixes any `input_error` with the location of `key`.
   template <class F>
   auto locate(const std::string& key, F f) const {

@@ -143,22 +143,18 @@ std::optional<int64_t> find_single_sample_batch(const scenario& scenario,
 void check_data_loading(const scenario& scenario, const task_plan& task,
                         const source_map& locations) {
   const auto& train = *task.data.train;
-  auto reject
-    = [&](const std::string& key, bool is_wrong, std::string_view reason) {
-        if (is_wrong)
-          throw input_error(
-            fmt::format("{}: {}: {}", locations.location(key), key, reason));
-      };
   if (!train.loading().stream_sizes.empty()) {
     constexpr auto no_indices
       = "the samples of a stream have no indices; remove this key";
-    reject("data.validation", scenario.validation > 0, no_indices);
-    reject("data.folds", scenario.folds > 0, no_indices);
-    reject("data.samples_per_node", scenario.samples_per_node > 0, no_indices);
-    reject("evaluation.client_holdout", scenario.client_holdout > 0,
-           no_indices);
-    reject("membership.data", scenario.departed_data == "redistribute",
-           "a stream cannot move to other nodes; use \"keep\"");
+    locations.refuse_if(scenario.validation > 0, "data.validation", no_indices);
+    locations.refuse_if(scenario.folds > 0, "data.folds", no_indices);
+    locations.refuse_if(scenario.samples_per_node > 0, "data.samples_per_node",
+                        no_indices);
+    locations.refuse_if(scenario.client_holdout > 0,
+                        "evaluation.client_holdout", no_indices);
+    locations.refuse_if(scenario.departed_data == "redistribute",
+                        "membership.data",
+                        "a stream cannot move to other nodes; use \"keep\"");
   }
   // If an epoch has no known length, refuse every key that counts epochs.
   auto reason = why_epochs_are_unknown(train);
@@ -170,28 +166,29 @@ void check_data_loading(const scenario& scenario, const task_plan& task,
   };
   auto rounds = scenario.protocol.factory()->servers().rounds;
   auto has_duration = scenario.duration.count() > 0;
-  reject("training.epochs",
-         scenario.steps == 0 && scenario.rounds == 0 && !has_duration,
-         instead(rounds ? "training.rounds" : "training.steps"));
+  locations.refuse_if(
+    scenario.steps == 0 && scenario.rounds == 0 && !has_duration,
+    "training.epochs", instead(rounds ? "training.rounds" : "training.steps"));
   // Local epochs work with a sampler of private data, because each client knows
   // the length of its own sampler.
-  reject("protocol.local_epochs",
-         rounds && rounds->local_steps == 0 && !train.is_private()
-           && train.size() > 0,
-         instead("protocol.local_steps"));
-  reject("protocol.weighting",
-         train.loading().has_unknown_sizes() && !train.loading().shares_stream
-           && weights_by_samples(scenario),
-         "\"samples\" needs the size of each node's dataset, but "
-         "Task.train(node) is a stream without __len__; add __len__, or set "
-         "protocol.weighting = \"uniform\"");
+  locations.refuse_if(rounds && rounds->local_steps == 0 && !train.is_private()
+                        && train.size() > 0,
+                      "protocol.local_epochs", instead("protocol.local_steps"));
+  locations.refuse_if(
+    train.loading().has_unknown_sizes() && !train.loading().shares_stream
+      && weights_by_samples(scenario),
+    "protocol.weighting",
+    "\"samples\" needs the size of each node's dataset, but "
+    "Task.train(node) is a stream without __len__; add __len__, or set "
+    "protocol.weighting = \"uniform\"");
   if (rounds) // its schedules and intervals count rounds
     return;
   auto by_epoch = locations.locate(
     "lr_schedule", [&] { return schedules_by_epoch(scenario, task); });
-  reject("task.python", by_epoch && has_task_scheduler(task),
-         instead("Task.scheduler_interval = \"step\""));
-  reject("lr_schedule.unit", by_epoch, instead("lr_schedule.unit = \"step\""));
+  locations.refuse_if(by_epoch && has_task_scheduler(task), "task.python",
+                      instead("Task.scheduler_interval = \"step\""));
+  locations.refuse_if(by_epoch, "lr_schedule.unit",
+                      instead("lr_schedule.unit = \"step\""));
   // An evaluation interval in epochs can be replaced by
   // `default_interval_steps`, unless the results depend on it: it decides where
   // a run stops, and which model is the best.
@@ -200,8 +197,8 @@ void check_data_loading(const scenario& scenario, const task_plan& task,
                         || scenario.stopping.is_enabled();
   auto reject_epochs
     = [&](const char* key, const run_interval& every, bool matters) {
-        reject(key, matters && every.epochs_or_rounds() > 0,
-               instead(fmt::format("{} = \"100 steps\"", key)));
+        locations.refuse_if(matters && every.epochs_or_rounds() > 0, key,
+                            instead(fmt::format("{} = \"100 steps\"", key)));
       };
   reject_epochs("evaluation.every", scenario.evaluation_every, needs_interval);
   reject_epochs("checkpoint.every", scenario.checkpoint_every, true);

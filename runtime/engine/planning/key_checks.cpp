@@ -71,8 +71,7 @@ void reject_overridden_keys(const loaded_scenario& loaded) {
   const auto& locations = loaded.locations;
   auto reject = [&](const std::string& key, std::string_view reason) {
     if (locations.changes(key) || set_on_command_line(locations, key))
-      throw input_error(
-        fmt::format("{}: {}: {}", locations.location(key), key, reason));
+      locations.refuse(key, reason);
   };
   for (size_t i = 0; i < scenario.faults.size(); ++i) {
     const auto& entry = scenario.faults[i];

@@ -219,9 +219,9 @@ void reject_static_weights(const scenario& scenario,
 
 void reject_elastic_keys(const source_map& locations) {
   for (const auto& key : locations.changed_in("membership"))
-    throw input_error(fmt::format("{}: {}: it requires elastic membership "
-                                  "(membership.elastic); remove this key",
-                                  locations.location(key), key));
+    locations.refuse(
+      key,
+      "it requires elastic membership (membership.elastic); remove this key");
 }
 
 /// Each membership change is an event at every node, which therefore needs an

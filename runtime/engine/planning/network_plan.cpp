@@ -62,8 +62,7 @@ public:
 private:
   [[noreturn]] void fail(const std::string& key,
                          const std::string& text) const {
-    throw input_error(
-      fmt::format("{}: {}: {}", locations_.location(key), key, text));
+    locations_.refuse(key, text);
   }
 
   /// Returns the result of `parse`, whose errors are about `key`.

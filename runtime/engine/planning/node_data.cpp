@@ -55,28 +55,24 @@ bool reads_node_files(const scenario& scenario) {
 
 void check_private_data_keys(const scenario& scenario,
                              const source_map& locations) {
-  auto reject
-    = [&](const std::string& key, bool is_wrong, std::string_view reason) {
-        if (is_wrong)
-          throw input_error(
-            fmt::format("{}: {}: {}", locations.location(key), key, reason));
-      };
   if (!reads_node_files(scenario) && scenario.node_sizes.empty())
     return;
-  reject("data.node_sizes",
-         scenario.task.python.empty() && scenario.node_path.empty(),
-         "requires data.node_path or a Python task");
-  reject("data.node_sizes",
-         !scenario.node_sizes.empty()
-           && std::ssize(scenario.node_sizes) != scenario.nodes,
-         fmt::format("has {} entries, expected one for each of the {} nodes",
-                     scenario.node_sizes.size(), scenario.nodes));
+  locations.refuse_if(
+    scenario.task.python.empty() && scenario.node_path.empty(),
+    "data.node_sizes", "requires data.node_path or a Python task");
+  locations.refuse_if(
+    !scenario.node_sizes.empty()
+      && std::ssize(scenario.node_sizes) != scenario.nodes,
+    "data.node_sizes",
+    fmt::format("has {} entries, expected one for each of the {} nodes",
+                scenario.node_sizes.size(), scenario.nodes));
   constexpr auto on_head = "the head would need the nodes' private samples; "
                            "remove this key";
-  reject("data.validation", scenario.validation > 0, on_head);
-  reject("data.folds", scenario.folds > 0, on_head);
-  reject("membership.data", scenario.departed_data == "redistribute",
-         "private samples cannot move to other nodes; use \"keep\"");
+  locations.refuse_if(scenario.validation > 0, "data.validation", on_head);
+  locations.refuse_if(scenario.folds > 0, "data.folds", on_head);
+  locations.refuse_if(
+    scenario.departed_data == "redistribute", "membership.data",
+    "private samples cannot move to other nodes; use \"keep\"");
 }
 
 /// Reads the private data of `nodes` before they train, in the process that

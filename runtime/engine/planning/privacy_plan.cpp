@@ -19,22 +19,11 @@
 
 #include <algorithm>
 #include <cctype>
+#include <functional>
 
 namespace caps {
 
 namespace {
-
-/// Throws `input_error` for a key that would void the guarantee.
-struct privacy_refusal {
-  const source_map& locations;
-
-  void operator()(bool applies, const std::string& key,
-                  std::string_view reason) const {
-    if (applies)
-      throw input_error(
-        fmt::format("{}: {}: {}", locations.location(key), key, reason));
-  }
-};
 
 privacy_mode mode_of(const privacy_options& options) {
   if (options.level == "sample")
@@ -45,7 +34,7 @@ privacy_mode mode_of(const privacy_options& options) {
 
 /// Checks and adapts a scenario for `privacy.level = "client"`.
 void resolve_client_level(scenario& scenario, const source_map& locations) {
-  privacy_refusal refuse_if{locations};
+  auto refuse_if = std::bind_front(&source_map::refuse_if, &locations);
   auto rounds = scenario.protocol.factory()->servers().rounds;
   refuse_if(!rounds || rounds->asynchronous || rounds->sites > 0,
             "privacy.level",
@@ -85,7 +74,7 @@ void resolve_client_level(scenario& scenario, const source_map& locations) {
 
 /// Refuses a task that would reveal something about its data without noise.
 void check_private_task(const run_plan& plan, const source_map& locations) {
-  privacy_refusal refuse_if{locations};
+  auto refuse_if = std::bind_front(&source_map::refuse_if, &locations);
   const auto& model = plan.model->describe();
   auto is_per_sample = plan.scenario.privacy.level == "sample";
   for (const auto& buffer : model.layout->buffers())
@@ -128,7 +117,7 @@ void check_disjoint_shards(const run_plan& plan, const source_map& locations) {
   std::vector<bool> is_taken(static_cast<size_t>(plan.data.train->size()));
   for (const auto& shard : plan.node_shards)
     for (auto sample : shard) {
-      privacy_refusal{locations}(
+      locations.refuse_if(
         is_taken.at(static_cast<size_t>(sample)), "partition.kind",
         "a sample on several nodes would spend the budgets of all of them; use "
         "a partition with disjoint shards");
@@ -234,7 +223,7 @@ void resolve_privacy(scenario& scenario, const source_map& locations) {
   auto& options = scenario.privacy;
   if (!options.is_enabled())
     return;
-  privacy_refusal refuse_if{locations};
+  auto refuse_if = std::bind_front(&source_map::refuse_if, &locations);
   refuse_if(options.noise_multiplier == 0 && options.target_epsilon == 0,
             "privacy.level",
             "needs noise; set privacy.target_epsilon or "
@@ -330,9 +319,9 @@ void check_private_run(const run_plan& plan, const source_map& locations) {
     return;
   check_private_task(plan, locations);
   check_disjoint_shards(plan, locations);
-  privacy_refusal{locations}(plan.scenario.clock == "real"
-                               && has_fitted_preprocessing(plan),
-                             "data.path", fitted_without_noise);
+  locations.refuse_if(plan.scenario.clock == "real"
+                        && has_fitted_preprocessing(plan),
+                      "data.path", fitted_without_noise);
 }
 
 void check_privacy_limits(const run_plan& plan, findings& found) {

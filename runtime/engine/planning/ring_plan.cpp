@@ -53,9 +53,7 @@ std::vector<size_t> short_tour(const network_description& network) {
 
 void check_overlap(const scenario& scenario, const source_map& locations) {
   auto refuse = [&](std::string_view reason) {
-    throw input_error(fmt::format("{}: protocol.buckets: {}",
-                                  locations.location("protocol.buckets"),
-                                  reason));
+    locations.refuse("protocol.buckets", reason);
   };
   if (scenario.clock != "virtual")
     refuse("only the virtual clock can overlap the backward pass; remove this "

@@ -56,9 +56,7 @@ augmentation plan_augmentation(const scenario& scenario, const task_plan& task,
   augmentation result{scenario.crop_padding, scenario.flip};
   if (result.enabled() && task.data.train->shape().sample.size() != 3) {
     auto key = result.flip ? "data.flip" : "data.crop_padding";
-    throw input_error(
-      fmt::format("{}: {}: requires image data; remove this key",
-                  locations.location(key), key));
+    locations.refuse(key, "requires image data; remove this key");
   }
   return result;
 }
