@@ -7,8 +7,10 @@
 #include "messages/base/toml_depth.hpp"
 #include "runtime/os/installed_files.hpp"
 #include "runtime/os/pipe_cache.hpp"
+#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cerrno>
 #include <cstring>
@@ -70,6 +72,22 @@ void merge_tables(toml::table& into, toml::table&& from) {
     else
       into.insert_or_assign(key, std::move(value));
   }
+}
+
+std::string toml_value_text(const toml::node& value) {
+  if (auto text = value.as_string())
+    return toml_string(text->get());
+  if (auto number = value.as_floating_point())
+    return toml_real(number->get());
+  if (auto items = value.as_array()) {
+    std::vector<std::string> texts;
+    for (const auto& item : *items)
+      texts.push_back(toml_value_text(item));
+    return fmt::format("[{}]", fmt::join(texts, ", "));
+  }
+  std::ostringstream result;
+  result << toml::json_formatter{value};
+  return result.str();
 }
 
 std::string found(const toml::node& value) {

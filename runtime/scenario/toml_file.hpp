@@ -30,6 +30,9 @@ toml::table parse_toml(std::string_view text, const std::string& origin);
 /// moved, because a copy would lose their source locations.
 void merge_tables(toml::table& into, toml::table&& from);
 
+/// Formats a value as `to_toml` does, with control characters escaped.
+std::string toml_value_text(const toml::node& value);
+
 /// Describes a value for "expected ..., found ..." errors.
 std::string found(const toml::node& value);
 

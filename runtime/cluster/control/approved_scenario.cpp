@@ -149,22 +149,6 @@ std::string printable_text(std::string_view text) {
   return quoted.size() == text.size() + 2 ? std::string{text} : quoted;
 }
 
-std::string setting_text(const toml::node& value) {
-  if (auto text = value.as_string())
-    return toml_string(text->get());
-  if (auto number = value.as_floating_point())
-    return toml_real(number->get());
-  if (auto items = value.as_array()) {
-    std::vector<std::string> texts;
-    for (const auto& item : *items)
-      texts.push_back(setting_text(item));
-    return fmt::format("[{}]", fmt::join(texts, ", "));
-  }
-  std::ostringstream result;
-  result << toml::json_formatter{value};
-  return result.str();
-}
-
 void add_settings(const toml::node& value, const std::string& key,
                   setting_map& settings) {
   if (auto table = value.as_table(); table != nullptr && !table->empty())
@@ -175,7 +159,7 @@ void add_settings(const toml::node& value, const std::string& key,
     for (size_t i = 0; const auto& item : *value.as_array())
       add_settings(item, fmt::format("{}[{}]", key, i++), settings);
   else
-    settings[key] = setting_text(value);
+    settings[key] = toml_value_text(value);
 }
 
 /// The settings of the host's or the head's scenario, split by whether a

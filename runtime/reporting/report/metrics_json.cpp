@@ -7,35 +7,15 @@
 
 #include "runtime/os/version.hpp"
 #include "runtime/scenario/toml_file.hpp"
-#include "runtime/scenario/writer.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <cmath>
 #include <iterator>
-#include <sstream>
 
 namespace caps {
 
 namespace {
-
-/// Formats a value as `to_toml` does.
-std::string scenario_value_text(const toml::node& value) {
-  if (auto text = value.as_string())
-    return toml_string(text->get());
-  if (auto real = value.as_floating_point())
-    return toml_real(real->get());
-  if (auto array = value.as_array()) {
-    std::vector<std::string> items;
-    for (const auto& item : *array)
-      items.push_back(scenario_value_text(item));
-    return fmt::format("[{}]", fmt::join(items, ", "));
-  }
-  std::ostringstream out;
-  out << toml::node_view<const toml::node>{value};
-  return out.str();
-}
 
 /// Appends all values as pairs with their full key, such as "optimizer.lr" or
 /// "edge[0].message_loss".
@@ -51,7 +31,7 @@ void flatten_scenario(const toml::table& table, const std::string& prefix,
         flatten_scenario(*entry.as_table(),
                          fmt::format("{}[{}].", path, index++), pairs);
     } else {
-      pairs.push_back(json_object::array({path, scenario_value_text(value)}));
+      pairs.push_back(json_object::array({path, toml_value_text(value)}));
     }
   }
 }
