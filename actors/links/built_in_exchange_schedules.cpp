@@ -16,7 +16,6 @@
 #include <array>
 #include <map>
 #include <mutex>
-#include <numeric>
 #include <set>
 #include <span>
 #include <utility>

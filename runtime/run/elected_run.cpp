@@ -22,7 +22,6 @@
 
 #include <fmt/format.h>
 
-#include <atomic>
 #include <chrono>
 #include <future>
 #include <mutex>

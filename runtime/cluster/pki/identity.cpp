@@ -22,7 +22,6 @@
 #include <cstring>
 #include <fstream>
 #include <iterator>
-#include <span>
 
 #include <fcntl.h>
 #include <sys/file.h>

@@ -17,7 +17,6 @@
 #include <algorithm>
 #include <ctime>
 #include <map>
-#include <span>
 
 namespace caps {
 

@@ -22,8 +22,6 @@
 #include <algorithm>
 #include <future>
 #include <memory>
-#include <numeric>
-#include <span>
 
 namespace caps {
 

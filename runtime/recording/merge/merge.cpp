@@ -20,7 +20,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <limits>
 #include <map>
 #include <optional>
 #include <set>

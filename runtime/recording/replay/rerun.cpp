@@ -30,7 +30,6 @@
 #include <map>
 #include <ranges>
 #include <stdexcept>
-#include <tuple>
 
 namespace caps {
 

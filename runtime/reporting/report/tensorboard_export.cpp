@@ -17,7 +17,6 @@
 #include <chrono>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 
 namespace caps {
