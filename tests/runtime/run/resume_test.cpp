@@ -132,7 +132,7 @@ std::map<std::string, std::string> results_in(const fs::path& folder) {
   }
   auto summary = nlohmann::json::parse(read_text(folder / "summary.json"));
   for (auto key : {"wall_seconds", "startup_seconds", "steps_per_second",
-                   "peak_memory_bytes"})
+                   "peak_memory_bytes", "threads"})
     summary.erase(key);
   summary["recording"].erase("bytes");
   result["summary.json"] = summary.dump(2);
