@@ -144,6 +144,12 @@ def prefault(memory: mmap.mmap, start: int, size: int) -> None:
         memory.madvise(_MADV_POPULATE_READ, start - before, size + before)
 
 
+def page_faults() -> int:
+    """Counts those of this process. Each first write to a copy-on-write page is one."""
+    usage = resource.getrusage(resource.RUSAGE_SELF)
+    return usage.ru_minflt + usage.ru_majflt
+
+
 def has_copied_pages(addresses: range) -> bool:
     """Whether this process has written to these addresses of a copy-on-write file mapping."""
     first, last = addresses[0] // mmap.PAGESIZE, addresses[-1] // mmap.PAGESIZE
@@ -152,13 +158,16 @@ def has_copied_pages(addresses: range) -> bool:
 
 
 def reports_copied_pages(file: int) -> bool:
-    """Whether `has_copied_pages` works; in some sandboxes it fails. `file` must not be empty."""
+    """Whether `has_copied_pages` and `page_faults` work; in some sandboxes they fail.
+
+    `file` must not be empty.
+    """
     with contextlib.suppress(OSError), mmap.mmap(file, 1, access=mmap.ACCESS_COPY) as memory:
         address = ctypes.addressof(ctypes.c_char.from_buffer(memory))
         value, page = memory[0], range(address, address + 1)
-        before = has_copied_pages(page)
+        before, faults = has_copied_pages(page), page_faults()
         memory[0] = value
-        return has_copied_pages(page) and not before
+        return page_faults() > faults and has_copied_pages(page) and not before
     return False
 
 

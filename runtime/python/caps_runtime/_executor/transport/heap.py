@@ -80,7 +80,7 @@ class ReadOnlyInput:
         if is_large and linux.reports_copied_pages(heap.memory_fd):
             self._copy_on_write = Heap(heap.memory_fd, mmap.ACCESS_COPY)
         self._offset, self._shown = 0, heap.vector(dtype, 0, 0)
-        self._may_be_written = False
+        self._may_be_written, self._page_faults = False, -1
 
     def open(self, offset: int) -> torch.Tensor:
         """Returns the values of a vector, which are valid until the next call."""
@@ -99,7 +99,11 @@ class ReadOnlyInput:
     def note_writes(self) -> None:
         """Switches to copies if the open vector was written. Call it after its last use."""
         self._may_be_written = False
-        if self._copy_on_write is not None and linux.has_copied_pages(addresses_of(self._shown)):
+        if self._copy_on_write is None:
+            return
+        # Most steps have no page fault at all, which is much cheaper to find out.
+        earlier, self._page_faults = self._page_faults, linux.page_faults()
+        if self._page_faults != earlier and linux.has_copied_pages(addresses_of(self._shown)):
             self._copy_on_write = None
 
     def has_changed(self) -> bool:
