@@ -28,30 +28,37 @@ namespace detail {
 /// Sums of squares per SIMD lane.
 using lane_sums = std::array<double, 16>;
 
-/// Accumulates the squares of one block in 64-byte vectors. The compiler lowers
-/// them to narrower registers without changing the summation order.
+/// Accumulates the squares of one block in four 32-byte vectors, in the same
+/// order on any CPU. With wider ones, GCC would keep the sums in memory on a
+/// CPU without AVX-512, which is several times slower.
 template <class T>
 class block_squares {
 public:
-  using vector [[gnu::vector_size(64)]] = T;
-  static constexpr int64_t width = 64 / sizeof(T);
+  using vector [[gnu::vector_size(32)]] = T;
+  static constexpr size_t lanes = sizeof(vector) / sizeof(T);
+
+  /// The number of `lane_sums` in use.
+  static constexpr int64_t width = 2 * lanes;
 
   /// Elements consumed by one `add`.
   static constexpr int64_t stride = 2 * width;
 
   void add(const T* x) {
-    vector a, b;
-    std::memcpy(&a, x, sizeof a);
-    std::memcpy(&b, x + width, sizeof b);
-    even_ += a * a;
-    odd_ += b * b;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < 4; ++i) {
+      vector values;
+      std::memcpy(&values, x + i * lanes, sizeof values);
+      parts_[i] += values * values;
+    }
   }
 
   /// Adds everything to `sums`.
-  void finish(lane_sums& sums) {
-    even_ += odd_;
-    for (int64_t lane = 0; lane < width; ++lane)
-      sums[static_cast<size_t>(lane)] += static_cast<double>(even_[lane]);
+  void finish(lane_sums& sums) const {
+    for (size_t i = 0; i < 2; ++i) {
+      auto pair = parts_[i] + parts_[i + 2];
+      for (size_t lane = 0; lane < lanes; ++lane)
+        sums[i * lanes + lane] += static_cast<double>(pair[lane]);
+    }
   }
 
   /// Adds the squares of `n` further elements to `sums`.
@@ -61,8 +68,7 @@ public:
   }
 
 private:
-  vector even_{};
-  vector odd_{};
+  vector parts_[4]{};
 };
 
 } // namespace detail
