@@ -11,6 +11,7 @@
 #include <ATen/ops/as_strided.h>
 #include <ATen/ops/cat.h>
 #include <ATen/ops/zeros_like.h>
+#include <c10/util/strides.h>
 
 #include <utility>
 
@@ -21,13 +22,8 @@ namespace {
 /// A contiguous view in one operation (narrow and view would take two).
 at::Tensor view_of(const at::Tensor& flat, const std::vector<int64_t>& shape,
                    int64_t offset) {
-  c10::SmallVector<int64_t, 6> strides(shape.size());
-  int64_t stride = 1;
-  for (auto i = shape.size(); i-- > 0;) {
-    strides[i] = stride;
-    stride *= shape[i];
-  }
-  return flat.as_strided(shape, strides, flat.storage_offset() + offset);
+  return flat.as_strided(shape, c10::contiguous_strides(shape),
+                         flat.storage_offset() + offset);
 }
 
 template <class Entries>
