@@ -1,5 +1,6 @@
 """Drives the executor of a task in this process, in place of the program."""
 
+import ctypes
 import math
 import os
 
@@ -24,7 +25,8 @@ class ExecutorClient:
     """
 
     def __init__(self, make_task, **settings):
-        self.heap, self._end = Heap(os.memfd_create("test")), 0
+        # The Python of conda-forge has no os.memfd_create.
+        self.heap, self._end = Heap(ctypes.CDLL(None).memfd_create(b"test", 0)), 0
         os.ftruncate(self.heap.memory_fd, 64 << 20)
         self.executor = executor.Executor(self.heap.memory_fd)
         with pytest.MonkeyPatch.context() as patch:
