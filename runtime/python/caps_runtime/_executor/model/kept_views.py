@@ -149,10 +149,11 @@ def _tensors_in(storages: set[int], generation: int | None = None) -> list[torch
     """Lists the tensors with these storages, in one generation of objects or in all."""
     objects, result = gc.get_objects(generation), []
     is_tensor = map(issubclass, map(type, objects), itertools.repeat(torch.Tensor))
-    for tensor in itertools.compress(objects, is_tensor):
-        with contextlib.suppress(Exception):  # sparse tensors and many subclasses have no storage
-            if _storage_id(tensor) in storages:
-                result.append(tensor)
+    with torch._C.DisableTorchFunction():  # a subclass must not take this search for a use
+        for tensor in itertools.compress(objects, is_tensor):
+            with contextlib.suppress(Exception):  # sparse tensors and some others have no storage
+                if _storage_id(tensor) in storages:
+                    result.append(tensor)
     return result
 
 
