@@ -204,6 +204,8 @@ def test_a_step_moves_at_most_two_vectors(name, settings):
     short, long = (
         Run(str(count), *settings, *every(name, count), executors=2) for count in (8, 16)
     )
+    for run in short, long:  # an evaluation takes any free executor, which may have the weights
+        run.requests = [request for request in run.requests if request["method"] != "evaluate"]
     extra = {key: long.total(key) - short.total(key) for key in long.requests[0] if key in COUNTED}
     # A server is a node too, and takes one step per gradient or per round of gradients.
     count = extra["steps"] * {"async_sgd": 2, "sync_sgd": 1 + 1 / NODES}.get(name, 1)
