@@ -195,10 +195,9 @@ private:
     if (is_asking_ || !std::exchange(has_gradient_, false))
       return;
     optimizer_step();
-    if (!is_step_pending())
-      return end_step();
-    // Let the other nodes begin their steps meanwhile. Their requests are
-    // treated as if this node had already sent its next one.
+    // Let the other nodes that are due now step first, as they would on a link
+    // with any latency. A task's optimizer steps then also overlap. Their
+    // requests are treated as if this node had already sent its next one.
     is_asking_ = true;
     after({}, &ad_psgd_peer::end_step);
   }
