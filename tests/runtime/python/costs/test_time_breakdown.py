@@ -249,6 +249,8 @@ def test_parts_sum_to_the_time_of_each_node(sandbox, protocol):
     network = ["network.uplink=50Mbit/s", "network.latency=2ms", "compute.step_time_std=3ms"]
     result = breakdown(sandbox, f"protocol.name={protocol}", *network)
     spans = query(sandbox, "SELECT (max(time) - min(time)) / 1e9 FROM event GROUP BY destination")
+    if protocol == "fedavg":  # a client has events only in its rounds, but exists with its server
+        spans = spans[-1:] * len(spans)
     assert [sum(node[part] for part in PARTS) for node in result["nodes"]] == approx(
         [span for (span,) in spans]
     )
