@@ -99,7 +99,6 @@ std::vector<step_sequence::planned_step> local_trainer::plan_steps() {
 }
 
 void local_trainer::end_event() {
-  parts_.training.end_event();
   if (!deferred_)
     return;
   auto steps = plan_steps();

@@ -75,7 +75,6 @@ public:
   void optimizer_step(at::Tensor direction) {
     training_.optimizer_step(std::move(direction));
   }
-  bool is_step_pending() const noexcept { return training_.is_step_pending(); }
   bool optimizer_has_personal_state() const noexcept {
     return training_.optimizer_has_personal_state();
   }

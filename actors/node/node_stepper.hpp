@@ -35,9 +35,6 @@ public:
   void optimizer_step(at::Tensor direction) override {
     parts_.training.optimizer_step(std::move(direction));
   }
-  bool is_step_pending() const noexcept override {
-    return parts_.training.is_step_pending();
-  }
   const caps::optimizer& optimizer_settings() noexcept override {
     return parts_.training.optimizer_settings();
   }

@@ -92,9 +92,6 @@ public:
   ///   can then stay on the executor's GPU
   virtual void optimizer_step(at::Tensor direction) = 0;
 
-  /// Whether an executor has begun such a step in the current event.
-  virtual bool is_step_pending() const noexcept { return false; }
-
   /// Whether the optimizer has state of personal parameters, which each node
   /// trains for itself. That state must not reach another node.
   virtual bool optimizer_has_personal_state() const noexcept { return false; }

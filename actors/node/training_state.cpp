@@ -219,7 +219,6 @@ void training_state::optimizer_step(at::Tensor direction) {
   else
     step.run();
   commit_remote(weights, std::move(step.weights));
-  is_step_pending_ = true;
 }
 
 void training_state::step_personal(const at::Tensor& gradient,

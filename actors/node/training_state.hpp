@@ -117,10 +117,6 @@ public:
   /// See `node_training::optimizer_step`.
   void optimizer_step(at::Tensor direction);
 
-  /// Whether an executor has begun an optimizer step in the current event.
-  bool is_step_pending() const noexcept { return is_step_pending_; }
-  void end_event() noexcept { is_step_pending_ = false; }
-
   /// The job of the last such step; null if it was taken at once.
   const compute_pool::ticket& last_step_job() const noexcept {
     return step_job_;
@@ -324,7 +320,6 @@ private:
   mutable std::function<void()> update_;
   uint64_t version_offset_ = 0;
   compute_pool::ticket step_job_;
-  bool is_step_pending_ = false;
 };
 
 } // namespace caps

@@ -8,6 +8,6 @@ namespace caps {
 /// recording's tables and metadata, the messages and states in it, and
 /// outline.json. Readers refuse any other version. After incrementing it, add
 /// saved runs as tests/README.md describes.
-inline constexpr int32_t recording_version = 14;
+inline constexpr int32_t recording_version = 15;
 
 } // namespace caps

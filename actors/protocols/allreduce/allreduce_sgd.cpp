@@ -67,10 +67,7 @@ private:
 
   void update(const averaged& result) {
     optimizer_step(result.mean);
-    if (is_step_pending()) // let the other nodes begin their steps meanwhile
-      after({}, &allreduce_sgd_peer::start);
-    else
-      start();
+    after({}, &allreduce_sgd_peer::start); // lets the other nodes step first
   }
 
   ring_group ring_;

@@ -142,12 +142,11 @@ public:
   /// Applies the scenario's optimizer to the parameters, with `direction`, [P],
   /// as the gradient. The default is `last_gradient`, which a Python task then
   /// need not copy from its GPU.
+  ///
+  /// A task's own optimizer takes the step in another process, and reading the
+  /// parameters waits for it. If the handler continues `after` no delay
+  /// instead, other nodes' steps run meanwhile.
   void optimizer_step(const at::Tensor& direction = {});
-
-  /// Whether a task's optimizer may still be taking the step that this handler
-  /// has begun. Reading the parameters would wait for it. If the handler
-  /// continues `after` no delay instead, other nodes' steps run meanwhile.
-  bool is_step_pending() const noexcept { return node_.is_step_pending(); }
 
   /// Returns a copy of one vector of the optimizer's state, [P], by the name
   /// that torch.optim uses, such as "exp_avg". It is zero before the first

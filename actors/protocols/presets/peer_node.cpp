@@ -36,7 +36,7 @@ void peer_node::optimizer_step(const at::Tensor& direction) {
   if (direction.defined())
     require_like(direction, weights_buffer().handle(),
                  "the argument of optimizer_step");
-  used_optimizer_ = true;
+  used_optimizer_ = has_stepped_ = true;
   context_.optimizer_step(direction.defined() ? direction.contiguous()
                                               : direction);
 }

@@ -211,6 +211,8 @@ private:
   flow_repair* flows_ = nullptr;
   /// The step of the exchange schedule that the current update uses.
   int64_t schedule_step_ = 0;
+  /// Whether the current event has called `optimizer_step`.
+  bool has_stepped_ = false;
   bool used_optimizer_ = false;
   bool used_average_ = false;
 };

@@ -41,6 +41,8 @@ peer_role::peer_role(node_context& context, const peer_algorithm& algorithm)
   for (const auto& [field, value] : peer_.state().entries())
     state(field.name, peer_.state().buffer(field.name),
           {.copied_on_join = field.copied_on_join});
+  declared_state().add("used.optimizer", peer_.used_optimizer_);
+  declared_state().add("used.average", peer_.used_average_);
   list_neighbors();
   declared_state().add_visited(
     "neighbors.latest", std::bind_front(&peer_role::visit_neighbors, this));
@@ -91,7 +93,10 @@ void peer_role::exchange() {
     return;
   }
   run("local_step", &peer_algorithm::local_step);
-  if (is_step_pending())
+  // Let the other nodes that are due now step first, so that the steps of a
+  // task's optimizer overlap. Built-in optimizers keep the same order, because
+  // it decides which of two simultaneous events comes first.
+  if (std::exchange(peer_.has_stepped_, false))
     after({}, "send");
   else
     send_and_collect();
@@ -127,7 +132,7 @@ void peer_role::update(const event& exchanged) {
     if (flows_)
       flows_->end_update(i, group_.is_excluded(i), was_due);
   }
-  if (is_step_pending() && sends_after_update())
+  if (std::exchange(peer_.has_stepped_, false) && sends_after_update())
     after({}, "end_step");
   else
     end_step();

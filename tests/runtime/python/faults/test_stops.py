@@ -51,6 +51,17 @@ def task():
     data = torch.utils.data.TensorDataset(inputs, (inputs[:, 0] > 0).long())
     model = torch.nn.Sequential(torch.nn.Linear(4, 8), torch.nn.Dropout(0.1), torch.nn.Linear(8, 2))
     return caps.Task(model, data, loss=loss, prefetch=int(os.path.exists("prefetch")))
+
+def node_2_blocks():
+    def data(node):
+        return torch.utils.data.TensorDataset(torch.full((8, 1), float(node)))
+
+    def loss(model, batch):
+        if batch[0][0] == 2:
+            wait_while("block gradients")
+        return model(batch[0]).square().mean()
+
+    return caps.Task(torch.nn.Linear(1, 1), data, loss=loss)
 """
 #: Slurm's default time between SIGTERM and SIGKILL, in seconds.
 KILL_WAIT = 30
@@ -273,6 +284,27 @@ def test_the_weights_wait_for_no_gradient_and_no_task_is_loaded_again(job, place
     assert len(weight_files(job)) == 3
     assert (job.path / "loads").read_text() == loads
     assert "continues after step" in output
+
+
+def test_a_stop_within_the_first_step_is_resumed(job):
+    """Two nodes have used their optimizers, and wait for the message of the slowest node."""
+    settings = ["task.python=stoppable.py:node_2_blocks", "protocol={name='dsgd', mix='fresh'}"]
+    settings += [
+        "nodes.count=4",
+        "node=[{id=2, slowdown=2}, {id=3, slowdown=3}]",
+        "training.steps=3",
+    ]
+    job.train("s", *settings, out="undisturbed")
+    (job.path / "block gradients").touch()
+    run = start(job, *settings)
+    wait_for((job.path / "waiting").exists, run)
+    run.terminate()
+    (job.path / "block gradients").unlink()
+    assert job.finish(run)[0] == 130
+    kinds = query_parts(job, "SELECT kind FROM event")
+    assert kinds.count("gradient_ready") >= 2
+    job.command("resume", "out", "--trust")
+    assert weight_files(job) == weight_files(job, "undisturbed")
 
 
 def test_the_weights_stay_while_a_resumed_run_catches_up(job):

@@ -198,6 +198,27 @@ def test_every_protocol_treats_them_like_a_built_in_optimizer(sandbox, protocol)
         assert_close(final_weights(sandbox, "step"), expected, atol=1e-9, rtol=0)
 
 
+#: Without latency, each of these makes a message simultaneous with an event that races with it.
+TIES = {
+    "async": ["communication.mode=async"],
+    "overlap": ["communication.mode=overlap"],
+    "timeout": ["node=[{id=0, slowdown=3}]", "communication.timeout=20ms"],
+    "crash": ["fault=[{node=1, at='30ms'}]"],
+}
+
+
+@pytest.mark.matrix(4)
+@pytest.mark.parametrize("tie", TIES)
+@pytest.mark.parametrize("mix", ["before_step", "fresh", "last"])
+def test_simultaneous_events_have_one_order_for_all_optimizers(sandbox, mix, tie):
+    common = ["nodes.count=4", "protocol.name=dsgd", f"protocol.mix={mix}", *TIES[tie]]
+    train(sandbox, *common, BUILT_IN, out="built_in")
+    expected = final_weights(sandbox, "built_in")
+    assert expected
+    train(sandbox, *common, "task.options.optimizer=momentum")
+    assert_close(final_weights(sandbox, "out"), expected, atol=1e-9, rtol=0)
+
+
 @pytest.mark.matrix(4)
 @pytest.mark.parametrize(
     "settings",

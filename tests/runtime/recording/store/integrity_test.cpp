@@ -129,7 +129,7 @@ TEST_CASE("the check detects and locates every modification", "[integrity]") {
         == "corrupt: the header has application id 0x7, expected 0x43615053");
   CHECK(
     problem("PRAGMA user_version = 1")
-    == "corrupt: the header has schema version 1, but the meta table has 14");
+    == "corrupt: the header has schema version 1, but the meta table has 15");
 }
 
 TEST_CASE("a recording with a modified schema is rejected", "[integrity]") {
