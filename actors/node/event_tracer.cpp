@@ -24,23 +24,37 @@
 namespace caps {
 
 void event_tracer::begin_traced(const event_origin& origin,
-                                const caf::message& content, int64_t step) {
+                                const caf::message& content, int64_t step,
+                                const flat_buffer& weights) {
   event_.emplace(sink_->begin({id_, origin, content, time_.count(), step}));
   event_->staleness = staleness_of(origin, step);
   // Use the sink's time, which in a replay is the recorded time.
   time_ = duration{event_->ticket.time};
   // The sender has already hashed the large tensors of the message.
   digest_.forget(origin.pieces);
+  // A peer steps in one event, and sends its weights when the timer of that
+  // event fires. Do not hash them twice.
+  if (origin.kind == event_kind::timer && hashed_
+      && hashed_->event == origin.cause
+      && hashed_->version == weights.version()) {
+    const auto& kept = seen_.emplace_back(weights.read());
+    digest_.forget({{kept.data_ptr(), kept.nbytes(), hashed_->digest}});
+  }
 }
 
 void event_tracer::end_traced(const event_origin& origin,
                               const caf::message& content, int64_t step,
                               const flat_buffer& weights, bool replaced) {
   auto& current = *event_;
-  if (replaced && !current.state)
-    // Hashing an executor's result would wait for it, or copy it from the GPU.
-    current.state = weights.is_remote() ? static_cast<uint64_t>(step)
-                                        : digest_.of_vector(weights.read());
+  if (replaced)
+    hashed_.reset();
+  // Hashing an executor's result would wait for it, or copy it from the GPU.
+  if (replaced && !current.state && weights.is_remote())
+    current.state = static_cast<uint64_t>(step);
+  if (replaced && !current.state) {
+    current.state = digest_.of_vector(weights.read());
+    hashed_ = {current.ticket.sequence, weights.version(), *current.state};
+  }
   if (current.snapshot)
     current.snapshot->weights = to_payload(weights.read());
   sink_->end({current.ticket, id_, origin, content, step, current.staleness,

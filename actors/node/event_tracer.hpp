@@ -37,10 +37,10 @@ public:
   /// Begins an event at clock time `now`, after `step` updates.
   /// @param content the neighbor's message; empty for other events
   void begin(const event_origin& origin, const caf::message& content,
-             duration now, int64_t step) {
+             duration now, int64_t step, const flat_buffer& weights) {
     time_ = now;
     if (sink_ != nullptr)
-      begin_traced(origin, content, step);
+      begin_traced(origin, content, step, weights);
   }
 
   /// Ends the current event.
@@ -177,8 +177,15 @@ private:
     std::optional<parameter_snapshot> snapshot;
   };
 
+  /// The digest of a version of the weights, and the event that computed it.
+  struct hashed_weights {
+    int64_t event;
+    uint64_t version;
+    uint64_t digest;
+  };
+
   void begin_traced(const event_origin& origin, const caf::message& content,
-                    int64_t step);
+                    int64_t step, const flat_buffer& weights);
   void end_traced(const event_origin& origin, const caf::message& content,
                   int64_t step, const flat_buffer& weights, bool replaced);
   bool pass(node_id to, observed_message&& msg, caf::message& content,
@@ -203,6 +210,7 @@ private:
   std::vector<caf::message> sent_;
   std::vector<at::Tensor> seen_;
   message_digest digest_;
+  std::optional<hashed_weights> hashed_;
 };
 
 } // namespace caps

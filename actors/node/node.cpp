@@ -265,8 +265,8 @@ template <class F>
 void node::run_event(const event_origin& origin, const caf::message& content,
                      F work) {
   auto& events = parts_.events;
-  events.begin(origin, content, clock().now().time_since_epoch(),
-               parts_.step());
+  events.begin(origin, content, clock().now().time_since_epoch(), parts_.step(),
+               parts_.training.stored_weights());
   // Note what is running, so that an error or a crash can name the event.
   auto site = parts_.site();
   site.event = origin.kind.empty() && !content.empty() && !site.plugin.empty()

@@ -172,20 +172,29 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
   if (!plan.facts.is_ring
       || !changes_tables(settings, {"optimizer", "lr_schedule", "protocol"}))
     return at;
+  // A node that all-reduces in every step may count a step only in the event
+  // after the one that applied it, so take that event as the next step's first.
+  const auto local_steps = plan.facts.outline.local_steps;
+  auto begun = fmt::format("node_step + ({} AND state IS NOT NULL AND kind != "
+                           "'gradient_ready')",
+                           local_steps == 1);
   // Find the step of the latest all-reduce that any node has reached.
-  query furthest{file, "SELECT max(node_step) FROM event WHERE sequence <= ?"};
+  query furthest{file, fmt::format("SELECT max({}), max(node_step) FROM event "
+                                   "WHERE sequence <= ?",
+                                   begun)};
   furthest.bind(at);
-  auto step = furthest.next() ? furthest.integer(0).value_or(0) : 0;
+  furthest.next();
+  auto step = furthest.integer(0).value_or(0);
   // A node may apply the last all-reduce long before it counts that step.
   auto last = training.steps_total() - 1;
-  auto is_ending = step >= last;
-  auto boundary
-    = is_ending ? last : step - step % plan.facts.outline.local_steps;
+  auto is_ending = furthest.integer(1).value_or(0) >= last;
+  auto boundary = is_ending ? last : step - step % local_steps;
   // If all nodes have reached that step, `at` is safe. Otherwise, go back to
   // just before the first node reached it.
-  query reached{file, "SELECT min(first), max(first) FROM (SELECT "
-                      "min(sequence) AS first FROM event WHERE node_step >= ? "
-                      "GROUP BY destination)"};
+  query reached{file, fmt::format("SELECT min(first), max(first) FROM (SELECT "
+                                  "min(sequence) AS first FROM event WHERE {} "
+                                  ">= ? GROUP BY destination)",
+                                  begun)};
   reached.bind(boundary);
   if (!reached.next() || (!is_ending && reached.integer(1) <= at))
     return at;

@@ -305,6 +305,15 @@ def test_a_fork_within_an_allreduce_changes_all_replicas_alike(sandbox, elastic)
     assert moved > 0
 
 
+def test_a_fork_between_an_update_and_its_count_changes_all_replicas_alike(sandbox):
+    sandbox.train("tiny", ALLREDUCE, SLOW_EDGE, "training={batch_size=20, steps=3}")
+    first_updates = "SELECT min(sequence) FROM event WHERE state IS NOT NULL GROUP BY node_step"
+    for (at,) in query(sandbox, first_updates):
+        arguments = f"--at={at}", "--out=fork", "--force", "--set=optimizer.lr=0.5"
+        assert "instead" in sandbox.command("fork", "out/run.caps", *arguments)
+        assert_identical(sandbox, range(5), "fork")
+
+
 @pytest.mark.parametrize(("name", "loss"), [("caps", 0), ("clipping", 0.03)])
 def test_processes_give_the_bits_of_the_simulation(sandbox, name, loss):
     settings = [*PROTOCOLS[name], *STATEFUL]
