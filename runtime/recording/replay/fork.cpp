@@ -61,6 +61,18 @@ std::optional<int64_t> first_membership_change(recording_file& file,
   return first.next() ? first.integer(0) : std::nullopt;
 }
 
+/// A node may apply an all-reduce in one event, and count the step in a later
+/// one. Returns the event before the first such update by a node that has
+/// counted `step` steps, or `at` if that is earlier.
+int64_t before_update(recording_file& file, int64_t step, int64_t at) {
+  query first{file, "SELECT min(sequence) FROM event WHERE node_step = ?1 AND "
+                    "state IS NOT NULL AND kind != 'gradient_ready' AND "
+                    "sequence NOT IN (SELECT min(sequence) FROM event WHERE "
+                    "node_step = ?1 GROUP BY destination)"};
+  first.bind(step).next();
+  return std::min(at, first.integer(0).value_or(at + 1) - 1);
+}
+
 } // namespace
 
 /// Events up to `compare_until` must match the recording. Those up to
@@ -172,34 +184,27 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
   if (!plan.facts.is_ring
       || !changes_tables(settings, {"optimizer", "lr_schedule", "protocol"}))
     return at;
-  // A node that all-reduces in every step may count a step only in the event
-  // after the one that applied it, so take that event as the next step's first.
-  const auto local_steps = plan.facts.outline.local_steps;
-  auto begun = fmt::format("node_step + ({} AND state IS NOT NULL AND kind != "
-                           "'gradient_ready')",
-                           local_steps == 1);
   // Find the step of the latest all-reduce that any node has reached.
-  query furthest{file, fmt::format("SELECT max({}), max(node_step) FROM event "
-                                   "WHERE sequence <= ?",
-                                   begun)};
+  query furthest{file, "SELECT max(node_step) FROM event WHERE sequence <= ?"};
   furthest.bind(at);
-  furthest.next();
-  auto step = furthest.integer(0).value_or(0);
+  auto step = furthest.next() ? furthest.integer(0).value_or(0) : 0;
   // A node may apply the last all-reduce long before it counts that step.
   auto last = training.steps_total() - 1;
-  auto is_ending = furthest.integer(1).value_or(0) >= last;
-  auto boundary = is_ending ? last : step - step % local_steps;
+  auto is_ending = step >= last;
+  auto boundary
+    = is_ending ? last : step - step % plan.facts.outline.local_steps;
+  // No node may have applied the next all-reduce, even without counting it yet.
+  at = before_update(file, boundary + plan.facts.outline.local_steps - 1, at);
   // If all nodes have reached that step, `at` is safe. Otherwise, go back to
   // just before the first node reached it.
-  query reached{file, fmt::format("SELECT min(first), max(first) FROM (SELECT "
-                                  "min(sequence) AS first FROM event WHERE {} "
-                                  ">= ? GROUP BY destination)",
-                                  begun)};
+  query reached{file, "SELECT min(first), max(first) FROM (SELECT "
+                      "min(sequence) AS first FROM event WHERE node_step >= ? "
+                      "GROUP BY destination)"};
   reached.bind(boundary);
   if (!reached.next() || (!is_ending && reached.integer(1) <= at))
     return at;
-  return std::min(
-    at, std::max<int64_t>(1, reached.integer(0).value_or(at + 1) - 1));
+  at = std::min(at, reached.integer(0).value_or(at + 1) - 1);
+  return std::max<int64_t>(1, before_update(file, boundary - 1, at));
 }
 
 std::vector<scenario_change>

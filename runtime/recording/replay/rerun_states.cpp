@@ -133,6 +133,14 @@ std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
   result.node = node;
   result.sequence = found->sequence;
   result.step = found->step;
+  // A node may count a step in a later event than the one that updated it.
+  if (kind != state_kind::gradient && found->sequence < position) {
+    query later{file_,
+                "SELECT node_step FROM event WHERE sequence BETWEEN ? AND "
+                "? AND destination = ? ORDER BY sequence DESC LIMIT 1"};
+    if (later.bind(found->sequence).bind(position).bind(node).next())
+      result.step = later.integer(0).value_or(found->step);
+  }
   result.exact = true;
   result.parts = parts(kind, id, *found);
   return result;

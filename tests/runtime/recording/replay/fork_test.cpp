@@ -259,9 +259,12 @@ TEST_CASE("a fork applies the new learning rate", "[fork]") {
     = record(folder / "run.caps", {"nodes.count=1", "optimizer.momentum=0"}, 1);
   auto events = events_of(run);
   auto other = fork(run, folder / "other.caps", 12, {"optimizer.lr=0"});
+  std::vector<int64_t> states;
   for (const auto& event : events_of(other))
-    if (event.sequence > 13)
-      REQUIRE(event.state == events_of(other)[12].state);
+    if (event.sequence > 12 && event.state)
+      states.push_back(*event.state);
+  REQUIRE(states.size() > 1);
+  CHECK(states == std::vector(states.size(), states.front()));
 }
 
 TEST_CASE("a fork rejects keys that cannot change mid-run", "[fork]") {

@@ -212,7 +212,8 @@ TEST_CASE("replay reports the first divergent event and tensor", "[rerun]") {
   auto report = check_replay(file, plan, {});
   INFO(report.text());
   REQUIRE(report.first);
-  CHECK(report.first->recorded.node_step == 2);
+  // The second update is counted only in the event after it.
+  CHECK(report.first->recorded.node_step == 1);
   CHECK(report.first->recorded.sequence == report.events + 1);
   REQUIRE(report.first->differences.size() == 1);
   CHECK(report.first->differences.front().substr(0, 6) == "state:");

@@ -77,9 +77,11 @@ TEST_CASE("compressed snapshots match the digests of their events",
                     wide_and(fmt::format("model.dtype='{}'", type)), 1);
   REQUIRE(run.end.text == "");
   recording_file file{run.file};
-  query rows{file, "SELECT s.id, e.state FROM snapshot s JOIN event e USING "
-                   "(sequence) WHERE e.state IS NOT NULL AND s.kind = "
-                   "'parameters' AND s.encoding LIKE '%/zstd/%'"};
+  // With max, SQLite takes the other columns from the last update's row.
+  query rows{file, "SELECT s.id, e.state, max(e.sequence) FROM snapshot s JOIN "
+                   "event e ON e.destination = s.node AND e.sequence <= "
+                   "s.sequence WHERE e.state IS NOT NULL AND s.kind = "
+                   "'parameters' AND s.encoding LIKE '%/zstd/%' GROUP BY s.id"};
   int found = 0;
   while (rows.next()) {
     auto snapshot = read_snapshot(file, *rows.integer(0));

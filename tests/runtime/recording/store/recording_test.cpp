@@ -139,13 +139,15 @@ TEST_CASE("recording does not affect the results", "[recording]") {
   CHECK_FALSE(std::filesystem::exists(folder / "none.caps"));
 }
 
-TEST_CASE("snapshots match the state digest of their event", "[recording]") {
+TEST_CASE("snapshots match the digest of the last update", "[recording]") {
   temporary_folder folder;
   auto run = record(folder / "run.caps", {}, 1);
   SQLite::Database file{run.file.string()};
+  // With max, SQLite takes the other columns from the last update's row.
   SQLite::Statement rows{
-    file, "SELECT s.bytes, e.state FROM snapshot s JOIN event e USING "
-          "(sequence) WHERE e.state IS NOT NULL"};
+    file, "SELECT s.bytes, e.state, max(e.sequence) FROM snapshot s JOIN event "
+          "e ON e.destination = s.node AND e.sequence <= s.sequence WHERE "
+          "e.state IS NOT NULL AND s.kind = 'parameters' GROUP BY s.id"};
   int found = 0;
   while (rows.executeStep()) {
     auto bytes = rows.getColumn(0).getString();

@@ -11,7 +11,7 @@ const parent = recording("baseline", "ideal_ring", [
 ]);
 const fork = join(parent, "../../higher-lr");
 execFileSync(program, [
-  ...["fork", parent, "--at", "700", "--set", "optimizer.lr=0.03"],
+  ...["fork", parent, "--at", "930", "--set", "optimizer.lr=0.03"],
   ...["--out", fork, "--force", "--quiet"],
 ]);
 const servers = recording("async short", "protocols/async_sgd", [
