@@ -3,6 +3,7 @@
 import json
 from pathlib import Path
 
+import pandas as pd
 import pytest
 from pytest import approx
 
@@ -45,7 +46,6 @@ PROTOCOLS = [
     ("choco_sgd", "compressor=half", K * M / 2),
     ("gradient_tracking", "", 2 * K * M),
     *((name, "rho=0.1", 2 * K * M) for name in ("pdmm_sgd", "admm_sgd")),
-    ("ad_psgd", "", 2 * M),
     ("sync_sgd", "", M),  # see bytes_per_step
     ("async_sgd", "", 2 * M),
     ("ringmaster_asgd", "delay_threshold=100", 2 * M),
@@ -101,7 +101,7 @@ def bytes_per_step(sandbox, name, options):
 def test_every_built_in_has_a_formula(kind, rows):
     names = {entry["name"] for entry in json.loads(program("list", kind, "--json"))["components"]}
     names -= {*PROGRAMS, "python"}
-    assert names == {name for name, *_ in rows}
+    assert names - {"ad_psgd"} == {name for name, *_ in rows}  # it has its own test
     assert not [name for name in names - {"none"} if f"`{name}`" not in GUIDE.read_text()]
 
 
@@ -128,3 +128,15 @@ def test_a_run_warns_if_compression_sends_more(sandbox):
 
     assert "times the bytes of an" in output(0.8)
     assert "times the bytes of an" not in output(0.3)
+
+
+def test_ad_psgd_sends_two_models_per_average_and_one_per_refusal(sandbox):
+    (sandbox.path / "s.toml").write_text(SCENARIO)
+    sandbox.train("s", "protocol.name=ad_psgd", "training.steps=6", flags=["--force"])
+    rows = pd.read_csv(sandbox.path / "out/protocol.csv")
+    pairs = rows.groupby(["name", "node"]).value.last().groupby("name").sum()
+    assert pairs.pairs_refused > 0
+    # Both partners count an average.
+    expected = (pairs.pairs_averaged + pairs.pairs_refused) * M
+    sent = json.loads((sandbox.path / "out/summary.json").read_text())["bytes_sent"]
+    assert sent == approx(expected, rel=0.002)

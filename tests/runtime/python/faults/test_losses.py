@@ -143,7 +143,11 @@ def assert_final_means(sandbox, output, excluded):
     reports = [json.loads(report)["final"] for report in reports]
     for figures in summary(sandbox), *reports:
         assert {key: figures[key] for key in expected} == pytest.approx(expected)
-    (line,) = [text for text in output.splitlines() if text.startswith("result ")]
+    lines = [text for text in output.splitlines() if text.startswith("result ")]
+    if summary(sandbox)["status"] == "failed":
+        assert not lines
+        return
+    (line,) = lines
     assert f"accuracy {100 * expected['mean_test_acc']:.2f} %" in line
     assert ("lost or departed" in line) == bool(excluded)
 

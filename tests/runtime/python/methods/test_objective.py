@@ -169,6 +169,9 @@ def complete(protocol, case):
     is_damped = "communication.kind" in case and (
         protocol == "gossip_sgd" or "moshpit" in case.values()
     )
+    # Workers that share the steps see the schedule at slightly different positions. Its effect
+    # adds to the oscillation of the outer momentum, and both fade with the run's length.
+    is_damped |= protocol == "async_diloco" and "protocol.shared_steps" in case
     steps = 480 if is_damped else 160
     if nodes == "clients":
         result |= {"training.rounds": 100, "evaluation.every": 100}

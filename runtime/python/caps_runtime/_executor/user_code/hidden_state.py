@@ -170,7 +170,8 @@ class ChangeWatch:
 
 def _differences(watched: _Watched) -> Iterator[Change]:
     before, now = watched.before, watched.read()
-    for name in before | now:
+    # A new member says more than the change of the summary that it causes.
+    for name in sorted(before | now, key=lambda name: name is None):
         old, new = before.get(name, MISSING), now.get(name, MISSING)
         if old is not new and not (isinstance(old, SCALARS) and _is_same_scalar(old, new)):
             yield Change(_path(watched.path, watched.value, name), watched.value, name, old, new)
