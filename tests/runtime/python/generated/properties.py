@@ -105,9 +105,14 @@ class Case:
         """Raises `TooManyStepsError` if a run would take so long that it looks hung.
 
         A simulated GPU can make a step of these tiny models take nanoseconds, so that even a short
-        `training.duration` holds millions of them.
+        `training.duration` holds millions of them. And with the default timeout, each lost message
+        may cost ten seconds, which hold hundreds of evaluations by time.
         """
         has_duration = "training.duration" in (self.sandbox.path / file).read_text()
+        has_short_timeout = self.scenario.get("communication.timeout", "").endswith("ms")
+        waits_long = self.has("*.message_loss") and not (has_duration or has_short_timeout)
+        if waits_long and self.is_evaluated_by_time:
+            raise TooManyStepsError
         if has_duration and self.has("*.gpu *.peak_tflops"):
             code, output = self.sandbox.execute("check", file, "--json", "--trust")
             if code != 0:  # the run itself will be refused
