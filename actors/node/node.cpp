@@ -147,9 +147,11 @@ auto node::unless_paused() {
 template <class Message>
 auto node::unless_suspended() {
   auto pass = [this](const Message& message) {
+    // Only a timeout needs postponing. Other timers continue the node's work.
     if (is_protocol_timer(message))
       if (auto delay = parts_.reporter.gate().timer_delay(clock().now());
-          delay.count() > 0)
+          delay.count() > 0 && parts_.status.is_training()
+          && !parts_.protocol->awaited_nodes(/*by_timer=*/true).empty())
         return parts_.messenger.send_after(delay, caf::make_message(message));
     unless_paused<Message>()(message);
   };

@@ -85,8 +85,15 @@ void node_spans::add_event(uint32_t event) {
     is_down_ = true;
     last_crash_ = event;
   } else if (events_->is_computation(current)) {
-    // The node waited until the event that started this computation.
-    wait_until(current.cause);
+    // The node waited until the event that started this computation. A timer
+    // without delay only continues the event that has set it.
+    const auto& start = (*events_)[current.cause];
+    auto trigger = events_->kinds()[start.kind] == event_kind::timer
+                       && start.cause != indexed_event::no_event
+                       && (*events_)[start.cause].time == start.time
+                     ? start.cause
+                     : current.cause;
+    wait_until(trigger);
     auto waits = events_->full_edge_waits(node_, last_, event);
     compute_time_
       += (waits.empty() ? current : (*events_)[waits.front().first]).time
@@ -124,8 +131,9 @@ void node_spans::follow() {
   auto last = last_;
   closed_ = all_.size();
   // No computation follows the wait in a node's last step.
-  if (!rounds_->server() && events[last_step_].travels())
-    wait_until(last_step_);
+  if (auto trigger = events.trigger_of(last_step_, last_);
+      !rounds_->server() && events[trigger].travels())
+    wait_until(trigger);
   wait_for_edges(static_cast<uint32_t>(events.size()), node_activity::idle);
   wait_for_upload(static_cast<uint32_t>(events.size()));
   add(events.end(), static_cast<uint32_t>(events.size()),

@@ -84,7 +84,8 @@ def test_navigation_agrees_with_the_event_table(built_in):
         assert (found.sequence, found.loss) == (gradients.index[0], gradients.loss.iloc[0])
         assert cursor.until("loss > 1e9") is None and cursor.event == found
         assert cursor.goto("end").sequence == len(events)
-        assert cursor.until("node = 2 and norm > 0", backward=True).sequence == gradients.index[-2]
+        for index in gradients.index[:-3:-1]:
+            assert cursor.until("node = 2 and norm > 0", backward=True).sequence == index
         assert cursor.goto(found) == found
         why = cursor.command("why")
         assert why["command"] == "why" and "gradient_ready" in repr(why)

@@ -132,8 +132,8 @@ def write_rows(folder, model, has_outlier):
     public = {"x_test": features[:1].copy(), "y_test": labels[:1]}
     features[1] = has_outlier * 1e30
     np.savez(folder / "rows.npz", x_train=features, y_train=labels, **public)
-    classes = 0 if model == "least_squares" else 4
-    return f"data={{name='npz', path='rows.npz', mean=[0], std=[1], classes={classes}}}"
+    kind = "regression=true" if model == "least_squares" else "classes=4"
+    return f"data={{name='npz', path='rows.npz', mean=[0], std=[1], {kind}}}"
 
 
 @pytest.mark.long

@@ -238,7 +238,10 @@ PRIVATE_SAMPLER = [task("make_task", kind="weighted"), f"data.node_sizes={[loade
         ([task("endless"), STEPS, "checkpoint.every=1"], 'checkpoint.every = "100 steps"'),
         ([task("endless"), STEPS, "stopping.patience=1"], 'evaluation.every = "100 steps"'),
         ([*PRIVATE_SAMPLER, STEPS, "evaluation.every=2"], 'evaluation.every = "100 steps"'),
-        ([task("endless"), STEPS, "recording.snapshot_every=2"], 'snapshot_every = "100 steps"'),
+        (
+            [task("endless"), STEPS, "recording.snapshot_every=2"],
+            'recording.snapshot_every = "100 steps"',
+        ),
     ],
 )
 @pytest.mark.matrix(3)
