@@ -106,6 +106,8 @@ public:
   std::string log;
   /// The highest severity in `log`.
   event_severity severity = event_severity::info;
+  /// The number of AD-PSGD's averages in which each node took part.
+  std::map<node_id, double> averages;
 
 private:
   void notify(const run_event& event) override {
@@ -114,6 +116,11 @@ private:
       [&](const node_event& change) {
         log += change.text + '\n';
         severity = std::max(severity, change.severity);
+      },
+      [&](const node_metrics& metrics) {
+        for (const auto& metric : metrics.values)
+          if (metric.name == "pairs_averaged")
+            averages[metrics.stamp.source] = metric.value;
       },
       [&](const evaluation_report& report) {
         if (report.final)
@@ -232,7 +239,12 @@ TEST_CASE("a dropped neighbor counts again after it returns",
                        true};
       if (kind == "pause")
         CHECK_THAT(got.log, contains("node 2 is responding again"));
-      CHECK(got.error({0, 1, 2, 3}) < 1.5 * undisturbed + 1e-4);
+      // In AD-PSGD, the delayed node takes its last steps alone, so the error
+      // says nothing. It misses 60 of 300 steps, with about one average each.
+      if (tested.protocol == "ad_psgd")
+        CHECK(got.averages.at(2) > 200);
+      else
+        CHECK(got.error({0, 1, 2, 3}) < 1.5 * undisturbed + 1e-4);
     }
   }
 }
