@@ -54,9 +54,11 @@ public:
   /// reach only nodes that have stopped.
   void flush(injector_pointer self) {
     auto now = self->clock().now();
+    // Use a timer too. The clock may be late with the messages that are already
+    // due, and a snapshot's marker must not overtake those.
     for (const auto& [arrival, message] : std::exchange(by_arrival_, {}))
       if (arrival >= now)
-        deliver(self, message, {});
+        deliver(self, message, link_traffic::duration{1});
   }
 
 private:
