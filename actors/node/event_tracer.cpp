@@ -46,14 +46,15 @@ void event_tracer::end_traced(const event_origin& origin,
                               const caf::message& content, int64_t step,
                               const flat_buffer& weights, bool replaced) {
   auto& current = *event_;
-  if (replaced)
+  if (replaced) {
     hashed_.reset();
-  // Hashing an executor's result would wait for it, or copy it from the GPU.
-  if (replaced && !current.state && weights.is_remote())
-    current.state = static_cast<uint64_t>(step);
-  if (replaced && !current.state) {
-    current.state = digest_.of_vector(weights.read());
-    hashed_ = {current.ticket.sequence, weights.version(), *current.state};
+    // Hashing an executor's result would wait for it, or copy it from the GPU.
+    if (!current.state && weights.is_remote()) {
+      current.state = static_cast<uint64_t>(step);
+    } else if (!current.state) {
+      current.state = digest_.of_vector(weights.read());
+      hashed_ = {current.ticket.sequence, weights.version(), *current.state};
+    }
   }
   if (current.snapshot)
     current.snapshot->weights = to_payload(weights.read());
