@@ -67,9 +67,10 @@ public:
   void describe(option_visitor& visitor) override {
     options_.describe(visitor);
     visitor.boolean("regression", regression_,
-                    "treat integer labels as regression targets instead of "
-                    "classes. Floating-point labels are always regression "
-                    "targets, unless `classes` is set");
+                    "treat the labels as regression targets instead of "
+                    "classes. Without this key or `classes`, labels in an "
+                    "integer dtype are classes, and floating-point labels are "
+                    "regression targets; they are refused if all are integers");
     if (regression_)
       visitor.mark_conflicting("classes", "regression has no classes");
     visitor.choice(
