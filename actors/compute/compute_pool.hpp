@@ -70,7 +70,7 @@ public:
   /// that, and the threads take other jobs until then.
   ticket submit(compute_work work, callback done = {}, ticket after = {});
 
-  bool has_threads() const noexcept { return !threads_.empty(); }
+  size_t threads() const noexcept { return threads_.size(); }
 
   /// Queues `work`, whose result is needed at the simulated time `due`. Of all
   /// such jobs that nobody has waited for, only the two earliest per thread may

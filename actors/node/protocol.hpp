@@ -375,7 +375,9 @@ public:
 
   /// Returns a separate factory for one execution of a run, if the nodes share
   /// mutable resources such as processes. Null means that this factory is used.
-  virtual std::shared_ptr<const protocol_factory> for_execution() const {
+  /// @param threads the number of compute threads, at least 1
+  virtual std::shared_ptr<const protocol_factory>
+  for_execution([[maybe_unused]] size_t threads) const {
     return nullptr;
   }
 

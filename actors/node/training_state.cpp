@@ -211,10 +211,10 @@ void training_state::optimizer_step(at::Tensor direction) {
   auto& pool = environment_->compute->pool();
   if (!direction.defined())
     direction = gradient.handle();
-  else if (pool.has_threads() && !direction.is_same(gradient.handle()))
+  else if (pool.threads() > 0 && !direction.is_same(gradient.handle()))
     direction = direction.clone(); // the caller may reuse it during the step
   auto step = optimizer_->begin_step(weights.handle(), direction, id_);
-  if (pool.has_threads())
+  if (pool.threads() > 0)
     step_job_ = pool.submit(std::move(step.run));
   else
     step.run();

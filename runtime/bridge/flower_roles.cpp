@@ -11,7 +11,6 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <deque>
 #include <filesystem>
 #include <mutex>
@@ -100,38 +99,43 @@ private:
   flower_simulation& simulation_;
 };
 
-/// The processes that run the ClientApp, one for each concurrent call. They
-/// keep no client state. Thread-safe.
+/// The processes that run the ClientApp. They start when needed, and keep no
+/// client state. Thread-safe.
 class client_app_pool {
 public:
-  /// Throws like `executor_channel::call`.
+  /// Has at most `size` processes, because each takes memory on a GPU.
+  explicit client_app_pool(size_t size) : slots_(size) {}
+
+  /// Throws like `executor_channel::call`, and then drops the process.
   program_wire::client_result call(const program_factory& options,
                                    program_wire::run_client_app request) {
-    auto process = take_idle();
-    if (!process) {
-      process = options.start_process();
-      // A process keeps the GPU of its first request, for all clients.
-      request.settings.device_slot = own_device_share().slot(started_++);
-    }
+    auto index = lock_slot();
+    auto& [mutex, kept] = slots_[index];
+    std::lock_guard lock{mutex, std::adopt_lock};
+    auto process = kept ? std::move(kept) : options.start_process();
+    request.settings.device_slot = own_device_share().slot(index);
     auto reply = process->call(request, options.timeout());
-    std::lock_guard lock{mutex_};
-    idle_.push_back(std::move(process));
+    kept = std::move(process);
     return reply;
   }
 
 private:
-  std::unique_ptr<executor_channel> take_idle() {
-    std::lock_guard lock{mutex_};
-    if (idle_.empty())
-      return nullptr;
-    auto result = std::move(idle_.back());
-    idle_.pop_back();
-    return result;
+  struct slot {
+    std::mutex mutex;
+    std::unique_ptr<executor_channel> process;
+  };
+
+  /// Locks the first free slot. All are busy only if the event loop makes a
+  /// call beside the compute threads.
+  size_t lock_slot() {
+    for (size_t index = 0; index < slots_.size(); ++index)
+      if (slots_[index].mutex.try_lock())
+        return index;
+    slots_.front().mutex.lock();
+    return 0;
   }
 
-  std::mutex mutex_;
-  std::vector<std::unique_ptr<executor_channel>> idle_;
-  std::atomic<size_t> started_ = 0;
+  std::vector<slot> slots_;
 };
 
 /// The options of the protocol, and the factory of its roles.
@@ -202,9 +206,9 @@ public:
   }
 
 private:
-  std::shared_ptr<program_factory> fresh_copy() const override {
+  std::shared_ptr<program_factory> fresh_copy(size_t threads) const override {
     auto result = std::make_shared<flower>(*this);
-    result->pool_ = std::make_shared<client_app_pool>();
+    result->pool_ = std::make_shared<client_app_pool>(threads);
     result->simulation_ = std::make_shared<flower_simulation>();
     return result;
   }

@@ -44,8 +44,9 @@ used_settings program_factory::uses(const exchange_plan&) const {
           .consensus = false};
 }
 
-std::shared_ptr<const protocol_factory> program_factory::for_execution() const {
-  auto result = fresh_copy();
+std::shared_ptr<const protocol_factory>
+program_factory::for_execution(size_t threads) const {
+  auto result = fresh_copy(threads);
   result->warnings_ = std::make_shared<std::set<std::string>>();
   result->files_ = std::make_shared<file_exchanges>();
   return result;
@@ -60,7 +61,7 @@ void program_factory::require_execution() const {
 
 std::shared_ptr<protocol_factory>
 program_factory::on_hosts(const std::vector<host_options>& hosts) const {
-  auto result = fresh_copy();
+  auto result = fresh_copy(/*threads=*/0); // a plan's factory runs no node
   result->hosts_.clear();
   for (const auto& host : hosts)
     result->hosts_.push_back(host.nodes); // a list of node ids

@@ -27,7 +27,8 @@ public:
   used_settings uses(const exchange_plan&) const override;
   /// Returns the copy that one run uses, with fresh state for its nodes to
   /// share.
-  std::shared_ptr<const protocol_factory> for_execution() const final;
+  std::shared_ptr<const protocol_factory>
+  for_execution(size_t threads) const final;
 
   /// Returns a copy that tells each program which nodes share its host.
   std::shared_ptr<protocol_factory>
@@ -55,8 +56,8 @@ public:
 
 protected:
   /// Returns a copy with the same options, but with a new instance of any state
-  /// that the nodes of one run share.
-  virtual std::shared_ptr<program_factory> fresh_copy() const = 0;
+  /// that the nodes of one run share. That run has `threads` compute threads.
+  virtual std::shared_ptr<program_factory> fresh_copy(size_t threads) const = 0;
 
   /// @throws input_error unless this is the result of `for_execution`
   void require_execution() const;

@@ -232,7 +232,7 @@ public:
   }
 
 private:
-  std::shared_ptr<program_factory> fresh_copy() const override {
+  std::shared_ptr<program_factory> fresh_copy(size_t) const override {
     auto result = std::make_shared<torch_distributed>(*this);
     result->checks_ = std::make_shared<rank_checks>();
     return result;

@@ -34,7 +34,8 @@ make_node_environment(const run_plan& plan, compute_service& compute,
     std::make_shared<initial_weights>(), nullptr});
   // A plan may be executed several times. A protocol whose nodes share mutable
   // resources, such as processes, needs a separate factory each time.
-  if (auto own = result->protocol->for_execution())
+  auto threads = std::max<size_t>(1, compute.pool().threads());
+  if (auto own = result->protocol->for_execution(threads))
     result->protocol = std::move(own);
   return result;
 }
