@@ -178,6 +178,14 @@ bool event_index::is_computation(const indexed_event& event) const {
          && event.cause != indexed_event::no_event;
 }
 
+uint32_t event_index::starter_of(const indexed_event& computation) const {
+  const auto& start = events_[computation.cause];
+  auto continues = kinds_[start.kind] == event_kind::timer
+                   && start.cause != indexed_event::no_event
+                   && begin_of(start) == start.time;
+  return continues ? start.cause : computation.cause;
+}
+
 /// Follows the causes of a timer back to the first event that is not a timer,
 /// but not as far as the event `since`. A node that a timer wakes after a
 /// message has really waited for that message.

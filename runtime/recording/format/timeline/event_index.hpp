@@ -102,6 +102,11 @@ public:
   /// Whether `event` ends a computation whose start is known.
   bool is_computation(const indexed_event& event) const;
 
+  /// Returns the event that started a computation. A timer without delay only
+  /// continues the event that has set it, so that one is returned instead.
+  /// @pre `is_computation(computation)`
+  uint32_t starter_of(const indexed_event& computation) const;
+
   /// Returns the event that led to `event`, looking through timers: if `event`
   /// is a timer, follows its causes back to the first event that is not a
   /// timer. A launched program, for example, resumes by a timer after a

@@ -85,15 +85,7 @@ void node_spans::add_event(uint32_t event) {
     is_down_ = true;
     last_crash_ = event;
   } else if (events_->is_computation(current)) {
-    // The node waited until the event that started this computation. A timer
-    // without delay only continues the event that has set it.
-    const auto& start = (*events_)[current.cause];
-    auto trigger = events_->kinds()[start.kind] == event_kind::timer
-                       && start.cause != indexed_event::no_event
-                       && (*events_)[start.cause].time == start.time
-                     ? start.cause
-                     : current.cause;
-    wait_until(trigger);
+    wait_until(events_->starter_of(current));
     auto waits = events_->full_edge_waits(node_, last_, event);
     compute_time_
       += (waits.empty() ? current : (*events_)[waits.front().first]).time
