@@ -117,9 +117,11 @@ def test_a_killed_node_is_replaced(local_tables, slurm):
 
 def test_the_trial_of_an_unreachable_node_is_repeated_in_the_same_job(local_tables, slurm):
     """The trial survives on its node and holds its directory, until its lease expires."""
-    # Only two candidates, so that no third one is running when Slurm notices the failure. Slurm
-    # 22.05 would never release its cores, and would make all later steps wait for them.
+    # No other trial may be running when Slurm notices the failure, because Slurm 22.05 would never
+    # release its cores, and would make all later steps wait for them. So there are two candidates,
+    # and neither waits for the other: Slurm may put either one on n2.
     first_two = STUDY.replace(", 0.003, 0.004, 0.0001, 0.005", "")
+    first_two = first_two.replace("min_epochs = 50", "min_epochs = 100")
     (slurm.directory / "rates.study.toml").write_text(first_two)
     job = slurm.submit(SCRIPT, "--no-kill")
     wait_for_training(slurm, 0.001)
