@@ -58,6 +58,11 @@ def pytest_collection_modifyitems(config, items):
         items[:] = [item for item in items if item not in deselected]
 
 
+def pytest_runtest_setup(item):
+    if item.get_closest_marker("peak_memory") and os.environ.get("CAPS_TEST_SANITIZED"):
+        pytest.skip("a sanitizer's own memory would count as the program's")
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call():
     os.environ.pop(TEST_VARIABLE, None)

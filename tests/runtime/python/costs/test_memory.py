@@ -107,6 +107,7 @@ def run_with_memory_limit(box, limit, *arguments):
 
 
 @pytest.mark.parametrize("name", CASES)
+@pytest.mark.peak_memory
 def test_estimates_are_close(box, name):
     arguments = flags(name, *CASES[name])
     estimate = json.loads(box.command("check", "s.toml", "--json", *arguments))["estimate"]
@@ -117,6 +118,7 @@ def test_estimates_are_close(box, name):
 
 
 @pytest.mark.long
+@pytest.mark.peak_memory
 def test_each_further_node_takes_few_copies_of_the_model(box):
     few, many = (
         peak_bytes(box, *flags("dsgd", STEPS, f"nodes.count={nodes}")) for nodes in (6, 12)
@@ -222,6 +224,7 @@ def cohort_estimate(box, *arguments):
 
 
 @pytest.mark.parametrize("name", COHORTS)
+@pytest.mark.peak_memory
 def test_models_of_a_cohort_do_not_stay_in_memory(box, name):
     arguments = flags(name, *COHORT, *COHORTS[name])
     assert 0.3e9 < cohort_estimate(box, *arguments)["memory_bytes"] < 0.8e9

@@ -671,6 +671,7 @@ def test_resume_adds_rounds(tiny, name):
 
 
 @pytest.mark.long
+@pytest.mark.peak_memory
 def test_idle_clients_hold_no_model(tiny):
     """One model for each client that has trained would take 800 MB."""
     tiny.environment["CAPS_TEST_NO_FORK"] = "1"  # a fork maps fewer pages of its libraries

@@ -150,6 +150,7 @@ def test_a_start_handler_runs_at_every_client(box):
     assert results(box, "Plain") == results(box, "Starting")
 
 
+@pytest.mark.peak_memory
 def test_a_large_population_is_cheap_and_predicted(box):
     box.environment["CAPS_TEST_NO_FORK"] = "1"  # a fork maps fewer pages of its libraries
     settings = ["nodes.count=100000", "data.train=200000", "protocol.clients_per_round=50"]

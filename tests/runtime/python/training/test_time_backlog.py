@@ -41,6 +41,7 @@ def wait_until(condition, process):
         time.sleep(0.02)
 
 
+@pytest.mark.peak_memory
 def test_memory_is_flat_over_500_rounds(sandbox):
     short = train(sandbox, "training.rounds=50", out="short")
     full = train(sandbox)
