@@ -23,7 +23,7 @@ skip() {
 }
 
 for tool in node npm; do
-  command -v "$tool" >/dev/null || skip "$tool is missing (Debian: nodejs npm)"
+  command -v "$tool" >/dev/null || skip "$tool is missing; ./bootstrap test --full installs it"
 done
 
 cp "$ui"/{package.json,package-lock.json,tsconfig.json,build.mjs} "$folder/"

@@ -130,3 +130,6 @@ export function recordingName(recordings: Recording[], i: number): string {
   const directory = recording.file.split("/").at(-2) ?? recording.file;
   return recording.fork ? `${change(recording)} (${directory})` : directory;
 }
+
+/** Returns a CSS length. Preact adds no unit to the numbers in a style. */
+export const px = (pixels: number) => `${pixels}px`;

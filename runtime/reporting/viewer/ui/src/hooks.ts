@@ -28,7 +28,7 @@ export function useTheme(): void {
 }
 
 /** Returns an element's size in CSS pixels, and rerenders when it changes. */
-export function useSize(element: RefObject<HTMLElement>) {
+export function useSize(element: RefObject<HTMLElement | null>) {
   const [size, setSize] = useState({ width: 0, height: 0 });
   useLayoutEffect(() => {
     const target = element.current as HTMLElement;

@@ -1,4 +1,5 @@
 import { useEffect, useRef } from "preact/hooks";
+import { px } from "./format";
 import { colormap } from "./theme";
 
 /** Renders values of shape [C, H, W] without interpolation: RGB or grayscale in
@@ -49,7 +50,7 @@ export function Pixels({
       title={label}
       width={width}
       height={height}
-      style={{ width: width * scale, height: height * scale }}
+      style={{ width: px(width * scale), height: px(height * scale) }}
     />
   );
 }

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import type { Line } from "./chart_data";
 import type { Cursor } from "./cursor";
-import { formatNumber, formatTime } from "./format";
+import { formatNumber, formatTime, px } from "./format";
 import { useStore } from "./hooks";
 import { xOf, type PlotFrame } from "./plot";
 import type { Store } from "./store";
@@ -41,8 +41,8 @@ export function PlotPointer({
   const timeAt = (e: PointerEvent) =>
     Math.min(Math.max(e.offsetX / (right - left), 0), 1) * end;
   const span = (from: number, to: number) => ({
-    left: x(Math.min(from, to)),
-    width: Math.max(2, Math.abs(x(to) - x(from))),
+    left: px(x(Math.min(from, to))),
+    width: px(Math.max(2, Math.abs(x(to) - x(from)))),
   });
   const release = (e: PointerEvent) => {
     if (dragStart === null) return;
@@ -57,7 +57,12 @@ export function PlotPointer({
   return (
     <div
       class="plot-area"
-      style={{ left, top, width: right - left, height: bottom - top }}
+      style={{
+        left: px(left),
+        top: px(top),
+        width: px(right - left),
+        height: px(bottom - top),
+      }}
       onPointerDown={(e) => {
         if (e.button !== 0) return;
         e.currentTarget.setPointerCapture(e.pointerId);
@@ -80,12 +85,12 @@ export function PlotPointer({
       {dragStart !== null && (
         <div class="selection" style={span(dragStart, hover ?? dragStart)} />
       )}
-      {hover !== null && <div class="hover" style={{ left: x(hover) }} />}
-      <div class="playhead" style={{ translate: `${x(time)}px` }} />
+      {hover !== null && <div class="hover" style={{ left: px(x(hover)) }} />}
+      <div class="playhead" style={{ translate: px(x(time)) }} />
       {inside && hover !== null && dragStart === null && (
         <div
           class="readout"
-          style={hover > end / 2 ? { left: 4 } : { right: 4 }}
+          style={hover > end / 2 ? { left: px(4) } : { right: px(4) }}
         >
           <span>{formatTime(hover)}</span>
           <span />

@@ -1,0 +1,2 @@
+// esbuild bundles the style sheets that the sources import.
+declare module "*.css";
