@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(caps VERSION 0.1.0 LANGUAGES CXX
         DESCRIPTION "Asynchronous and decentralized training on actors")
 
@@ -9,7 +9,7 @@ option(CAPS_BENCH "Build the benchmarks (caps_bench)" ON)
 # Warnings are errors only with the tested compiler and processor.
 set(caps_werror OFF)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU
-   AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\."
+   AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16\\."
    AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   set(caps_werror ON)
 endif()
@@ -34,7 +34,6 @@ add_subdirectory(actors)
 add_subdirectory(runtime)
 
 include(caps_install)
-include(caps_package)
 
 if(CAPS_TESTS)
   enable_testing()

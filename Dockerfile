@@ -1,21 +1,18 @@
-# The route for macOS and Windows; see runtime/docs/tutorials/installation.md. It builds on
-# Debian's packages, which exist for both x86-64 and Arm.
-FROM debian:12-slim
-
-# The release of Debian fixes the versions.
-# hadolint ignore=DL3008
-RUN apt-get update \
-  && apt-get install --yes --no-install-recommends ca-certificates python3-venv \
-  && rm -rf /var/lib/apt/lists/*
+# The route for macOS and Windows; see runtime/docs/tutorials/installation.md. The compiler that
+# bootstrap installs is for x86-64, which Docker emulates on Arm.
+# hadolint ignore=DL3029
+FROM --platform=linux/amd64 debian:12-slim
 
 WORKDIR /opt/caps
 COPY . .
+# The installed program needs the standard library of the compiler in build/conda-gxx.
 RUN ./bootstrap run --version \
-  && cmake --install build --strip \
-  && rm -rf build /root/.cache /var/lib/apt/lists/*
+  && build/tools/cmake --install build --strip \
+  && find build -mindepth 1 -maxdepth 1 ! -name 'conda*' ! -name tools -exec rm -rf {} + \
+  && rm -rf build/conda-cache /root/.cache /var/lib/apt/lists/*
 
-ENV PATH=/opt/venv/bin:$PATH
-RUN python3 -m venv /opt/venv && pip install --no-cache-dir .
+ENV PATH=/opt/venv/bin:/opt/caps/build/tools:$PATH
+RUN build/conda/bin/python3 -m venv /opt/venv && pip install --no-cache-dir .
 
 WORKDIR /work
 CMD ["bash"]

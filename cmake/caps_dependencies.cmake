@@ -5,8 +5,6 @@
 # CAPS_CONDA_PREFIX is the conda environment that provides the compiler, if any.
 # That compiler has its own glibc, so the system's libraries must not be found.
 get_filename_component(CAPS_CONDA_PREFIX "${CMAKE_CXX_COMPILER}/../.." ABSOLUTE)
-# The program finds its default interpreter through this link.
-set(caps_environment_link "${PROJECT_BINARY_DIR}/environment")
 if(EXISTS "${CAPS_CONDA_PREFIX}/conda-meta")
   execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -print-sysroot
     OUTPUT_VARIABLE caps_sysroot OUTPUT_STRIP_TRAILING_WHITESPACE)
@@ -18,11 +16,17 @@ if(EXISTS "${CAPS_CONDA_PREFIX}/conda-meta")
   # RPATH, unlike RUNPATH, has priority over the LD_LIBRARY_PATH of a cluster's
   # modules.
   add_link_options(LINKER:--disable-new-dtags)
-  file(CREATE_LINK "${CAPS_CONDA_PREFIX}" "${caps_environment_link}" SYMBOLIC)
+  set(caps_python_prefix "${CAPS_CONDA_PREFIX}")
 else()
   set(CAPS_CONDA_PREFIX "")
-  file(REMOVE "${caps_environment_link}")
+  # Beside Debian's libraries, bootstrap's environment provides only Python. Its
+  # LibTorch and Protobuf must not be found, even if it is on PATH.
+  set(caps_python_prefix "${PROJECT_SOURCE_DIR}/build/conda")
+  list(APPEND CMAKE_IGNORE_PREFIX_PATH "${caps_python_prefix}")
+  list(APPEND CMAKE_IGNORE_PATH "${caps_python_prefix}/bin")
 endif()
+# The program finds its default interpreter through this link.
+file(CREATE_LINK "${caps_python_prefix}" "${PROJECT_BINARY_DIR}/environment" SYMBOLIC)
 
 find_package(CAF 0.17.6 REQUIRED COMPONENTS io)
 find_package(CURL REQUIRED)
@@ -32,7 +36,7 @@ find_package(spdlog REQUIRED)
 find_package(fmt REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(CLI11 REQUIRED)
-find_package(Boost 1.74 REQUIRED)
+find_package(Boost 1.74 CONFIG REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(SQLite3 3.37 REQUIRED) # strict tables
@@ -91,3 +95,13 @@ function(caps_use_jemalloc target)
 endfunction()
 
 include(caps_torch)
+
+# LibTorch for CUDA needs nvcc, whose release 12 accepts no GCC after 14.
+set(caps_oldest_gcc 16)
+if(TARGET torch_cuda)
+  set(caps_oldest_gcc 14)
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS caps_oldest_gcc)
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}, but GCC "
+    "${caps_oldest_gcc} or later is needed. Unset CXX and run ./bootstrap, which installs it.")
+endif()

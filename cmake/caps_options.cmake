@@ -1,8 +1,10 @@
 # Compiler settings shared by every target of this project: the INTERFACE target
 # caps_options carries them, so third-party targets never see them.
 add_library(caps_options INTERFACE)
-target_compile_features(caps_options INTERFACE cxx_std_20)
+target_compile_features(caps_options INTERFACE cxx_std_23)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# The project has no C++ modules, and scanning for them would disable unity builds.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 target_include_directories(caps_options INTERFACE "${PROJECT_SOURCE_DIR}")
 
@@ -13,8 +15,7 @@ target_compile_definitions(caps_options INTERFACE AT_PER_OPERATOR_HEADERS)
 # instruction set.
 target_compile_options(caps_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wundef -Werror=switch
-  -ffp-contract=off
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>) # false positives in std::string
+  -ffp-contract=off)
 # Lets GCC inline functions with external linkage in position-independent code.
 target_compile_options(caps_options INTERFACE -fno-semantic-interposition)
 # GCC's garbage collector takes a tenth of the build time by default. For large
@@ -41,7 +42,7 @@ if(CAPS_SANITIZE)
   # CAF 0.17.6 binds null references in its headers, hence no null and vptr.
   target_compile_options(caps_options INTERFACE
     -fsanitize=${CAPS_SANITIZE} -fno-sanitize=null,vptr -fno-omit-frame-pointer
-    # GCC 12 reports false positives in std::regex under sanitizers.
+    # GCC reports false positives in std::regex under sanitizers.
     $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   target_link_options(caps_options INTERFACE -fsanitize=${CAPS_SANITIZE})
   # GCC's "undefined" leaves out conversions of floats that no integer can hold.
@@ -79,7 +80,6 @@ endfunction()
 # matching options, so the targets of one optimization level share the result.
 # -O0 is the level of the tests.
 function(caps_precompile target flag)
-  # Clang must see another header first; see caps_torch.cmake.
   if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     return()
   endif()

@@ -9,7 +9,3 @@ if(TORCH_CXX_FLAGS)
   separate_arguments(caps_torch_flags UNIX_COMMAND "${TORCH_CXX_FLAGS}")
   target_compile_options(caps_torch INTERFACE ${caps_torch_flags})
 endif()
-
-# With libstdc++ 12 in C++20 mode, Clang needs this header to be included first.
-target_compile_options(caps_torch INTERFACE
-  $<$<CXX_COMPILER_ID:Clang>:SHELL:-include ATen/core/ivalue.h>)

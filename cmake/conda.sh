@@ -1,6 +1,6 @@
-# Provides the dependencies without Debian's packages or root: a conda-forge
-# environment, plus the two libraries that conda-forge lacks. Sourced by
-# bootstrap, whose functions and variables it uses.
+# Provides dependencies from conda-forge: either all of them, plus the two
+# libraries that conda-forge lacks, or only the tools and the Python that are too
+# old in Debian. Sourced by bootstrap, whose functions and variables it uses.
 
 # setup_script(name [arguments]): runs cmake/name.py. RHEL 8 may have only the
 # interpreter of its own tools.
@@ -68,6 +68,13 @@ install_libcsv() {
     && cp COPYING.LESSER "$1/share/licenses/libcsv"
 }
 
+# link_python_package(prefix): like an editable installation of the Python package.
+link_python_package() {
+  local site
+  site=$("$1/bin/python3" -I -c 'import site; print(site.getsitepackages()[0])')
+  [[ -s $site/caps_runtime.pth ]] || echo "$root/runtime/python" >"$site/caps_runtime.pth"
+}
+
 # use_conda(prefix [further or replaced package specifications]): creates and
 # activates the environment for a build.
 use_conda() {
@@ -79,22 +86,63 @@ use_conda() {
   activate_conda "$1"
   build_from_archive libcsv "$1"
   build_from_archive caf "$1" -O2
-  # Like an editable installation of the Python package.
-  local site
-  site=$("$1/bin/python3" -c 'import site; print(site.getsitepackages()[0])')
-  [[ -s $site/caps_runtime.pth ]] || echo "$root/runtime/python" >"$site/caps_runtime.pth"
+  link_python_package "$1"
 }
 
-# use_conda_cuda(prefix): the same with a CUDA build of PyTorch, the versions
-# that it requires, and the toolkit that its CMake package looks for.
+# use_conda_cuda(prefix): the same with a CUDA build of PyTorch, the older GCC
+# and Python that it requires, and the toolkit that its CMake package looks for.
 use_conda_cuda() {
   local cuda=12.9
   # Hide the toolkits of loaded modules.
   unset CUDACXX CUDAHOSTCXX CUDAToolkit_ROOT CUDA_BIN_PATH CUDA_HOME CUDA_PATH CUDA_ROOT MKLROOT
   # A login node has no driver whose version the solver could detect.
   CONDA_OVERRIDE_CUDA=$cuda use_conda "$1" 'pytorch=2.10.0=cuda129_mkl*' \
-    'libblas=3.11.0=*mkl' libprotobuf=6.33 python=3.13 safetensors=0.7 \
+    'libblas=3.11.0=*mkl' gxx_impl_linux-64=14.4 python=3.13 \
     cuda-{libraries-dev,nvcc,nvtx-dev,version}=$cuda
+}
+
+# has_version(oldest command [arguments]): tests the first version that it prints.
+has_version() {
+  local found
+  found=$("${@:2}" 2>/dev/null | grep -Eo '[0-9]+([.][0-9]+)*' | sed -n 1p) \
+    && printf '%s\n' "$1" "$found" | sort --check=quiet --version-sort
+}
+
+# provide_tool(package programs...): installs a package of environment.yml, and
+# links its programs into build/tools. Each package has an environment of its
+# own, which is not on PATH, so that CMake does not find libraries there.
+provide_tool() {
+  local prefix=$release/conda-${1%%_*} program
+  setup_script conda_environment "$prefix" --only "$1"
+  mkdir -p "$release/tools"
+  PATH=$release/tools:$PATH
+  for program in "${@:2}"; do
+    ln -sfn "$prefix/bin/$program" "$release/tools/$program"
+  done
+}
+
+# Provides the compiler and CMake for a build on Debian's libraries, unless those
+# on PATH are new enough.
+provide_build_tools() {
+  has_version 4.4 cmake --version || provide_tool cmake cmake ctest
+  [[ -z ${CXX:-} ]] && ! has_version 16 c++ -dumpfullversion || return 0
+  provide_tool gxx_impl_linux-64
+  # Debian's libraries need Debian's glibc, and not the compiler's own. Programs
+  # need the compiler's standard library, and not Debian's.
+  local prefix=$release/conda-gxx script
+  script=$(printf '#!/usr/bin/env bash\nexec %q --sysroot=/ "$@" -Xlinker -rpath=%q' \
+    "$prefix/bin/x86_64-conda-linux-gnu-g++" "$prefix/lib")
+  # ccache would take a rewritten file for another compiler.
+  [[ $(cat "$release/tools/c++" 2>/dev/null) == "$script" ]] \
+    || install /dev/stdin "$release/tools/c++" <<<"$script"
+}
+
+# Provides Python for a build on Debian's libraries. PyPI's PyTorch would bring
+# several gigabytes of CUDA.
+provide_python() {
+  setup_script conda_environment "$release/conda" --only cloudpickle jinja2 libblas \
+    matplotlib-base networkx numpy optuna pandas pillow pip psutil pytest python pytorch safetensors
+  link_python_package "$release/conda"
 }
 
 # Downloads the dataset of the examples, unless it is installed.

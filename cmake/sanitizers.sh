@@ -2,9 +2,9 @@
 # all concurrent ones under TSan, and all fuzzers. Sourced by bootstrap, whose
 # functions and variables it uses.
 
-# Clang and libFuzzer for the fuzzers, and LLVM for the symbolizer. The default
-# Clang of Debian 12 lacks parts of C++20. The presets name the same version.
-sanitizer_packages=(clang-19 libclang-rt-19-dev llvm-19)
+# Clang and libFuzzer for the fuzzers, and LLVM for the symbolizer. The presets
+# name the same version.
+sanitizer_packages=(clang-22 libclang-rt-22-dev llvm-22)
 
 # Tests to run under ThreadSanitizer. Most model tests are single-threaded.
 thread_tests='^(actors|cluster|messages|plugins|replay|runtime|web)\.'
@@ -69,7 +69,7 @@ sanitize_fuzz() {
   local seconds=${1:-60} folder=$root/build-fuzz
   [[ $seconds =~ ^[0-9]+$ ]] \
     || die "expected a number of seconds per fuzzer, found '$seconds'"
-  configure fuzz "$folder"
+  configure_with_clang fuzz "$folder"
   build "$folder" fuzzers
   local source name program failed=()
   for source in "$root"/tests/fuzz/*_fuzzer.cpp; do
@@ -90,7 +90,8 @@ sanitize_fuzz() {
 # sanitize([address | thread | fuzz] [arguments]).
 sanitize() {
   packages+=("${sanitizer_packages[@]}" "${test_packages[@]}")
-  install_packages
+  needs_python=1
+  use_system
   sanitizer_settings
   local which=${1:-all}
   shift || true

@@ -3,17 +3,18 @@
 # bootstrap, whose functions and variables it uses.
 
 # clang-tidy runs as part of a Clang build, which makes it incremental.
-tidy_packages=(clang-19 clang-tidy-19)
+tidy_packages=(clang-22 clang-tidy-22)
 
 # tidy([directories and sources, relative to the repository root]).
 tidy() {
   packages+=("${tidy_packages[@]}")
   install_packages
+  provide_build_tools
   (($#)) || set -- messages actors
   local folder=$root/build-tidy
   # Start over if the configuration has changed.
   [[ $folder/build.ninja -nt $root/.clang-tidy ]] || rm -rf "$folder"
-  configure tidy "$folder"
+  configure_with_clang tidy "$folder"
   local object source name objects=()
   while read -r object; do
     source=${object/CMakeFiles\/*.dir\//}

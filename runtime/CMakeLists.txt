@@ -4,7 +4,7 @@ caps_library(engine OPTIMIZE -O1 PRECOMPILE # os, scenario, bridge and engine
   LINK caps::actors spdlog::spdlog tomlplusplus::tomlplusplus Threads::Threads)
 target_compile_definitions(caps_engine PRIVATE CAPS_VERSION="${PROJECT_VERSION}")
 caps_library(recording OPTIMIZE -O1 PRECOMPILE
-  LINK caps::engine caps::edit caps::zstd SQLiteCpp SQLite::SQLite3)
+  LINK caps::engine caps::edit caps::zstd SQLiteCpp SQLite3::SQLite3)
 caps_library(cluster OPTIMIZE -Og PRECOMPILE
   LINK caps::recording CAF::io OpenSSL::SSL)
 caps_library(reporting OPTIMIZE -Og PRECOMPILE

@@ -18,13 +18,7 @@ include(caps_empty_libraries)
 set(caps_test_environment
   OMP_NUM_THREADS=1 OPENBLAS_NUM_THREADS=1 MALLOC_MMAP_THRESHOLD_=33554432
   MALLOC_TRIM_THRESHOLD_=268435456 MALLOC_TOP_PAD_=16777216)
-# Debian's packages are installed for the system interpreter, which need not be
-# the first on PATH.
-set(python_prefix /usr)
-if(CAPS_CONDA_PREFIX)
-  set(python_prefix ${CAPS_CONDA_PREFIX})
-endif()
-set(CAPS_TEST_PYTHON ${python_prefix}/bin/python3
+set(CAPS_TEST_PYTHON ${caps_python_prefix}/bin/python3
   CACHE FILEPATH "Python with the test packages of ./bootstrap")
 # Stand-ins that start the program and the interpreters from fork servers; see
 # support/forking.

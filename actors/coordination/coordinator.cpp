@@ -167,8 +167,7 @@ void follow_time_plan(coordinator_pointer self) {
 }
 
 bool is_server(const coordinator_state& state, node_id id) {
-  return std::ranges::find(state.config.servers, id)
-         != state.config.servers.end();
+  return std::ranges::contains(state.config.servers, id);
 }
 
 /// Converts a failure to an event at the current time.

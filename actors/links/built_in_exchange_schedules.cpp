@@ -79,7 +79,7 @@ public:
   bool due(int64_t step, node_id from, node_id to) const override {
     auto i = positions_.find(std::minmax(from, to));
     return i != positions_.end()
-           && std::ranges::find(i->second, step % steps_) != i->second.end();
+           && std::ranges::contains(i->second, step % steps_);
   }
 
   bool initiates(int64_t step, node_id from, node_id to,

@@ -448,7 +448,7 @@ void membership_state::readmit(const process_rejoined& message) {
 
 bool membership_state::is_draining(node_id id) const {
   return std::ranges::any_of(draining, [id](const auto& entry) {
-    return std::ranges::find(entry.second, id) != entry.second.end();
+    return std::ranges::contains(entry.second, id);
   });
 }
 

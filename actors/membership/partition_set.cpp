@@ -18,7 +18,7 @@ bool network_partition::separates(node_id a, node_id b) const {
     return (edge->first == a && edge->second == b)
            || (edge->first == b && edge->second == a);
   auto on_one_side
-    = [this](node_id x) { return std::ranges::find(nodes, x) != nodes.end(); };
+    = [this](node_id x) { return std::ranges::contains(nodes, x); };
   return on_one_side(a) != on_one_side(b);
 }
 

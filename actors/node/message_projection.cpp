@@ -306,7 +306,7 @@ message_projection::declared_growth(const std::string& path,
                                     const sized_part& model) const {
   for (size_t i = 0; i < sizes_.size(); ++i) {
     const auto& size = sizes_[i];
-    auto has_kind = size.name.find('/') != std::string::npos;
+    auto has_kind = size.name.contains('/');
     if ((has_kind && declares_field(size, path))
         || (!name.empty() && declares_field(size, name))) {
       is_used_[i] = true;

@@ -30,7 +30,7 @@ csv_records::csv_records(std::string_view text, std::string origin,
   constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
   if (rest_.starts_with(byte_order_mark))
     rest_.remove_prefix(byte_order_mark.size());
-  if (rest_.find('\0') != std::string_view::npos)
+  if (rest_.contains('\0'))
     throw data_error(fmt::format(
       "{}: contains NUL bytes; expected uncompressed UTF-8 text", origin_));
 }

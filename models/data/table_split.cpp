@@ -25,7 +25,7 @@ namespace {
 constexpr size_t one_hot_cells_max = size_t{1} << 30;
 
 bool is_among(const std::vector<std::string>& names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
+  return std::ranges::contains(names, name);
 }
 
 /// Parses a whole field as a number. Unlike `std::from_chars`, accepts
@@ -293,7 +293,7 @@ std::string_view table_split::value(size_t row, size_t column) const {
 std::optional<double> table_split::parse_real(std::string_view text) const {
   if (options_.decimal == ".")
     return parse_field<double>(text);
-  if (text.find('.') != std::string_view::npos)
+  if (text.contains('.'))
     return std::nullopt; // May be a thousands separator.
   std::string copy{text};
   std::ranges::replace(copy, ',', '.');

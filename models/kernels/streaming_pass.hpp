@@ -69,7 +69,7 @@ public:
                  const std::array<const T*, Ins>& in, MakeBody make_body)
     : out_(out), in_(in), make_body_(make_body) {
     std::ranges::transform(out, non_temporal_.begin(), [&](const T* output) {
-      return std::ranges::find(in, output) == in.end();
+      return !std::ranges::contains(in, output);
     });
   }
 

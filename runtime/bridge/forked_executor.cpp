@@ -56,7 +56,7 @@ std::vector<std::string> fork_server_environment() {
   // Results must depend neither on the core count nor on the order of sets.
   return {"OMP_NUM_THREADS=" + threads, "OPENBLAS_NUM_THREADS=" + threads,
           "MKL_NUM_THREADS=" + threads, "MKL_DYNAMIC=FALSE", "PYTHONHASHSEED=0",
-          // Python 3.13 imports `linecache` before the bootstrap code runs, and
+          // Python imports `linecache` before the bootstrap code runs, and
           // must not take it from the working directory.
           "PYTHONSAFEPATH=1",
           // Keep freed activations instead of faulting them in at every step.

@@ -24,7 +24,7 @@ constexpr size_t count_fields() {
 }
 
 /// Calls `visitor.fields` with all fields of a plain struct without a base
-/// class, unless it has none. C++20 needs a structured binding for each count.
+/// class, unless it has none. C++23 needs a structured binding for each count.
 template <class Record, class Visitor>
 void visit_record_fields(Record& record, Visitor& visitor) {
   constexpr auto count = count_fields<Record>();

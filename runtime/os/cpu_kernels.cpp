@@ -99,8 +99,7 @@ bool is_executable(std::string kernel) {
     return static_cast<char>(std::tolower(c));
   });
 #if defined(__x86_64__)
-  auto has
-    = [&](const char* part) { return kernel.find(part) != std::string::npos; };
+  auto has = [&](const char* part) { return kernel.contains(part); };
   // For these extensions, the name does not determine the required features.
   if (has("amx") || has("fp16") || has("bf16") || has("vnni"))
     return kernel == current_cpu_kernels().onednn;

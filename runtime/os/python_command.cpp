@@ -28,8 +28,8 @@ namespace caps {
 namespace {
 
 /// The script for `python -c`. Its arguments are `python_package_parent()` and
-/// the command line. It removes the current directory (the empty string) from
-/// the path, because Python before 3.11 ignores PYTHONSAFEPATH.
+/// the command line. The first may be empty, which on the path would stand for
+/// the current directory.
 constexpr auto command_bootstrap = R"(
 import sys
 sys.path[:] = filter(None, [sys.argv[1], *sys.path])
@@ -96,7 +96,7 @@ std::optional<std::string> interpreter_problem(const std::string& interpreter,
   if (probe.code == 0)
     return std::nullopt;
   return last_error_in(probe.err).value_or(fmt::format(
-    "{} cannot import the package caps_runtime; set CAPS_PYTHON to Python 3.9 "
+    "{} cannot import the package caps_runtime; set CAPS_PYTHON to Python 3.13 "
     "or later, and install the wheel there, or run `pip install .` in a clone",
     interpreter));
 }
@@ -107,9 +107,10 @@ std::string find_command_interpreter(const std::string& command) {
   if (!problem)
     return preferred;
   // What bootstrap installs is invisible in most virtual environments.
-  auto fallback = build_interpreter().value_or("/usr/bin/python3");
-  if (preferred == "python3" && !interpreter_problem(fallback, command))
-    return fallback;
+  auto fallback = build_interpreter();
+  if (preferred == "python3" && fallback
+      && !interpreter_problem(*fallback, command))
+    return *fallback;
   throw missing_python_error(*problem);
 }
 

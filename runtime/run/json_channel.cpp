@@ -25,7 +25,7 @@ void json_channel::send_bytes(std::string_view bytes) const {
 }
 
 std::optional<std::string> json_channel::receive() {
-  while (received_.find('\n') == std::string::npos) {
+  while (!received_.contains('\n')) {
     std::array<char, 4096> part;
     auto size = ::recv(descriptor_, part.data(), part.size(), 0);
     if (size > 0)

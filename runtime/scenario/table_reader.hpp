@@ -145,7 +145,7 @@ public:
       // The value may be meant for a replaced component that had an option of
       // the same name. Unless it looks like a typo, ignore it with a warning.
       if (close.empty() && is_overruled(given->source())
-          && std::ranges::find(selectors, name) == selectors.end())
+          && !std::ranges::contains(selectors, name))
         return locations_.warn(
           full(name), fmt::format("has no effect: '{}' is unknown to the "
                                   "selected component, which uses '{}'",

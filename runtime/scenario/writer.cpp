@@ -175,7 +175,7 @@ public:
     out.resize(start);
     for (std::string line; std::getline(lines, line);)
       if (given.contains(line.substr(0, line.find(' ')))
-          || inherited.find('\n' + line + '\n') == std::string::npos)
+          || !inherited.contains('\n' + line + '\n'))
         out += line + '\n';
   }
 

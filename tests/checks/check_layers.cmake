@@ -16,7 +16,7 @@
 # - Code below runtime/ does not sleep, read the wall clock or draw random
 #   numbers that do not derive from the scenario's seed.
 # - Only runtime/os and _executor/linux.py use interfaces that only Linux has.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 include(${CMAKE_CURRENT_LIST_DIR}/modules.cmake)
 

@@ -1,6 +1,6 @@
 # Runs CHECK on a valid tree in SCRATCH, which must pass, and then with one
 # violation at a time, each of which must fail.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 function(run_check expected what)
   execute_process(COMMAND ${CMAKE_COMMAND} -D ROOT=${SCRATCH} -P ${CHECK}

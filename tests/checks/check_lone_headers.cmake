@@ -1,6 +1,6 @@
 # Compiles each header that has no matching source file. ROOT is the source
 # tree, BUILD the build directory, and LIST the headers found at configure time.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 if(NOT DEFINED ENV{CAPS_LONG_TESTS})
   message("skipped: takes two minutes; set CAPS_LONG_TESTS=1")

@@ -1,6 +1,6 @@
 # Checks that each built-in protocol of the source tree at ROOT includes only its
 # own and installed headers, as a plugin must. plugins.built_ins compiles them so.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 include(${CMAKE_CURRENT_LIST_DIR}/../../cmake/caps_plugin_headers.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/built_in_protocols.cmake)

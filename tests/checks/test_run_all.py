@@ -15,7 +15,7 @@ import pytest
 pytestmark = pytest.mark.skipif(not shutil.which("git"), reason="needs Git")
 
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(toy NONE)
 enable_testing()
 function(entry name script)

@@ -10,31 +10,24 @@ set_tests_properties(device.python_task PROPERTIES LABELS "device;long")
 caps_test_timeout(device.python_task 600)
 caps_set_test_environment(device.python_task)
 
-# caps_device_pytest(name labels python...): device.<name> runs test_<name>.py.
+# caps_device_pytest(name labels): device.<name> runs test_<name>.py.
 function(caps_device_pytest name labels)
   add_test(NAME device.${name}
-    COMMAND ${ARGN} -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
-  set_tests_properties(device.${name} PROPERTIES LABELS "${labels}"
-    SKIP_RETURN_CODE 77 RESOURCE_LOCK conda-pytorch) # other tests also install it
+    COMMAND ${CAPS_TEST_PYTHON} -m pytest ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
+  set_tests_properties(device.${name} PROPERTIES LABELS "${labels}")
   caps_test_timeout(device.${name} 2400)
   caps_set_test_environment(device.${name})
   set_property(TEST device.${name} APPEND PROPERTY ENVIRONMENT_MODIFICATION
     CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>
-    CAPS_TEST_STUDY_PYTHON=set:${CAPS_TEST_PYTHON}
+    CAPS_PYTHON=set:${CAPS_TEST_PYTHON}
     CAPS_TEST_PLUGIN=set:$<TARGET_FILE:emulated_device>
     PYTHONPATH=set:${PROJECT_SOURCE_DIR}/runtime/python)
   caps_test_without_shortcuts(device.${name})
 endfunction()
 
-# The emulated accelerator needs the PyTorch of environment.yml.
 if(NOT CAPS_SANITIZE)
-  set(python ${CAPS_TEST_PYTHON})
-  if(NOT CAPS_CONDA_PREFIX)
-    set(python bash ${PROJECT_SOURCE_DIR}/tests/runtime/python/with_current_pytorch.sh
-      ${CAPS_TEST_PYTHON} ${PROJECT_BINARY_DIR}/conda-pytorch)
-  endif()
-  caps_device_pytest(assignment device ${python})
-  caps_device_pytest(built_in_copies device ${python})
-  caps_device_pytest(python_executor "device;long" ${python})
-  caps_device_pytest(speed "device;long" ${python})
+  caps_device_pytest(assignment device)
+  caps_device_pytest(built_in_copies device)
+  caps_device_pytest(python_executor "device;long")
+  caps_device_pytest(speed "device;long")
 endif()

@@ -68,14 +68,15 @@ def train(scenario, *flags, **variables):
 
 
 def study(scenario, variables, **options):
-    """Runs three seeds, from an interpreter that has the packages of a study, such as Optuna."""
+    """Runs three seeds, with further environment variables."""
     text = (
         f'base = "{scenario}.toml"\nseeds = [1, 2, 3]\nmetric = "mean_test_loss"\nmethods.a = {{}}'
     )
     Path("seeds.study.toml").write_text(text)
     code = f"import caps_runtime as caps; caps.study('seeds.study.toml', out='study', **{options})"
-    python = os.environ["CAPS_TEST_STUDY_PYTHON"]
-    subprocess.run([python, "-c", code], env=os.environ | variables, check=True, timeout=600)
+    subprocess.run(
+        [sys.executable, "-c", code], env=os.environ | variables, check=True, timeout=600
+    )
 
 
 def task_devices():

@@ -19,5 +19,5 @@ WARNINGS = ["-Wall", "-Wextra", "-Werror", "-Wno-error=deprecated-declarations"]
 @pytest.mark.parametrize("source", SOURCES)
 def test_device_code_compiles(source):
     includes = [f"-I{ROOT}", *(f"-isystem{folder}" for folder in include_paths())]
-    flags = ["-std=c++20", "-fsyntax-only", "-DAT_PER_OPERATOR_HEADERS", *WARNINGS]
+    flags = ["-std=c++23", "-fsyntax-only", "-DAT_PER_OPERATOR_HEADERS", *WARNINGS]
     subprocess.run(["c++", *flags, *includes, ROOT / source], check=True)

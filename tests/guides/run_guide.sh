@@ -29,8 +29,7 @@
 #   <!-- guide: file NAME -->        the block is written to this file first
 #   <!-- guide: part of FILE -->     all lines of the block are in this file, in
 #                                    this order
-#   <!-- guide: needs PROGRAM -->    skipped if this program, file or
-#                                    Python module (python3-torch) is missing
+#   <!-- guide: needs PROGRAM -->    skipped if this program or file is missing
 #   <!-- guide: not compared: REASON -->
 #   <!-- guide: not run here: REASON -->
 #       skipped, but its scenarios must pass `check`; with data.path=DIR they
@@ -103,8 +102,7 @@ problem() {
 }
 
 has() {
-  command -v "$1" >/dev/null || [[ -e $1 ]] \
-    || { [[ $1 == python3-* ]] && python3 -c "import ${1#*-}"; } 2>/dev/null
+  command -v "$1" >/dev/null || [[ -e $1 ]]
 }
 
 # Resets the directives. `tolerance` and `vary` can also precede an output

@@ -1,6 +1,6 @@
 # Installs to an empty directory, then builds and runs the C++ projects of
 # `new protocol` against it. guides.plug_in does so for the tutorial's example.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 set(prefix ${SCRATCH}/installed)
 set(folder ${SCRATCH})

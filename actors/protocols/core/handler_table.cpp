@@ -54,12 +54,14 @@ handler_table::name_of(const member_continuation& then) const {
   for (const auto& known : handlers_)
     if (known.key != member_key{})
       names.push_back(known.name);
-  const auto& [file, line] = then.site;
+  auto where
+    = then.site.line() == 0
+        ? "with kept values"
+        : fmt::format("at {}:{}", then.site.file_name(), then.site.line());
   throw error(fmt::format(
     "the continuation {} is not declared; add declare<&my_role::function>() to "
     "the role's constructor; declared: {}",
-    file != nullptr ? fmt::format("at {}:{}", file, line) : "with kept values",
-    names.empty() ? "none" : join(names)));
+    where, names.empty() ? "none" : join(names)));
 }
 
 std::vector<std::string> handler_table::handler_names() const {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <source_location>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,25 +24,13 @@ using handler_function = std::function<void(const event&)>;
 /// The bits of a pointer to a member function of a role; all zero for none.
 using member_key = std::array<uintptr_t, 2>;
 
-/// Stands in for `std::source_location`, which Clang 14 lacks.
-struct caller_location {
-  /// Null if unknown.
-  const char* file = nullptr;
-  int line = 0;
-
-  static caller_location current(const char* in = __builtin_FILE(),
-                                 int at = __builtin_LINE()) {
-    return {in, at};
-  }
-};
-
 /// The member function to call when an operation completes, with the values
 /// kept for it. `continuation_for` checks its types. `site` serves only the
 /// error for a function that the role has not declared.
 struct member_continuation {
   member_key key{};
   named_values kept{};
-  caller_location site{};
+  std::source_location site{};
 };
 
 /// Declares a kind of message.

@@ -31,8 +31,7 @@ latency_window::duration latency_window::estimate(duration allowance) const {
 }
 
 bool peer_record::is_new(const message_stamp& stamp) {
-  if (std::ranges::find(recent_sequences, stamp.sequence)
-      != recent_sequences.end())
+  if (std::ranges::contains(recent_sequences, stamp.sequence))
     return false;
   recent_sequences[messages++ % recent_sequences.size()] = stamp.sequence;
   return true;

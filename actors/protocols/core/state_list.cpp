@@ -15,7 +15,7 @@
 namespace caps {
 
 std::string state_list::checked(std::string name) const {
-  if (std::ranges::find(entries_, name, &entry::name) != entries_.end())
+  if (std::ranges::contains(entries_, name, &entry::name))
     throw error(fmt::format("state '{}' is declared twice", name));
   return name;
 }

@@ -182,8 +182,8 @@ struct continuation_for : member_continuation {
 
   // NOLINTBEGIN(google-explicit-constructor): a function is a continuation.
   template <class Role, class F>
-  continuation_for(F Role::* function,
-                   caller_location caller = caller_location::current())
+  continuation_for(F Role::* function, std::source_location caller
+                                       = std::source_location::current())
     : member_continuation{typed::key_of(function), checked<F>(), caller} {}
   // NOLINTEND(google-explicit-constructor)
 
@@ -219,7 +219,7 @@ struct handler_for : continuation_for<Result> {
   // NOLINTBEGIN(google-explicit-constructor): a function is a handler.
   template <class Role, class F>
   handler_for(F Role::* function,
-              caller_location caller = caller_location::current())
+              std::source_location caller = std::source_location::current())
     : continuation_for<Result>(function, caller) {}
   // NOLINTEND(google-explicit-constructor)
 };

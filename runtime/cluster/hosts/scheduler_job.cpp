@@ -181,7 +181,7 @@ job slurm_job(const environment_lookup& lookup) {
   job result;
   result.hosts = expand_node_list(*list);
   result.own = *own;
-  if (std::ranges::find(result.hosts, *own) == result.hosts.end())
+  if (!std::ranges::contains(result.hosts, *own))
     throw input_error(fmt::format("--slurm: SLURMD_NODENAME is {}, which is "
                                   "not in SLURM_JOB_NODELIST ({})",
                                   *own, *list));

@@ -102,7 +102,7 @@ node_kinds(const run_plan& plan, std::span<const node_id> nodes) {
     return std::pair{config->role, config->in_neighbors.size()};
   };
   for (const auto& node : plan.nodes) {
-    if (!nodes.empty() && std::ranges::find(nodes, node.id) == nodes.end())
+    if (!nodes.empty() && !std::ranges::contains(nodes, node.id))
       continue;
     auto found = std::ranges::find(
       result, kind(&node), [&](const auto& x) { return kind(x.first); });

@@ -157,7 +157,7 @@ std::vector<std::string> kinds_of(const topology_options& options,
                                   const components& registry) {
   auto all = registry.topologies->names();
   for (const auto& kind : options.kinds)
-    if (std::ranges::find(all, kind) == all.end())
+    if (!std::ranges::contains(all, kind))
       throw input_error(fmt::format(
         "unknown topology '{}'; see caps_runtime list topologies", kind));
   if (!options.kinds.empty())

@@ -40,7 +40,7 @@ public:
               const std::vector<std::string_view>& choices,
               std::string_view doc) override {
     check_documented(name, doc);
-    if (std::ranges::find(choices, value) == choices.end())
+    if (!std::ranges::contains(choices, value))
       report_problem(
         "the default of '{}', \"{}\", is not among its choices; add it to them",
         name, value);

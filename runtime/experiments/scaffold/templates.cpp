@@ -317,7 +317,7 @@ if __name__ == "__main__":
     print("the protocol matches the plain loop")
 )py";
 
-const char* const cmake_project = R"cmake(cmake_minimum_required(VERSION 3.25)
+const char* const cmake_project = R"cmake(cmake_minimum_required(VERSION 4.4)
 project(@name@ LANGUAGES CXX)
 find_package(caps REQUIRED)
 caps_add_plugin(@name@_plugin protocol.cpp)

@@ -2,6 +2,7 @@
 
 # Every Python executor imports this package. To keep that fast, its modules import third-party
 # libraries only where they use them.
+from . import _executor  # noqa: F401 (comes first, because it checks the version of Python)
 from ._errors import RunError
 from .comparison import compare
 from .compressor import Compressor

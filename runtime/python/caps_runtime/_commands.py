@@ -25,7 +25,7 @@ from ._console import wrapped
 from ._errors import InputError, RunError, printable
 from ._executor import linux
 
-#: Each command's module, and the libraries it needs. Debian's packages are python3-<library>.
+#: Each command's module, and the libraries it needs.
 _COMMANDS = {
     "report": (".report.cli", ["pandas", "matplotlib", "jinja2"]),
     "render-report": (".report.after_run", ["pandas", "matplotlib", "jinja2"]),
@@ -88,13 +88,11 @@ def _run(command: str, arguments: list[str]) -> int | None:
 def _check_libraries(command: str) -> None:
     _, libraries = _COMMANDS[command]
     if missing := [library for library in libraries if not find_spec(library)]:
-        packages = " ".join(f"python3-{library}" for library in missing)
-        debian = "" if command == "accountant" else f"or on Debian `sudo apt install {packages}`, "
         # dp-accounting 0.7.0 would downgrade typing-extensions, which breaks PyTorch.
         wanted = " ".join(missing).replace("dp_accounting", "'dp-accounting!=0.7.0'")
         raise RunError(
             f"{sys.executable} lacks {', '.join(missing)}; run "
-            f"`{shlex.quote(sys.executable)} -m pip install {wanted}`, {debian}"
+            f"`{shlex.quote(sys.executable)} -m pip install {wanted}`, "
             "or set CAPS_PYTHON to another interpreter"
         )
 

@@ -7,7 +7,7 @@ submatrices that are not zero. All ranks decode the same two results, so they ge
 # DDP compares the hook's annotations with classes, so they must not become strings.
 import time
 import weakref
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 import torch
 import torch.distributed as dist
@@ -28,7 +28,7 @@ class Options(NamedTuple):
     """The settings that DDP passes to each call of the hook."""
 
     #: None for the default group, which DDP could not pickle as part of a hook's state.
-    group: Optional[dist.ProcessGroup]
+    group: dist.ProcessGroup | None
     #: Whether float32 gradients are sent unrounded, instead of as scaled float16.
     lossless: bool
 

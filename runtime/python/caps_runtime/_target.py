@@ -66,7 +66,7 @@ def _from_config(file: Path) -> torch.nn.Module:
     except Exception as error:
         raise InputError(f"{file}: invalid configuration: {error}") from None
     try:
-        with _meta_device():
+        with torch.device("meta"):
             model = _build_architecture(transformers, config)
     except Exception as error:
         raise InputError(f"{file}: cannot build the model: {error}") from None
@@ -112,7 +112,7 @@ def _from_function(entry_point: str) -> torch.nn.Module:
             raise InputError(f"{source} has no function '{name}'")
         if not may_be_entry_point(function):
             raise InputError(f"{entry_point} is a library function; call it from a file of yours")
-        with _meta_device():
+        with torch.device("meta"):
             model = function()
     except InputError:
         raise
@@ -121,24 +121,6 @@ def _from_function(entry_point: str) -> torch.nn.Module:
     if not isinstance(model, torch.nn.Module):
         raise InputError(f"{name} returned {type(model).__name__}, expected a torch.nn.Module")
     return model
-
-
-class _MetaByDefault(torch.overrides.TorchFunctionMode):
-    """Stands in for `with torch.device("meta")` in PyTorch 1, which lacks it."""
-
-    _FACTORIES = (torch.empty, torch.zeros, torch.ones, torch.full, torch.rand, torch.randn)
-
-    def __torch_function__(
-        self, function: Any, types: Any, arguments: tuple = (), keywords: dict | None = None
-    ) -> Any:
-        keywords = keywords or {}
-        if function in self._FACTORIES and keywords.get("device") is None:
-            keywords = {**keywords, "device": "meta"}
-        return function(*arguments, **keywords)
-
-
-def _meta_device() -> contextlib.AbstractContextManager:
-    return torch.device("meta") if hasattr(torch.device, "__enter__") else _MetaByDefault()
 
 
 def _shapes_of(model: torch.nn.Module) -> list[str]:

@@ -44,13 +44,8 @@ def flops_per_token(model: torch.nn.Module, length: int) -> float:
     `length` tokens.
 
     Raises:
-        InputError: PyTorch is too old, or the model cannot run without data.
+        InputError: The model cannot run without data.
     """
-    if torch.__version__ < "2.1":
-        raise InputError(
-            f"counting FLOPs needs PyTorch 2.1, but this is {torch.__version__}; "
-            f"set CAPS_PYTHON to another interpreter, or {_ADVICE}"
-        )
     counter = FlopCounter()
     try:
         _prepare(model)

@@ -7,7 +7,7 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, fields
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generic, Literal, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, Protocol, Self
 
 from ._debugger import Debugger
 from ._errors import InputError
@@ -86,16 +86,13 @@ class CommandResult(dict):
         return self.text.rstrip("\n")
 
 
-_Run = TypeVar("_Run", bound="_RecordedRun")
-
-
 class _RecordedRun(Protocol):
     """The methods of `Run` that a cursor calls. Importing `Run` here would be a cycle."""
 
     folder: Path
 
     def fork(
-        self: _Run,
+        self,
         at: int,
         overrides: Mapping[str, Any] | None,
         *,
@@ -103,12 +100,12 @@ class _RecordedRun(Protocol):
         force: bool,
         threads: int | None,
         quiet: bool,
-    ) -> _Run: ...
+    ) -> Self: ...
 
     def viewer(self, *, at: int, port: int | None, open_browser: bool | None) -> Viewer: ...
 
 
-class Cursor(Generic[_Run]):
+class Cursor[RunType: _RecordedRun]:
     """A position in a recorded run, as returned by `Run.replay`.
 
     A cursor controls the debugger of ``caps_runtime replay``, which runs as a child process. Moving
@@ -127,7 +124,7 @@ class Cursor(Generic[_Run]):
         run: The recorded run.
     """
 
-    def __init__(self, run: _Run, arguments: Sequence[str]) -> None:
+    def __init__(self, run: RunType, arguments: Sequence[str]) -> None:
         self.run = run
         self._debugger = Debugger(arguments)
         reply = self._debugger.request({"command": "where"})
@@ -216,7 +213,7 @@ class Cursor(Generic[_Run]):
 
     def until(
         self,
-        condition: str | Callable[[Cursor[_Run]], Any],
+        condition: str | Callable[[Cursor[RunType]], Any],
         *,
         backward: bool = False,
         unit: Unit = "event",
@@ -349,7 +346,7 @@ class Cursor(Generic[_Run]):
         force: bool = False,
         threads: int | None = None,
         quiet: bool = False,
-    ) -> _Run:
+    ) -> RunType:
         """Branch the run after the current event and train it to its end; see `Run.fork`."""
         return self.run.fork(
             self.position, overrides, out=out, force=force, threads=threads, quiet=quiet
@@ -363,7 +360,7 @@ class Cursor(Generic[_Run]):
         """End the debugger's process."""
         self._debugger.close()
 
-    def __enter__(self) -> Cursor[_Run]:
+    def __enter__(self) -> Cursor[RunType]:
         return self
 
     def __exit__(self, *exception: object) -> None:

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple, Optional
+from typing import TYPE_CHECKING, NamedTuple
 
 from ._executor.errors import ProtocolError
 from ._executor.protocols.role_link import RoleLink, wait_limits
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 #: A method of the protocol, as in ``then=self.synchronize``.
 Handler = Callable[..., None]
 #: Tensors and numbers by name.
-Values = Optional[Mapping[str, Value]]
+Values = Mapping[str, Value] | None
 
 
 class _Group:

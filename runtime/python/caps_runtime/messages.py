@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Literal, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from .nodes import Message
 
@@ -14,10 +14,8 @@ if TYPE_CHECKING:
     from ._executor.protocols.node_link import NodeLink
     from ._executor.transport import protocol_wire as wire
 
-_F = TypeVar("_F", bound=Callable[..., None])
 
-
-def on_message(handler: _F) -> _F:
+def on_message[Method: Callable[..., None]](handler: Method) -> Method:
     """Mark a handler that other nodes may call with ``send``, ``request`` or ``gather``."""
     handler._is_remote = True  # type: ignore[attr-defined]
     return handler

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, ClassVar, Literal, TypeVar, Union, cast
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, cast
 
 from .nodes import FederatedClient, FederatedServer, Message, Neighbor, PeerNode, Value
 
@@ -21,9 +21,8 @@ if TYPE_CHECKING:
     from .messages import Event, Field
     from .role_node import RoleNode
 
-_T = TypeVar("_T", bool, int, float, str)
 #: How a tensor grows with the model; see `Protocol.field_sizes`.
-FieldSize = Union[Literal["fixed", "proportional"], Callable[[list[tuple[int, ...]]], int]]
+FieldSize = Literal["fixed", "proportional"] | Callable[[list[tuple[int, ...]]], int]
 
 
 @dataclass(frozen=True)
@@ -38,15 +37,15 @@ class _Option:
     path: bool
 
 
-def option(
-    default: _T,
+def option[T: (bool, int, float, str)](
+    default: T,
     doc: str = "",
     *,
     min: float | None = None,
     max: float | None = None,
     choices: Sequence[str] = (),
     path: bool = False,
-) -> _T:
+) -> T:
     """Declare a setting of a protocol or compressor, which a scenario can then change.
 
     For example, the class attribute ``mu = option(0.1)`` adds the scenario key ``protocol.mu``, and

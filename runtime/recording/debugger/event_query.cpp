@@ -31,8 +31,7 @@ constexpr std::array<std::string_view, 24> columns_of_events{
 constexpr size_t metric_name_bytes_max = 100;
 
 std::string column_of_metric(const std::string& metric) {
-  auto taken
-    = std::ranges::find(columns_of_events, metric) != columns_of_events.end();
+  auto taken = std::ranges::contains(columns_of_events, metric);
   return taken ? "metric_" + metric : metric;
 }
 
@@ -53,7 +52,7 @@ std::string columns_for(recording_file& file,
   auto text = clauses.condition + clauses.expressions + clauses.groups;
   for (auto& c : text)
     c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  if (text.find("waited") == std::string::npos)
+  if (!text.contains("waited"))
     return std::string{event_columns};
   file.load_waits();
   return fmt::format(
@@ -205,10 +204,10 @@ std::string event_query::error_with_hint(const std::string& problem) const {
                            "'help conditions' for the columns",
                            name)
              : fmt::format(" (did you mean '{}'?)", close);
-  } else if (problem.find("unrecognized token") != std::string::npos) {
+  } else if (problem.contains("unrecognized token")) {
     hint = "; numbers have no units, so write a time as in seconds > 1.5";
-  } else if (problem.find("not authorized") != std::string::npos
-             || problem.find("prohibited") != std::string::npos) {
+  } else if (problem.contains("not authorized")
+             || problem.contains("prohibited")) {
     hint = "; a query may only read the tables event, metric and node and call "
            "numeric and string functions";
   }

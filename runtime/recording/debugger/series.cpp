@@ -75,7 +75,7 @@ private:
 };
 
 bool holds(const auto& names, const std::string& name) {
-  return std::ranges::find(names, name) != names.end();
+  return std::ranges::contains(names, name);
 }
 
 /// Calls `add(node, x, y)` for each value of a metric.
@@ -113,8 +113,7 @@ std::vector<series> collect_series(const std::vector<int64_t>& nodes,
                                    const auto& read) {
   std::map<int64_t, series_downsampler> by_node;
   auto add = [&](int64_t node, double x, const std::optional<double>& y) {
-    auto wanted
-      = nodes.empty() || std::ranges::find(nodes, node) != nodes.end();
+    auto wanted = nodes.empty() || std::ranges::contains(nodes, node);
     if (wanted && y && std::isfinite(x) && std::isfinite(*y))
       by_node[node].add({x, *y});
   };

@@ -65,7 +65,7 @@ constexpr std::array allowed_sql_functions{
 template <class Words>
 bool lists_word(const Words& words, const char* word) {
   return word != nullptr
-         && std::ranges::find(words, std::string_view{word}) != words.end();
+         && std::ranges::contains(words, std::string_view{word});
 }
 
 } // namespace

@@ -63,7 +63,7 @@ void metrics_csv::append(const metrics_row& row) {
     fields[name] = column.declaration->unit == column_unit::number
                      ? to_text(value)
                      : fmt::format("{:.0f}", value);
-    if (std::ranges::find(columns_, name) == columns_.end())
+    if (!std::ranges::contains(columns_, name))
       missing.push_back(name);
   }
   if (!missing.empty()) {

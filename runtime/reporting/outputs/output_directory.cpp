@@ -298,7 +298,7 @@ void restore_earlier_results(const fs::path& folder) {
 
 bool is_in_manifest(const fs::path& folder, const std::string& name) {
   auto names = read_results_manifest(folder);
-  return names && std::ranges::find(*names, fs::path{name}) != names->end();
+  return names && std::ranges::contains(*names, fs::path{name});
 }
 
 std::filesystem::path output_directory::earlier() const {

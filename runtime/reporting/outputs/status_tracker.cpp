@@ -62,7 +62,7 @@ void status_tracker::record(event_severity severity, std::string text) {
   // it explains the status.
   auto changes_status
     = severity == event_severity::degraded && !std::exchange(degraded_, true);
-  if (std::ranges::find(warnings_, text) != warnings_.end())
+  if (std::ranges::contains(warnings_, text))
     return;
   if (changes_status || warnings_.size() < listed_warnings_max)
     warnings_.push_back(std::move(text));

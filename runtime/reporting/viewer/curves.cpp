@@ -55,7 +55,7 @@ std::set<int64_t> divergences(recording_file& file) {
   for (query notes{file,
                    "SELECT sequence, text FROM note WHERE kind = 'failure'"};
        notes.next();)
-    if (notes.text(1).find("diverged") != std::string::npos)
+    if (notes.text(1).contains("diverged"))
       result.insert(notes.integer(0).value_or(0));
   return result;
 }
@@ -179,7 +179,7 @@ std::vector<std::string> curves::names() const {
   const auto& metrics = file_.metrics();
   std::erase_if(result, [&](const std::string& name) {
     if (std::ranges::count(absent_fields_, name) > 0
-        && std::ranges::find(metrics, name) == metrics.end())
+        && !std::ranges::contains(metrics, name))
       return true;
     if (parse_metric_column(name))
       return false; // a name such as "test_map@0.5" has no histogram bin
@@ -201,7 +201,7 @@ const std::vector<metric_point>& curves::values_of(const std::string& name) {
   if (cache_.size() == cached_series_max)
     cache_.clear();
   const auto& metrics = file_.metrics();
-  if (std::ranges::find(metrics, name) != metrics.end())
+  if (std::ranges::contains(metrics, name))
     return cache_[name] = read_metric(file_, name);
   if (history_ && name.starts_with(state_series_prefix))
     return cache_[name] = read_state_curve(
@@ -211,7 +211,7 @@ const std::vector<metric_point>& curves::values_of(const std::string& name) {
   if (name == mean_distance)
     return cache_[name] = distances_to_mean(file_, events_);
   auto names = series_names(file_);
-  if (std::ranges::find(names, name) == names.end())
+  if (!std::ranges::contains(names, name))
     throw input_error(fmt::format("unknown metric '{}'", name));
   return cache_[name] = read_events(file_, events_, name);
 }

@@ -273,7 +273,7 @@ json run_panels::curve(const std::string& name, time_window window,
   auto chosen = json::array();
   for (size_t i = 0; i < all.nodes.size(); ++i)
     if (!all.nodes[i].empty()
-        && (nodes.empty() || std::ranges::find(nodes, i) != nodes.end()))
+        && (nodes.empty() || std::ranges::contains(nodes, i)))
       chosen.push_back({{"node", i < nodes_ ? json(i) : json(nullptr)},
                         {"values", list_of(all.nodes[i])}});
   auto non_finite = json::array();

@@ -116,8 +116,7 @@ bool viewed_run::refresh_debugger() {
 }
 
 bool viewed_run::is_command_allowed(std::string_view command) const {
-  return std::ranges::find(viewer_command_allowlist, command)
-           != viewer_command_allowlist.end()
+  return std::ranges::contains(viewer_command_allowlist, command)
          || (command == "exact" && helpers_.exact_states);
 }
 
@@ -150,7 +149,7 @@ recording_file& viewed_run::debugger_file() {
 
 std::vector<std::string> viewed_run::completions(std::string_view line) const {
   auto result = debugger_->commands.completions(line);
-  if (line.find(' ') == std::string_view::npos)
+  if (!line.contains(' '))
     std::erase_if(result,
                   [&](const auto& x) { return !is_command_allowed(x); });
   return result;

@@ -218,8 +218,7 @@ components with_plugin(const components& registry,
     auto library = read_library(file);
     check_elf_complete(library);
     auto path = std::filesystem::canonical(file);
-    if (std::ranges::find(registry.plugins, path.string())
-        != registry.plugins.end())
+    if (std::ranges::contains(registry.plugins, path.string()))
       return registry;
     check_abi(library);
     auto result = with_own_registries(registry);

@@ -48,7 +48,7 @@ private:
   }
 
   void add_name(std::string name) {
-    if (std::ranges::find(names_, name) != names_.end())
+    if (std::ranges::contains(names_, name))
       throw input_error("message type '" + name + "' is registered twice");
     names_.push_back(std::move(name));
   }

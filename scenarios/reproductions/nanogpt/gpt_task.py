@@ -9,12 +9,6 @@ from torch import nn
 from torch.nn import functional as F
 
 
-def layer_norm(width):
-    layer = nn.LayerNorm(width)
-    layer.bias = None  # PyTorch 1.13 has no bias argument
-    return layer
-
-
 class CausalAttention(nn.Module):
     def __init__(self, width, heads):
         super().__init__()
@@ -33,9 +27,9 @@ class CausalAttention(nn.Module):
 class Block(nn.Module):
     def __init__(self, width, heads):
         super().__init__()
-        self.ln_1 = layer_norm(width)
+        self.ln_1 = nn.LayerNorm(width, bias=False)
         self.attn = CausalAttention(width, heads)
-        self.ln_2 = layer_norm(width)
+        self.ln_2 = nn.LayerNorm(width, bias=False)
         self.mlp = nn.Sequential(
             OrderedDict(
                 c_fc=nn.Linear(width, 4 * width, bias=False),
@@ -58,7 +52,7 @@ class GPT(nn.Module):
         body.wte = nn.Embedding(vocabulary, width)
         body.wpe = nn.Embedding(context_length, width)
         body.h = nn.Sequential(*(Block(width, heads) for _ in range(layers)))
-        body.ln_f = layer_norm(width)
+        body.ln_f = nn.LayerNorm(width, bias=False)
         self.lm_head = nn.Linear(width, vocabulary, bias=False)
         self.lm_head.weight = body.wte.weight
         # GPT-2's initialization, which scales down the 2 * layers residual projections.

@@ -8,7 +8,7 @@ A star marks the times to which host costs were fitted.
 
 DATA has hivemind/{rounds,links,streams}.csv, reduced from the logs of cirquit/hivemind-multi-cloud
 (654cc02), and llm_foundry/throughput.csv, the benchmark table of mosaicml/llm-foundry (8c8dd48f7).
-Counting FLOPs needs transformers and a current PyTorch in this interpreter.
+Counting FLOPs needs transformers and PyTorch in this interpreter.
 """
 
 import argparse

@@ -15,8 +15,7 @@ from testbed import Links, Network, caps_runtime, shape
 
 SCRIPT = Path(__file__).parents[2] / "runtime/python/tasks/scripts/train.py"
 HOSTS = ["h0", "h1", "h2"]
-METHODS = ["ddp", "buckets", "float16", "powersgd", "zero", "gossip"]
-METHODS += ["fsdp2"] * (torch.__version__ >= "2.6")
+METHODS = ["ddp", "buckets", "float16", "powersgd", "zero", "gossip", "fsdp2"]
 
 
 def on_gloo(network, arguments):

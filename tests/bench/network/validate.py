@@ -2,7 +2,7 @@
 
 On each network, `calibrate` fits the model to one short run. The fit then predicts the cases of
 cases.py, which also run in network namespaces. Needs root, an idle machine, about ten minutes,
-and the Debian packages nftables, vde-switch, vde-wirefilter, python3-{matplotlib,psutil}.
+matplotlib, psutil, and the Debian packages nftables, vde-switch and vde-wirefilter.
 """
 
 import argparse

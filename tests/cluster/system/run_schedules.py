@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Runs seeded fault schedules on five hosts and checks the invariants of each run.
 
 A seed determines the protocol and the faults, but not the timing of the run.

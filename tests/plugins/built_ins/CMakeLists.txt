@@ -1,6 +1,6 @@
 # Installs the build at BUILD, and compiles a copy of each built-in protocol of the
 # source tree at ROOT against that installation.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(built_ins LANGUAGES CXX)
 
 include(${ROOT}/tests/checks/built_in_protocols.cmake)

@@ -137,33 +137,8 @@ caps_test_without_forks(python.fork_server python.hostile_directories
   python.hostile_directories_matrix python.install python.memory python.old_kernel
   python.python_commands python.transport)
 
-# The type checker, a task, a recipe and a launched script on the PyTorch of
-# environment.yml. A conda-forge build runs all tests on it.
-set(check_types ${checks}/check_types.py ${caps_test_venv}-types)
-if(CAPS_CONDA_PREFIX)
-  caps_python_test(types COMMAND ${CAPS_TEST_PYTHON} ${check_types})
-elseif(NOT CAPS_SANITIZE)
-  set(conda_python bash ${here}/with_current_pytorch.sh
-    ${CAPS_TEST_PYTHON} ${PROJECT_BINARY_DIR}/conda-pytorch)
-  caps_python_test(current_pytorch COMMAND ${conda_python} -m pytest
-    ${here}/training/test_task_semantics.py::test_ten_steps_match_a_pytorch_loop
-    ${here}/training/test_task_optimizers.py::test_groups_and_a_scheduler_match_ddp
-    ${here}/training/test_data_loading.py::test_one_node_equals_a_data_loader_loop
-    ${here}/extensions/test_ddp.py::test_results_match_plain_ddp_on_gloo
-    ${here}/extensions/test_launch.py::test_every_call_has_the_right_result
-    ${here}/extensions/test_launch.py::test_replay_and_fork_repeat_the_run)
-  set_tests_properties(python.current_pytorch PROPERTIES
-    ENVIRONMENT_MODIFICATION CAPS_RUNTIME=set:$<TARGET_FILE:caps_runtime_program>)
-  caps_test_without_shortcuts(python.current_pytorch)
-  caps_test_timeout(python.current_pytorch 1800)
-  caps_python_test(types COMMAND ${conda_python} ${check_types})
-  caps_test_without_shortcuts(python.types)
-  caps_test_timeout(python.types 1800)
-  # Whichever runs first installs the environment.
-  set_tests_properties(python.current_pytorch python.types PROPERTIES
-    SKIP_RETURN_CODE 77 RESOURCE_LOCK conda-pytorch)
-endif()
-
 if(NOT CAPS_SANITIZE)
+  caps_python_test(types COMMAND
+    ${CAPS_TEST_PYTHON} ${checks}/check_types.py ${caps_test_venv}-types)
   add_subdirectory(third_party)
 endif()

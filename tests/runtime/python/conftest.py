@@ -80,7 +80,9 @@ def pytest_runtest_logreport(report):
 def needs_debian_package(name, is_installed):
     """Skips a test whose tool is not in environment.yml. With Debian's packages, it must run."""
     reason = f"needs Debian's {name} or its equivalent"
-    return pytest.mark.skipif(not is_installed and sys.base_prefix != "/usr", reason=reason)
+    record = Path(EXECUTABLE).with_name("dependencies")  # written by bootstrap
+    is_required = record.exists() and record.read_text().startswith("system")
+    return pytest.mark.skipif(not is_installed and not is_required, reason=reason)
 
 
 @contextlib.contextmanager

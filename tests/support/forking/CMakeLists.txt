@@ -1,7 +1,7 @@
 # Fork servers for the program and the Python interpreters; see request.hpp.
 # They start other programs, so they have no sanitizer.
 add_library(fork_request STATIC request.cpp)
-target_compile_features(fork_request PUBLIC cxx_std_20)
+target_compile_features(fork_request PUBLIC cxx_std_23)
 target_include_directories(fork_request PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_options(fork_request PUBLIC -O0)
 

@@ -11,12 +11,12 @@ import copy
 import dataclasses
 import os
 from collections.abc import Callable, Iterable, MutableMapping
-from typing import Any, Union
+from typing import Any
 
 import torch
 
 #: A number, or a tensor with one element that has yet to be read.
-Scalar = Union[float, torch.Tensor]
+Scalar = float | torch.Tensor
 
 #: Each backend is prepared only once, so that we do not override the task's own ``set_device``.
 _prepared: set[Any] = set()
@@ -39,7 +39,7 @@ def prepare_devices(slot: int) -> None:
     _slot = slot
     # cuBLAS is deterministic only with this setting, which it reads once, at its first use.
     os.environ.setdefault("CUBLAS_WORKSPACE_CONFIG", ":4096:8")
-    extension = getattr(torch._C, "_get_privateuse1_backend_name", str)()
+    extension = torch._C._get_privateuse1_backend_name()
     for backend in map(_backend, ("cuda", "xpu", extension)):
         if slot and hasattr(backend, "_lazy_call") and backend not in _prepared:
             _prepared.add(backend)

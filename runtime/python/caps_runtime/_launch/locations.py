@@ -126,7 +126,7 @@ def _storage(tensor: Any) -> Any:
     if type(tensor) not in (Tensor, torch.nn.Parameter) or not _is_cpu(tensor):
         return None
     try:
-        return tensor.untyped_storage() if hasattr(tensor, "untyped_storage") else tensor._storage()
+        return tensor.untyped_storage()
     except (RuntimeError, NotImplementedError):  # sparse, or within a function transform
         return None
 

@@ -9,11 +9,10 @@ blocks the rest of the schedule, and a send does not. Costs are for n ranks and 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Optional
 
 #: "send" or "receive", the peer, and the slot. With the peer None, a receive accepts any rank, and
 #: a send goes to the sender of the last received message.
-Action = tuple[str, Optional[int], str]
+Action = tuple[str, int | None, str]
 
 
 def broadcast(rank: int, size: int, root: int) -> Iterator[Action]:

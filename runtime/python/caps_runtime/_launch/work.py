@@ -7,7 +7,6 @@ program's own threads.
 
 from __future__ import annotations
 
-import collections
 import contextlib
 import threading
 from collections.abc import Callable, Sequence
@@ -111,9 +110,6 @@ class PendingWork(Background):
         self._pending: dict[int, Work] = {}
         #: The operations whose results have not been copied to the program's tensors yet.
         self._unwritten: set[int] = set()
-        #: Keeps the last few finished operations alive, because C++ callers in PyTorch 1 hold no
-        #: reference to the Python part of a `Work`.
-        self._finished: collections.deque[Work] = collections.deque(maxlen=4)
         self.is_waiting_in_cpp = False
         self.largest_training_tensor = 0
 
@@ -170,7 +166,6 @@ class PendingWork(Background):
                 other.id < work.id and work.group and other.group == work.group
             )
             if is_due and self._pending.pop(other.id, None):  # a callback may have finished it
-                self._finished.append(other)
                 del self.node.results[other.id]
                 other.run_callbacks()
         return True

@@ -9,7 +9,7 @@ import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path as FilePath
-from typing import Any, Optional
+from typing import Any
 
 from matplotlib.axes import Axes
 from matplotlib.patches import Circle, PathPatch, Polygon
@@ -20,7 +20,7 @@ from . import style
 from .picture import Picture, figure_of, titled_axes
 
 #: Maps a pair of sender and receiver to the mixing weight, or None if it is unknown.
-Weights = Mapping[tuple[int, int], Optional[float]]
+Weights = Mapping[tuple[int, int], float | None]
 
 # Positions are complex numbers, in hundredths of an inch from the center.
 _HALF_WIDTH, _HALF_HEIGHT = 320, 190

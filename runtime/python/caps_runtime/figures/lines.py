@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal, Optional, Union
+from typing import Any, Literal
 
 import matplotlib.axis
 import numpy as np
@@ -17,7 +17,7 @@ from . import style
 from .picture import Picture, add_legend, figure_of, label, titled_axes
 
 #: One coordinate of each point of a line; None leaves a gap.
-Coordinates = Union[Sequence[Optional[float]], np.ndarray]
+Coordinates = Sequence[float | None] | np.ndarray
 
 #: Lines with at most this many points get markers.
 _MARKERS_MAX = 30

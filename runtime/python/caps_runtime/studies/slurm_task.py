@@ -29,7 +29,7 @@ LEASE_SECONDS = 60
 _POLL_SECONDS = 0.02
 
 
-class Kind(str, enum.Enum):
+class Kind(enum.StrEnum):
     """The kinds of lines between a study and a job step."""
 
     MESSAGE = "message"  # in both directions; see run_trial.hpp

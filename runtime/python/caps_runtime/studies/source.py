@@ -8,18 +8,13 @@ from __future__ import annotations
 import difflib
 import math
 import re
-import sys
+import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NoReturn
 
 from .._errors import InputError
 from .._scenario import assignments
-
-if sys.version_info >= (3, 11):
-    import tomllib
-else:
-    import tomli as tomllib
 
 _SIZE_MAX = 1 << 20
 _TYPE_NAMES = {str: "a string", int: "an integer", float: "a number", bool: "a boolean"}

@@ -98,7 +98,7 @@ answer fork_command(session& debugger, words& in) {
       request.flags.push_back(argument);
     } else if (argument == "--set") {
       request.settings.push_back(take_after(argument));
-    } else if (argument.find('=') != std::string::npos) {
+    } else if (argument.contains('=')) {
       request.settings.push_back(argument);
     } else {
       throw input_error(fmt::format(

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(relay_sgd LANGUAGES CXX)
 find_package(caps REQUIRED)
 caps_add_plugin(relay_sgd_plugin relay_sgd.cpp)

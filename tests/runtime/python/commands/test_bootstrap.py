@@ -124,6 +124,22 @@ def test_pip_keeps_the_pytorch_of_the_environment(shell):
     assert shell("cat 'my env/pip-constraints.txt'") == "torch==2.1.0.*"
 
 
+@pytest.mark.parametrize(
+    ("gcc", "cmake", "installed"),
+    [("16.2.0", "4.10.1", []), ("12.2.0", "4.4.0", ["gxx"]), ("16.1.0", "3.25.1", ["cmake"])],
+)
+def test_only_old_tools_are_replaced(shell, gcc, cmake, installed):
+    tools = f"c++() {{ echo {gcc}; }}; cmake() {{ echo cmake version {cmake}; }}"
+    found = shell(f"{tools}; touch installs; provide_build_tools; cat installs")
+    assert re.findall("^[a-z]+", found, re.MULTILINE) == installed
+
+
+def test_only_tests_need_python(shell):
+    offline = "install_packages() { :; }; provide_build_tools() { :; }; export INSTALL_STATUS=1"
+    assert "continuing without Python" in shell(f"{offline}; use_system 2>&1")
+    assert "cannot create" in shell(f"{offline}; needs_python=1; use_system", code=1)
+
+
 def test_stale_configurations_are_discarded(shell):
     cmake = "cmake() { ls build >found; touch build/CMakeCache.txt; false; }"
     shell("mkdir build; touch build/build.ninja")

@@ -9,12 +9,12 @@ import subprocess
 import sys
 import threading
 import time
+import tomllib
 import urllib.request
 from pathlib import Path
 
 import numpy as np
 import pytest
-import tomllib
 import torch
 
 import caps_runtime as caps

@@ -63,13 +63,13 @@ def test_missing_libraries_are_named(sandbox, bare_python):
     output = sandbox.command("report", "x", code=2)
     assert output.startswith("error: ") and output.count("\n") == 1
     assert f"`{bare_python} -m pip install pandas matplotlib jinja2`" in output
-    assert "`sudo apt install python3-pandas python3-matplotlib python3-jinja2`" in output
+    assert "or set CAPS_PYTHON to another interpreter" in output
 
 
-@pytest.mark.skipif(sys.base_prefix != "/usr", reason="needs Debian's Python")
-def test_debians_python_stands_in_for_one_without_the_libraries(sandbox, bare_python):
+def test_the_builds_python_stands_in_for_one_without_the_libraries(sandbox, bare_python):
     del sandbox.environment["CAPS_PYTHON"]
     sandbox.environment["PATH"] = str(bare_python.parent)
+    sandbox.environment["VIRTUAL_ENV"] = str(bare_python.parents[1])
     assert "--charts" in sandbox.command("report", "--help")
 
 

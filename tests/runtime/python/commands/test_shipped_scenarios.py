@@ -6,12 +6,12 @@ scenarios with faults, stragglers and message loss also run.
 
 import json
 import os
+import tomllib
 from contextlib import ExitStack, closing, contextmanager
 from fnmatch import fnmatch
 from pathlib import Path
 
 import pytest
-import tomllib
 
 from caps_runtime.studies import study_file
 from caps_runtime.studies.definition import Objective

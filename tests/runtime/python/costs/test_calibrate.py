@@ -4,9 +4,9 @@ import contextlib
 import json
 import re
 import sqlite3
+import tomllib
 
 import pytest
-import tomllib
 
 # A message with all parameters has 31 kB.
 SCENARIO = """

@@ -174,7 +174,6 @@ def test_bfloat16_parameters_have_master_weights():
     assert_close(found, parameters_to_vector(master.parameters()).detach(), atol=1e-7, rtol=0)
 
 
-@pytest.mark.skipif(torch.__version__ < "2.2", reason="no float16 kernels for the CPU")
 def test_float16_parameters_step_in_float32():
     trained = node(adamw, model=lambda: Experts().half()).train()
     assert_close(trained, plain_loop(adamw), atol=2e-3, rtol=0)
@@ -302,9 +301,6 @@ class Normalized(optim.SGD):
     ids=["high threshold", "two tensors", "by value"],
 )
 def test_clipping_that_is_added_to_a_stock_optimizer(clip, couples, by_hook):
-    if by_hook and not hasattr(optim.SGD, "register_step_pre_hook"):
-        pytest.skip("needs PyTorch 2")
-
     def make(model):
         def hook(*_):
             clip(model)

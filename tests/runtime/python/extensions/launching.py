@@ -6,7 +6,6 @@ import subprocess
 import sys
 import textwrap
 
-import pytest
 import torch
 
 from conftest import reserved_address
@@ -26,7 +25,6 @@ del sys.argv[0]
 sys.path[0] = os.path.dirname(sys.argv[0])
 runpy.run_path(sys.argv[0], run_name="__main__")
 """
-needs_current = pytest.mark.skipif(torch.__version__ < "2.6", reason="needs a current PyTorch")
 
 
 def launch(sandbox, command, *settings, out="out", code=0):

@@ -3,6 +3,7 @@
 Node i minimizes sum(a_i (x - b_i)^2) / 2, so its gradient depends on its parameters.
 """
 
+import itertools
 import os
 import sqlite3
 from contextlib import closing
@@ -191,7 +192,7 @@ def test_walkman_follows_the_paper_also_on_lossy_links(sandbox):
         query = "SELECT destination FROM event WHERE kind = 'gradient_ready' ORDER BY sequence"
         walk = [node for (node,) in recording.execute(query)]
     assert len(walk) == 60
-    assert all(to in NEIGHBORS[node] for node, to in zip(walk, walk[1:]))
+    assert all(to in NEIGHBORS[node] for node, to in itertools.pairwise(walk))
     assert_weights(sandbox, walkman(walk, beta=5))
 
 

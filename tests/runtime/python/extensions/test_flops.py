@@ -6,7 +6,6 @@ from pytest import approx
 from torch.nn import functional
 
 from caps_runtime._target_flops import FlopCounter, flops_per_token
-from launching import needs_current
 
 
 def count(function, *inputs):
@@ -51,7 +50,6 @@ def test_a_product_costs_its_multiplications(name, shapes, options, is_frozen):
         assert backward == 2 * sum(tensor.grad.sum() for tensor in inputs if tensor.requires_grad)
 
 
-@needs_current
 @pytest.mark.parametrize("key_heads", [4, 2])
 def test_fused_attention_costs_its_products_and_the_scores_again(key_heads):
     """The forward pass has two products. The backward pass has four, and recomputes the scores."""
@@ -73,7 +71,6 @@ def test_fused_layers_cost_their_products():
     assert backward == approx(2 * forward, rel=0.01)  # the initial state needs no gradient
 
 
-@needs_current
 @pytest.mark.parametrize(
     "name",
     [
@@ -99,7 +96,6 @@ def test_torchvision_models_cost_their_published_flops(name):
     assert 1.9 < backward / forward <= 2  # the image needs no gradient
 
 
-@needs_current
 @pytest.mark.parametrize("name", ["bert", "gpt2", "llama", "mamba", "mixtral"])
 def test_a_step_of_a_target_is_three_forward_passes(name):
     transformers = pytest.importorskip("transformers")

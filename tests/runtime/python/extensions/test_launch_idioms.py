@@ -8,7 +8,7 @@ import pytest
 import torch
 from pytest import approx
 
-from launching import SLOW, launch, launch_code, needs_current, printed, summary, warnings
+from launching import SLOW, launch, launch_code, printed, summary, warnings
 
 IMPORTS = "import os, sys, time, torch, torch.distributed as dist\n\n"
 ALONE = "nodes.count=1"
@@ -143,10 +143,9 @@ def test_doubtful_results_get_warnings(sandbox):
         ("numpy.savez(p, x)", "numpy.load(p + '.npz')"),
         ("pathlib.Path(p + '\\udcff').write_text('1')", "open(os.fsencode(p) + b'\\xff').read()"),
         ("open(p, 'w').close()", "os.path.exists(p)"),
-        pytest.param(
+        (
             "import safetensors.torch as s; s.save_file({'x': x}, p)",
             "import safetensors.torch as s; s.load_file(p)",
-            marks=needs_current,
         ),
     ],
 )
@@ -251,7 +250,6 @@ def test_autocast_sends_activations_in_16_bits(sandbox):
     assert printed(output) == approx([0.5, 0.5, 1, 1], rel=0.01)
 
 
-@needs_current
 @pytest.mark.skipif(not torch.backends.cuda.is_built(), reason="needs a PyTorch built for CUDA")
 def test_autocast_has_the_dtypes_of_cuda(sandbox):
     command = [sys.executable, "scripts/autocast.py", "fake"]
@@ -277,7 +275,6 @@ def test_the_gpu_has_its_own_generator(sandbox):
     assert (len(set(draws[:3])), len(set(draws[3:]))) == (1, 2)
 
 
-@needs_current
 def test_mixed_precision_converts_inputs_and_skips_overflows(sandbox):
     source = """
         with torch.device("cuda"):
@@ -292,7 +289,6 @@ def test_mixed_precision_converts_inputs_and_skips_overflows(sandbox):
     launch_code(sandbox, source, ALONE, flags="--emulate-cuda")
 
 
-@needs_current
 def test_each_thread_has_its_own_default_device(sandbox):
     source = """
         import threading
@@ -528,7 +524,6 @@ def test_peak_rate_charges_flops(sandbox):
     assert printed(output) == approx([2 * count for count in products])
 
 
-@needs_current
 def test_fused_attention_costs_its_products(sandbox):
     source = """
         x = torch.ones(1, 2, 16, 8, requires_grad=True)
@@ -546,7 +541,6 @@ def test_tiny_operators_on_a_gpu_get_a_warning(sandbox):
     assert "far too short" in warnings(sandbox)
 
 
-@needs_current
 def test_tensor_parallel_all_reduce_follows_its_product(sandbox):
     source = """
         from torch.distributed.tensor.parallel import RowwiseParallel, parallelize_module
@@ -583,5 +577,5 @@ def test_a_missing_hook_is_refused_at_the_start(sandbox):
     )
     sandbox.environment["PYTHONPATH"] = str(sandbox.path)
     output = launch_code(sandbox, "print('= 1')", ALONE, code=1)
-    assert re.search("needs Reducer._delay_all_reduce.* tested with PyTorch 1.13", output)
+    assert re.search("needs Reducer._delay_all_reduce.* tested with PyTorch 2.10", output)
     assert not printed(output)

@@ -6,9 +6,8 @@ A new number, time, boolean or choice needs no entry here. Any other key must be
 
 import collections
 import re
-from fnmatch import fnmatchcase
-
 import tomllib
+from fnmatch import fnmatchcase
 
 #: Keys that select a component, and its kind.
 SELECTORS = {

@@ -10,9 +10,9 @@ import random
 import re
 import shutil
 import sqlite3
+import tomllib
 from statistics import fmean
 
-import tomllib
 from safetensors.numpy import load_file
 
 from caps_runtime.report.curves import mean_line

@@ -1,8 +1,8 @@
 """Draws tiny scenarios, as dictionaries with dotted keys. Simpler choices come first."""
 
 import json
-
 import tomllib
+
 from hypothesis import strategies as st
 
 from generated.declarations import SELECTORS

@@ -1,10 +1,10 @@
 """A protocol supplies defaults for the keys that the user has not set."""
 
 import json
+import tomllib
 from pathlib import Path
 
 import pytest
-import tomllib
 
 from extensions.test_protocols import assert_same_weights
 from methods.test_feature_table import PROGRAMS, program

@@ -7,8 +7,6 @@ import math
 import random
 import sqlite3
 import subprocess
-import sys
-from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -82,7 +80,7 @@ def wire_bytes(message):
     [(1, FULL), (2, "protocol.name=allreduce_sgd"), (3, "protocol.name=async_sgd")],
 )
 @pytest.mark.matrix(3)
-@needs_debian_package("python3-simgrid", find_spec("simgrid"))
+@needs_debian_package("python3-simgrid", any(Path("/usr/lib/python3/dist-packages").glob("simgrid*")))
 def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
     # Six nodes in three sites, with a random rate on each link, so that the bottlenecks vary.
     draw = random.Random(seed)
@@ -140,7 +138,7 @@ def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
         for source, destination, time, _, size in sent
     ]
     oracle = subprocess.run(
-        [sys.executable, Path(__file__).with_name("simgrid_oracle.py")],
+        ["/usr/bin/python3", Path(__file__).with_name("simgrid_oracle.py")],
         input=json.dumps({"links": links, "routes": routes, "messages": flows}),
         stdout=subprocess.PIPE,
         text=True,

@@ -6,11 +6,11 @@ A change that fails here also breaks the runs of users: see "Saved runs" in test
 import json
 import shutil
 import sqlite3
+import tomllib
 from contextlib import closing
 from pathlib import Path
 
 import pytest
-import tomllib
 
 import caps_runtime as caps
 from conftest import Sandbox

@@ -29,16 +29,11 @@ def contour_lines(landscape, level):
     """Returns the points of each line that the contour plot has at a loss."""
     index = list(LossScale(landscape.loss).levels.round(9)).index(level)
     axes = contour_figure(landscape).axes[0]
-    outlines = [
+    (outlines,) = [
         collection for collection in axes.collections if collection.get_linewidth()[0] == 0.5
     ]
-    # Since matplotlib 3.8, one collection holds all levels.
-    paths = outlines[index].get_paths() if len(outlines) > 1 else [outlines[0].get_paths()[index]]
-    return [
-        line
-        for path in paths
-        for line in np.split(path.vertices, np.flatnonzero(path.codes == path.MOVETO)[1:])
-    ]
+    path = outlines.get_paths()[index]
+    return np.split(path.vertices, np.flatnonzero(path.codes == path.MOVETO)[1:])
 
 
 def test_a_wide_range_of_losses_has_round_logarithmic_levels():

@@ -7,8 +7,6 @@ import caps_runtime as caps
 
 
 class Gain(nn.Module):
-    """Uses only operations that PyTorch 1.13 has in float16 on the CPU."""
-
     def __init__(self):
         super().__init__()
         self.weight = nn.Parameter(torch.ones(4))

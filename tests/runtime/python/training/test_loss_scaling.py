@@ -86,7 +86,6 @@ def small_errors(own_autocast):
     return Task(nn.Sequential(nn.Linear(4, 4), nn.Linear(4, 2)), list(torch.randn(8, 4)), loss=loss)
 
 
-@pytest.mark.skipif(torch.__version__ < "2.3", reason="no GradScaler for the CPU")
 @pytest.mark.parametrize("autocast", ["float16", "none"])
 def test_autocast_equals_a_loop_with_grad_scaler(autocast):
     task = small_errors(own_autocast=True)
@@ -96,12 +95,6 @@ def test_autocast_equals_a_loop_with_grad_scaler(autocast):
     expected = torch.cat([parameter.grad.flatten() for parameter in task.model.parameters()])
     assert expected.all()
     assert torch.equal(Step(small_errors(autocast == "none"), autocast).gradient, expected)
-
-
-@pytest.mark.skipif(torch.__version__ >= "2", reason="may have float16 autocast for the CPU")
-def test_unsupported_autocast_is_refused():
-    with pytest.raises(TaskError, match="has no float16 autocast"):
-        Step(half_precision.gain("float32"), "float16")
 
 
 SCENARIO = """

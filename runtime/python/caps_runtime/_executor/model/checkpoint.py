@@ -47,7 +47,7 @@ def has_plain_state_dict(model: torch.nn.Module) -> bool:
     methods = "state_dict", "_save_to_state_dict", "get_extra_state"
     return not any(
         module._state_dict_hooks
-        or getattr(module, "_state_dict_pre_hooks", None)
+        or module._state_dict_pre_hooks
         or any(
             getattr(getattr(module, name, None), "__func__", None)
             is not getattr(torch.nn.Module, name)

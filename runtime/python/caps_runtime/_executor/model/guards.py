@@ -36,9 +36,7 @@ _TRANSPARENT = (
     *(FunctionType, MethodType, staticmethod, classmethod, functools.partial),
 )
 _TENSOR_HOOKS = [
-    operator.attrgetter(name)
-    for name in ("_backward_hooks", "_post_accumulate_grad_hooks")
-    if hasattr(torch.Tensor, name)
+    operator.attrgetter(name) for name in ("_backward_hooks", "_post_accumulate_grad_hooks")
 ]
 _GLOBAL_HOOKS = [
     table

@@ -9,6 +9,7 @@ run that changes anything else later.
 from __future__ import annotations
 
 import contextlib
+import itertools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
@@ -416,7 +417,7 @@ def _check_trainable(model: torch.nn.Module, trainable: list[Slot]) -> None:
     if not trainable:
         raise TaskError("the model has no parameters with requires_grad = True")
     ordered = sorted(trainable, key=lambda slot: slot.value.data_ptr())
-    for lower, upper in zip(ordered, ordered[1:]):
+    for lower, upper in itertools.pairwise(ordered):
         if upper.value.data_ptr() in lower.addresses():
             raise TaskError(
                 f"the distinct parameters '{lower.name}' and '{upper.name}' overlap in memory; "

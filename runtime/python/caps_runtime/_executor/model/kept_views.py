@@ -9,12 +9,11 @@ that is taken later moves with the parameters (`KeptViews`).
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import gc
 import inspect
 import itertools
 import weakref
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 import torch
@@ -63,11 +62,12 @@ class ViewFinder:
         """`own` are the tensors that the storage has now."""
         self._own = {id(tensor) for tensor in own}
         self._storage = _storage_id(own[0])
-        self._own_references = _reference_count(self._storage)
+        self._own_references = torch._C._storage_Use_Count(self._storage)
 
     def find(self, known: Sequence[torch.Tensor] = ()) -> list[torch.Tensor]:
         """`known` are tensors that we have pointed at the storage since."""
-        if (count := _reference_count(self._storage) - self._own_references - len(known)) <= 0:
+        count = torch._C._storage_Use_Count(self._storage) - self._own_references - len(known)
+        if count <= 0:
             return []
         own, found = self._own | {*map(id, known)}, {}
         for generation in 0, 1, None:  # a new view is usually among the few young objects
@@ -163,15 +163,4 @@ def _overlaps(memory: range, spans: Sequence[range]) -> bool:
 
 def _storage_id(tensor: torch.Tensor) -> int:
     """Returns the address of the tensor's ``c10::StorageImpl``."""
-    get_storage = getattr(tensor, "untyped_storage", tensor.storage)  # since PyTorch 2
-    return int(get_storage()._cdata)
-
-
-def _read_reference_count(storage: int) -> int:
-    """Before PyTorch 2.1, a storage's count follows the pointer to its virtual functions."""
-    return ctypes.c_size_t.from_address(storage + ctypes.sizeof(ctypes.c_void_p)).value
-
-
-_reference_count: Callable[[int], int] = getattr(
-    torch._C, "_storage_Use_Count", _read_reference_count
-)
+    return int(tensor.untyped_storage()._cdata)

@@ -171,7 +171,7 @@ def describe_value(value: Any) -> str:
 def _require_float16_autocast(device: torch.device) -> None:
     """Raises `TaskError` unless the device has float16 autocast.
 
-    It tries a product, because some versions of PyTorch only warn and compute in float32.
+    It tries a product, because PyTorch may only warn and compute in float32.
     """
     one = torch.ones(1, 1, dtype=torch.float32, device=device)
     is_supported = False

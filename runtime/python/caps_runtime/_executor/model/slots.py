@@ -19,11 +19,6 @@ from ..user_code.hidden_state import sampling_stride
 #: Larger lists and dictionaries are taken for constant tables.
 _MAX_ENTRIES = 16
 
-#: Before PyTorch 2.5, only a write advances the versions of a list of tensors.
-_advance_versions: Any = (
-    torch._C._increment_version if torch.__version__ >= "2.5" else torch._foreach_zero_
-)
-
 
 class Slot:
     """A place in a module that holds a tensor or a number: a parameter, buffer or attribute.
@@ -147,14 +142,13 @@ class Versions:
 
     def __init__(self, slots: Sequence[Slot]) -> None:
         tensors = [slot.value for slot in slots if torch.is_tensor(slot.value)]
-        # An alias shares the counter, but has no elements that a write would have to touch.
+        # An alias shares the counter, but does not keep the tensor's memory alive.
         self._aliases = [tensor.detach() for tensor in tensors if not tensor.is_inference()]
         for alias in self._aliases:
             alias.data = alias.new_empty(0)
 
     def advance(self) -> None:
-        if self._aliases:
-            _advance_versions(self._aliases)
+        torch._C._increment_version(self._aliases)
 
 
 def parameter_slots(model: torch.nn.Module) -> list[Slot]:

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Iterable, Sequence
-from typing import Optional
 
 import torch
 
@@ -31,7 +30,7 @@ from .parameters import CopiedParameter, SharedParameter, share
 from .slots import Versions, total_numel
 
 #: One per parameter, on its device and in the dtype of the vectors; None if it has no gradient.
-Gradients = dict[str, Optional[torch.Tensor]]
+Gradients = dict[str, torch.Tensor | None]
 
 _CPU = torch.device("cpu")
 

@@ -84,12 +84,12 @@ class OptimizerSet:
     def is_stock(self) -> bool:
         """Whether a step runs only PyTorch's own code, without hooks or replaced methods."""
         module = sys.modules[torch.optim.Optimizer.__module__]
-        hooks = [getattr(module, f"_global_optimizer_{when}_hooks", ()) for when in ("pre", "post")]
+        hooks = module._global_optimizer_pre_hooks, module._global_optimizer_post_hooks
         return not any(hooks) and all(
             type(optimizer).__module__.startswith("torch.optim")
             and "step" not in vars(optimizer)
-            and not getattr(optimizer, "_optimizer_step_pre_hooks", ())
-            and not getattr(optimizer, "_optimizer_step_post_hooks", ())
+            and not optimizer._optimizer_step_pre_hooks
+            and not optimizer._optimizer_step_post_hooks
             for optimizer in self.nested
         )
 

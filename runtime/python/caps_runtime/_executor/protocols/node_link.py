@@ -96,14 +96,14 @@ class NodeLink:
         self._arena.view(place).copy_(tensor)
         return place
 
-    def call(self, operation: wire.Operation[wire.Result]) -> wire.Result:
+    def call[Result](self, operation: wire.Operation[Result]) -> Result:
         """Has the node perform an operation. Raises `ProtocolError` if it refuses."""
         self._check_storage()
         # The operation may change any value of the node.
         self._current.clear()
         self._prefetched.clear()
         self._reads.append([])
-        return cast(wire.Result, self._request(operation))
+        return cast(Result, self._request(operation))
 
     def fetch(self, operation: wire.Operation[wire.Place]) -> Any:
         """Like `call`, but returns a tensor, or a number for one without dimensions."""

@@ -33,7 +33,7 @@ class RoleLink:
             self._progress = self.link.call(wire.GetProgress())
         return self._progress
 
-    def operate(self, operation: wire.Operation[wire.Result]) -> wire.Result:
+    def operate[Result](self, operation: wire.Operation[Result]) -> Result:
         """Like `NodeLink.call`, but drops the cached progress, which the operation may change."""
         self._progress = None
         return self.link.call(operation)

@@ -27,9 +27,7 @@ UNSCALED_STEP = (
 
 def uses_float16(model: torch.nn.Module, nodes: list[Any]) -> bool:
     """Whether a model's parameters, or the autograd `nodes` of its loss, are in float16."""
-    # PyTorch 1.13 has no `_input_metadata`, so a float16 autocast region in the task's own code is
-    # not detected there. The caller checks ``task.autocast`` separately.
-    gradients = (metadata for node in nodes for metadata in getattr(node, "_input_metadata", ()))
+    gradients = (metadata for node in nodes for metadata in node._input_metadata)
     return any(
         tensor.dtype == torch.float16 for tensor in itertools.chain(model.parameters(), gradients)
     )

@@ -16,7 +16,7 @@ from types import ModuleType
 from typing import Any, ClassVar
 
 from .channel_wire import Done, LoadedSource, TakenDevice
-from .codec import Parts, Record, decode, encode, name_of, name_of_message
+from .codec import Parts, decode, encode, name_of, name_of_message
 
 
 class Channel:
@@ -38,7 +38,7 @@ class Channel:
             return b""
         return message if len(message) == size else b""
 
-    def receive(self, expected: type[Record]) -> Record:
+    def receive[Record](self, expected: type[Record]) -> Record:
         """Waits for a record in the middle of a request. Exits if the runtime has ended."""
         if not (message := self.next_message()):
             os._exit(0)

@@ -14,13 +14,13 @@ import operator
 import re
 import struct
 from collections.abc import Callable
+from types import UnionType
 from typing import (
     TYPE_CHECKING,
     Annotated,
     Any,
     NamedTuple,
     NewType,
-    TypeVar,
     Union,
     cast,
     get_args,
@@ -34,8 +34,7 @@ else:  # the package imports records, but not PyTorch
 
 UInt64 = Annotated[int, "unsigned"]
 #: The consecutive pieces of a message. Large tensors are not copied to form one.
-Parts = list[Union[bytes, memoryview]]
-Record = TypeVar("Record")
+Parts = list[bytes | memoryview]
 
 _NUMBER_FORMATS: dict[Any, str] = {bool: "?", int: "q", UInt64: "Q", float: "d"}
 _SIZE = struct.Struct("=Q")
@@ -67,7 +66,7 @@ def name_of_message(message: bytes) -> str:
     return _read_text(message, 0)[0]
 
 
-def decode(message: bytes, expected: type[Record]) -> Record:
+def decode[Record](message: bytes, expected: type[Record]) -> Record:
     """Raises `WireError` unless the message is one whole record of this class."""
     record: Record
     header, (_, read) = _message_format(cast(type, expected))
@@ -105,9 +104,10 @@ def _make_codec(annotation: Any) -> Codec:
         return _list(codec_of(arguments[0]))
     if origin is dict:
         return _dict(*map(codec_of, arguments))
-    if origin is Union and arguments[1:] == (type(None),):
+    is_union = origin in (Union, UnionType)  # these are the same only since Python 3.14
+    if is_union and arguments[1:] == (type(None),):
         return _optional(codec_of(arguments[0]))
-    if origin is Union:
+    if is_union:
         return _union(arguments)
     return _record(annotation)
 

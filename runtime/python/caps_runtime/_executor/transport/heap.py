@@ -12,7 +12,6 @@ import functools
 import mmap
 import os
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 import torch
 from torch._utils import _unflatten_dense_tensors
@@ -25,8 +24,6 @@ from .task_wire import Place
 _LARGE_BYTES = 64 << 10
 #: Bounds each cache of views to about 10 MB.
 _MAX_VIEWS = 20_000
-
-Views = TypeVar("Views")
 
 _memcmp = ctypes.CDLL(None).memcmp
 _memcmp.argtypes = ctypes.c_void_p, ctypes.c_void_p, ctypes.c_size_t
@@ -132,7 +129,7 @@ class Splitter:
         return views_like(vector, self._templates)
 
 
-def cached_by_address(
+def cached_by_address[Views](
     split: Callable[[torch.Tensor], Views], view_count: int
 ) -> Callable[[torch.Tensor], Views]:
     """Caches a function that makes `view_count` views of a vector.
@@ -161,7 +158,7 @@ def views_like(vector: torch.Tensor, tensors: Sequence[torch.Tensor]) -> Sequenc
 
 def copy_all(targets: Sequence[torch.Tensor], sources: Sequence[torch.Tensor]) -> None:
     """Like ``copy_`` for each pair."""
-    if targets and targets[0].device == sources[0].device and hasattr(torch, "_foreach_copy_"):
+    if targets and targets[0].device == sources[0].device:
         torch._foreach_copy_(list(targets), list(sources))
     else:
         for target, source in zip(targets, sources):

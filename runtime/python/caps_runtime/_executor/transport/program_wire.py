@@ -9,7 +9,6 @@ Each dataclass mirrors a struct of runtime/bridge/program_wire.hpp, which has fu
 """
 
 from dataclasses import dataclass
-from typing import Optional, Union
 
 import torch
 
@@ -67,7 +66,7 @@ class Transfer:
 
     sends: bool
     #: If None, it receives from any node, or sends to the last source.
-    peer: Optional[int]
+    peer: int | None
     slot: str
 
 
@@ -94,8 +93,8 @@ class RankCall:
     kind: str
     text: str
     call_site: str
-    collective: Optional[Collective]
-    algorithm: Union[Ring, Schedule]
+    collective: Collective | None
+    algorithm: Ring | Schedule
     #: The tensors to send, by name.
     slots: Tensors
     #: The FLOPs that take `compute.step_time`; 0 if unknown.
@@ -120,14 +119,14 @@ class ClientRequest:
 @dataclass
 class OperationResult:
     tensors: Tensors
-    source: Optional[int]
+    source: int | None
     is_unavailable: bool
 
 
 @dataclass
 class StartOperation:
     id: int
-    operation: Union[RankCall, SimulationStart, ClientRequest]
+    operation: RankCall | SimulationStart | ClientRequest
 
 
 @dataclass
@@ -146,7 +145,7 @@ class Compute:
 
     work: Workload
     #: If set, the work runs as an operation with this id, and later commands do not wait for it.
-    id: Optional[int]
+    id: int | None
 
 
 @dataclass
@@ -171,7 +170,7 @@ class Wait:
 
     operations: list[int]
     call: str
-    seconds: Optional[float]
+    seconds: float | None
     is_for_any: bool
 
 
@@ -203,7 +202,7 @@ class EndNode:
 @dataclass
 class ClientResult:
     message: torch.Tensor
-    state: Optional[torch.Tensor]
+    state: torch.Tensor | None
     work: Workload
     #: The simulated seconds that the ClientApp has spent in `time.sleep`.
     slept: float
@@ -222,5 +221,5 @@ class RunClientApp:
     step_time: float
     step_flops: float
     message: torch.Tensor
-    client_app: Optional[torch.Tensor]
-    state: Optional[torch.Tensor]
+    client_app: torch.Tensor | None
+    state: torch.Tensor | None

@@ -11,17 +11,14 @@ role_node.py and groups.py document the operations.
 """
 
 from dataclasses import dataclass
-from typing import Generic, Optional, TypeVar, Union
 
 from .codec import DType, UInt64
-
-Result = TypeVar("Result")
 
 #: Reserved arguments and results of a `Compute`; see models/training/model_function.hpp.
 COST_FIELD, PASS_FIELD = "@cost", "@pass"
 
 
-class Operation(Generic[Result]):
+class Operation[Result]:
     """Base class of the requests that a method sends to its node, which answers with a `Result`."""
 
 
@@ -33,15 +30,15 @@ class FlagOption:
 @dataclass
 class IntegerOption:
     value: int
-    min: Optional[int]
-    max: Optional[int]
+    min: int | None
+    max: int | None
 
 
 @dataclass
 class RealOption:
     value: float
-    min: Optional[float]
-    max: Optional[float]
+    min: float | None
+    max: float | None
 
 
 @dataclass
@@ -55,7 +52,7 @@ class TextOption:
 class Option:
     name: str
     doc: str
-    domain: Union[FlagOption, IntegerOption, RealOption, TextOption]
+    domain: FlagOption | IntegerOption | RealOption | TextOption
 
 
 @dataclass
@@ -84,20 +81,20 @@ class Load:
 class StateField:
     name: str
     initial: str
-    value: Union[FlagOption, IntegerOption, RealOption]
+    value: FlagOption | IntegerOption | RealOption
     per_neighbor: bool
     reset_on_view_change: bool
-    copied_on_join: Optional[bool]
+    copied_on_join: bool | None
     shape: list[int]
-    dtype: Optional[DType]
+    dtype: DType | None
 
 
 @dataclass
 class MessageField:
     name: str
     #: An extent of None stands for the number of parameters.
-    shape: list[Optional[int]]
-    dtype: Optional[DType]
+    shape: list[int | None]
+    dtype: DType | None
     is_bounded: bool
     is_optional: bool
 
@@ -121,15 +118,15 @@ class FieldSize:
 
 @dataclass
 class Capabilities:
-    elastic_membership: Optional[bool]
-    client_privacy: Optional[bool]
-    data_independent: Optional[bool]
-    needs_gradients: Optional[bool]
-    needs_shared_parameters: Optional[bool]
-    uniform_rounds: Optional[bool]
-    magnifies_updates: Optional[bool]
-    changeable_options: Optional[list[str]]
-    non_iid_bias: Optional[str]
+    elastic_membership: bool | None
+    client_privacy: bool | None
+    data_independent: bool | None
+    needs_gradients: bool | None
+    needs_shared_parameters: bool | None
+    uniform_rounds: bool | None
+    magnifies_updates: bool | None
+    changeable_options: list[str] | None
+    non_iid_bias: str | None
 
 
 @dataclass
@@ -165,7 +162,7 @@ class RoleTraits:
     group: str
     reported_weights: str
     reported_buffers: str
-    messages: dict[str, Optional[list[MessageField]]]
+    messages: dict[str, list[MessageField] | None]
     compressible: bool
     compressed_messages: list[str]
     aggregates: bool
@@ -190,7 +187,7 @@ class CompressorTraits:
 
 @dataclass
 class InstanceDescription:
-    traits: Union[PeerTraits, FederatedTraits, RoleTraits, CompressorTraits]
+    traits: PeerTraits | FederatedTraits | RoleTraits | CompressorTraits
     capabilities: Capabilities
     states: dict[str, list[StateField]]
     modes: list[str]
@@ -306,7 +303,7 @@ class Progress:
     is_finished: bool
     is_computing: bool
     #: In seconds; None if client-level differential privacy hides the time.
-    now: Optional[float]
+    now: float | None
 
 
 @dataclass
@@ -341,10 +338,10 @@ class Event:
     received: list[ReceivedMessage]
     missing: list[int]
     kept: list[str]
-    request: Optional[RequestId]
+    request: RequestId | None
     steps: int
     samples: int
-    correct: Optional[int]
+    correct: int | None
 
 
 @dataclass
@@ -482,17 +479,15 @@ class CallMethod:
     options: str
     method: str
     arguments: list[
-        Union[
-            PeerNode,
-            Neighbor,
-            Message,
-            FederatedClient,
-            FederatedServer,
-            RoleNode,
-            Event,
-            CompressorInput,
-            NodeSetting,
-        ]
+        PeerNode
+        | Neighbor
+        | Message
+        | FederatedClient
+        | FederatedServer
+        | RoleNode
+        | Event
+        | CompressorInput
+        | NodeSetting
     ]
     seed: UInt64
     returns: bool
@@ -504,23 +499,23 @@ class CallMethod:
 
 @dataclass
 class Answer:
-    outcome: Union[
-        Nothing,
-        Refusal,
-        Place,
-        Flag,
-        Integer,
-        Real,
-        Seed,
-        NodeList,
-        NameList,
-        MixingWeights,
-        ParameterList,
-        Progress,
-        SliceList,
-        WorkerList,
-        RoundOptions,
-    ]
+    outcome: (
+        Nothing
+        | Refusal
+        | Place
+        | Flag
+        | Integer
+        | Real
+        | Seed
+        | NodeList
+        | NameList
+        | MixingWeights
+        | ParameterList
+        | Progress
+        | SliceList
+        | WorkerList
+        | RoundOptions
+    )
     free: UInt64
     prefetched: dict[str, Place]
 
@@ -602,8 +597,8 @@ class Continuation:
 
 @dataclass
 class WaitLimits:
-    quorum: Optional[int]
-    deadline_nanoseconds: Optional[int]
+    quorum: int | None
+    deadline_nanoseconds: int | None
 
 
 @dataclass
@@ -686,7 +681,7 @@ class Train(Operation[Nothing]):
 
 @dataclass
 class Evaluate(Operation[Nothing]):
-    batches: Optional[int]
+    batches: int | None
     then: Continuation
 
 
@@ -733,7 +728,7 @@ class Gather(Operation[Integer]):
 
 @dataclass
 class Reply(Operation[Nothing]):
-    to: Optional[RequestId]
+    to: RequestId | None
     kind: str
     values: list[NamedPlace]
 

@@ -8,7 +8,6 @@ Each dataclass mirrors a struct of runtime/bridge/task_wire.hpp, which has furth
 """
 
 from dataclasses import dataclass, field
-from typing import Optional
 
 import torch
 
@@ -81,7 +80,7 @@ class SplitDescription:
     size: int
     digest: UInt64
     node_sizes: list[int]
-    labels: Optional[torch.Tensor] = None
+    labels: torch.Tensor | None = None
 
 
 @dataclass
@@ -102,7 +101,7 @@ class OptimizerDescription:
     rate: float
     #: Whether a step is exactly weights - lr * gradient.
     is_plain: bool
-    interval: Optional[str]
+    interval: str | None
     #: The size of the state, in multiples of the weights.
     state_vectors: float
     state_names: list[str]
@@ -127,7 +126,7 @@ class Description:
     frozen: list[FrozenTensor]
     parts: list[Part]
     train: SplitDescription
-    test: Optional[SplitDescription]
+    test: SplitDescription | None
     loader: LoaderDescription
     has_perplexity: bool
     has_whole_set_metrics: bool
@@ -135,7 +134,7 @@ class Description:
     has_custom_step: bool
     clips_per_sample: bool
     has_plain_state_dict: bool
-    privacy: Optional[OpacusSettings]
+    privacy: OpacusSettings | None
     optimizers: dict[str, OptimizerDescription]
     warnings: list[str]
 
@@ -188,7 +187,7 @@ class SavedTensor:
     name: str
     shape: list[int]
     #: None if it is the range of the weights that begins at the element `start`.
-    value: Optional[torch.Tensor]
+    value: torch.Tensor | None
     start: int
 
 
@@ -247,21 +246,21 @@ class OptimizerInput:
     """A node's optimizer state. `field` is "optimizer" or "outer_optimizer", as in `Task`."""
 
     field: str
-    parameters: Optional[list[int]]
+    parameters: list[int] | None
     steps: int
     #: The state apart from its tensors' values, as JSON. It is empty before the first step, and
     #: None if it equals the last one that this executor has received or returned.
-    structure: Optional[bytes]
+    structure: bytes | None
     vectors: dict[str, Place]
 
 
 @dataclass
 class OptimizerOutput:
     steps: int
-    structure: Optional[bytes] = None
+    structure: bytes | None = None
     #: Set if the state has outgrown its vectors. The runtime then sends `StoreOptimizerState`.
-    needed_vectors: Optional[dict[str, Place]] = None
-    applied_rate: Optional[float] = None
+    needed_vectors: dict[str, Place] | None = None
+    applied_rate: float | None = None
 
 
 @dataclass
@@ -329,7 +328,7 @@ class TrainingBatch:
     split: str
     samples: list[int]
     upcoming: list[LaterBatch] = field(default_factory=list)
-    data_digest: Optional[UInt64] = None
+    data_digest: UInt64 | None = None
 
 
 @dataclass
@@ -341,7 +340,7 @@ class TrainingStep:
     #: The indices of the parameters that the node trains but never shares.
     personal: list[int] = field(default_factory=list)
     frozen: list[int] = field(default_factory=list)
-    rates: Optional[StepRates] = None
+    rates: StepRates | None = None
 
 
 @dataclass
@@ -364,7 +363,7 @@ class ComputedGradient:
     report: StepReport
     #: Whether the model has changed its own weights. The runtime then sends `StoreModel`.
     has_new_weights: bool
-    optimizer_state: Optional[OptimizerOutput]
+    optimizer_state: OptimizerOutput | None
 
 
 @dataclass
@@ -374,7 +373,7 @@ class Gradient:
     step: TrainingStep
     #: If positive, the norm to which DP-SGD clips each sample's gradient.
     clip_norm: float = 0
-    optimizer_state: Optional[OptimizerInput] = None
+    optimizer_state: OptimizerInput | None = None
 
 
 @dataclass
@@ -385,23 +384,23 @@ class SessionStart:
     gradient: int
     optimizer_states: list[OptimizerInput]
     #: The center and, in `mu`, the strength of FedProx's proximal term.
-    center: Optional[Place]
+    center: Place | None
     mu: float
     #: SCAFFOLD's correction, which each step subtracts times the learning rate.
-    drift: Optional[Place]
+    drift: Place | None
 
 
 @dataclass
 class TakenSteps:
     reports: list[StepReport]
-    optimizer_states: Optional[list[OptimizerOutput]]
+    optimizer_states: list[OptimizerOutput] | None
 
 
 @dataclass
 class Train:
     """Takes the first of `steps`, and as many others as begin within `seconds` of real time."""
 
-    start: Optional[SessionStart]
+    start: SessionStart | None
     steps: list[TrainingStep]
     seconds: float
     is_last: bool

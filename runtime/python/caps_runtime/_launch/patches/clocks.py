@@ -78,9 +78,8 @@ def install(
     functions = {"sleep": checked_sleep, **_clocks(read), **_calendar_functions()}
     _replace_everywhere([_Replacement(*entry, is_simulated) for entry in functions.items()])
     _replace_datetime()
-    # Log records have times relative to `_startTime`, which is in nanoseconds since Python 3.13.
-    is_in_ns = isinstance(PYTHON.require(logging, "_startTime"), int)
-    PYTHON.replace(logging, "_startTime", EPOCH_NS if is_in_ns else EPOCH_NS / 1e9)
+    # Log records have times relative to `_startTime`.
+    PYTHON.replace(logging, "_startTime", EPOCH_NS)
     for owner, name in _REAL_TIME_FUNCTIONS:
         PYTHON.warn_of(owner, name, warn, f"{name} of {owner.__name__} keeps the real clock")
     return restart
@@ -164,7 +163,7 @@ def _replace_datetime() -> None:
         return cls.fromtimestamp(time.time(), tz)
 
     def utcnow(cls: Any) -> Any:
-        return now(cls, datetime.timezone.utc).replace(tzinfo=None)
+        return now(cls, datetime.UTC).replace(tzinfo=None)
 
     def today(cls: Any) -> Any:
         return cls.fromtimestamp(time.time())

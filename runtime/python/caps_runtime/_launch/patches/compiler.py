@@ -31,6 +31,5 @@ def install(settings: Settings, warn: Callable[[str], None]) -> None:
         # Like `compile`, this wraps a module, so checkpoints have the same keys.
         return disable(model)
 
-    if hasattr(torch, "compile"):
-        disable = PYTORCH.require(torch._dynamo, "disable")
-        PYTORCH.wrap(torch, "compile", compile)
+    disable = PYTORCH.require(torch._dynamo, "disable")
+    PYTORCH.wrap(torch, "compile", compile)

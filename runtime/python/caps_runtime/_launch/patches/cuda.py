@@ -95,7 +95,7 @@ def install(gpus: int, warn: Callable[[str], None]) -> None:
         present(name, lambda: current)
     _present_machine(gpus)
     _present_streams()
-    cuda_autocast.install(warn)
+    cuda_autocast.install()
     _keep_parallelism_on_cpu()
     locations = Locations(warn)
     cuda_tensors.install(locations, lambda: current)
@@ -113,7 +113,7 @@ def present(name: str, emulated: Function, internal: Function | None = None) -> 
         is_internal = package_of(caller(("contextlib",))) in ("torch", "triton")
         return ((internal or original) if is_internal else emulated)(*arguments, **options)
 
-    for owner in (torch.cuda, getattr(torch, "accelerator", None)):
+    for owner in (torch.cuda, torch.accelerator):
         if isinstance(original := getattr(owner, name, None), type):
             kinds = [emulated] if isinstance(emulated, type) else []
             setattr(owner, name, stand_in(original, functools.partial(call, original), *kinds))

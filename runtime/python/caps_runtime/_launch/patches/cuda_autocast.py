@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import functools
 import warnings
-from collections.abc import Callable
 from typing import Any
 
 import torch
@@ -44,28 +43,18 @@ _UNCHANGED = (
     "fractional_max_pool2d fractional_max_pool3d max_pool3d max_unpool2d max_unpool3d "
     "reflection_pad1d reflection_pad2d replication_pad1d replication_pad2d replication_pad3d trace"
 )
-#: Before PyTorch 2.4, the CPU lacks loss scaling and many float16 kernels.
-_HAS_FLOAT16 = hasattr(torch, "get_autocast_dtype")
 
 # The originals, before any patch.
 _convert = Tensor.to
-_is_enabled: Callable[[], bool]
-_set_enabled: Callable[[bool], None]
-_region_dtype: Callable[[], torch.dtype]
-if _HAS_FLOAT16:
-    _is_enabled = functools.partial(torch.is_autocast_enabled, "cpu")
-    _set_enabled = functools.partial(torch.set_autocast_enabled, "cpu")
-    _region_dtype = functools.partial(torch.get_autocast_dtype, "cpu")
-else:
-    _is_enabled = torch.is_autocast_cpu_enabled
-    _set_enabled = torch.set_autocast_cpu_enabled
-    _region_dtype = torch.get_autocast_cpu_dtype
+_is_enabled = functools.partial(torch.is_autocast_enabled, "cpu")
+_set_enabled = functools.partial(torch.set_autocast_enabled, "cpu")
+_region_dtype = functools.partial(torch.get_autocast_dtype, "cpu")
 
 #: PyTorch removes the kernels of a library that is no longer referenced.
 _libraries: list[Any] = []
 
 
-def install(warn: Callable[[str], None]) -> None:
+def install() -> None:
     def create_region(
         original: Function,
         region: Any,
@@ -78,13 +67,8 @@ def install(warn: Callable[[str], None]) -> None:
         if not is_gpu(device_type) and device_type != "cpu":
             return original(region, device_type, dtype, enabled, *rest, **options)
         dtype = dtype or (_gpu_dtype() if is_gpu(device_type) else _region_dtype())
-        if enabled and dtype == torch.float16 and not _HAS_FLOAT16:
-            warn("CUDA autocast regions used bfloat16 instead of float16, which needs PyTorch 2.4")
         original(region, "cpu", torch.bfloat16, enabled, *rest, **options)
-        if _HAS_FLOAT16:
-            region.fast_dtype = dtype  # the constructor accepts float32 only for CUDA
-        elif dtype == torch.float32:
-            region._enabled = False
+        region.fast_dtype = dtype  # the constructor accepts float32 only for CUDA
 
     def create_scaler(
         original: Function, scaler: Any, device: Any = None, *rest: Any, **options: Any
@@ -98,8 +82,7 @@ def install(warn: Callable[[str], None]) -> None:
     wrap_operator(torch, "is_autocast_enabled", functools.partial(query, _is_enabled))
     for name in filter(vars(torch).__contains__, ("get_autocast_dtype", "get_autocast_gpu_dtype")):
         wrap_operator(torch, name, functools.partial(query, _gpu_dtype))
-    if _HAS_FLOAT16:
-        PYTORCH.wrap(torch.amp.GradScaler, "__init__", create_scaler)
+    PYTORCH.wrap(torch.amp.GradScaler, "__init__", create_scaler)
     warnings.filterwarnings("ignore", ".*CUDA is not available")
     _register_rules()
 
@@ -154,7 +137,7 @@ def _in_widest_dtype(operator: Function, /, *arguments: Any, **options: Any) -> 
 
 
 def _in_input_dtype(operator: Function, /, *arguments: Any, **options: Any) -> Any:
-    """Computes in float32, because older versions of PyTorch lack these CPU kernels in 16 bits."""
+    """Computes in float32, because PyTorch lacks some of these CPU kernels in 16 bits."""
     return _cast(_in_float32(operator, *arguments, **options), arguments[0].dtype)
 
 

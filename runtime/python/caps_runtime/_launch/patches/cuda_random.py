@@ -53,7 +53,7 @@ def install(locations: Locations) -> None:
             _swap_generators()
 
     for owner, names in _OPERATORS.items():
-        for name in (candidate for candidate in names.split() if hasattr(owner, candidate)):
+        for name in names.split():
             wrap_operator(owner, name, functools.partial(draw, (True, None)))
     for name in _INITIALIZERS.split():
         PYTORCH.wrap(Tensor, name, functools.partial(draw, (True,)))

@@ -58,8 +58,7 @@ def on_cpu(device: Any) -> Any:
 
 
 def install(locations: Locations, current_device: Callable[[], int]) -> None:
-    if hasattr(torch, "set_default_device"):
-        _replace_default_device(locations)
+    _replace_default_device(locations)
     _replace_factories(locations)
     _replace_transfers(locations)
     _replace_module_transfers(locations)

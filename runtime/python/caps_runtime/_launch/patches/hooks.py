@@ -75,9 +75,9 @@ class Library:
         self.wrap(owner, name, call)
 
 
-PYTHON = Library("Python", "3.11 and 3.13")
-PYTORCH = Library("PyTorch", "1.13, 2.7 and 2.16")
-NUMPY = Library("NumPy", "1.24 and 2.4")
+PYTHON = Library("Python", "3.13 and 3.14")
+PYTORCH = Library("PyTorch", "2.10 and 2.16")
+NUMPY = Library("NumPy", "2.4 and 2.5")
 SAFETENSORS = Library("safetensors", "0.8")
 FLOWER = Library("Flower", "1.23 and 1.42")
 

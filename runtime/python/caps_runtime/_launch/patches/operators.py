@@ -10,7 +10,6 @@ For the versions that were tested, see `hooks.PYTORCH`.
 from __future__ import annotations
 
 import functools
-import operator
 import threading
 from collections.abc import Callable
 from typing import Any
@@ -69,37 +68,8 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
             for variant in ("default", "out")
             if variant in packet.overloads()
         ):
-            if hasattr(overload, "redispatch"):
-                counted = functools.partial(kernel, overload.redispatch, formula)
-                library.impl(overload, counted, "BackendSelect", with_keyset=True)
-            else:  # before PyTorch 2.4
-                counted = functools.partial(kernel, _redispatcher(overload), formula)
-                library.impl(overload, _with_keyset(counted), "BackendSelect")
-
-
-def _with_keyset(kernel: Function) -> Function:
-    """Passes the dispatch keys of the arguments to `kernel`, for PyTorch before 2.4."""
-    keys_of = PYTORCH.require(_C, "_dispatch_keys")
-
-    def call(*arguments: Any, **options: Any) -> Any:
-        keys = (keys_of(argument) for argument in arguments if isinstance(argument, torch.Tensor))
-        return kernel(functools.reduce(operator.or_, keys), *arguments, **options)
-
-    return call
-
-
-def _redispatcher(overload: Any) -> Function:
-    """Returns a substitute for `overload.redispatch`, for PyTorch before 2.4."""
-    call_for_key = PYTORCH.require(overload, "_op_dk")
-    name = f"aten::{overload.__name__}".removesuffix(".default")
-
-    def redispatch(keys: Any, /, *arguments: Any, **options: Any) -> Any:
-        for key in (keys.highestPriorityTypeId(), _C.DispatchKey.CompositeExplicitAutograd):
-            if _C._dispatch_has_kernel_for_dispatch_key(name, key):
-                return call_for_key(key, *arguments, **options)
-        raise NotImplementedError(f"{name} has no kernel for {keys}")
-
-    return redispatch
+            counted = functools.partial(kernel, overload.redispatch, formula)
+            library.impl(overload, counted, "BackendSelect", with_keyset=True)
 
 
 def _density(tensors: list[torch.Tensor]) -> float:
@@ -114,7 +84,7 @@ def _records_gradients(tensors: list[torch.Tensor], meter: WorkMeter) -> bool:
     All FLOPs take simulated time. The meter needs this only to tell which belong to training steps.
     """
     # Within an autograd.Function, such as a checkpoint, both modes of autograd are off.
-    is_in_function = not getattr(_C, "_is_fwd_grad_enabled", lambda: True)()
+    is_in_function = not _C._is_fwd_grad_enabled()
     if torch.is_inference_mode_enabled() or not (torch.is_grad_enabled() or is_in_function):
         return False
     return meter.has_optimizer or any(tensor.requires_grad for tensor in tensors)

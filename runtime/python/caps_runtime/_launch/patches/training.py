@@ -55,15 +55,13 @@ def install(meter: WorkMeter, is_simulated: Callable[[], bool]) -> None:
 
     for name in ("backward", "grad"):
         PYTORCH.wrap(torch.autograd, name, backward)
-    scaler = getattr(torch.amp, "GradScaler", None) or torch.cuda.amp.GradScaler
-    PYTORCH.wrap(scaler, "scale", _scale)
+    PYTORCH.wrap(torch.amp.GradScaler, "scale", _scale)
     for name in ("__init__", "__setstate__"):
         PYTORCH.wrap(torch.optim.Optimizer, name, create)
     for owner in (torch.optim.Optimizer, torch.nn.Module):
         PYTORCH.wrap(owner, "zero_grad", followed_by(meter.discard_gradients))
     # Autograd would run a GPU's backward pass in a thread of its own, outside the simulation.
-    if hasattr(torch.autograd, "set_multithreading_enabled"):
-        torch.autograd.set_multithreading_enabled(False)
+    torch.autograd.set_multithreading_enabled(False)
 
 
 def _scale(original: Function, scaler: Any, outputs: Any) -> Any:

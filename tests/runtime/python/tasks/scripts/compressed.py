@@ -170,8 +170,7 @@ partly_used.unused = nn.Parameter(torch.ones(500))
 check_training(
     lambda model: train(model, adam(model), range(3)), partly_used, find_unused_parameters=True
 )
-if hasattr(torch.amp, "GradScaler"):
-    check_training(scaled_loss)
+check_training(scaled_loss)
 check_checkpoint()
 check_training(uneven_inputs)
 if "--sparse" in sys.argv:

@@ -35,7 +35,7 @@ torch.manual_seed(0)
 whole = nn.Sequential(nn.Linear(4, 8), nn.BatchNorm1d(8), nn.Tanh(), nn.Linear(8, 1)).cuda()
 model = nn.SyncBatchNorm.convert_sync_batchnorm(copy.deepcopy(whole)).to(device)
 replica = nn.parallel.DistributedDataParallel(model, device_ids=[local_rank])
-replica = torch.compile(replica) if hasattr(torch, "compile") else replica
+replica = torch.compile(replica)
 optimizer, scaler = torch.optim.SGD(model.parameters(), lr=0), torch.cuda.amp.GradScaler()
 inputs = torch.randn(size, 5, 4, device=device, generator=torch.Generator(device).manual_seed(1))
 start, end = (torch.cuda.Event(enable_timing=True) for _ in range(2))

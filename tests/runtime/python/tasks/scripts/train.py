@@ -45,7 +45,6 @@ def ddp(model, hook=None, state=None, bucket_mb=25):
 
 
 def buckets(model):
-    dist._DEFAULT_FIRST_BUCKET_BYTES = 1000  # PyTorch 1 ignores bucket_cap_mb for that one
     return ddp(model, bucket_mb=1e-3)
 
 
