@@ -11,7 +11,7 @@ RUN ./bootstrap run --version \
   && find build -mindepth 1 -maxdepth 1 ! -name 'conda*' ! -name tools -exec rm -rf {} + \
   && rm -rf build/conda-cache /root/.cache /var/lib/apt/lists/*
 
-ENV PATH=/opt/venv/bin:/opt/caps/build/tools:$PATH
+ENV VIRTUAL_ENV=/opt/venv PATH=/opt/venv/bin:/opt/caps/build/tools:$PATH
 RUN build/conda/bin/python3 -m venv /opt/venv && pip install --no-cache-dir .
 
 WORKDIR /work

@@ -16,6 +16,8 @@ install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/caps
 # For reports, figures and studies. The wheel has the package in its usual place.
 install(DIRECTORY runtime/python/caps_runtime
   DESTINATION ${CMAKE_INSTALL_DATADIR}/caps/runtime/python PATTERN __pycache__ EXCLUDE)
+# The link to the default interpreter; see caps_dependencies.cmake.
+install(FILES ${PROJECT_BINARY_DIR}/environment DESTINATION ${CMAKE_INSTALL_DATADIR}/caps)
 
 # The program generates these files, so they always match its options.
 foreach(what IN ITEMS man bash zsh)

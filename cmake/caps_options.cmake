@@ -10,6 +10,10 @@ target_include_directories(caps_options INTERFACE "${PROJECT_SOURCE_DIR}")
 
 # Keeps LibTorch's headers from declaring all of its operators.
 target_compile_definitions(caps_options INTERFACE AT_PER_OPERATOR_HEADERS)
+# Without optimization, libstdc++ checks its preconditions. CAF 0.17.6 violates
+# one: to spawn a function without arguments, it dereferences a null pointer to
+# an empty tuple.
+target_compile_definitions(caps_options INTERFACE _GLIBCXX_NO_ASSERTIONS)
 
 # Floating-point contraction is off because it would make results depend on the
 # instruction set.

@@ -11,6 +11,8 @@ function(caps_plugin_target)
   add_library(caps::plugin ALIAS caps_plugin)
   target_compile_features(caps_plugin INTERFACE cxx_std_23)
   target_compile_definitions(caps_plugin INTERFACE CAPS_VERSION="${ARG_VERSION}")
+  # As in the program: CAF fails an assertion of libstdc++.
+  target_compile_definitions(caps_plugin INTERFACE _GLIBCXX_NO_ASSERTIONS)
   # As in the program: results must not depend on the instruction set.
   target_compile_options(caps_plugin INTERFACE -ffp-contract=off)
   target_include_directories(caps_plugin INTERFACE "${ARG_INCLUDE}")

@@ -81,9 +81,10 @@ std::string hanging_indent(std::string_view line) {
 }
 
 /// Returns the index of the first chunk of the next line, if the current line
-/// has the chunks from `first` on, and they start at `column`.
+/// has the chunks from `first` on, and they start at `column`. The next line
+/// would start at `indent`.
 size_t line_end(const std::vector<text_chunk>& chunks, size_t first,
-                size_t column) {
+                size_t column, size_t indent) {
   column += columns_of(chunks[first].text);
   size_t phrase_end = 0;
   for (auto i = first + 1; i < chunks.size(); ++i) {
@@ -93,9 +94,11 @@ size_t line_end(const std::vector<text_chunk>& chunks, size_t first,
             || std::string_view{",;:"}.find(chunks[i - 1].text.back())
                  != text.npos))
       phrase_end = i;
+    // A long command stays beside its label, where it has as much room.
+    auto gains_room = column + gap.size() > indent;
     column += gap.size() + columns_of(text);
     // A line that continues needs one more column, for its final space.
-    if (column + (i + 1 < chunks.size() ? 1 : 0) > console_width)
+    if (gains_room && column + (i + 1 < chunks.size() ? 1 : 0) > console_width)
       return phrase_end > 0 ? phrase_end : i;
   }
   return chunks.size();
@@ -110,7 +113,7 @@ std::string wrapped_line(std::string_view line) {
   std::string result;
   for (size_t first = 0, end = 0; first < chunks.size(); first = end) {
     auto start = first == 0 ? chunks[0].gap : std::string_view{indent};
-    end = line_end(chunks, first, start.size());
+    end = line_end(chunks, first, start.size(), indent.size());
     const auto& last = chunks[end - 1].text;
     result.append(start).append(chunks[first].text.data(),
                                 last.data() + last.size());

@@ -48,14 +48,15 @@ std::string python_package_parent() {
   return "";
 }
 
-/// Returns the interpreter of the conda environment that this build tree uses.
+/// Returns the interpreter of the conda environment that bootstrap has created
+/// for this build tree, or for the one that this program was installed from.
 std::optional<std::string> build_interpreter() {
   std::error_code missing;
-  auto folder = std::filesystem::canonical(
-    executable_path().parent_path() / "environment/bin", missing);
-  if (missing)
-    return std::nullopt;
-  return (folder / "python3").string();
+  for (const auto& link : {executable_path().parent_path() / "environment",
+                           installed_path("environment")})
+    if (auto bin = std::filesystem::canonical(link / "bin", missing); !missing)
+      return (bin / "python3").string();
+  return std::nullopt;
 }
 
 std::vector<std::string>

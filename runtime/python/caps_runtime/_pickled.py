@@ -6,7 +6,9 @@ generated Python file that loads it. Python executors, forks and replays all use
 
 from __future__ import annotations
 
+import contextlib
 import copyreg
+import dis
 import hashlib
 import io
 import os
@@ -212,11 +214,18 @@ def _pickle_module(keeps_layout: bool) -> ModuleType:
                 return copyreg.__newobj__, (kind,), vars(value)  # type: ignore[attr-defined]
             if kind is CodeType and not keeps_layout:
                 return tuple, (_meaning_of_code(value),)
-            reduced = super().reducer_override(value)
-            if isinstance(value, type) and reduced is not NotImplemented:
-                create, arguments, *state = reduced
-                return create, _with_stable_id(value.__qualname__, arguments, keeps_layout), *state
-            return reduced
+            if not isinstance(value, type):
+                return super().reducer_override(value)
+            # Python evaluates annotations on demand, and cloudpickle saves only evaluated ones.
+            with contextlib.suppress(Exception):
+                value.__annotations__  # noqa: B018
+            if (reduced := super().reducer_override(value)) is NotImplemented:
+                return reduced
+            create, arguments, *state = reduced
+            if state and not keeps_layout:
+                members, _ = state[0]
+                members.pop("__firstlineno__", None)
+            return create, _with_stable_id(value.__qualname__, arguments, keeps_layout), *state
 
     module = ModuleType("task_pickle")
     vars(module).update(Pickler=Pickler)
@@ -225,14 +234,20 @@ def _pickle_module(keeps_layout: bool) -> ModuleType:
 
 def _meaning_of_code(code: CodeType) -> list[Any]:
     """Return all fields of compiled code, except for those that locate it in its source."""
-    fields = "name code names varnames freevars cellvars argcount posonlyargcount kwonlyargcount"
+    fields = "name names varnames freevars cellvars argcount posonlyargcount kwonlyargcount"
     names = [f"co_{field}" for field in [*fields.split(), "flags", "exceptiontable"]]
-    # The order of a set, as in `x in {"a", "b"}`, differs between processes.
-    constants = [
-        sorted(map(repr, constant)) if isinstance(constant, frozenset) else constant
-        for constant in code.co_consts
-    ]
-    return [repr([getattr(code, name, None) for name in names]), constants]
+    meaning: list[Any] = [repr([getattr(code, name) for name in names])]
+    for instruction in dis.get_instructions(code):
+        operand = instruction.argval
+        if (instruction.opname, operand) == ("STORE_NAME", "__firstlineno__"):
+            meaning.pop()  # the body of a class has just loaded its line number
+        elif isinstance(operand, CodeType):
+            meaning.append(_meaning_of_code(operand))
+        elif isinstance(operand, frozenset):  # its order differs between processes
+            meaning.append(repr(sorted(map(repr, operand))))
+        else:
+            meaning.append(f"{instruction.opname} {operand!r}")
+    return meaning
 
 
 def _with_stable_id(name: str, arguments: tuple, is_numbered: bool) -> tuple:

@@ -76,6 +76,11 @@ def test_output_fits_the_console(box, command):
     assert too_wide(output) == []
 
 
+def test_a_long_command_stays_beside_its_label(box):
+    output = box.command("--scenario=s.toml", f"--out={'long' * 20}")
+    assert re.search(r"^viewer +\S*caps_runtime viewer (long)+ --open$", output, re.MULTILINE)
+
+
 def test_wrapping_changes_only_spaces(box, monkeypatch):
     broken = box.command("list", "protocols", "diloco")
     monkeypatch.setitem(box.environment, "CAPS_NO_WRAP", "1")

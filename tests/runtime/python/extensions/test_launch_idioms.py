@@ -1,5 +1,6 @@
 """`launch` on the idioms of real scripts: their use of GPUs, processes, threads and clocks."""
 
+import multiprocessing
 import re
 import subprocess
 import sys
@@ -416,6 +417,26 @@ def test_another_number_of_processes_is_refused(sandbox):
 
 
 @long
+@pytest.mark.parametrize("method", [None, "fork", "forkserver"])
+def test_only_forked_ranks_inherit_the_parents_seed(sandbox, method):
+    """Helpers are forked by default, but ranks get the generators of the interpreter's default."""
+    source = f"""
+        import multiprocessing as mp
+        def member(rank):
+            dist.init_process_group("gloo", rank=rank, world_size=3)
+            print("=", torch.rand(1).item())
+        if __name__ == "__main__":
+            mp.set_start_method({method!r})
+            torch.manual_seed(1)
+            ranks = [mp.Process(target=member, args=(rank,)) for rank in range(3)]
+            for process in ranks: process.start()
+            for process in ranks: process.join()
+    """
+    is_forked = (method or multiprocessing.get_all_start_methods()[0]) == "fork"
+    draws = set(printed(launch_code(sandbox, source, prolog=IMPORTS)))
+    assert len(draws) == (1 if is_forked else 3)
+
+
 def test_each_host_spawns_its_ranks(sandbox):
     source = """
         def member(index):

@@ -80,7 +80,9 @@ def wire_bytes(message):
     [(1, FULL), (2, "protocol.name=allreduce_sgd"), (3, "protocol.name=async_sgd")],
 )
 @pytest.mark.matrix(3)
-@needs_debian_package("python3-simgrid", any(Path("/usr/lib/python3/dist-packages").glob("simgrid*")))
+@needs_debian_package(
+    "python3-simgrid", any(Path("/usr/lib/python3/dist-packages").glob("simgrid*"))
+)
 def test_fair_queueing_agrees_with_simgrid(box, seed, protocol):
     # Six nodes in three sites, with a random rate on each link, so that the bottlenecks vary.
     draw = random.Random(seed)

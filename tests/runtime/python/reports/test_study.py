@@ -359,6 +359,18 @@ def test_a_pickle_keeps_its_identity_until_its_code_changes(tmp_path):
         assert _pickled.without_layout(edited) != _pickled.without_layout(first)
 
 
+def test_a_pickled_class_keeps_its_annotations(tmp_path):
+    def task():
+        return Options.__annotations__
+
+    class Options:
+        width: int = 1
+
+    loader = _pickled.settings(tmp_path, task=task)["task.python"].removesuffix(":make_task")
+    code = f"import runpy; assert runpy.run_path({loader!r})['make_task']() == {{'width': int}}"
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
 def test_moved_classes_and_tasks_resolve_to_the_same_scenario(empty):
     source = f"""
 {SCRIPT.partition("definition =")[0].replace("net, ", "").replace("net.make()", "None")}

@@ -22,6 +22,7 @@ import socket
 import sys
 from collections.abc import Callable, Iterator
 from multiprocessing import connection, managers, sharedctypes, synchronize
+from multiprocessing.context import ForkContext
 from multiprocessing.process import BaseProcess
 from typing import TYPE_CHECKING, Any
 
@@ -62,6 +63,25 @@ _SHARED_TYPES = {
 }
 
 
+class _ForkByDefault(ForkContext):
+    """Makes "fork" the start method of processes for which the script chooses none.
+
+    Since Python 3.14, the default is "forkserver". Such helpers would lack the launcher's patches,
+    which report their failures and make their random numbers repeat.
+    """
+
+    def __init__(self) -> None:
+        self._contexts = PYTHON.require(multiprocessing.context, "_default_context")
+        self._replaced: str = PYTHON.require(self._contexts, "_default_context").get_start_method()
+        self._contexts._default_context = self
+
+    def intended_for(self, process: _Process) -> str:
+        """Returns the start method that the process would have without the launcher."""
+        chosen = PYTHON.require(self._contexts, "_actual_context")
+        is_default = chosen in (None, self)
+        return process._start_method or (self._replaced if is_default else chosen._name)
+
+
 class StartedProcesses:
     """Decides which of the processes that a script starts are ranks.
 
@@ -75,6 +95,7 @@ class StartedProcesses:
         self._node, self._placement, self._barrier = node, placement, barrier
         self._seeds = seeds
         self._start = BaseProcess.start
+        self._default_method = _ForkByDefault()
         self._held: list[_Process] = []
         self._is_in_rank = False
 
@@ -142,8 +163,8 @@ class StartedProcesses:
         """Runs the process's function here, and returns whether it created a process group."""
         settings = self._node.settings
         earlier_threads = list(self._node.scheduler.threads)
-        method = process._start_method or multiprocessing.get_start_method(allow_none=True)
-        with self._seeds.child(is_forked=method in (None, "fork")), process._popen.identity():
+        is_forked = self._default_method.intended_for(process) == "fork"
+        with self._seeds.child(is_forked), process._popen.identity():
             try:
                 with checked_exit(settings):
                     process.run()
