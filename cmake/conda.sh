@@ -68,6 +68,13 @@ install_libcsv() {
     && cp COPYING.LESSER "$1/share/licenses/libcsv"
 }
 
+refuse_spaces() {
+  local path
+  path=$(readlink -m "$1")
+  [[ $path != *[[:space:]]* ]] \
+    || die "conda-forge's compiler cannot work in '$path'; move the clone to a path without spaces"
+}
+
 # link_python_package(prefix): like an editable installation of the Python package.
 link_python_package() {
   local site
@@ -78,10 +85,7 @@ link_python_package() {
 # use_conda(prefix [further or replaced package specifications]): creates and
 # activates the environment for a build.
 use_conda() {
-  local path
-  path=$(readlink -m "$1")
-  [[ $path != *[[:space:]]* ]] \
-    || die "conda-forge's compiler cannot work in '$path'; move the clone to a path without spaces"
+  refuse_spaces "$1"
   setup_script conda_environment "$1" --add "${@:2}"
   activate_conda "$1"
   build_from_archive libcsv "$1"
@@ -121,20 +125,24 @@ provide_tool() {
   done
 }
 
-# Provides the compiler and CMake for a build on Debian's libraries, unless those
-# on PATH are new enough.
-provide_build_tools() {
-  has_version 4.4 cmake --version || provide_tool cmake cmake ctest
-  [[ -z ${CXX:-} ]] && ! has_version 16 c++ -dumpfullversion || return 0
+# Installs conda-forge's GCC as build/tools/c++, for a build on Debian's libraries.
+provide_compiler() {
+  refuse_spaces "$release"
   provide_tool gxx_impl_linux-64
-  # Debian's libraries need Debian's glibc, and not the compiler's own. Programs
-  # need the compiler's standard library, and not Debian's.
-  local prefix=$release/conda-gxx script
-  script=$(printf '#!/usr/bin/env bash\nexec %q --sysroot=/ "$@" -Xlinker -rpath=%q' \
-    "$prefix/bin/x86_64-conda-linux-gnu-g++" "$prefix/lib")
+  # Debian's libraries need Debian's glibc, and not the compiler's own.
+  local script
+  script=$(printf '#!/usr/bin/env bash\nexec %q --sysroot=/ "$@"' \
+    "$release/conda-gxx/bin/x86_64-conda-linux-gnu-g++")
   # ccache would take a rewritten file for another compiler.
   [[ $(cat "$release/tools/c++" 2>/dev/null) == "$script" ]] \
     || install /dev/stdin "$release/tools/c++" <<<"$script"
+}
+
+# Provides the compiler and CMake, unless those of the caller are new enough.
+provide_build_tools() {
+  local own_path=$PATH
+  [[ ${CXX:-} ]] || has_version 16 c++ -dumpfullversion || provide_compiler
+  PATH=$own_path has_version 4.4 cmake --version || provide_tool cmake cmake ctest
 }
 
 # Provides Python for a build on Debian's libraries. PyPI's PyTorch would bring

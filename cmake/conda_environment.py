@@ -116,7 +116,7 @@ def find_micromamba(cache):
 
 def install_packages(prefix, packages, cache):
     # The user's .condarc still supplies proxies, mirrors and certificates.
-    variables = {"CONDA_PKGS_DIRS": str(cache / "pkgs"), **os.environ}
+    variables = {"CONDA_PKGS_DIRS": str(cache / "pkgs"), "MAMBA_LOG_LEVEL": "error", **os.environ}
     variables.update(MAMBA_ROOT_PREFIX=str(cache), XDG_CACHE_HOME=str(cache))
     home = os.path.expanduser("~")
     if not os.access(home, os.W_OK):  # micromamba insists on writing to ~/.conda
