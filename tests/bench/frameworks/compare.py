@@ -48,9 +48,8 @@ def restart_in(python):
         return
     if python is None:
         venv, script = ROOT / "build/venv-frameworks", ROOT / "tests/runtime/python/make_venv.sh"
-        subprocess.run(
-            ["bash", script, sys.executable, venv, HERE / "requirements.txt"], check=True
-        )
+        packages = [HERE / "requirements.txt", "--ignore-requires-python"]
+        subprocess.run(["bash", script, sys.executable, venv, *packages], check=True)
         python = venv / "bin/python"
     os.execvpe(python, [python, *sys.argv], os.environ | {"PYTHONPATH": path})
 
