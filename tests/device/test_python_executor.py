@@ -213,7 +213,8 @@ def test_a_step_moves_at_most_two_vectors(name, settings):
     print(f"\n{name} {settings[2:]}: {extra['copies'] / count:.1f} copies,", end=" ")
     print(f"{moved / MODEL_BYTES:.2f} vectors, {extra['reads'] / count:.1f} reads")
     assert extra["copies"] / count <= 8
-    assert moved <= 2 * MODEL_BYTES + 1.05 * OTHER_BYTES
+    # Timing decides which executor evaluates or hosts a node, and so one upload per run.
+    assert moved - MODEL_BYTES / count <= 2 * MODEL_BYTES + 1.05 * OTHER_BYTES
     assert extra["reads"] / count <= 4
 
 

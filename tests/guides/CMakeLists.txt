@@ -104,6 +104,7 @@ if(PROJECT_BINARY_DIR STREQUAL "${PROJECT_SOURCE_DIR}/build")
   add_test(NAME manual.site COMMAND
     ${PROJECT_BINARY_DIR}/venv-docs/bin/python -B ${CMAKE_CURRENT_SOURCE_DIR}/test_manual.py)
   set_tests_properties(manual.build PROPERTIES FIXTURES_SETUP manual)
-  set_tests_properties(manual.site PROPERTIES FIXTURES_REQUIRED manual)
+  set_tests_properties(manual.site PROPERTIES FIXTURES_REQUIRED manual
+    ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${PROJECT_BINARY_DIR}/conda-docs/bin)
   set_tests_properties(manual.build manual.site PROPERTIES LABELS "guides;long" TIMEOUT 1200)
 endif()

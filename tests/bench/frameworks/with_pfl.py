@@ -1,5 +1,6 @@
 """One process of a trial with pfl."""
 
+import asyncio
 import functools
 import itertools
 import random
@@ -61,6 +62,7 @@ def main(trial):
     np.random.seed(trial.seed)
     torch.manual_seed(trial.seed)
     module = networks.load_model(workload, trial.initial_weights)
+    asyncio.set_event_loop(asyncio.new_event_loop())  # pfl expects one; Python 3.14 creates none
     FederatedAveraging().run(
         NNAlgorithmParams(
             central_num_iterations=workload.length,

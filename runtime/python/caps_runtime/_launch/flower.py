@@ -20,7 +20,7 @@ from .node import Node
 from .script import finish_like_the_interpreter, run_script
 
 #: The adapter replaces internals of Flower, so it refuses versions that it was not tested with.
-OLDEST, NEWEST = (1, 23), (1, 42)
+OLDEST, NEWEST = (1, 23), (1, 47)
 
 
 def run_server_app(node: Node) -> None:

@@ -1,7 +1,8 @@
-"""Runs the `Server` of Flower's legacy API on the simulated network, without threads.
+"""Runs Flower's servers on the simulated network, without threads or polling.
 
-Flower calls each client from a thread pool, and tracks the clients in another thread. The
-replacements send all messages of a round through the simulated `Grid` at once.
+The `Server` of the legacy API calls each client from a thread pool, and tracks the clients in
+another thread. The replacements send all messages of a round through the simulated `Grid` at
+once.
 
 For the versions that were tested, see `hooks.FLOWER`.
 """
@@ -11,7 +12,7 @@ from __future__ import annotations
 import functools
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from types import SimpleNamespace
 from typing import Any
 
@@ -22,13 +23,14 @@ from flwr.server.compat import app
 from flwr.server.compat.grid_client_proxy import GridClientProxy, compat
 from flwr.server.workflow import default_workflows
 from flwr.serverapp import Grid
+from flwr.serverapp.strategy import strategy, strategy_utils
 
 from ..flower_app import FIRST_NODE_ID
 from .hooks import FLOWER
 
 
 def install(grid: Grid) -> None:
-    """Replaces the functions with which the legacy server calls and tracks its clients.
+    """Replaces the functions with which a server calls and tracks its clients.
 
     Call this before importing the app, which may import those functions.
     """
@@ -44,6 +46,14 @@ def install(grid: Grid) -> None:
     for module in (app, default_workflows):
         FLOWER.replace(module, "start_update_client_manager_thread", _track_clients)
     FLOWER.replace(SimpleClientManager, "wait_for", _wait_for)
+    # In Flower 1.47, a strategy polls once per second, which would add to each simulated round.
+    if hasattr(strategy_utils, "send_and_receive"):
+        for module in (strategy, strategy_utils):
+            FLOWER.replace(module, "send_and_receive", _send_and_receive)
+
+
+def _send_and_receive(grid: Grid, messages: Iterable[Message], timeout: float) -> list[Message]:
+    return list(grid.send_and_receive(messages, timeout=timeout))
 
 
 def _group_call(
