@@ -440,12 +440,17 @@ def roles_of(model):
     return {parameter.name: parameter.role for parameter in parameters}
 
 
+needs_torchscript = pytest.mark.skipif(not hasattr(torch.jit, "script"), reason="no TorchScript")
+
+
 @pytest.mark.parametrize(
     "convert",
     [
         lambda model: model,
-        torch.jit.script,
-        lambda model: torch.jit.trace(model, torch.randn(4, 3)),
+        pytest.param(lambda model: torch.jit.script(model), marks=needs_torchscript),
+        pytest.param(
+            lambda model: torch.jit.trace(model, torch.randn(4, 3)), marks=needs_torchscript
+        ),
     ],
     ids=["eager", "script", "trace"],
 )
