@@ -36,6 +36,9 @@ public:
     noise_.normal_(0, noise_std, at::detail::createCPUGenerator(0));
   }
 
+  /// The model's executors still take the steps of a task's optimizer.
+  void fetch(const at::Tensor& vector) const override { model_->fetch(vector); }
+
   void initialize(initialization scheme, const at::Generator& generator,
                   const at::Tensor& weights,
                   const at::Tensor& buffers) const override {

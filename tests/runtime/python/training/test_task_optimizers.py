@@ -360,3 +360,16 @@ def test_the_scheduler_of_an_extended_fork_continues(sandbox):
     sandbox.command("resume", "out", "--trust", f"--set=training.steps={2 * STEPS}")
     assert_close(final_weights(sandbox, "out"), final_weights(sandbox, "whole"), atol=0, rtol=0)
     sandbox.command("replay", "out", "--trust", "--verify")
+
+
+def test_a_timing_run_waits_for_the_steps_of_the_optimizer(sandbox):
+    """Its gradients need no executor, so only the readers of the weights wait for a step."""
+    settings = "protocol.name=dsgd", "target={parameters=1e4, timing_only=true}", *ADAMW
+    flags = ["--scenario=torch_optimizers.toml", *(f"--set={setting}" for setting in settings)]
+
+    def distances(threads):
+        sandbox.command(*flags, f"--out=out{threads}", f"--threads={threads}")
+        return [float(row["consensus_distance"]) for row in sandbox.metrics(f"out{threads}")]
+
+    expected = distances(1)
+    assert distances(2) == expected and min(expected) > 0
