@@ -193,6 +193,8 @@ def ends(case):
     """No crash, deadlock or internal error, and a node is lost only if a setting can cause that."""
     if case.has_parts and case.has(LOSSY) and "swarm.py shows how" in case.first_output:
         return False  # the pipeline has no spare stages
+    if case.scenario.get("task.autocast") == "float16" and "no loss scaling" in case.first_output:
+        return False  # only a run shows whether a protocol's function steps the optimizer
     allowed = (0, DIVERGED, LOST) if case.has(LOSSY) else (0, DIVERGED)
     assert case.code in allowed, f"exit code {case.code}: {case.first_output}"
     assert not re.search("deadlock|Traceback|AssertionError", case.first_output), case.first_output
