@@ -123,10 +123,18 @@ class SimulatedGrid(Grid):
     def push_messages(self, messages: Iterable[Message]) -> list[str]:
         return [self._push(message) for message in messages]
 
-    def pull_messages(self, message_ids: Iterable[str]) -> list[Message]:
+    def pull_messages(
+        self,
+        reply_to_message_ids: Iterable[str] | None = None,
+        *,
+        message_ids: Iterable[str] | None = None,
+    ) -> list[Message]:
+        """Without ids, pulls all replies. `message_ids` is the older name of the argument."""
+        given = reply_to_message_ids if message_ids is None else message_ids
+        wanted = set(self._requests if given is None else given)
         # Sort by the order of sending, because the ids are often a set, whose order does not
         # repeat.
-        pending = sorted(self._requests.keys() & set(message_ids), key=self._operation)
+        pending = sorted(self._requests.keys() & wanted, key=self._operation)
         is_any_ready = any(
             self._operation(message_id) in self._node.results for message_id in pending
         )
