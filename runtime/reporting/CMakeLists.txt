@@ -74,7 +74,8 @@ caps_sources(reporting GROUP viewer
 
 add_subdirectory(tensorboard)
 
-# The viewer's bundle is embedded in the program; see viewer/README.md.
+# The viewer's bundle is embedded in the program; see
+# runtime/docs/how_to/viewer.md.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/viewer/ui/page)
 # ccache does not see the files that the assembler includes, so their digest is
 # part of the compiler's command line.
