@@ -18,7 +18,7 @@ class state_visitor;
 /// moving 3 GB at 1 TB/s delays them by 3 ms. Work during a gradient
 /// computation is added to the backlog when that computation ends.
 ///
-/// Times are those of `node_messaging::now`.
+/// Times are those of `node_context::now`.
 class device_timeline {
 public:
   using duration = std::chrono::nanoseconds;

@@ -80,11 +80,9 @@ node::node(caf::actor_config& config,
            std::shared_ptr<const node_environment> environment, node_config own)
   : node_actor::base(config),
     parts_(*this, std::move(environment), std::move(own)),
-    topology_(*parts_.environment, parts_.config, parts_.views),
     computation_(*this, parts_), results_(parts_),
     stepper_(parts_, computation_, [this] { membership_.enter_views(); }),
-    protocol_context_(topology_, stepper_, parts_.messenger, parts_.reporter),
-    membership_(parts_, computation_, stepper_, protocol_context_),
+    membership_(parts_, computation_, stepper_),
     snapshotter_(parts_, computation_, stepper_, membership_),
     backpressure_(parts_),
     transfers_(*this, parts_, computation_, backpressure_) {}
@@ -201,7 +199,7 @@ node::behavior_type node::make_behavior() {
         std::terminate();
       });
   call_scope scope{parts_.site()};
-  parts_.protocol.make(parts_.environment->protocol, protocol_context_);
+  parts_.protocol.make(parts_.environment->protocol, stepper_);
   set_default_handler(
     [this](caf::scheduled_actor*,
            caf::message_view& unknown) -> caf::result<caf::message> {
@@ -323,7 +321,7 @@ void node::apply_config_change() {
   parts_.training.change_optimizer();
   parts_.status.guarded([this] {
     auto problem = parts_.protocol.change(parts_.environment->protocol,
-                                          protocol_context_, device());
+                                          stepper_, device());
     if (!problem.empty())
       parts_.status.fail(
         error_code::refused_change,

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "actors/node/configured_topology.hpp"
 #include "actors/node/node_actor.hpp"
 #include "actors/node/node_backpressure.hpp"
 #include "actors/node/node_config.hpp"
@@ -258,11 +257,9 @@ private:
   void report_end(node_reporter::trigger when);
 
   node_parts parts_;
-  configured_topology topology_;
   node_computation computation_;
   node_results results_;
   node_stepper stepper_;
-  node_context protocol_context_;
   node_membership membership_;
   node_snapshotter snapshotter_;
   node_backpressure backpressure_;

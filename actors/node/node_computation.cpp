@@ -165,8 +165,7 @@ void node_computation::abandon() noexcept {
 
 void node_computation::inherit_samples(const node_view& view) {
   if (auto samples = gradients_.inherit(view.number, view.live_nodes))
-    parts_.reporter.log(
-      event_severity::info,
+    parts_.reporter.note(
       fmt::format("node {} trains on {} samples of absent nodes, starting with "
                   "its next pass",
                   parts_.id(), *samples));

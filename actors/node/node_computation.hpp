@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/node/local_trainer.hpp"
-#include "actors/node/node_training.hpp"
+#include "actors/node/node_context.hpp"
 
 #include <functional>
 #include <optional>
@@ -17,7 +17,7 @@ public:
   /// @param self receives `computed`; it and `parts` must outlive this object
   node_computation(caf::scheduled_actor& self, node_parts& parts);
 
-  /// See `node_training::compute`, and the functions with the same names there.
+  /// See `node_context::compute`, and the functions with the same names there.
   void start(model_work work);
   void start(program_work work);
   std::optional<backward_pass> pending_backward_pass() const;

@@ -312,7 +312,7 @@ void node_membership::join(
       parts_.training.set_reset(true);
   }
   parts_.training.follow_time(messenger.now());
-  parts_.protocol.make(parts_.environment->protocol, context_);
+  parts_.protocol.make(parts_.environment->protocol, stepper_);
   load_retained_state(retained);
   if (load_state && !load_state(view))
     return;
@@ -320,10 +320,9 @@ void node_membership::join(
   if (load_state && parts_.environment->layout().private_numel() == 0)
     parts_.training.set_reset(false);
   parts_.stalls.joined(messenger.now());
-  parts_.reporter.log(event_severity::info,
-                      fmt::format("node {} begins in view {} at step {}{}{}",
-                                  parts_.id(), view.number, parts_.step(),
-                                  origin.empty() ? "" : " with ", origin));
+  parts_.reporter.note(fmt::format("node {} begins in view {} at step {}{}{}",
+                                   parts_.id(), view.number, parts_.step(),
+                                   origin.empty() ? "" : " with ", origin));
   // Announce the join, and start the protocol.
   caf::anon_send(service_, node_joined{membership_stamp(parts_), view.number});
   parts_.reporter.send_online();
@@ -368,7 +367,7 @@ void node_membership::visit_state(state_visitor& visitor) {
         || std::ranges::any_of(config.in_neighbors, is_unknown, &neighbor::id))
       throw input_error("the snapshot has an edge to an unknown node");
     // The protocol has state for each of the restored neighbors.
-    parts_.protocol.make(environment.protocol, context_);
+    parts_.protocol.make(environment.protocol, stepper_);
   }
   visit_nested(visitor, "stalls", parts_.stalls);
   visit_value(visitor, "lost_state", lost_state_);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "actors/node/edge_changes.hpp"
-#include "actors/node/node_context.hpp"
 #include "actors/node/node_parts.hpp"
 #include "actors/node/node_stepper.hpp"
 #include "messages/membership.hpp"
@@ -39,11 +38,9 @@ public:
   };
 
   /// The referenced objects must outlive this one.
-  /// @param context is passed to new instances of the protocol
   node_membership(node_parts& parts, node_computation& computation,
-                  node_stepper& stepper, node_context& context)
-    : parts_(parts), computation_(computation), stepper_(stepper),
-      context_(context) {}
+                  node_stepper& stepper)
+    : parts_(parts), computation_(computation), stepper_(stepper) {}
 
   /// Sets the membership actor; null releases it.
   void connect(caf::actor service) { service_ = std::move(service); }
@@ -128,7 +125,6 @@ private:
   node_parts& parts_;
   node_computation& computation_;
   node_stepper& stepper_;
-  node_context& context_;
   caf::actor service_;
   /// Messages sent in views that the node has not entered yet.
   std::vector<observed_message> deferred_;

@@ -1,18 +1,18 @@
 #pragma once
 
+#include "actors/compute/device_timeline.hpp"
 #include "actors/node/event_tracer.hpp"
 #include "actors/node/flow_control.hpp"
 #include "actors/node/node_config.hpp"
-#include "actors/node/node_messaging.hpp"
 #include "actors/node/node_status.hpp"
 #include "actors/node/outbox.hpp"
 #include "actors/node/training_state.hpp"
 #include "messages/membership.hpp"
+#include "messages/protocol_message.hpp"
 
 #include <caf/fwd.hpp>
 
-#include "actors/compute/device_timeline.hpp"
-#include "messages/protocol_message.hpp"
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -26,8 +26,10 @@ namespace caps {
 /// If the simulated device is still busy with earlier work, such as an
 /// optimizer step, a protocol's message waits in a queue until that work is
 /// done. See `device_timeline`.
-class node_messenger final : public node_messaging {
+class node_messenger {
 public:
+  using duration = std::chrono::nanoseconds;
+
   /// The referenced objects must outlive this one.
   node_messenger(caf::scheduled_actor& self,
                  const node_environment& environment, const node_config& config,
@@ -101,16 +103,15 @@ public:
   at::Tensor accept(const message_stamp& from, const tensor_payload& payload,
                     int64_t numel);
 
-  // -- implementation of node_messaging ---------------------------------------
+  // -- see node_context -------------------------------------------------------
 
-  void send(node_id to, protocol_message content) override;
+  void send(node_id to, protocol_message content);
   /// The factor by which [target] enlarges a vector that is averaged.
   std::optional<double> growth_of_average(const std::string& handler,
-                                          int64_t numel) override;
-  void set_timer(duration delay) override;
-  duration now() const override { return events_.time() - started_; }
-  void count_missed(node_id from) override { outbox_.count_missed(from); }
-  caf::actor_system& system() noexcept override;
+                                          int64_t numel);
+  void set_timer(duration delay);
+  duration now() const { return events_.time() - started_; }
+  caf::actor_system& system() noexcept;
 
 private:
   /// A stamped message that waits for the device.

@@ -5,7 +5,6 @@
 #include "actors/node/event_tracer.hpp"
 #include "actors/node/model_selector.hpp"
 #include "actors/node/node_config.hpp"
-#include "actors/node/node_log.hpp"
 #include "actors/node/node_messenger.hpp"
 #include "actors/node/node_status.hpp"
 #include "actors/node/running_protocol.hpp"
@@ -28,7 +27,7 @@ namespace caps {
 /// Each report has a position: the number of the epoch, step, round or time
 /// interval that it ends. The evaluator combines the reports of one position
 /// into a cut.
-class node_reporter final : public node_log {
+class node_reporter {
 public:
   /// The reason for a report.
   enum class trigger : uint8_t {
@@ -134,27 +133,17 @@ public:
   /// Sends the node's failure, or `node_finished` if there is none.
   void send_end();
 
-  /// Adds one line to the run's log and to the recording.
-  /// @param absent see `node_event::absent`
-  void log(event_severity severity, const std::string& text,
-           node_id absent = no_node);
-
-  void note(const std::string& text) override {
-    log(event_severity::info, text);
-  }
-
-  void warn(const std::string& text) override {
-    log(event_severity::warning, text);
-  }
-
-  void degrade(const std::string& text, node_id absent) override {
+  /// Each adds one line to the run's log and to the recording. See
+  /// `node_context` for their uses.
+  void note(const std::string& text) { log(event_severity::info, text); }
+  void warn(const std::string& text) { log(event_severity::warning, text); }
+  void degrade(const std::string& text, node_id absent) {
     log(event_severity::degraded, text, absent);
   }
 
-  /// The failure is sent at the end of the event.
-  void fail(error_code code, const std::string& text) override {
-    status_.fail(code, text);
-  }
+  /// @param absent see `node_event::absent`
+  void log(event_severity severity, const std::string& text,
+           node_id absent = no_node);
 
   // -- to the recording -------------------------------------------------------
 

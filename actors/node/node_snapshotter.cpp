@@ -70,8 +70,7 @@ void node_snapshotter::save(int64_t number) {
     }
   } catch (const std::exception& problem) {
     result.is_settled = false; // the run continues without this snapshot
-    parts_.reporter.log(
-      event_severity::warning,
+    parts_.reporter.warn(
       fmt::format("node {} cannot be saved in a run snapshot: {}", parts_.id(),
                   message_of(problem)));
   }

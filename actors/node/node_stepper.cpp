@@ -82,12 +82,12 @@ bool node_stepper::finish_step() {
   auto& reporter = parts_.reporter;
   auto is_repeated = training.steps_to_repeat() > 0;
   count_steps(1);
-  training.count_step(parts_.messenger.now());
+  training.count_step(now());
   reporter.models().count_step();
   if (is_repeated || training.idles()) // a client reports in `end_round`
     return parts_.status.is_training();
   if (environment.is_elastic)
-    parts_.stalls.updated(parts_.messenger.now());
+    parts_.stalls.updated(now());
   reporter.send_round_if_due();
   // The last step is covered by the final report, at the end of the event.
   if (step() == steps_total()) {
@@ -127,7 +127,7 @@ void node_stepper::end_round() {
 void node_stepper::finish() {
   if (!parts_.training.idles() && step() > 0
       && computation_.gradients().has_unread_samples())
-    parts_.reporter.warn(fmt::format(
+    warn(fmt::format(
       "node {0} never drew a batch, so its samples were not trained on; pass a "
       "function as Task.train, and let it return None for node {0}",
       parts_.id()));
@@ -150,8 +150,7 @@ void node_stepper::stop() {
 void node_stepper::visit_state(state_visitor& visitor) {
   parts_.training.visit_state(visitor);
   visit_random(visitor, "protocol stream", stream_);
-  computation_.gradients().visit_state(visitor, parts_.messenger.system(),
-                                       parts_.training);
+  computation_.gradients().visit_state(visitor, system(), parts_.training);
   // A restarted node may not have moved its stream to its step yet.
   if (auto& is_restarted = parts_.config.is_restarted;
       is_restarted || is_state_reader(visitor))

@@ -1,16 +1,18 @@
 #pragma once
 
 #include "actors/node/node_computation.hpp"
+#include "actors/node/node_context.hpp"
 #include "actors/node/node_results.hpp"
 
 #include <functional>
 
 namespace caps {
 
-/// Takes a node through its training steps. It implements `node_training`, so
+/// Takes a node through its training steps. It implements `node_context`, so
 /// the protocol drives it: `compute` starts a `node_computation`, and
 /// `finish_step` counts the update and sends the `node_results` that are due.
-class node_stepper final : public node_training {
+/// Other requests go to the components in `node_parts`.
+class node_stepper final : public node_context {
 public:
   /// @param parts, computation must outlive this object
   /// @param between_steps is called after each step but the last
@@ -24,7 +26,41 @@ public:
   /// @pre a pending computation has its result
   void visit_state(state_visitor& visitor);
 
-  // -- implementation of node_training ----------------------------------------
+  // -- node_context: the place in the run, as of the current view -------------
+
+  node_id id() const noexcept override { return parts_.config.id; }
+  node_id nodes() const noexcept override { return parts_.environment->nodes; }
+  node_role role() const noexcept override { return parts_.config.role; }
+  const std::vector<server_slice>& servers() const noexcept override {
+    return parts_.environment->servers;
+  }
+  const std::vector<neighbor>& in_neighbors() const noexcept override {
+    return parts_.config.in_neighbors;
+  }
+  const std::vector<node_id>& out_neighbors() const noexcept override {
+    return parts_.config.out_neighbors;
+  }
+  double self_weight() const noexcept override {
+    return parts_.config.self_weight;
+  }
+  std::optional<int64_t> view() const noexcept override {
+    return parts_.environment->is_elastic ? std::optional{parts_.views.number()}
+                                          : std::nullopt;
+  }
+  const online_times* availability() const noexcept override {
+    return parts_.environment->availability.get();
+  }
+  const exchange_plan& communication() const noexcept override {
+    return parts_.environment->communication;
+  }
+  bool shared_init() const noexcept override {
+    return parts_.environment->shared_init;
+  }
+  bool averages_buffers() const noexcept override {
+    return parts_.environment->averages_buffers;
+  }
+
+  // -- node_context: training -------------------------------------------------
 
   parameter_vector& parameters() noexcept override {
     return parts_.training.vectors();
@@ -41,7 +77,6 @@ public:
   bool optimizer_has_personal_state() const noexcept override {
     return parts_.training.optimizer_has_personal_state();
   }
-  std::unique_ptr<caps::optimizer> make_task_outer_optimizer() override;
   scheduled_rates rates() const override;
   random_stream& stream() noexcept override { return stream_; }
   uint64_t shared_seed(std::string_view purpose) const override {
@@ -71,7 +106,7 @@ public:
   }
   int64_t elapsed_percent() const override {
     return parts_.environment->schedules_by_time()
-             ? parts_.training.clock().percent_at(parts_.messenger.now())
+             ? parts_.training.clock().percent_at(now())
              : 0;
   }
   ring_percents agreed_percents() const override {
@@ -93,7 +128,7 @@ public:
   }
   int64_t steps_per_pass() const override;
   void begin_round(int64_t round) override {
-    parts_.training.follow_time(parts_.messenger.now());
+    parts_.training.follow_time(now());
     parts_.reporter.models().begin_client_round();
     parts_.training.begin_round(round);
   }
@@ -118,7 +153,34 @@ public:
     parts_.batches.add_metrics(values, /*weight=*/1);
   }
 
+  // -- node_context: messages, timers and the log -----------------------------
+
+  void send(node_id to, protocol_message content) override {
+    parts_.messenger.send(to, std::move(content));
+  }
+  std::optional<double> growth_of_average(const std::string& handler,
+                                          int64_t numel) override {
+    return parts_.messenger.growth_of_average(handler, numel);
+  }
+  void set_timer(duration delay) override { parts_.messenger.set_timer(delay); }
+  duration now() const override { return parts_.messenger.now(); }
+  void count_missed(node_id from) override {
+    parts_.messenger.links().count_missed(from);
+  }
+  void note(const std::string& text) override { parts_.reporter.note(text); }
+  void warn(const std::string& text) override { parts_.reporter.warn(text); }
+  void degrade(const std::string& text, node_id absent) override {
+    parts_.reporter.degrade(text, absent);
+  }
+  void fail(error_code code, const std::string& text) override {
+    parts_.status.fail(code, text);
+  }
+
 private:
+  std::unique_ptr<caps::optimizer> make_task_outer_optimizer() override;
+  caf::actor_system& system() noexcept override {
+    return parts_.messenger.system();
+  }
   /// Returns the completed units of the schedule of the task's outer optimizer.
   int64_t outer_position() const;
 

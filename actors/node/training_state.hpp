@@ -114,7 +114,7 @@ public:
 
   // -- steps ------------------------------------------------------------------
 
-  /// See `node_training::optimizer_step`.
+  /// See `node_context::optimizer_step`.
   void optimizer_step(at::Tensor direction);
 
   /// The job of the last such step; null if it was taken at once.
@@ -139,7 +139,7 @@ public:
   }
 
   /// Whether the optimizer has state that must not reach another node. See
-  /// `node_training::optimizer_has_personal_state`.
+  /// `node_context::optimizer_has_personal_state`.
   bool optimizer_has_personal_state() const noexcept {
     const auto& model = environment_->describe_model();
     return model.has_custom_step && model.personal != nullptr;
@@ -154,7 +154,7 @@ public:
   /// The step at which the protocol is, which is earlier after `repeat_from`.
   int64_t protocol_step() const noexcept { return step_ - steps_to_repeat_; }
 
-  /// See `node_training::is_last_step`.
+  /// See `node_context::is_last_step`.
   bool is_last_step() const noexcept {
     return !idles_ && protocol_step() + 1 == steps_total_;
   }

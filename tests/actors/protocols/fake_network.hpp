@@ -26,10 +26,7 @@ namespace caps::test {
 class fake_network;
 
 /// A node with two parameters whose gradient is always 1.
-class fake_node final : public node_topology,
-                        public node_training,
-                        public node_messaging,
-                        public node_log {
+class fake_node final : public node_context {
 public:
   fake_node(fake_network& network, node_id id, node_id nodes)
     : network_(network), id_(id), nodes_(nodes),
@@ -174,7 +171,7 @@ public:
   int64_t missed = 0;
   std::string log;
   std::string failure;
-  node_context context{*this, *this, *this, *this};
+  node_context& context = *this;
   std::unique_ptr<caps::role_base> behavior;
 
 private:
