@@ -30,9 +30,7 @@ struct compressed_payload {
   uint64_t seed = 0;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        compressed_payload& payload) {
+auto inspect(auto& f, compressed_payload& payload) {
   return f(caf::meta::type_name("compressed_payload"), payload.kind,
            payload.numel, payload.values, payload.indices, payload.scales,
            payload.block, payload.seed);

@@ -175,117 +175,94 @@ struct node_online {
   int64_t position = 0;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, weighted_peer& message) {
+auto inspect(auto& f, weighted_peer& message) {
   return f(caf::meta::type_name("weighted_peer"), message.id,
            double_bits{message.weight});
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_view& message) {
+auto inspect(auto& f, node_view& message) {
   return f(caf::meta::type_name("node_view"), message.number, message.from_step,
            message.live_nodes, message.in, message.out,
            double_bits{message.self_weight}, message.reset_peers,
            message.begins, message.ends, message.donor, message.receivers);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, view_proposal& message) {
+auto inspect(auto& f, view_proposal& message) {
   return f(caf::meta::type_name("view_proposal"), message.number, message.gone);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, view_bound& message) {
+auto inspect(auto& f, view_bound& message) {
   return f(caf::meta::type_name("view_bound"), message.stamp, message.number,
            message.step, message.finished);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, state_transfer& message) {
+auto inspect(auto& f, state_transfer& message) {
   return f(caf::meta::type_name("state_transfer"), message.stamp, message.view,
            message.weights, message.buffers, message.rest, message.digest);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, sent_in_view& message) {
+auto inspect(auto& f, sent_in_view& message) {
   return inspect_envelope(f, message.content,
                           caf::meta::type_name("sent_in_view"), message.stamp);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, inject_crash& message) {
+auto inspect(auto& f, inject_crash& message) {
   return f(caf::meta::type_name("inject_crash"), message.returns);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, pause_node&) {
+auto inspect(auto& f, pause_node&) {
   return f(caf::meta::type_name("pause_node"));
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, resume_node&) {
+auto inspect(auto& f, resume_node&) {
   return f(caf::meta::type_name("resume_node"));
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, abandon_training&) {
+auto inspect(auto& f, abandon_training&) {
   return f(caf::meta::type_name("abandon_training"));
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        partition_links& message) {
+auto inspect(auto& f, partition_links& message) {
   return f(caf::meta::type_name("partition_links"), message.peers);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, heal_links& message) {
+auto inspect(auto& f, heal_links& message) {
   return f(caf::meta::type_name("heal_links"), message.peers);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, nodes_lost& message) {
+auto inspect(auto& f, nodes_lost& message) {
   return f(caf::meta::type_name("nodes_lost"), message.nodes, message.text,
            message.silent);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        process_rejoined& message) {
+auto inspect(auto& f, process_rejoined& message) {
   return f(caf::meta::type_name("process_rejoined"), message.nodes);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, drain_request& message) {
+auto inspect(auto& f, drain_request& message) {
   return f(caf::meta::type_name("drain_request"), message.process,
            message.nodes, message.released);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_joined& message) {
+auto inspect(auto& f, node_joined& message) {
   return f(caf::meta::type_name("node_joined"), message.stamp, message.view);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, rejoin_request& message) {
+auto inspect(auto& f, rejoin_request& message) {
   return f(caf::meta::type_name("rejoin_request"), message.stamp);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_offline& message) {
+auto inspect(auto& f, node_offline& message) {
   return f(caf::meta::type_name("node_offline"), message.stamp,
            message.counters_reset);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_online& message) {
+auto inspect(auto& f, node_online& message) {
   return f(caf::meta::type_name("node_online"), message.stamp,
            message.position);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        update_rejected& message) {
+auto inspect(auto& f, update_rejected& message) {
   return f(caf::meta::type_name("update_rejected"), message.stamp,
            message.permanent, message.text);
 }

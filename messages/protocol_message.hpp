@@ -116,26 +116,21 @@ struct protocol_message {
   }
 };
 
-template <class Inspector, class T>
-typename Inspector::result_type inspect(Inspector& f, message_field<T>& field) {
+template <class T>
+auto inspect(auto& f, message_field<T>& field) {
   return f(field.name, field.value);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        message_field<double>& field) {
+auto inspect(auto& f, message_field<double>& field) {
   return f(field.name, double_bits{field.value});
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, message_body& body) {
+auto inspect(auto& f, message_body& body) {
   return inspect_envelope(f, body.attachments, body.tensors, body.scalars,
                           body.compressed);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        protocol_message& message) {
+auto inspect(auto& f, protocol_message& message) {
   return f(caf::meta::type_name("protocol_message"), message.stamp,
            message.purpose, message.flags, message.kind, message.number,
            message.detail, message.body);

@@ -116,63 +116,51 @@ struct snapshot_chunk {
   bool last = false;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, sent_on_edge& message) {
+auto inspect(auto& f, sent_on_edge& message) {
   return f(caf::meta::type_name("sent_on_edge"), message.from, message.to,
            message.bytes, message.messages, message.waiting,
            message.retransmissions);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        received_on_edge& message) {
+auto inspect(auto& f, received_on_edge& message) {
   return f(caf::meta::type_name("received_on_edge"), message.from, message.to,
            double_bits{message.latency_median},
            double_bits{message.latency_p99});
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, link_report& message) {
+auto inspect(auto& f, link_report& message) {
   return f(caf::meta::type_name("link_report"), message.process, message.sent,
            message.received, message.incarnation);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, run_identity& message) {
+auto inspect(auto& f, run_identity& message) {
   return f(caf::meta::type_name("run_identity"), message.version,
            message.layout, message.data, message.plugins, message.pytorch);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_joined& message) {
+auto inspect(auto& f, process_joined& message) {
   return f(caf::meta::type_name("process_joined"), message.process, message.pid,
            message.identity);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, all_joined&) {
+auto inspect(auto& f, all_joined&) {
   return f(caf::meta::type_name("all_joined"));
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        process_connected& message) {
+auto inspect(auto& f, process_connected& message) {
   return f(caf::meta::type_name("process_connected"), message.process);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, process_lost& message) {
+auto inspect(auto& f, process_lost& message) {
   return f(caf::meta::type_name("process_lost"), message.process, message.text,
            message.silent, message.failed);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, run_over& message) {
+auto inspect(auto& f, run_over& message) {
   return f(caf::meta::type_name("run_over"), message.code, message.text);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, snapshot_chunk& message) {
+auto inspect(auto& f, snapshot_chunk& message) {
   return f(caf::meta::type_name("snapshot_chunk"), message.process,
            message.bytes, message.last);
 }

@@ -33,8 +33,7 @@ struct traced_message {
   caf::message content;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, traced_message& message) {
+auto inspect(auto& f, traced_message& message) {
   return inspect_envelope(f, message.content,
                           caf::meta::type_name("traced_message"), message.stamp,
                           message.versioned, message.bytes, message.digest,

@@ -307,64 +307,52 @@ struct peer_table {
   caf::actor evaluation_queue{};
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, message_stamp& stamp) {
+auto inspect(auto& f, message_stamp& stamp) {
   return f(caf::meta::type_name("stamp"), stamp.source, stamp.step,
            stamp.sequence, stamp.version);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, worker_lost& message) {
+auto inspect(auto& f, worker_lost& message) {
   return f(caf::meta::type_name("worker_lost"), message.worker, message.text);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, metric_value& message) {
+auto inspect(auto& f, metric_value& message) {
   return f(caf::meta::type_name("metric_value"), message.name, message.subject,
            message.bin, double_bits{message.value});
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_metrics& message) {
+auto inspect(auto& f, node_metrics& message) {
   return f(caf::meta::type_name("node_metrics"), message.stamp,
            message.position, message.time, message.values);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, edge_record& message) {
+auto inspect(auto& f, edge_record& message) {
   return f(caf::meta::type_name("edge_record"), message.peer,
            message.bytes_sent, message.messages_sent, message.missed);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_report& message) {
+auto inspect(auto& f, node_report& message) {
   return f(caf::meta::type_name("node_report"), message.stamp, message.time,
            message.weights);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_event& message) {
+auto inspect(auto& f, node_event& message) {
   return f(caf::meta::type_name("node_event"), message.stamp, message.time,
            message.text, message.severity, message.absent);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        training_metric& message) {
+auto inspect(auto& f, training_metric& message) {
   return f(caf::meta::type_name("training_metric"), message.name,
            double_bits{message.mean});
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, privacy_event& message) {
+auto inspect(auto& f, privacy_event& message) {
   return f(caf::meta::type_name("privacy_event"),
            double_bits{message.noise_multiplier},
            double_bits{message.sampling_rate}, message.steps);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        evaluation_report& report) {
+auto inspect(auto& f, evaluation_report& report) {
   return f(caf::meta::type_name("evaluation_report"), report.stamp,
            report.position, report.final, report.crashed, report.time,
            double_bits{report.train_loss}, double_bits{report.train_accuracy},
@@ -374,66 +362,53 @@ typename Inspector::result_type inspect(Inspector& f,
            report.batches, report.privacy_events, report.is_budget_spent);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, evaluation_due& message) {
+auto inspect(auto& f, evaluation_due& message) {
   return f(caf::meta::type_name("evaluation_due"), message.position);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        evaluator_status& message) {
+auto inspect(auto& f, evaluator_status& message) {
   return f(caf::meta::type_name("evaluator_status"), message.confirms_report,
            message.must_wait);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_finished& message) {
+auto inspect(auto& f, node_finished& message) {
   return f(caf::meta::type_name("node_finished"), message.stamp);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, node_failed& message) {
+auto inspect(auto& f, node_failed& message) {
   return f(caf::meta::type_name("node_failed"), message.stamp, message.code,
            message.text);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, progress& message) {
+auto inspect(auto& f, progress& message) {
   return f(caf::meta::type_name("progress"), message.stamp, message.steps,
            message.bytes_sent, message.messages_sent);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, flow_mark& message) {
+auto inspect(auto& f, flow_mark& message) {
   return f(caf::meta::type_name("flow_mark"), message.stamp, message.use,
            message.path, message.number, message.messages);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        snapshot_marker& message) {
+auto inspect(auto& f, snapshot_marker& message) {
   return f(caf::meta::type_name("snapshot_marker"), message.stamp,
            message.number);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, start_training& message) {
+auto inspect(auto& f, start_training& message) {
   return f(caf::meta::type_name("start_training"), message.elapsed,
            message.step);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, stop_training& message) {
+auto inspect(auto& f, stop_training& message) {
   return f(caf::meta::type_name("stop_training"), message.takes_snapshot);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, model_request& message) {
+auto inspect(auto& f, model_request& message) {
   return f(caf::meta::type_name("model_request"), message.is_last);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, deadline_tick&) {
+auto inspect(auto& f, deadline_tick&) {
   return f(caf::meta::type_name("deadline_tick"));
 }
 

@@ -36,9 +36,7 @@ notice_duration(std::chrono::nanoseconds age,
          * std::max(std::clamp<int64_t>(intervals, 1, 8), intervals / 8);
 }
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f,
-                                        transfer_progress& notice) {
+auto inspect(auto& f, transfer_progress& notice) {
   return f(caf::meta::type_name("transfer_progress"), notice.stamp,
            notice.lasts, notice.hops);
 }

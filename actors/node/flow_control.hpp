@@ -87,8 +87,7 @@ private:
 
     int64_t in_flight() const noexcept { return marked - acknowledged; }
 
-    template <class Inspector>
-    friend typename Inspector::result_type inspect(Inspector& f, window& x) {
+    friend auto inspect(auto& f, window& x) {
       return f(x.bytes, x.messages, x.segment_messages, x.marked,
                x.acknowledged);
     }

@@ -120,9 +120,7 @@ private:
     node_id to = no_node;
     protocol_message content{};
 
-    template <class Inspector>
-    friend typename Inspector::result_type inspect(Inspector& f,
-                                                   queued_message& x) {
+    friend auto inspect(auto& f, queued_message& x) {
       return f(x.due, x.to, x.content);
     }
   };

@@ -249,8 +249,7 @@ struct privacy_spent {
   bool is_final = false;
 };
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, privacy_spent& x) {
+auto inspect(auto& f, privacy_spent& x) {
   return f(x.node, x.events, x.is_final);
 }
 
