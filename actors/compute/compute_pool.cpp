@@ -134,7 +134,7 @@ void compute_pool::compute(const ticket& handle,
     failure = std::current_exception();
   }
   // Release the task's resources (mainly tensors) before signaling completion.
-  handle->work = {};
+  handle->work = nullptr;
   auto done = std::move(handle->done);
   lock.lock();
   handle->failure = failure;

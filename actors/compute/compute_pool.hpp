@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <concepts>
 #include <condition_variable>
 #include <deque>
 #include <exception>
@@ -20,32 +19,7 @@
 namespace caps {
 
 /// A job's function for the `compute_pool`. It runs once and owns its inputs.
-class compute_work {
-public:
-  compute_work() = default;
-
-  template <class F>
-    requires std::invocable<F&>
-  // NOLINTNEXTLINE(google-explicit-constructor): stands for the function.
-  compute_work(F f)
-    : callable_(std::make_shared<F>(std::move(f))),
-      run_([](void* x) { (*static_cast<F*>(x))(); }) {}
-
-  /// Creates a task that calls `job->run()`, without allocating.
-  template <class T>
-  static compute_work running(std::shared_ptr<T> job) {
-    compute_work result;
-    result.callable_ = std::move(job);
-    result.run_ = [](void* y) { static_cast<T*>(y)->run(); };
-    return result;
-  }
-
-  void operator()() const { run_(callable_.get()); }
-
-private:
-  std::shared_ptr<void> callable_;
-  void (*run_)(void*) = nullptr;
-};
+using compute_work = std::move_only_function<void() const>;
 
 /// A thread pool for gradient and evaluation jobs. Jobs start in submission
 /// order, except that waiting for a job starts it early.

@@ -128,7 +128,8 @@ void local_trainer::end_event() {
   // From here on, the node's copy of the model is stale.
   training.before_access([this] { end_sequence(); });
   ticket_ = parts_.environment->compute->pool().submit(
-    on_thread_stream(*parts_.config.device, compute_work::running(sequence_)),
+    on_thread_stream(*parts_.config.device,
+                     [sequence = sequence_] { sequence->run(); }),
     {}, training.last_step_job());
 }
 

@@ -102,7 +102,7 @@ TEST_CASE("a shared object can be submitted as a job", "[compute_pool]") {
   compute_pool pool{1};
   auto shared_counter = std::make_shared<counter>();
   for (int i = 1; i < 20; ++i) {
-    pool.wait(pool.submit(caps::compute_work::running(shared_counter)));
+    pool.wait(pool.submit([shared_counter] { shared_counter->run(); }));
     CHECK(shared_counter->runs == i);
     CHECK(shared_counter.use_count() == 1);
   }
