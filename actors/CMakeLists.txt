@@ -148,13 +148,11 @@ caps_sources(actors GROUP node
   compute/compute_service.cpp
   compute/device_timeline.cpp
   links/base_graphs.cpp
-  links/base_k.cpp
   links/built_in_exchange_schedules.cpp
   links/delay_injector.cpp
   links/link_model.cpp
   links/ring_layout.cpp
   links/link_traffic.cpp
-  links/moshpit.cpp
   links/node_grid.cpp
   node/batch_metrics.cpp
   node/evaluation_gate.cpp

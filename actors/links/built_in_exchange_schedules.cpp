@@ -3,11 +3,11 @@
 // An edge is `due` if it carries a message after a step, and `initiates` says
 // which end starts the exchange in `async` mode.
 
-#include "actors/links/base_k.hpp"
+#include "actors/links/base_graphs.hpp"
 #include "actors/links/exchange_schedule.hpp"
-#include "actors/links/moshpit.hpp"
+#include "actors/links/node_grid.hpp"
 #include "messages/base/checked_arithmetic.hpp"
-
+#include "messages/base/errors.hpp"
 #include "messages/base/random_stream.hpp"
 
 #include <fmt/format.h>
@@ -338,6 +338,110 @@ public:
   }
 };
 
+// -- groups -------------------------------------------------------------------
+
+/// Moshpit SGD (Ryabinin et al., NeurIPS 2021). The nodes form a grid with d
+/// axes. After step k, each averages with the nodes on its line along axis
+/// k mod d. A round of d steps reaches exact consensus if no node is missing.
+class moshpit_schedule final : public exchange_schedule {
+public:
+  explicit moshpit_schedule(node_grid grid) : grid_(std::move(grid)) {}
+
+  bool due(int64_t step, node_id from, node_id to) const override {
+    return grid_.axes() > 0
+           && grid_.on_same_line(step % grid_.axes(), from, to);
+  }
+
+  int64_t round() const override { return std::max<int64_t>(1, grid_.axes()); }
+
+  bool averages_in_groups() const override { return true; }
+
+private:
+  node_grid grid_;
+};
+
+class moshpit_factory final : public exchange_schedule_factory {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.integers(
+      "grid_shape", grid_shape_, at_least(1),
+      "number of nodes along each axis of the grid, as in the hamming "
+      "topology. If empty, the 2-D grid closest to a square is used");
+  }
+
+  schedule_ptr make(const exchange_graph& graph) const override {
+    auto nodes = static_cast<int64_t>(graph.out.size());
+    node_grid grid{nodes, grid_shape_};
+    for (int64_t i = 0; i < nodes; ++i)
+      for (auto j : grid.axis_neighbors(i))
+        if (!has_edge(graph, i, j))
+          throw input_error(fmt::format(
+            "moshpit needs the edge from {} to {}; use topology.kind = "
+            "\"hamming\" with the same grid_shape",
+            i, j));
+    return std::make_shared<moshpit_schedule>(std::move(grid));
+  }
+
+private:
+  std::vector<int64_t> grid_shape_;
+};
+
+/// The Base-(k+1) schedule. The steps cycle through the graphs of
+/// `base_graphs`, in which a node has at most k neighbors. One cycle (a round)
+/// reaches exact consensus if no node is missing.
+class base_schedule final : public exchange_schedule {
+public:
+  explicit base_schedule(base_graphs graphs) : graphs_(std::move(graphs)) {}
+
+  bool due(int64_t step, node_id from, node_id to) const override {
+    return share(step, from, to) > 0;
+  }
+
+  int64_t round() const override {
+    return std::max<int64_t>(1, graphs_.steps());
+  }
+
+  bool averages_in_groups() const override { return true; }
+
+  std::optional<double> share(int64_t step, node_id from,
+                              node_id to) const override {
+    if (graphs_.steps() == 0)
+      return 0;
+    const auto& all = graphs_.partners(step % graphs_.steps(), to);
+    auto found = std::ranges::find(all, from, &base_graphs::partner::node);
+    return found == all.end() ? 0 : found->share;
+  }
+
+private:
+  base_graphs graphs_;
+};
+
+class base_factory final : public exchange_schedule_factory {
+public:
+  void describe(option_visitor& visitor) override {
+    visitor.integer("max_degree", max_degree_, {.min = 1, .max = 1'000'000},
+                    "k, the maximum number of neighbors per node and step, as "
+                    "in the base_k topology");
+  }
+
+  schedule_ptr make(const exchange_graph& graph) const override {
+    auto nodes = static_cast<int64_t>(graph.out.size());
+    base_graphs graphs{nodes, max_degree_};
+    for (int64_t step = 0; step < graphs.steps(); ++step)
+      for (int64_t i = 0; i < nodes; ++i)
+        for (const auto& to : graphs.partners(step, i))
+          if (!has_edge(graph, i, to.node))
+            throw input_error(fmt::format(
+              "base_k needs the edge from {} to {}; use topology.kind = "
+              "\"base_k\" with the same max_degree",
+              i, to.node));
+    return std::make_shared<base_schedule>(std::move(graphs));
+  }
+
+private:
+  int64_t max_degree_ = 1;
+};
+
 // -- periodic exchanges -------------------------------------------------------
 
 /// Stretches another schedule, so that its step k takes place after (k + 1) *
@@ -430,11 +534,11 @@ registry<exchange_schedule_factory> built_in_exchange_schedules() {
   result.add({"moshpit",
               "in step k the nodes average in groups along axis k of a grid "
               "(Ryabinin et al. 2021)",
-              moshpit});
+              make<moshpit_factory>});
   result.add({"base_k",
               "a sequence of graphs of maximum degree k that reaches exact "
               "consensus (Takezawa et al. 2023)",
-              base_k});
+              make<base_factory>});
   return result;
 }
 
