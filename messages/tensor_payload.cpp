@@ -21,6 +21,7 @@
 #include <functional>
 #include <new>
 #include <numeric>
+#include <utility>
 
 namespace caps {
 
@@ -30,50 +31,29 @@ constexpr auto alignment = std::align_val_t{64};
 
 std::atomic<size_t> bytes_max{size_t{1} << 30};
 
+struct element_traits {
+  std::string_view name;
+  size_t bytes;
+};
+
+/// Indexed by the value of an `element_type`; 0 stands for all invalid ones.
+constexpr element_traits element_types[]{
+  {"unknown", 0}, {"float32", 4},  {"float64", 8}, {"int64", 8}, {"uint8", 1},
+  {"float16", 2}, {"bfloat16", 2}, {"int32", 4},   {"int16", 2}, {"int8", 1}};
+
+const element_traits& traits_of(element_type type) noexcept {
+  auto index = std::to_underlying(type);
+  return element_types[index < std::size(element_types) ? index : 0];
+}
+
 } // namespace
 
 size_t bytes_of(element_type type) noexcept {
-  switch (type) {
-    case element_type::float32:
-      return 4;
-    case element_type::float64:
-    case element_type::int64:
-      return 8;
-    case element_type::int32:
-      return 4;
-    case element_type::uint8:
-    case element_type::int8:
-      return 1;
-    case element_type::float16:
-    case element_type::bfloat16:
-    case element_type::int16:
-      return 2;
-  }
-  return 0;
+  return traits_of(type).bytes;
 }
 
 std::string_view to_string(element_type type) noexcept {
-  switch (type) {
-    case element_type::float32:
-      return "float32";
-    case element_type::float64:
-      return "float64";
-    case element_type::int64:
-      return "int64";
-    case element_type::uint8:
-      return "uint8";
-    case element_type::float16:
-      return "float16";
-    case element_type::bfloat16:
-      return "bfloat16";
-    case element_type::int32:
-      return "int32";
-    case element_type::int16:
-      return "int16";
-    case element_type::int8:
-      return "int8";
-  }
-  return "unknown";
+  return traits_of(type).name;
 }
 
 host_storage::host_storage(size_t bytes)

@@ -41,27 +41,17 @@ private:
   at::Tensor tensor_;
 };
 
+constexpr std::pair<element_type, at::ScalarType> payload_dtypes[]{
+  {element_type::float32, at::kFloat}, {element_type::float64, at::kDouble},
+  {element_type::int64, at::kLong},    {element_type::uint8, at::kByte},
+  {element_type::float16, at::kHalf},  {element_type::bfloat16, at::kBFloat16},
+  {element_type::int32, at::kInt},     {element_type::int16, at::kShort},
+  {element_type::int8, at::kChar}};
+
 at::ScalarType to_scalar_type(element_type type) {
-  switch (type) {
-    case element_type::float32:
-      return at::kFloat;
-    case element_type::float64:
-      return at::kDouble;
-    case element_type::int64:
-      return at::kLong;
-    case element_type::uint8:
-      return at::kByte;
-    case element_type::float16:
-      return at::kHalf;
-    case element_type::bfloat16:
-      return at::kBFloat16;
-    case element_type::int32:
-      return at::kInt;
-    case element_type::int16:
-      return at::kShort;
-    case element_type::int8:
-      return at::kChar;
-  }
+  for (const auto& [element, dtype] : payload_dtypes)
+    if (element == type)
+      return dtype;
   throw std::invalid_argument("unknown element type of a payload");
 }
 
@@ -95,29 +85,11 @@ const at::Tensor* tensor_in(const payload_storage& storage) noexcept {
 }
 
 element_type to_element_type(at::ScalarType type) {
-  switch (type) {
-    case at::kFloat:
-      return element_type::float32;
-    case at::kDouble:
-      return element_type::float64;
-    case at::kLong:
-      return element_type::int64;
-    case at::kByte:
-      return element_type::uint8;
-    case at::kHalf:
-      return element_type::float16;
-    case at::kBFloat16:
-      return element_type::bfloat16;
-    case at::kInt:
-      return element_type::int32;
-    case at::kShort:
-      return element_type::int16;
-    case at::kChar:
-      return element_type::int8;
-    default:
-      throw std::invalid_argument(
-        std::string{"unsupported payload element type "} + toString(type));
-  }
+  for (const auto& [element, dtype] : payload_dtypes)
+    if (dtype == type)
+      return element;
+  throw std::invalid_argument(std::string{"unsupported payload element type "}
+                              + toString(type));
 }
 
 shared_payloads::shared_payloads() noexcept
