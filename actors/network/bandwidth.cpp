@@ -20,24 +20,17 @@ struct bandwidth_unit {
   double bits_per_second;
 };
 
-constexpr bandwidth_unit decimal_bit_units[]{{"Tbit/s", 1e12},
-                                             {"Gbit/s", 1e9},
-                                             {"Mbit/s", 1e6},
-                                             {"kbit/s", 1e3},
-                                             {"bit/s", 1}};
-
-constexpr bandwidth_unit other_units[]{
-  {"Tbps", 1e12},   {"Gbps", 1e9},  {"Mbps", 1e6},     {"kbps", 1e3},
-  {"bps", 1},       {"TB/s", 8e12}, {"GB/s", 8e9},     {"MB/s", 8e6},
-  {"kB/s", 8e3},    {"B/s", 8},     {"GiB/s", 0x1p33}, {"MiB/s", 0x1p23},
-  {"KiB/s", 0x1p13}};
+/// `bandwidth_text` uses the first five, which are by descending size.
+constexpr bandwidth_unit bandwidth_units[]{
+  {"Tbit/s", 1e12},  {"Gbit/s", 1e9},  {"Mbit/s", 1e6}, {"kbit/s", 1e3},
+  {"bit/s", 1},      {"Tbps", 1e12},   {"Gbps", 1e9},   {"Mbps", 1e6},
+  {"kbps", 1e3},     {"bps", 1},       {"TB/s", 8e12},  {"GB/s", 8e9},
+  {"MB/s", 8e6},     {"kB/s", 8e3},    {"B/s", 8},      {"GiB/s", 0x1p33},
+  {"MiB/s", 0x1p23}, {"KiB/s", 0x1p13}};
 
 /// Returns 0 for an unknown unit.
 double bits_per_second_of(std::string_view name) {
-  for (const auto& known : decimal_bit_units)
-    if (known.name == name)
-      return known.bits_per_second;
-  for (const auto& known : other_units)
+  for (const auto& known : bandwidth_units)
     if (known.name == name)
       return known.bits_per_second;
   return 0;
@@ -70,7 +63,7 @@ std::string bandwidth_text(double bytes_per_second) {
   if (bytes_per_second == unlimited)
     return "unlimited";
   auto bits = bytes_per_second * 8;
-  const auto* unit = std::begin(decimal_bit_units);
+  const auto* unit = std::begin(bandwidth_units);
   while (unit->bits_per_second > std::max(bits, 1.0))
     ++unit;
   return fmt::format("{:.4g}{}", bits / unit->bits_per_second, unit->name);
