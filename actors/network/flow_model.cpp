@@ -101,7 +101,7 @@ double flow_model::remaining(flow_id id, duration now) const {
 }
 
 double flow_model::remaining_at(const progress& state, duration now) {
-  auto seconds = std::chrono::duration<double>(now - state.updated).count();
+  auto seconds = to_seconds(now - state.updated);
   return seconds > 0 ? std::max(0.0, state.remaining - state.rate * seconds)
                      : state.remaining;
 }

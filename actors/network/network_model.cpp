@@ -21,10 +21,6 @@ namespace caps {
 
 namespace {
 
-double seconds_of(std::chrono::nanoseconds time) {
-  return std::chrono::duration<double>(time).count();
-}
-
 burst_scheduler scheduler_for(const network_topology& topology) {
   return burst_scheduler{topology.links(),
                          topology.description().transport.is_fair_queueing};
@@ -212,7 +208,7 @@ void network_model::start_transmission(size_t index) {
   channel.state.started = now_;
   channel.state.transmission = send_striped(
     streams_for(channel, std::min(settings.connections, size.segments)),
-    seconds_of(now_), size.segments, path, settings);
+    to_seconds(now_), size.segments, path, settings);
   flows_.start(index, channel.forward.links, channel.reverse.links,
                plan_of(size, channel.state.transmission, max_rate,
                        !channel.forward.links.empty()));
@@ -224,10 +220,10 @@ void network_model::finish_transmission(size_t index) {
   channel.queue.pop_front();
   for (auto& stream :
        std::span{channel.streams}.first(channel.state.streams_in_use))
-    stream.finish(seconds_of(now_));
+    stream.finish(to_seconds(now_));
   // Recovery from a loss overlaps with sending the segments that follow it.
   const auto& sent = channel.state.transmission;
-  auto overlap = seconds_of(now_ - channel.state.started)
+  auto overlap = to_seconds(now_ - channel.state.started)
                  * static_cast<double>(sent.segments_after_loss)
                  / static_cast<double>(packetize(message.bytes).segments);
   auto done

@@ -4,6 +4,7 @@
 #include "actors/node/node_topology.hpp"
 #include "actors/node/ring_percents.hpp"
 #include "actors/node/serialized_state.hpp"
+#include "messages/base/options.hpp"
 #include "messages/base/random_stream.hpp"
 #include "messages/error_code.hpp"
 #include "messages/protocol_message.hpp"
@@ -27,11 +28,6 @@ namespace caps {
 class online_times;
 class privacy_budget;
 struct compute_model;
-
-/// Converts a duration to seconds, the unit of user-facing output.
-inline double to_seconds(std::chrono::nanoseconds time) {
-  return std::chrono::duration<double>(time).count();
-}
 
 /// A computation of a node that runs a launched program instead of a task.
 struct program_work {

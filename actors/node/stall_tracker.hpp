@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/base/options.hpp"
 #include "messages/types.hpp"
 #include "models/tensor/state_values.hpp"
 
@@ -38,10 +39,10 @@ public:
   /// Returns the metrics since the last call, in seconds, and resets them.
   std::vector<metric_value> take() {
     std::vector<metric_value> result{
-      {"stall_seconds", "", 0, seconds(std::exchange(longest_, {}))}};
+      {"stall_seconds", "", 0, to_seconds(std::exchange(longest_, {}))}};
     if (transfer_)
       result.push_back({"state_transfer_seconds", "", 0,
-                        seconds(*std::exchange(transfer_, std::nullopt))});
+                        to_seconds(*std::exchange(transfer_, std::nullopt))});
     return result;
   }
 
@@ -53,10 +54,6 @@ public:
   }
 
 private:
-  static double seconds(duration time) {
-    return std::chrono::duration<double>(time).count();
-  }
-
   duration last_{0};
   duration longest_{0};
   std::optional<duration> transfer_start_;

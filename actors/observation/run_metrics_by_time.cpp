@@ -8,9 +8,9 @@
 #include "actors/observation/run_metrics.hpp"
 
 #include "actors/observation/cut_times.hpp"
+#include "messages/base/options.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cmath>
 
 namespace caps {
@@ -188,7 +188,7 @@ run_metrics::departures(std::span<const metrics_row> rows,
   std::vector<std::pair<double, node_id>> result;
   std::map<node_id, double> removed_at;
   for (const auto& view : views) {
-    auto time = std::min(std::chrono::duration<double>(view.time).count(), end);
+    auto time = std::min(to_seconds(view.time), end);
     std::set<node_id> live(view.live_nodes.begin(), view.live_nodes.end());
     for (auto node : members) {
       if (live.contains(node) || !last.contains(node))

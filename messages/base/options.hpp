@@ -178,6 +178,11 @@ public:
   virtual Product make(Context... context) const = 0;
 };
 
+/// Converts a duration to seconds, the unit of user-facing output.
+inline double to_seconds(std::chrono::nanoseconds time) {
+  return std::chrono::duration<double>(time).count();
+}
+
 /// Formats a number as the shortest text that round-trips. Used in messages,
 /// tables and scenarios.
 std::string to_text(double value);
