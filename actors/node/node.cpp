@@ -38,11 +38,7 @@ const caf::message no_message;
 
 /// Returns the origin of a numbered event that no node has caused.
 event_origin origin_of(std::string_view kind, int64_t number) {
-  event_origin result;
-  result.kind = kind;
-  result.stamp.source = no_node;
-  result.stamp.sequence = static_cast<uint64_t>(number);
-  return result;
+  return {.kind = kind, .stamp = {.sequence = static_cast<uint64_t>(number)}};
 }
 
 /// Returns a minimal origin for a run that is not recorded, so that errors can
@@ -458,7 +454,7 @@ void node::handle(computed) {
 }
 
 template <class Message>
-void node::deliver_bare(const Message& content) {
+void node::handle(const Message& content) {
   // An offline node may still receive timers set earlier.
   if (parts_.status.is_finished()
       || (parts_.environment->is_elastic && !parts_.status.is_training()))
@@ -471,22 +467,6 @@ void node::deliver_bare(const Message& content) {
   }
   auto boxed = caf::make_message(content);
   run_event({.kind = message_kind(boxed)}, no_message, work);
-}
-
-void node::handle(const protocol_message& message) {
-  deliver_bare(message);
-}
-
-void node::handle(deadline_tick tick) {
-  deliver_bare(tick);
-}
-
-void node::handle(const worker_lost& loss) {
-  deliver_bare(loss);
-}
-
-void node::handle(const caf::message& unknown) {
-  deliver_bare(unknown);
 }
 
 void node::handle(const observed_message& message) {

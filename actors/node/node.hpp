@@ -196,14 +196,11 @@ private:
   void handle(evaluation_due request);
   void handle(evaluator_status status);
   void handle(computed);
-  void handle(const protocol_message& message);
   void handle(const observed_message& message);
   void handle(const sent_in_view& message);
-  void handle(deadline_tick);
   void handle(const flow_mark& mark);
   void handle(edge_full wait);
   void handle(const transfer_progress& notice);
-  void handle(const worker_lost& loss);
   void handle(const node_finished& neighbor);
   void handle(const snapshot_marker& marker);
   void handle(const node_visit& visitor);
@@ -216,7 +213,10 @@ private:
   void handle(abandon_training);
   void handle(const partition_links& fault);
   void handle(const heal_links& fault);
-  void handle(const caf::message& unknown);
+  /// Any other message is for the protocol, and is not wrapped with its origin.
+  /// This passes it to `dispatch`, as one event.
+  template <class Message>
+  void handle(const Message& content);
 
   // -- events -----------------------------------------------------------------
 
@@ -235,9 +235,6 @@ private:
   void receive_in_view(const observed_message& message);
   /// Hands a message to the protocol, as one event.
   void deliver(const observed_message& message);
-  /// Like `deliver`, for a message that is not wrapped with its origin.
-  template <class Message>
-  void deliver_bare(const Message& content);
   /// Calls the function of the protocol that handles `content`.
   void dispatch(const protocol_message& content);
   void dispatch(deadline_tick);
