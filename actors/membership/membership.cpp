@@ -47,6 +47,7 @@ void membership_state::schedule(const membership_timer& timer) {
 void membership_state::expire(const membership_timer& timer) {
   auto id = timer.node;
   auto pause = paused.find(id);
+  auto waited = std::chrono::round<std::chrono::milliseconds>(timer.delay);
   // Extend the deadline while a restarted process is still loading.
   auto awaits_rejoin = timer.what == membership_timer::action::await_server
                        || timer.what == membership_timer::action::await_workers;
@@ -76,18 +77,15 @@ void membership_state::expire(const membership_timer& timer) {
     case membership_timer::action::await_server:
       // A later outage has its own timer.
       if (!(joined_in.contains(id) && joined_in.at(id) > timer.number)
-          && nodes[static_cast<size_t>(id)] == member_status::offline)
-        fail(id,
-             fmt::format("parameter server {} did not rejoin within {}", id,
-                         to_text(std::chrono::round<std::chrono::milliseconds>(
-                           timer.delay))));
+          && status_of(id) == member_status::offline)
+        fail(id, fmt::format("parameter server {} did not rejoin within {}", id,
+                             to_text(waited)));
       return;
     case membership_timer::action::await_workers:
       if (isolated_since == timer.number)
         fail(id, fmt::format(
                    "parameter server {} has had no reachable worker for {}", id,
-                   to_text(std::chrono::round<std::chrono::milliseconds>(
-                     timer.delay))));
+                   to_text(waited)));
       return;
     case membership_timer::action::await_bounds:
       if (!proposing || attempt != timer.number)
@@ -137,7 +135,7 @@ void membership_state::initialize(membership_config settings) {
   const auto& rules = *config.rules;
   nodes.assign(config.nodes.size(), member_status::member);
   for (auto id : rules.absent)
-    nodes[static_cast<size_t>(id)] = member_status::offline;
+    status_of(id) = member_status::offline;
   edges = edges_among(rules.graph, live_nodes(),
                       [](node_id, node_id) { return false; });
   senders.resize(nodes.size());
@@ -187,21 +185,18 @@ bool membership_state::is_settled() const {
 // -- faults -------------------------------------------------------------------
 
 void membership_state::inject_fault(const fault& fault) {
-  if (fault.kind == fault_kind::partition) {
+  if (fault.kind == fault_kind::partition)
     start_partition(fault);
-    return;
-  }
-  if (fault.kind == fault_kind::heal) {
+  else if (fault.kind == fault_kind::heal)
     while (auto id = partitions.oldest())
       heal_partition(*id);
-    return;
-  }
-  for (auto id : fault.nodes)
-    inject_fault(fault, id);
+  else
+    for (auto id : fault.nodes)
+      inject_fault(fault, id);
 }
 
 void membership_state::inject_fault(const fault& fault, node_id id) {
-  auto& status = nodes[static_cast<size_t>(id)];
+  auto& status = status_of(id);
   if (fault.kind == fault_kind::join) {
     if (status == member_status::offline)
       readmit(id);
@@ -258,7 +253,7 @@ void membership_state::begin_absence(const fault& fault, node_id id) {
       readmit(id);
     return;
   }
-  auto status = nodes[static_cast<size_t>(id)];
+  auto status = status_of(id);
   // An evicted node counts as offline, but may still be running. It too must
   // crash, or it would keep its state.
   auto was_evicted = suspected.erase(id) > 0;
@@ -289,7 +284,7 @@ std::set<node_id> membership_state::live_nodes() const {
 }
 
 bool membership_state::remove(node_id id, member_status to) {
-  auto& status = nodes[static_cast<size_t>(id)];
+  auto& status = status_of(id);
   if (status == member_status::gone || status == member_status::finished
       || status == member_status::offline)
     return false;
@@ -298,7 +293,7 @@ bool membership_state::remove(node_id id, member_status to) {
 }
 
 void membership_state::readmit(node_id id) {
-  auto& status = nodes[static_cast<size_t>(id)];
+  auto& status = status_of(id);
   if (status != member_status::offline || is_unavailable(id))
     return;
   // If the node's process is down, the node rejoins when that process does.
@@ -315,7 +310,7 @@ void membership_state::readmit(node_id id) {
 
 void membership_state::handle_rejoin_request(node_id id) {
   suspected.erase(id);
-  auto& status = nodes[static_cast<size_t>(id)];
+  auto& status = status_of(id);
   auto donor = donors.find(id);
   if (status != member_status::joining || donor == donors.end()
       || donor->second != id) {
@@ -332,7 +327,7 @@ void membership_state::handle_rejoin_request(node_id id) {
 void membership_state::handle_rejected_update(
   const update_rejected& rejection) {
   auto id = rejection.stamp.source;
-  auto& status = nodes[static_cast<size_t>(id)];
+  auto& status = status_of(id);
   if (stopped)
     return;
   auto cause = fmt::format("node {} rejected a non-finite update", id);
@@ -367,8 +362,7 @@ void membership_state::handle_finish(const message_stamp& last) {
   };
   auto was_on_ring = config.rules->graph.ring && is_on_ring(id);
   ending.erase(id);
-  if (auto& status = nodes[static_cast<size_t>(id)];
-      status != member_status::gone)
+  if (auto& status = status_of(id); status != member_status::gone)
     status = member_status::finished;
   if (config.servers.contains(id))
     stop_unreachable_workers(id, view_tracker::view_number(last));
@@ -397,7 +391,7 @@ void membership_state::handle_process_change(const process_change& event) {
 void membership_state::lose(const nodes_lost& message) {
   std::vector<node_id> lost;
   for (auto id : message.nodes) {
-    auto& status = nodes[static_cast<size_t>(id)];
+    auto& status = status_of(id);
     if (status == member_status::gone || status == member_status::finished) {
       ended_and_down.insert(id);
       continue;
@@ -438,7 +432,7 @@ void membership_state::readmit(const process_rejoined& message) {
     caf::anon_send(handle_of(id), start_training{now().count(), steps[id]});
     if (!was.mapped().returns || is_unavailable(id))
       continue;
-    nodes[static_cast<size_t>(id)] = member_status::rejoining;
+    status_of(id) = member_status::rejoining;
     back.push_back(id);
   }
   if (!back.empty())
@@ -457,8 +451,7 @@ void membership_state::drain(const drain_request& request) {
     return; // duplicate request
   std::vector<node_id> leaving;
   for (auto id : request.nodes)
-    if (auto& status = nodes[static_cast<size_t>(id)];
-        status == member_status::member) {
+    if (auto& status = status_of(id); status == member_status::member) {
       status = member_status::leaving;
       leaving.push_back(id);
     }
@@ -479,7 +472,7 @@ void membership_state::release() {
     return;
   for (const auto& [process, ids] : std::exchange(draining, {})) {
     for (auto id : ids) {
-      nodes[static_cast<size_t>(id)] = member_status::offline;
+      status_of(id) = member_status::offline;
       // The nodes rejoin when their process does.
       unreachable[id] = {fmt::format("process {} has left", process), true};
     }
@@ -504,15 +497,10 @@ membership_state::duration membership_state::rejoin_timeout() const {
   return last - now() + std::chrono::minutes{1};
 }
 
-void membership_state::await_server(node_id id) {
-  schedule(
-    {membership_timer::action::await_server, id, number, rejoin_timeout()});
-}
-
 void membership_state::declare_dead(node_id id, const std::string& text) {
   unreachable.erase(id);
   ended_and_down.insert(id);
-  nodes[static_cast<size_t>(id)] = member_status::gone;
+  status_of(id) = member_status::gone;
   caf::anon_send(coordinator,
                  node_failed{{id, 0, 0, 0},
                              static_cast<uint8_t>(error_code::node_crashed),
@@ -553,8 +541,8 @@ int64_t membership_state::count_training_nodes() const {
                ? nodes.size()
                : static_cast<size_t>(*config.servers.begin());
   auto is_present = [this](auto id) {
-    return nodes[static_cast<size_t>(id)] != member_status::gone
-           && nodes[static_cast<size_t>(id)] != member_status::leaving;
+    return status_of(id) != member_status::gone
+           && status_of(id) != member_status::leaving;
   };
   int64_t result = 0;
   for (size_t i = 0; i < end; ++i) {
@@ -581,9 +569,10 @@ bool membership_state::check_min_nodes() {
   // No other node can take a server's place. Wait for a server that may return,
   // and fail at once if it cannot.
   for (auto id : config.servers) {
-    auto status = nodes[static_cast<size_t>(id)];
+    auto status = status_of(id);
     if (status == member_status::offline)
-      await_server(id);
+      schedule(
+        {membership_timer::action::await_server, id, number, rejoin_timeout()});
     if (status != member_status::gone && status != member_status::leaving)
       continue;
     fail(id,
@@ -615,7 +604,7 @@ bool membership_state::check_min_nodes() {
 
 bool membership_state::check_parts() {
   auto has_part = [this](int64_t id) {
-    auto status = nodes[static_cast<size_t>(id)];
+    auto status = status_of(id);
     if (config.rules->restore_own_state) // a node that returns has it in a file
       return status != member_status::gone && status != member_status::leaving;
     return status == member_status::member || status == member_status::finished;
@@ -682,11 +671,10 @@ void membership_state::heal_partition(int64_t id) {
   // The partition may have dropped a state transfer to a joining node.
   std::vector<node_id> waiting;
   for (const auto& [to, from] : donors)
-    if (nodes[static_cast<size_t>(to)] == member_status::joining
-        && ended.separates(to, from))
+    if (status_of(to) == member_status::joining && ended.separates(to, from)) {
+      status_of(to) = member_status::rejoining;
       waiting.push_back(to);
-  for (auto to : waiting)
-    nodes[static_cast<size_t>(to)] = member_status::rejoining;
+    }
   if (!waiting.empty())
     change(fmt::format("node{} {} may have missed a state transfer",
                        waiting.size() > 1 ? "s" : "",
@@ -851,13 +839,12 @@ void membership_state::send_proposals(int64_t view) {
 
 void membership_state::handle_bound(const view_bound& reply) {
   if (reply.finished)
-    nodes[static_cast<size_t>(reply.stamp.source)] = member_status::finished;
+    status_of(reply.stamp.source) = member_status::finished;
   if (!proposing || reply.number != number + 1)
     return;
   // The view must start after the last step that any node has reserved. A
   // joining node is not awaited, but its bound counts if it has replied.
-  auto begins_now
-    = nodes[static_cast<size_t>(reply.stamp.source)] == member_status::joining;
+  auto begins_now = status_of(reply.stamp.source) == member_status::joining;
   auto asked = awaited.erase(reply.stamp.source) != 0;
   if (!reply.finished && (asked || begins_now))
     bound = std::max(bound, reply.step);
@@ -874,7 +861,7 @@ node_id membership_state::donor_of(node_id id) const {
     return id;
   std::optional<std::pair<int64_t, node_id>> best;
   auto consider = [&](node_id candidate) {
-    if (nodes[static_cast<size_t>(candidate)] != member_status::member
+    if (status_of(candidate) != member_status::member
         || partitions.detected_between(id, candidate)
         || !owns_parts_of(config.rules->parts, candidate, id))
       return;
@@ -901,7 +888,7 @@ bool membership_state::has_replica(node_id id) const {
 }
 
 bool membership_state::is_missing(node_id id) const {
-  switch (nodes[static_cast<size_t>(id)]) {
+  switch (status_of(id)) {
     case member_status::gone:
     case member_status::offline:
     case member_status::rejoining:
@@ -918,13 +905,13 @@ bool membership_state::is_missing(node_id id) const {
 bool membership_state::has_reachable_donor(node_id id) const {
   auto donor = donors.at(id);
   return donor == id
-         || (nodes[static_cast<size_t>(donor)] == member_status::member
+         || (status_of(donor) == member_status::member
              && !partitions.detected_between(id, donor));
 }
 
 bool membership_state::servers_have_finished() const {
   return std::ranges::any_of(config.servers, [this](node_id id) {
-    return nodes[static_cast<size_t>(id)] == member_status::finished;
+    return status_of(id) == member_status::finished;
   });
 }
 
@@ -942,7 +929,7 @@ bool membership_state::is_awaited_server(node_id id) const {
 /// been lost.
 void membership_state::admit_joiners() {
   std::erase_if(donors, [this](const auto& entry) {
-    return nodes[static_cast<size_t>(entry.first)] != member_status::joining;
+    return status_of(entry.first) != member_status::joining;
   });
   for (size_t i = 0; i < nodes.size(); ++i) {
     auto id = static_cast<node_id>(i);
@@ -1001,8 +988,7 @@ node_view membership_state::view_of(node_id id,
   view.out = own.out;
   view.self_weight = own.self_weight;
   view.begins = begins(id);
-  view.ends = nodes[static_cast<size_t>(id)] == member_status::leaving
-              && !is_draining(id);
+  view.ends = status_of(id) == member_status::leaving && !is_draining(id);
   for (const auto& [to, from] : donors) {
     if (to == id && view.begins)
       view.donor = from;
@@ -1041,7 +1027,7 @@ std::set<node_id> membership_state::active_senders() const {
         ? !config.synchronous
         : std::ranges::any_of(config.servers, has_restarted))
     std::erase_if(result, [this](node_id id) {
-      return nodes[static_cast<size_t>(id)] == member_status::finished
+      return status_of(id) == member_status::finished
              && !config.servers.contains(id);
     });
   return result;
@@ -1086,13 +1072,10 @@ void membership_state::commit() {
 }
 
 void membership_state::report_view(const std::vector<node_id>& members) {
-  view_row row{
-    number,      now(),
-    detected_at, from_step,
-    members,     fmt::format("{}", fmt::join(std::exchange(causes, {}), "; "))};
-  row.happened = happened;
-  row.after_failure = std::exchange(after_failure, false);
-  config.observer->notify(row);
+  auto cause = fmt::format("{}", fmt::join(std::exchange(causes, {}), "; "));
+  config.observer->notify(view_row{number, now(), detected_at, from_step,
+                                   members, cause, happened,
+                                   std::exchange(after_failure, false)});
 }
 
 void membership_state::announce_members() const {
@@ -1121,7 +1104,7 @@ membership(membership_actor::stateful_pointer<membership_state> self,
     [self](const view_bound& message) { self->state.handle_bound(message); },
     [self](const node_joined& message) {
       auto& state = self->state;
-      auto& status = state.nodes[static_cast<size_t>(message.stamp.source)];
+      auto& status = state.status_of(message.stamp.source);
       if (status != member_status::joining
           || state.joined_in[message.stamp.source] != message.view)
         return;

@@ -154,8 +154,6 @@ struct membership_state : membership_record {
   void release();
   /// How long to wait for nodes that may still join.
   duration rejoin_timeout() const;
-  /// Fails the run if the server does not rejoin in time.
-  void await_server(node_id id);
   void evict_unresponsive(node_id id, duration silent);
   /// Starts a view change that lets an offline node join, if it is reachable.
   void readmit(node_id id);
@@ -236,6 +234,9 @@ struct membership_state : membership_record {
   void arm();
   duration now() const;
   const caf::actor& handle_of(node_id id) const;
+  auto& status_of(this auto& state, int64_t id) {
+    return state.nodes[static_cast<size_t>(id)];
+  }
 
   membership_actor::pointer self;
   membership_config config;
