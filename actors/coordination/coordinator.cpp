@@ -55,9 +55,6 @@ exit_code exit_code_of(uint8_t code) {
 
 void report_end(coordinator_pointer self) {
   auto& state = self->state;
-  if (state.ended)
-    return;
-  state.ended = true;
   for (const auto& [node, sent] : state.traffic)
     state.config.observer->notify(sent);
   state.config.observer->notify(state.end);

@@ -109,8 +109,6 @@ struct coordinator_state {
   /// arrived, and `received_bytes` at the last check.
   int silent_seconds = 0;
   uint64_t received_bytes = 0;
-  /// Whether `end` has been reported to the observer.
-  bool ended = false;
   run_end end;
 
   /// Saves or restores the running nodes, the start time and the outcome. The

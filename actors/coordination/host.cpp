@@ -32,12 +32,8 @@ host_actor::behavior_type host(host_actor::stateful_pointer<host_state> self,
       append_chunk(self->state.snapshot, chunk);
     },
     [self](const run_over& message) {
-      auto& state = self->state;
-      if (state.over)
-        return;
-      state.over = true;
       // The hub's process reports the reason to the user.
-      state.config.on_over({message.code, ""});
+      self->state.config.on_over({message.code, ""});
       self->quit();
     },
   };

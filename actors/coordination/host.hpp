@@ -37,7 +37,6 @@ struct host_state {
   host_config config;
   /// The snapshot to resume from; empty in a new run.
   std::string snapshot;
-  bool over = false;
 };
 
 /// The actor that represents a node process to the head's `hub`. Despite its
