@@ -43,7 +43,7 @@ bool has_safe_types(std::string_view signature) {
   for (size_t begin = 0; begin < signature.size();) {
     auto end = std::min(signature.find('+', begin), signature.size());
     auto name = signature.substr(begin, end - begin);
-    if (name.starts_with('@') && std::ranges::count(safe, name) == 0)
+    if (name.starts_with('@') && !std::ranges::contains(safe, name))
       return false;
     begin = end + 1;
   }

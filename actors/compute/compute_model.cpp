@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ranges>
 
 namespace caps {
 
@@ -42,10 +43,8 @@ const gpu_model& gpu_named(std::string_view name) {
 }
 
 std::vector<std::string_view> gpu_names() {
-  std::vector<std::string_view> result;
-  for (const auto& model : gpu_models)
-    result.push_back(model.name);
-  return result;
+  return gpu_models | std::views::transform(&gpu_model::name)
+         | std::ranges::to<std::vector>();
 }
 
 duration draw(duration mean, duration deviation, random_stream& stream) {

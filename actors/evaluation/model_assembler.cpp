@@ -17,7 +17,7 @@ model_assembler::add(const evaluation_report& report,
   if (!report.has_model())
     return result;
   auto source = report.stamp.source;
-  if (std::ranges::count(training.servers, source, &server_slice::server) > 0) {
+  if (std::ranges::contains(training.servers, source, &server_slice::server)) {
     slices_[source] = report;
     if (slices_.size() < training.servers.size())
       return result;

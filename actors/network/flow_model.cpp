@@ -297,7 +297,7 @@ void flow_model::visit_routes(state_visitor& visitor, std::string_view name,
   for (auto [i, crossed] : records) {
     check_network_state(i < routes.size() && crossed < links_.size()
                         && capacity(crossed) != unlimited
-                        && std::ranges::count(routes[i], crossed) == 0);
+                        && !std::ranges::contains(routes[i], crossed));
     routes[i].push_back(crossed);
   }
 }

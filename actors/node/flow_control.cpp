@@ -108,7 +108,7 @@ bool flow_control::answer(const flow_mark& mark, int64_t unread) {
   auto next = std::ranges::find_if(full_, [&](node_id to) {
     return is_behind || windows_[to].in_flight() >= 2 * window_segments;
   });
-  if (next != full_.end() && std::ranges::count(mark.path, id_) == 0)
+  if (next != full_.end() && !std::ranges::contains(mark.path, id_))
     send_mark(*next, mark);
   else
     send_acknowledgment(mark);

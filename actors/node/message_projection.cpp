@@ -487,7 +487,7 @@ message_projection::archive_bytes(const std::vector<tensor_payload>& pieces,
                           && tensor.numel() != model.proxy.numel();
     if (tensor.dim() == 0 || tensor.numel() == 0
         || (is_bookkeeping
-            && std::ranges::count(sizes_, path, &field_size::name) == 0))
+            && !std::ranges::contains(sizes_, path, &field_size::name)))
       continue;
     auto shape = tensor.sizes().vec();
     auto growth = growths.contains(name) ? growths.at(name)

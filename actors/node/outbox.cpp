@@ -16,6 +16,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace caps {
@@ -172,11 +173,7 @@ std::vector<edge_record> outbox::records() const {
     result[from].peer = from;
     result[from].missed = missed;
   }
-  std::vector<edge_record> records;
-  records.reserve(result.size());
-  for (const auto& [peer, record] : result)
-    records.push_back(record);
-  return records;
+  return std::ranges::to<std::vector>(std::views::values(result));
 }
 
 std::vector<node_id> outbox::added_links() const {

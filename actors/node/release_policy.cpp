@@ -163,9 +163,9 @@ release_policy::release(std::vector<metric_value> metrics) const {
   if (allows(disclosure::diagnostics))
     return metrics;
   std::erase_if(metrics, [this](const metric_value& metric) {
-    if (!has_data_ && std::ranges::count(noised_metrics, metric.name) > 0)
+    if (!has_data_ && std::ranges::contains(noised_metrics, metric.name))
       return false;
-    if (std::ranges::count(participation_metrics, metric.name) > 0)
+    if (std::ranges::contains(participation_metrics, metric.name))
       return !allows(disclosure::participation);
     tell_data_owner(fmt::format(
       "note: [privacy] withholds the protocol metric '{}'", metric.name));

@@ -6,16 +6,13 @@
 
 #include "messages/protocol_message.hpp"
 
+#include <boost/core/demangle.hpp>
 #include <caf/type_erased_tuple.hpp>
-
-#include <cxxabi.h>
 
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <cstdlib>
 #include <map>
-#include <memory>
 #include <mutex>
 #include <set>
 #include <typeindex>
@@ -23,13 +20,6 @@
 namespace caps {
 
 namespace {
-
-std::string demangle(const std::type_info& type) {
-  int problem = 0;
-  std::unique_ptr<char, decltype(&std::free)> text{
-    abi::__cxa_demangle(type.name(), nullptr, nullptr, &problem), &std::free};
-  return problem == 0 ? text.get() : type.name();
-}
 
 /// Turns "caps::deadline_tick" into "deadline_tick".
 std::string without_namespaces(const std::string& name) {
@@ -60,15 +50,13 @@ bool is_message_name(std::string_view name) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
   };
   return !name.empty() && std::ranges::all_of(name, is_allowed)
-         && std::ranges::count(
-              std::array{event_kind::start, event_kind::stop, event_kind::crash,
-                         event_kind::down, event_kind::evaluation,
-                         event_kind::proposal, event_kind::view,
-                         event_kind::gap, event_kind::gradient_ready,
-                         event_kind::timer, event_kind::edge_full,
-                         event_kind::transfer_progress},
-              name)
-              == 0;
+         && !std::ranges::contains(
+           std::array{event_kind::start, event_kind::stop, event_kind::crash,
+                      event_kind::down, event_kind::evaluation,
+                      event_kind::proposal, event_kind::view, event_kind::gap,
+                      event_kind::gradient_ready, event_kind::timer,
+                      event_kind::edge_full, event_kind::transfer_progress},
+           name);
 }
 
 std::string_view message_kind(const caf::type_erased_tuple& content) {
@@ -88,7 +76,7 @@ std::string_view message_kind(const caf::type_erased_tuple& content) {
   std::lock_guard lock{mutex};
   auto [i, is_new] = kinds.try_emplace(*type);
   if (is_new)
-    i->second = without_namespaces(demangle(*type));
+    i->second = without_namespaces(boost::core::demangle(type->name()));
   last_type = type;
   return last_kind = i->second;
 }

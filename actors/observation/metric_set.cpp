@@ -7,6 +7,7 @@
 #include <array>
 #include <cmath>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 namespace caps {
@@ -40,10 +41,7 @@ void metric_set::set(const std::string& name, std::optional<double> value) {
 }
 
 metric_names metric_set::names() const {
-  metric_names result;
-  for (const auto& [name, value] : values_)
-    result.insert(name);
-  return result;
+  return std::ranges::to<metric_names>(std::views::keys(values_));
 }
 
 double metric_objective::score(double value) const {
@@ -71,7 +69,7 @@ metric_objective metric_selection::objective(const std::string& metric) const {
   auto canonical = canonical_metric_name(metric);
   if (auto i = directions.find(canonical); i != directions.end())
     return {canonical, i->second};
-  if (std::ranges::count(built_in_metrics, canonical) > 0)
+  if (std::ranges::contains(built_in_metrics, canonical))
     return {canonical, canonical == accuracy_metric};
   return {canonical, std::nullopt};
 }

@@ -4,6 +4,7 @@
 #include "actors/observation/run_metrics.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace caps {
 
@@ -127,9 +128,7 @@ void run_metrics::add(const traffic_sent& sent) {
 
 metric_aggregate
 run_metrics::final_values(std::span<const node_id> excluded) const {
-  std::vector<metrics_row> rows;
-  for (const auto& [node, row] : last_)
-    rows.push_back(row);
+  auto rows = std::ranges::to<std::vector>(std::views::values(last_));
   auto result = aggregate(rows, excluded);
   for (const auto& [name, value] : shared_)
     result.columns[name] = {value, value, value};

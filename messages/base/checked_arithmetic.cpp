@@ -16,7 +16,7 @@ namespace caps {
 
 int64_t checked_product(const std::vector<int64_t>& factors,
                         std::string_view what, int64_t limit) {
-  if (std::ranges::count(factors, 0) > 0)
+  if (std::ranges::contains(factors, 0))
     return 0;
   int64_t result = 1;
   for (auto factor : factors)

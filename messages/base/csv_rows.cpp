@@ -25,8 +25,8 @@ csv_rows::csv_rows(const std::string& file, const file_digest& digest,
     "expected a header with the columns {}{}{}", fmt::join(required, ", "),
     optional.empty() ? "" : " and any of ", fmt::join(optional, ", "));
   for (const auto& column : header_) {
-    if (std::ranges::count(required, column) == 0
-        && std::ranges::count(optional, column) == 0)
+    if (!std::ranges::contains(required, column)
+        && !std::ranges::contains(optional, column))
       fail(fmt::format("unknown column '{}'; {}", column, expected));
     if (std::ranges::count(header_, column) > 1)
       fail(fmt::format("column '{}' occurs twice", column));
@@ -37,7 +37,7 @@ csv_rows::csv_rows(const std::string& file, const file_digest& digest,
 }
 
 bool csv_rows::has(std::string_view column) const {
-  return std::ranges::count(header_, column) > 0;
+  return std::ranges::contains(header_, column);
 }
 
 void csv_rows::for_each(const std::function<void()>& read_row) {

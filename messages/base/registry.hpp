@@ -45,8 +45,7 @@ public:
 
   /// Returns the entry or nullptr.
   const entry* find(std::string_view name) const {
-    auto i = std::find_if(entries_.begin(), entries_.end(),
-                          [&](const entry& x) { return x.name == name; });
+    auto i = std::ranges::find(entries_, name, &entry::name);
     return i == entries_.end() ? nullptr : &*i;
   }
 

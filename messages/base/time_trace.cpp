@@ -4,11 +4,11 @@
 #include "messages/base/time_trace.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/parse_number.hpp"
 
 #include <fmt/format.h>
 
 #include <cerrno>
-#include <charconv>
 #include <cmath>
 #include <cstring>
 #include <filesystem>
@@ -33,16 +33,13 @@ std::string_view without_comment(std::string_view line) {
 std::chrono::nanoseconds parse_time(std::string_view text,
                                     const std::string& file, size_t line) {
   constexpr auto most = static_cast<double>(time_max.count());
-  double seconds = 0;
-  auto [end, problem]
-    = std::from_chars(text.data(), text.data() + text.size(), seconds);
+  auto seconds = parse_number<double>(text);
   // NaN is not in the range either.
-  if (problem != std::errc{} || end != text.data() + text.size()
-      || !(seconds >= 0 && seconds <= most))
+  if (!seconds || !(*seconds >= 0 && *seconds <= most))
     throw input_error(fmt::format("{}:{}: '{}' is not a valid duration: "
                                   "expected a number of seconds from 0 to {}",
                                   file, line, text, most));
-  return std::chrono::nanoseconds{std::llround(seconds * 1e9)};
+  return std::chrono::nanoseconds{std::llround(*seconds * 1e9)};
 }
 
 } // namespace
