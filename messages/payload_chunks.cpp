@@ -38,10 +38,6 @@ private:
 
 } // namespace
 
-std::vector<tensor_payload> to_payload_chunks(std::string bytes) {
-  return to_payload_chunks(std::move(bytes), payload_bytes_max());
-}
-
 std::vector<tensor_payload> to_payload_chunks(std::string bytes,
                                               size_t chunk_bytes) {
   auto whole = std::make_shared<const std::string>(std::move(bytes));

@@ -14,14 +14,10 @@
 
 namespace caps {
 
-/// Splits a byte string into payloads of at most `payload_bytes_max` bytes,
-/// without copying.
-std::vector<tensor_payload> to_payload_chunks(std::string bytes);
-
 /// Splits a byte string into payloads of at most `chunk_bytes` bytes, without
 /// copying.
-std::vector<tensor_payload> to_payload_chunks(std::string bytes,
-                                              size_t chunk_bytes);
+std::vector<tensor_payload>
+to_payload_chunks(std::string bytes, size_t chunk_bytes = payload_bytes_max());
 
 /// Returns views of the chunks' bytes, in order, valid as long as the payloads.
 /// @pre the payloads are in host memory, like those from `to_payload_chunks`

@@ -217,9 +217,7 @@ void add_traffic(coordinator_state& state, const progress& report) {
 void coordinator_state::visit_state(state_visitor& visitor) {
   std::vector<int64_t> ids{running.begin(), running.end()};
   visitor.integers("running", ids);
-  running.clear();
-  for (auto id : ids)
-    running.insert(static_cast<node_id>(id));
+  running = {ids.begin(), ids.end()};
   visit_value(visitor, "started", started);
   visit_value(visitor, "survived", survived);
   visit_value(visitor, "lost_server", lost_server);

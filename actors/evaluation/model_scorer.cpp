@@ -16,6 +16,7 @@
 #include <fmt/format.h>
 
 #include <exception>
+#include <ranges>
 #include <utility>
 
 namespace caps {
@@ -79,16 +80,10 @@ metric_set model_scorer::measure(const sample_set& samples,
     tickets.push_back(config_->pool->submit(
       on_thread_stream(weights.device(), [&work, i] { work.run(i); })));
   // All jobs refer to this frame: nothing may throw before the last has ended.
-  std::exception_ptr failure;
-  for (const auto& ticket : tickets) {
-    try {
-      config_->pool->wait(ticket);
-    } catch (...) {
-      failure = std::current_exception();
-    }
-  }
-  if (failure)
-    std::rethrow_exception(failure);
+  for (const auto& ticket : tickets)
+    config_->pool->finish(ticket);
+  for (const auto& ticket : std::views::reverse(tickets))
+    config_->pool->wait(ticket); // rethrows the last failure
   return to_metric_set(work.result());
 }
 

@@ -20,13 +20,6 @@ std::optional<double> unless_nan(double value) {
   return std::isnan(value) ? std::nullopt : std::optional{value};
 }
 
-/// Returns the counters of the edge to `peer`, or null.
-const edge_record* record_of(const std::vector<edge_record>& edges,
-                             node_id peer) {
-  auto i = std::ranges::find(edges, peer, &edge_record::peer);
-  return i == edges.end() ? nullptr : &*i;
-}
-
 } // namespace
 
 metrics_row unscored_row(const evaluation_report& report) {
@@ -55,15 +48,17 @@ metrics_row unscored_row(const evaluation_report& report) {
 
 edge_row edge_row_of(int64_t position, node_id from, const edge_record& edge,
                      const std::vector<edge_record>* receiver) {
-  edge_row row;
-  row.position = position;
-  row.from = from;
-  row.to = edge.peer;
-  row.bytes_sent = edge.bytes_sent;
-  row.messages_sent = edge.messages_sent;
-  auto back = receiver != nullptr ? record_of(*receiver, from) : nullptr;
+  edge_row row{.position = position,
+               .from = from,
+               .to = edge.peer,
+               .distance = std::nullopt,
+               .bytes_sent = edge.bytes_sent,
+               .messages_sent = edge.messages_sent};
   // Only the receiver knows how many messages have timed out.
-  row.missed = back != nullptr ? back->missed : 0;
+  if (receiver != nullptr)
+    if (auto back = std::ranges::find(*receiver, from, &edge_record::peer);
+        back != receiver->end())
+      row.missed = back->missed;
   return row;
 }
 

@@ -56,10 +56,7 @@ peer_cuts::vectors peer_cuts::keep(const std::map<int64_t, Record>& records,
                                    int64_t key, const vectors& model) {
   if (records.size() <= 2 || key <= std::next(records.begin())->first)
     return model;
-  auto result = model;
-  result.weights = config().spill(model.weights);
-  result.buffers = config().spill(model.buffers);
-  return result;
+  return {config().spill(model.weights), config().spill(model.buffers)};
 }
 
 void peer_cuts::add(evaluation_report report) {

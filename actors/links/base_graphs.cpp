@@ -55,13 +55,9 @@ public:
     // The number of groups must fit a grid whose sides are at most k + 1. So
     // `even` is the product of the node count's prime factors up to that size.
     int64_t even = 1;
-    for (auto rest = nodes.count;;) {
-      auto factor = smallest_factor(rest);
-      if (!factor)
-        break;
+    for (auto rest = nodes.count; auto factor = smallest_factor(rest);
+         rest /= *factor)
       even *= *factor;
-      rest /= *factor;
-    }
     if (even == 1 || even == nodes.count)
       return result;
     // Average within `even` groups of equal size, then across the groups.

@@ -44,9 +44,8 @@ public:
 
   /// For group averaging: the mixing weight of `from` at `to` after `step`, or
   /// 0 if `from` does not send. Empty if weights are uniform.
-  virtual std::optional<double> share(int64_t step, node_id from,
-                                      node_id to) const {
-    static_cast<void>(step), static_cast<void>(from), static_cast<void>(to);
+  virtual std::optional<double> share(int64_t /*step*/, node_id /*from*/,
+                                      node_id /*to*/) const {
     return std::nullopt;
   }
 

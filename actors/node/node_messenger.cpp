@@ -259,10 +259,7 @@ at::Tensor node_messenger::accept(const message_stamp& from,
                   describe(system(), problem)));
     return {};
   }
-  auto result = to_tensor(payload);
-  if (result.device() != own.device())
-    result = result.to(own.device());
-  return result;
+  return to_tensor(payload).to(own.device());
 }
 
 } // namespace caps

@@ -302,14 +302,10 @@ void node_reporter::send_online() {
 
 void node_reporter::send_metrics(std::vector<metric_value> values) {
   values = disclosures_.release(std::move(values));
-  if (values.empty())
-    return;
-  node_metrics metrics;
-  metrics.values = std::move(values);
-  metrics.stamp = next_stamp();
-  metrics.position = reported_;
-  metrics.time = messenger_.now().count();
-  caf::anon_send(coordinator_, std::move(metrics));
+  if (!values.empty())
+    caf::anon_send(coordinator_,
+                   node_metrics{next_stamp(), reported_,
+                                messenger_.now().count(), std::move(values)});
 }
 
 bool node_reporter::is_progress_due() const {

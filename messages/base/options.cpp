@@ -32,12 +32,9 @@ constexpr std::array units{
 
 std::string to_text(double value) {
   if (std::isnan(value))
-    return "nan"; // ignore the sign
-  std::array<char, 32> buffer{};
-  auto [end, failure]
-    = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value);
-  static_cast<void>(failure); // 32 characters hold any double
-  return {buffer.data(), end};
+    return "nan";  // ignore the sign
+  char buffer[32]; // holds any double
+  return {buffer, std::to_chars(buffer, std::end(buffer), value).ptr};
 }
 
 std::string to_text(std::chrono::nanoseconds time) {

@@ -58,10 +58,8 @@ std::optional<text_position> find_deep_key(std::string_view text) {
       if (++parts > key_parts_max)
         return place_at(text, first);
       if (is_bare(c))
-        i = static_cast<size_t>(
-          std::find_if_not(text.begin() + static_cast<std::ptrdiff_t>(i),
-                           text.end(), is_bare)
-          - text.begin());
+        while (i < text.size() && is_bare(text[i]))
+          ++i;
       else
         i = end_of_string(text, i);
       continue;
