@@ -90,8 +90,6 @@ void append_event_name(fixed_text& text, const call_site& site) noexcept {
     (text << " from node ").number(site.sender);
 }
 
-/// A node process calls this, because its events get new numbers when the
-/// recordings of all processes are merged.
 void omit_event_numbers() noexcept {
   omits_event_numbers = true;
 }

@@ -33,7 +33,6 @@ device_timeline::duration device_timeline::backlog(duration now) {
                                  : duration{0};
 }
 
-/// Returns how long the gradient must wait for the backlog.
 device_timeline::duration device_timeline::begin_gradient(duration now) {
   auto delay = backlog(now);
   gradient_start_ = now + delay;
@@ -41,7 +40,6 @@ device_timeline::duration device_timeline::begin_gradient(duration now) {
   return delay;
 }
 
-/// Returns the duration of the computation, without its wait for the backlog.
 device_timeline::duration device_timeline::end_gradient(duration now) {
   if (preempted_.count() > 0)
     busy_until_ = std::max(busy_until_, now + preempted_);

@@ -49,8 +49,6 @@ void peer_cuts::expect_all_nodes() {
   live_count_by_position_[closed_position_] = config().nodes;
 }
 
-/// Returns the copy of `model` to store. A fast node may be far ahead of a slow
-/// one, so only the two oldest records keep their models in memory.
 template <class Record>
 peer_cuts::vectors peer_cuts::keep(const std::map<int64_t, Record>& records,
                                    int64_t key, const vectors& model) {

@@ -60,9 +60,6 @@ void link_traffic::visit_state(state_visitor& visitor) {
   visit_value(visitor, "next_in_trace", next_in_trace_);
 }
 
-/// Queues a message behind the earlier ones at the link's bandwidth, and
-/// returns the time until its last byte has left. Lost messages use bandwidth
-/// too.
 link_traffic::duration link_traffic::leave(duration now, size_t bytes) {
   if (link_.bandwidth == 0)
     return duration{0};

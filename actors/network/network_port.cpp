@@ -49,10 +49,6 @@ bool network_port::carries(node_id to) const {
   return !network.is_ideal() && network.host_of(own_) != network.host_of(to);
 }
 
-/// Returns the bytes of `content` that this event has already sent to the host
-/// of `to`. Only a host with several nodes can have any.
-/// @param factors scale the bytes of payloads to those of the large model that
-///   the run simulates with [target]
 size_t network_port::repeated_bytes(
   caf::actor_system& system, node_id to, const caf::message& content,
   const std::map<const payload_storage*, double>& factors) {

@@ -120,8 +120,6 @@ void batch_metrics::visit_state(state_visitor& visitor) {
   visitor.leave();
 }
 
-/// Returns the count that protocols see. A task's own "accuracy" metric takes
-/// precedence, rounded to whole samples.
 int64_t correct_predictions(const gradient_summary& summary) {
   auto accuracy = summary.metrics.find("accuracy");
   if (accuracy == summary.metrics.end() || std::isnan(accuracy->second))

@@ -12,8 +12,6 @@
 
 namespace caps {
 
-/// Takes a status from the evaluation queue. If the gate opens, runs the
-/// message handlers that the node has held back.
 void evaluation_gate::update(const evaluator_status& status, int64_t step,
                              time_point now) {
   // A confirmation may be meant for the node's previous incarnation.

@@ -107,8 +107,7 @@ public:
   /// Records a locally computed gradient. Without a loss, as under [privacy],
   /// it records only the digest.
   /// @param may_be_sent whether a message of this event may carry `values`,
-  /// whose
-  ///   digest is then cached
+  ///   whose digest is then cached
   void add_gradient(std::optional<double> loss, const at::Tensor& values,
                     bool may_be_sent);
 

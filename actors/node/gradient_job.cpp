@@ -211,7 +211,6 @@ void gradient_job::compute_gradient() {
       derive_seed(batches.front().dropout_seed, no_node, "attack"));
 }
 
-/// The gradient's weight in a mean over several batches.
 double gradient_job::count() const {
   return environment->describe_model().sums_loss ? 1 : summary.weight();
 }

@@ -74,7 +74,6 @@ gradient_runner::gradient_runner(
     assignment_ = std::move(first);
 }
 
-/// Returns the number of inherited samples if the view changes them.
 std::optional<size_t>
 gradient_runner::inherit(int64_t view, const std::vector<node_id>& live_nodes) {
   if (!environment_->shared)
@@ -201,8 +200,6 @@ const std::vector<upcoming_batch>& gradient_runner::look_ahead(int64_t count) {
   return drawn;
 }
 
-/// Keeps a restarted process from repeating the samples of its predecessor. It
-/// applies only if the batches come from a data stream or the task's sampler.
 void gradient_runner::skip_steps(int64_t steps) {
   if (begun_ > 0 || !sampler_ || !sampler_->has_source())
     return;
@@ -333,7 +330,6 @@ void gradient_runner::submit(compute_service::completion done) {
                                std::move(pending_->optimizer_step));
 }
 
-/// Submits a computation of a launched program, which has no mini-batches.
 gradient_job& gradient_runner::start(caf::scheduled_actor* self,
                                      const program_work& work) {
   CAF_ASSERT(!pending_);

@@ -52,7 +52,6 @@ void initial_weights::release() {
   common_ = {};
 }
 
-/// The gradient that all federated clients share between their rounds.
 at::Tensor initial_weights::zeros(const training_config& training) {
   std::lock_guard guard{mutex_};
   if (!zeros_.defined())

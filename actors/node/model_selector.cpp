@@ -161,8 +161,6 @@ reported_model model_selector::choose(bool is_by_time) {
   return model.weights.defined() ? model : current_model();
 }
 
-/// Whether a peer's `model` lacks so many steps that its protocol has probably
-/// not declared the length of its rounds. The reporter then warns.
 bool model_selector::omits_undeclared_round(const reported_model& model) const {
   return config_.role == node_role::peer
          && training_.step() - model.step

@@ -701,8 +701,6 @@ void node::handle(abandon_training) {
     });
 }
 
-/// Ends a node whose process is cut off from the run. Returns the state that
-/// its next incarnation gets through `inherit`.
 std::string node::withdraw() {
   auto has_state = parts_.status.is_training() || parts_.status.is_offline();
   parts_.status.enter(node_status::phase::finished);

@@ -23,7 +23,6 @@ node_config::attack_at(std::chrono::nanoseconds time) const {
   return std::prev(next)->second;
 }
 
-/// Copies the settings that a fork may change in the middle of a run.
 void node_config::copy_changeable_settings(const node_config& from) {
   compute = from.compute;
   links = from.links;
@@ -39,8 +38,6 @@ bool training_config::is_synchronous() const {
          && !protocol->has_asynchronous_peers();
 }
 
-/// Fills in the defaults: a node that is not given a server's slice (`part`)
-/// holds all parameters, and uses the run's device.
 node_config complete(node_config config, const node_environment& environment) {
   if (config.part.numel == 0)
     config.part = {0, environment.layout().numel()};

@@ -61,8 +61,6 @@ void node_messenger::broadcast_control(const caf::message& content) {
   outbox_.broadcast_control(content);
 }
 
-/// Skips to the sequence numbers of a membership view (a numbered list of live
-/// nodes), from which a receiver can tell the view that a message was sent in.
 void node_messenger::enter_view(int64_t number) {
   sequence_ = std::max(sequence_, static_cast<uint64_t>(number)
                                     * view_tracker::sequences_per_view);

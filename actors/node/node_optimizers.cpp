@@ -85,7 +85,6 @@ optimizer_copies::optimizer_copies(const node_environment& environment,
   start_ = writer.contents();
 }
 
-/// Returns the copies, with the state that they had at construction.
 std::vector<optimizer_part> optimizer_copies::reset() {
   auto state = start_;
   // `start_` shares its tensors with the node's optimizers.

@@ -51,8 +51,6 @@ std::string node_status::failure_text(const std::string& cause) const {
                      cause, origin.view());
 }
 
-/// Unlike `fail`, this also applies to a node that has ended without an error,
-/// because its last report is built after `conclude`.
 void node_status::fail_in_report(const std::string& text) {
   conclude();
   if (!failure_)

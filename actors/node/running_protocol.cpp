@@ -45,7 +45,6 @@ void running_protocol::make(factory_ptr factory, node_context& node) {
   factory_ = std::move(factory);
 }
 
-/// Returns why the new options cannot take over the state; empty on success.
 std::string running_protocol::change(const factory_ptr& factory,
                                      node_context& node, c10::Device device) {
   if (factory == factory_)

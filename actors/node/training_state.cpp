@@ -142,7 +142,6 @@ void training_state::ensure_gradient() {
     vectors_.gradient().commit(at::zeros_like(vectors_.weights().handle()));
 }
 
-/// The Python executor has updated its own copy of the weights.
 void training_state::note_remote_update(tensor_mask missing) {
   ++version_offset_;
   optimizer_->missing_gradients(std::move(missing));
@@ -329,9 +328,6 @@ void training_state::resume_from(int64_t step, const at::Tensor& weights,
   set_learning_rate();
 }
 
-/// Copies another node's counters, which are buffers that nodes do not average,
-/// unless this node has changed its own. A task's own training step always
-/// takes them, because they belong with its optimizer.
 void training_state::initialize_counters(const at::Tensor& values) {
   catch_up();
   if (values.numel() == 0)

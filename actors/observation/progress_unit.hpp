@@ -15,8 +15,7 @@ enum class progress_unit : uint8_t {
   /// Server updates of a federated protocol.
   round,
   /// Periods of a time in `evaluation.every`. Only evaluations have this unit;
-  /// see
-  /// `training_config::report_unit`.
+  /// see `training_config::report_unit`.
   interval,
 };
 

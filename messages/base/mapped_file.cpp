@@ -41,8 +41,7 @@ mapped_file::mapped_file(const std::string& path) {
   ::close(file);
   if (code != 0)
     throw problem(code);
-  // Copy a small file, because Linux allows a process only about 65,000
-  // mappings.
+  // Copy a small file, to save a mapping.
   if (constexpr size_t copied_max = 256 << 10; size > 0 && size <= copied_max) {
     copy_.assign(bytes_.begin(), bytes_.end());
     ::munmap(const_cast<std::byte*>(bytes_.data()), size);
