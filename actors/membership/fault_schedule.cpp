@@ -1,7 +1,6 @@
 // Yields a run's injected faults in time order. The membership actor applies
 // them. A fault with a `gap` recurs as a Poisson process with that mean
-// interval, and each occurrence hits one of its nodes at random. `due_` holds
-// the one-time faults, and `drawn_` the next occurrence of each recurring one.
+// interval, and each occurrence hits one of its nodes at random.
 
 #include "actors/membership/fault_schedule.hpp"
 
@@ -36,55 +35,36 @@ std::string_view to_string(fault_kind kind) {
   return "?";
 }
 
-fault_schedule::fault_schedule(std::vector<fault> faults, uint64_t seed) {
-  for (auto& entry : faults) {
-    if (!entry.gap) {
-      due_.emplace(entry.at, std::move(entry));
-      continue;
-    }
-    auto number = processes_.size();
-    auto at = entry.at;
-    processes_.push_back(
-      {std::move(entry),
-       random_stream{seed, no_node, fmt::format("faults {}", number)}});
-    draw(number, at);
-  }
+fault_schedule::fault_schedule(const std::vector<fault>& faults,
+                               uint64_t seed) {
+  for (size_t recurring = 0; const auto& entry : faults)
+    if (entry.gap)
+      draw(entry, {seed, no_node, fmt::format("faults {}", recurring++)});
+    else
+      due_.insert({{entry.at, false}, {entry}});
 }
 
 std::optional<fault_schedule::duration> fault_schedule::next() const {
-  std::optional<duration> result;
-  if (!due_.empty())
-    result = due_.begin()->first;
-  if (!drawn_.empty() && (!result || drawn_.begin()->first < *result))
-    result = drawn_.begin()->first;
-  return result;
+  if (due_.empty())
+    return std::nullopt;
+  return due_.begin()->first.first;
 }
 
 fault fault_schedule::take() {
-  auto drawn = !drawn_.empty()
-               && (due_.empty() || drawn_.begin()->first < due_.begin()->first);
-  if (!drawn) {
-    auto result = std::move(due_.begin()->second);
-    due_.erase(due_.begin());
-    return result;
+  auto [what, stream] = std::move(due_.extract(due_.begin()).mapped());
+  if (stream) {
+    auto hit = what.nodes[stream->below(what.nodes.size())];
+    draw(what, *stream);
+    what.gap.reset();
+    what.nodes = {hit};
   }
-  auto [at, number] = *drawn_.begin();
-  drawn_.erase(drawn_.begin());
-  auto& source = processes_[number];
-  auto result = source.what;
-  result.gap.reset();
-  result.at = at;
-  result.nodes = {source.what.nodes[static_cast<size_t>(
-    source.stream.below(source.what.nodes.size()))]};
-  draw(number, at);
-  return result;
+  return what;
 }
 
-void fault_schedule::draw(size_t number, duration after) {
-  auto& source = processes_[number];
+void fault_schedule::draw(fault what, random_stream stream) {
   // The gaps of a Poisson process are exponentially distributed.
-  auto gap = -std::log1p(-source.stream.uniform()) * *source.what.gap;
-  drawn_.emplace(after + bounded_duration(gap), number);
+  what.at += bounded_duration(-std::log1p(-stream.uniform()) * *what.gap);
+  due_.insert({{what.at, true}, {what, stream}});
 }
 
 } // namespace caps

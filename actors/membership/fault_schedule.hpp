@@ -74,7 +74,7 @@ class fault_schedule {
 public:
   using duration = fault::duration;
 
-  fault_schedule(std::vector<fault> faults, uint64_t seed);
+  fault_schedule(const std::vector<fault>& faults, uint64_t seed);
 
   /// Returns the time of the next fault, if any.
   std::optional<duration> next() const;
@@ -84,20 +84,18 @@ public:
   fault take();
 
 private:
-  /// The Poisson process of a recurring fault.
-  struct process {
+  struct occurrence {
     fault what;
-    random_stream stream;
+    /// Draws the times and nodes of a recurring fault.
+    std::optional<random_stream> stream{};
   };
 
-  void draw(size_t number, duration after);
+  /// Adds the first occurrence of a recurring fault after `what.at`.
+  void draw(fault what, random_stream stream);
 
-  /// One-time faults by time; ties are in scenario order.
-  std::multimap<duration, fault> due_;
-  /// The next occurrence of each recurring fault, as an index into
-  /// `processes_`.
-  std::multimap<duration, size_t> drawn_;
-  std::vector<process> processes_;
+  /// The one-time faults and the next occurrence of each recurring one, by time
+  /// and by whether they recur. Ties are in the order of insertion.
+  std::multimap<std::pair<duration, bool>, occurrence> due_;
 };
 
 } // namespace caps
