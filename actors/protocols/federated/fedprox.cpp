@@ -1,8 +1,13 @@
-// FedProx (Li et al., MLSys 2020, algorithm 2): `fedavg` with a penalty on each
-// client's distance from the global model.
+// FedProx (Li et al., MLSys 2020, algorithm 2): `fedavg` whose clients
+// minimize
+//
+//     F_i(w) + mu / 2 |w - x|^2
+//
+// where F_i is the client's loss, x is the global model of the round, and mu
+// is the option `mu`. The second term limits how far clients with different
+// data drift apart.
 
-#include "actors/protocols/federated/fedprox.hpp"
-
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/federated_algorithm.hpp"
 
 namespace caps {

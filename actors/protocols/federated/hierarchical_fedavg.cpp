@@ -1,11 +1,15 @@
 // HierFAVG (Liu et al., ICC 2020, algorithm 1): `fedavg` on two levels. Each
-// site aggregator, a node without data, runs several rounds with its own
-// clients. The server then averages the changes of the sites.
-
-#include "actors/protocols/federated/hierarchical_fedavg.hpp"
+// site aggregator, a node without data, runs `site_rounds` (kappa_2) rounds of
+// FedAvg with its own clients, which take kappa_1 local steps in each, as set
+// by `local_steps` or `local_epochs`. The server then averages the sites'
+// models, weighted by the samples of their clients.
+//
+// In a round, the server exchanges two models with each site, and a site
+// 2 kappa_2 with each of its clients.
 
 #include "actors/protocols/groups/clients/client_group.hpp"
 #include "actors/protocols/groups/clients/client_model.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/optim/update.hpp"
 

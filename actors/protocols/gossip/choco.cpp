@@ -1,12 +1,15 @@
 // CHOCO-SGD (Koloskova et al. 2019): decentralized SGD with compressed
-// communication.
+// communication. Neighbors hold a public copy of each other's parameters and
+// send only compressed deltas. The compression error carries over to later
+// deltas.
+//
+// Cost of each message to a neighbor: one compressed parameter vector.
 
-#include "actors/protocols/gossip/choco.hpp"
-
+#include "models/rules/choco.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "models/compression/error_feedback.hpp"
-#include "models/rules/choco.hpp"
 
 #include <ATen/ops/zeros_like.h>
 

@@ -1,12 +1,26 @@
 // D^2 (Tang et al. 2018): D-SGD with a correction from the previous step that
-// removes the bias caused by non-IID data. Exact diffusion (Yuan et al. 2019)
-// is the same algorithm with a lazy mixing matrix.
+// removes the bias caused by non-IID data. Requires a symmetric mixing matrix
+// with all eigenvalues above -1/3 (`topology.lazy` ensures this bound) and an
+// exchange on every edge in every step.
+//
+// Cost per node and step: one parameter vector per neighbor.
+//
+// Exact diffusion (Yuan, Ying, Zhao and Sayed, "Exact diffusion for
+// distributed optimization and learning", IEEE Transactions on Signal
+// Processing 2019):
+//
+//     psi = w - mu g(w)              adapt
+//     phi = psi + w - previous psi   correct
+//     w = sum_j abar_ij phi_j        combine, with abar = (I + A)/2
+//
+// Here w is the parameters, mu the learning rate, and A the mixing matrix.
+// This is D^2 with lazy mixing weights, so it works on any undirected graph.
+// The cost is that of D^2.
 
-#include "actors/protocols/gossip/d_squared.hpp"
-
+#include "models/rules/d_squared.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/peer_algorithm.hpp"
 #include "models/rules/averaging.hpp"
-#include "models/rules/d_squared.hpp"
 
 #include <ATen/ops/empty_like.h>
 

@@ -1,9 +1,22 @@
-// Decentralized SGD (D-PSGD: Lian et al. 2017, algorithm 1). In each step, a
-// node averages its parameters with its neighbors' and applies its own
-// gradient. The option `mix` sets the order.
+// Decentralized SGD (D-PSGD: Lian et al. 2017, algorithm 1). In each step,
+// node i averages its parameters x_i with those of its neighbors, using the
+// mixing weights W_ij, and applies its gradient g_i at x_i. The option `mix`
+// selects the order. With plain SGD:
+//
+//     before_step:  x_i = sum_j W_ij x_j - lr g_i          Lian et al.
+//     fresh:        x_i = sum_j W_ij (x_j - lr g_j)        adapt, then combine
+//     last:         x_i = sum_j W_ij x_j - W_ii lr g_i     Niwa et al.
+//
+// Except with `fresh`, the x_j travel while the gradient is computed. If a
+// neighbor has sent nothing since the last update, `last` uses its previous
+// message again. The other two give that neighbor's weight to the node itself.
+//
+// With a `compressor`, mixing follows CHOCO-SGD; see `replica_codec`.
+//
+// Cost of each message to a neighbor: one parameter vector, optionally
+// compressed.
 
-#include "actors/protocols/gossip/dsgd.hpp"
-
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/peer_algorithm.hpp"
 
 namespace caps {

@@ -1,14 +1,15 @@
-// Gossip SGD as published by Niwa et al. (KDD 2020). After a local step, a node
-// averages pairwise with each neighbor in turn. Each neighbor is sent the
-// intermediate result of its own average. These averages have fixed weights, so
-// the topology's mixing weights have no effect.
+// Gossip SGD as published by Niwa et al. (KDD 2020). After a local step, a
+// node averages pairwise with the latest parameters of each neighbor in turn.
+// Each neighbor receives the intermediate result of its own average. These
+// averages have fixed weights, so the topology's mixing weights have no effect.
+//
+// Cost of each message to a neighbor: one parameter vector.
 
-#include "actors/protocols/gossip/gossip.hpp"
-
+#include "models/rules/gossip.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "models/rules/averaging.hpp"
-#include "models/rules/gossip.hpp"
 
 #include <fmt/format.h>
 

@@ -1,10 +1,13 @@
 // Gradient tracking (Nedic et al. 2017): each node steps along an estimate of
-// the mean gradient of all nodes, its tracker.
+// the mean gradient of all nodes, its tracker. Every edge must exchange in
+// every step.
+//
+// Cost per node and step: two parameter-sized vectors per neighbor, in one
+// message.
 
-#include "actors/protocols/gossip/gradient_tracking.hpp"
-
-#include "actors/protocols/presets/peer_algorithm.hpp"
 #include "models/rules/gradient_tracking.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
+#include "actors/protocols/presets/peer_algorithm.hpp"
 
 namespace caps {
 

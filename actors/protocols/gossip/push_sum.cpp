@@ -1,16 +1,22 @@
 // Stochastic gradient push (SGP: Assran et al. 2019), a decentralized SGD for
-// directed graphs. Each node holds a "mass": a vector x and a weight y. It
-// splits both among itself and its out-neighbors, and sums what it receives.
-// Its parameters are x/y. A view is a numbered list of the live nodes; each
-// membership change starts a new one.
+// directed graphs. Each node holds a "mass": a vector x and a scalar weight y.
+// In each step, it splits both equally among itself and its out-neighbors, and
+// sums what it receives. Its parameters are x/y. Dividing by y corrects for
+// nodes that receive more than others, so no doubly stochastic mixing matrix
+// is needed.
+//
+// With elastic membership, nodes exchange running sums at every view change,
+// which recover the mass of lost messages; see `push_sum_account`. A view is a
+// numbered list of the live nodes; each membership change starts a new one.
+//
+// Cost of each message to a neighbor: one parameter-sized vector.
 
-#include "actors/protocols/gossip/push_sum.hpp"
-
+#include "models/rules/push_sum.hpp"
 #include "actors/protocols/gossip/push_sum_account.hpp"
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "models/rules/push_sum.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>

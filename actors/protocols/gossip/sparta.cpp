@@ -1,11 +1,15 @@
-// SPARTA (Beton et al., "Improving the efficiency of distributed training using
-// sparse parameter averaging", 2025). After each local step, neighbors average
-// only a small random subset of the parameters.
-
-#include "actors/protocols/gossip/sparta.hpp"
+// SPARTA (Beton et al., "Improving the efficiency of distributed training
+// using sparse parameter averaging", 2025). After each local step, all nodes
+// average the same small random subset of the parameters with their neighbors
+// in the topology. The subset is redrawn every step from a shared seed. The
+// other parameters stay local, yet the models remain close.
+//
+// Cost per node and step: the configured fraction of a parameter vector per
+// neighbor. Indices are not sent.
 
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/compression/selection.hpp"
 #include "models/compression/sparse_indexing.hpp"

@@ -1,12 +1,20 @@
 // Asynchronous DiLoCo (Liu et al., "Asynchronous local-SGD training for
-// language modeling", 2024). Each worker takes local steps and pushes its
-// pseudo-gradient: the received parameters minus the trained ones. The server
-// applies it on arrival with an outer optimizer.
-
-#include "actors/protocols/local_update/async_diloco.hpp"
+// language modeling", 2024). Each worker takes H steps with its inner
+// optimizer, and pushes its pseudo-gradient: the parameters that it received
+// minus the trained ones. The server applies each pseudo-gradient on arrival,
+// however stale it is. The default outer optimizer, `delayed_nesterov`, is
+// designed for this and updates its momentum only every N steps.
+//
+// With `dynamic_steps`, slower workers take fewer local steps, so that all
+// pseudo-gradients are about equally stale. From the speeds that it observes,
+// the server assigns H_i = round(H speed_i / max speed).
+//
+// Cost per worker and H steps: one pseudo-gradient sent and one parameter
+// vector received.
 
 #include "actors/protocols/groups/servers/server_group.hpp"
 #include "actors/protocols/groups/servers/worker_group.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/local_rounds.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/optim/optimizer_size.hpp"

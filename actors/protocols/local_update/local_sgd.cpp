@@ -1,8 +1,13 @@
 // Local SGD (Stich, "Local SGD converges fast and communicates little", ICLR
 // 2019), or FedAvg (McMahan et al., AISTATS 2017) when run with a server.
+// Nodes average their parameters every H local steps (the option
+// `local_steps`). Peers use the mixing matrix, which gives the exact mean on a
+// complete graph, or a ring all-reduce. Optimizer state stays local.
+//
+// Cost per node and H steps: one parameter vector per neighbor; with servers,
+// one pseudo-gradient sent and one parameter vector received.
 
-#include "actors/protocols/local_update/local_sgd.hpp"
-
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/local_rounds.hpp"
 
 namespace caps {

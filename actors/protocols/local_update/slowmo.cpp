@@ -1,10 +1,22 @@
 // SlowMo on top of local SGD (Wang et al., "SlowMo: improving
 // communication-efficient distributed SGD with slow momentum", ICLR 2020).
-// After each round of local steps, an outer SGD step with momentum applies the
-// mean change of the nodes. `local_rounds` implements the rounds.
+// After tau local steps, nodes average their parameters to xbar. With x and
+// gamma the parameters and learning rate at the start of the round:
+//
+//     u = beta u + (x - xbar) / gamma
+//     x = x - alpha gamma u
+//
+// Tau, alpha and beta are the options `local_steps`, `slow_lr` and
+// `slow_momentum`, and u is the momentum buffer.
+//
+// This is an outer SGD step with momentum beta and learning rate alpha gamma,
+// which makes the momentum independent of the learning rate schedule. Inner
+// optimizer state persists across rounds (the paper's "maintain" strategy).
+// `local_rounds` implements the rounds.
+//
+// Cost per node and tau steps: one parameter vector per neighbor.
 
-#include "actors/protocols/local_update/slowmo.hpp"
-
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/local_rounds.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "models/optim/sgd.hpp"

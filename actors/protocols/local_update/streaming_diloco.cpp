@@ -1,13 +1,24 @@
 // Streaming DiLoCo (Douillard et al., "Streaming DiLoCo with overlapping
-// communication: towards a distributed free lunch", 2025). The parameters are
-// split into fragments, which take turns. A fragment's pseudo-gradient (outer
-// minus local parameters) is all-reduced while training continues. An outer
-// optimizer then applies the mean, and the result is blended into the local
-// parameters.
-
-#include "actors/protocols/local_update/streaming_diloco.hpp"
+// communication: towards a distributed free lunch", 2025). It spreads DiLoCo's
+// traffic over the round by splitting the parameters into P fragments.
+// Fragment p, counted from 0, is first synchronized after (p + 1) H / P steps,
+// and then every H steps. Nodes keep training their local parameters w during
+// its all-reduce:
+//
+//     after t steps        start to all-reduce delta_p = theta_p - w_p
+//     after t + overlap    theta_p = outer(theta_p, mean of delta_p)
+//                          w_p = mix w_p + (1 - mix) theta_p
+//
+// P and H are the options `fragments` and `local_steps`; `overlap` and `mix`
+// are options too. All nodes have the same outer parameters theta, which are
+// evaluated and saved. The last round of each fragment extends to the end of
+// the run, so that no progress is lost. delta_p is the fragment's
+// pseudo-gradient.
+//
+// Cost per node and H steps: 2 (n - 1) / n parameter vectors.
 
 #include "actors/protocols/groups/ring/ring_factory.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "models/optim/optimizer_size.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "models/rules/averaging.hpp"

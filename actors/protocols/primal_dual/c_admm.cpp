@@ -1,11 +1,14 @@
-// Linearized decentralized consensus ADMM (C-ADMM: Ling et al. 2015). Each node
-// accumulates its differences to its neighbors in one Lagrange multiplier. The
-// multipliers of all nodes must sum to zero.
+// Linearized decentralized consensus ADMM (C-ADMM: Ling et al. 2015). Each
+// node sends its parameters, and accumulates its differences to its neighbors
+// in one Lagrange multiplier. The multipliers of all nodes must sum to zero.
+// The update needs the neighbors' parameters from the same step, so every edge
+// must exchange in every step.
+//
+// Cost per node and step: one parameter vector per neighbor.
 
-#include "actors/protocols/primal_dual/c_admm.hpp"
-
-#include "actors/protocols/presets/peer_algorithm.hpp"
 #include "models/rules/c_admm.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
+#include "actors/protocols/presets/peer_algorithm.hpp"
 
 namespace caps {
 

@@ -1,11 +1,16 @@
-// PDMM-ISVR and ADMM-ISVR (Niwa et al., ICML 2021): decentralized training with
-// implicit stochastic variance reduction. Neighbors exchange one dual variable
-// per edge; the ADMM variant uses their running mean.
+// PDMM-ISVR (Niwa et al., ICML 2021): implicit stochastic variance reduction
+// through per-edge dual variables, in rounds of local steps, whose length the
+// `[communication]` schedule sets.
+//
+// Cost of each message to a neighbor: one parameter-sized vector.
+//
+// ADMM-ISVR: PDMM-ISVR with a running mean of the duals. The reference
+// implementation averages only if the option `piw`, the weight of the duals,
+// is 2; this one always does.
 
-#include "actors/protocols/primal_dual/isvr.hpp"
-
-#include "actors/protocols/presets/primal_dual_algorithm.hpp"
 #include "models/rules/isvr.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
+#include "actors/protocols/presets/primal_dual_algorithm.hpp"
 
 namespace caps {
 

@@ -1,11 +1,16 @@
-// PDMM-SGD, or edge-consensus learning (Niwa et al., KDD 2020). Neighbors reach
-// consensus by exchanging one dual variable per edge. ADMM-SGD is the variant
-// that uses their running mean.
+// PDMM-SGD, or edge-consensus learning (Niwa et al., KDD 2020). Every step is
+// a primal-dual update. Neighbors exchange the dual variables of their edge,
+// and also their parameters if the option `rho`, the weight of the proximal
+// term, is above 0.
+//
+// Cost of each message to a neighbor: one parameter-sized vector, or two if
+// rho > 0.
+//
+// ADMM-SGD: PDMM-SGD with a running mean of the duals.
 
-#include "actors/protocols/primal_dual/pdmm_sgd.hpp"
-
-#include "actors/protocols/presets/primal_dual_algorithm.hpp"
 #include "models/rules/pdmm_sgd.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
+#include "actors/protocols/presets/primal_dual_algorithm.hpp"
 
 namespace caps {
 

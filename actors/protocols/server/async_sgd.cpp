@@ -1,11 +1,22 @@
 // Asynchronous SGD with parameter servers. A server applies each gradient on
-// arrival. A gradient's staleness is the number of updates since its worker got
-// the parameters. A worker's lead is the number of steps that it is ahead of
-// the slowest one, which `max_staleness` bounds.
-
-#include "actors/protocols/server/async_sgd.hpp"
+// arrival and replies with the latest parameters. A gradient's staleness is
+// the number of updates since the version it was computed on. Three options
+// mitigate staleness:
+//
+// - `max_staleness` blocks a worker that is more than this many steps ahead of
+//   the slowest (stale synchronous parallel: Ho et al., NIPS 2013);
+// - `staleness_rate = "inverse"` divides the learning rate by the staleness
+//   (Zhang et al., "Staleness-aware async-SGD", IJCAI 2016);
+// - `compensation` corrects the gradient to first order, using a copy of the
+//   parameters it was computed on (DC-ASGD: Zheng et al., ICML 2017).
+//
+// A worker's lead is the number of steps that it is ahead of the slowest one.
+//
+// Cost per worker and step: one gradient sent and one parameter vector
+// received.
 
 #include "actors/protocols/groups/servers/worker_group.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/gradient_worker.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/delay_compensation.hpp"

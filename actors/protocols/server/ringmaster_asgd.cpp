@@ -1,10 +1,19 @@
 // Ringmaster ASGD (Maranjyan, Tyurin and Richtárik, ICML 2025), the variant
-// without calculation stops. It is asynchronous SGD in which the parameter
-// server discards gradients that are too stale.
-
-#include "actors/protocols/server/ringmaster_asgd.hpp"
+// without calculation stops. It is asynchronous SGD in which the server
+// discards a gradient whose delay, the number of updates since the version it
+// was computed on, is at least R (the option `delay_threshold`). Either way
+// the worker continues from the latest parameters. R = 1 is plain SGD, and a
+// large R is `async_sgd`.
+//
+// The method assumes that all workers sample from the same distribution: a
+// slow worker's data may never be used. Workers share one step budget by
+// default, which counts applied gradients.
+//
+// Cost per gradient, discarded or not: one gradient sent and one parameter
+// vector received.
 
 #include "actors/protocols/groups/servers/worker_group.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/gradient_worker.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 

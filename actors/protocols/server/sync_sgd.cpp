@@ -1,9 +1,15 @@
-// Synchronous SGD with parameter servers. Each step applies the mean of the
-// workers' gradients. This file has only the options and checks.
-
-#include "actors/protocols/server/sync_sgd.hpp"
+// Synchronous SGD with parameter servers. All workers compute a gradient on
+// the same parameter version, and the server applies their mean, summed in
+// worker id order. With n workers and `backup_workers` = b, it uses the first
+// n - b gradients and drops later ones as stale (Chen et al., "Revisiting
+// distributed synchronous SGD", 2016). This file has only the options and
+// checks.
+//
+// Cost per worker and step: one gradient sent and one parameter vector
+// received.
 
 #include "actors/protocols/core/gradient_fields.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/gradient_worker.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "actors/protocols/presets/synchronous_roles.hpp"

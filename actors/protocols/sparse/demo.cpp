@@ -1,10 +1,21 @@
 // DeMo (Peng, Quesnelle and Kingma, "DeMo: decoupled momentum optimization",
-// 2024). Each node keeps its own momentum and sends only the largest DCT
-// coefficients of it. All nodes step by the sign of the decoded mean.
-
-#include "actors/protocols/sparse/demo.hpp"
+// 2024). Each node keeps a momentum m of its own, and sends only the largest
+// DCT coefficients of each chunk of it (see `chunked_top_k`):
+//
+//     m <- beta m + lr g,  q = top_k(DCT(m)),  m <- m - IDCT(q)
+//     w <- w - lr sign(IDCT(mean q))
+//
+// Beta is the option `error_decay`. The mean of a coefficient is over the
+// nodes that sent it. The scenario's optimizer takes the last step, so `sgd`
+// with `weight_decay` is the authors' update. All replicas stay identical. A
+// late joiner starts with m = 0.
+//
+// Cost per node and step: an all-gather of n - 1 messages, each with `top_k`
+// values and indices per chunk. An index has 12 bits in a 64 x 64 chunk; the
+// authors' code sends it as int64.
 
 #include "actors/protocols/groups/ring/ring_group.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/sparse_updates.hpp"
 
 namespace caps {

@@ -1,8 +1,6 @@
 #include "tests/support/catch.hpp"
 
 #include "actors/protocols/core/role.hpp"
-#include "actors/protocols/gossip/ad_psgd.hpp"
-#include "actors/protocols/gossip/push_sum.hpp"
 #include "actors/protocols/presets/state_containers.hpp"
 #include "tests/actors/protocols/fake_network.hpp"
 
@@ -296,28 +294,29 @@ struct forged_sum {
 CAPS_NAMED_MESSAGE(forged_sum, "running_sum", y, view, since_view)
 
 /// Node 0 runs `begin` against a node of a built-in protocol.
-void confront(const protocol_factory& victim, asker::script begin) {
+void confront(std::string_view name, asker::script begin) {
+  auto victim = built_in_protocols().at(name).factory();
   auto make = [&](test::fake_node& node) -> std::unique_ptr<role_base> {
     if (node.id() == 0)
       return std::make_unique<asker>(node.context, begin);
     return std::unique_ptr<role_base>{
-      static_cast<role_base*>(victim.make(node.context).release())};
+      static_cast<role_base*>(victim->make(node.context).release())};
   };
   test::fake_network{2, make}.run();
 }
 
 TEST_CASE("built-in roles refuse malformed messages", "[typed_role]") {
   auto no_weights = [](asker& self) { self.request(1, forged_request{}, {}); };
-  CHECK_THROWS_WITH(confront(*ad_psgd(), no_weights),
+  CHECK_THROWS_WITH(confront("ad_psgd", no_weights),
                     Contains("no field 'weights'"));
   auto extra_field = [](asker& self) {
     self.request(1, forged_request{self.weights(), 1}, {});
   };
-  CHECK_THROWS_WITH(confront(*ad_psgd(), extra_field),
+  CHECK_THROWS_WITH(confront("ad_psgd", extra_field),
                     Contains("'extra' is not declared"));
   auto negative_view
     = [](asker& self) { self.send(1, forged_sum{.view = -1}); };
-  CHECK_THROWS_WITH(confront(*push_sum(), negative_view),
+  CHECK_THROWS_WITH(confront("push_sum", negative_view),
                     Contains("node 0 sent the invalid view -1"));
 }
 
