@@ -21,6 +21,7 @@
 #include "actors/protocols/core/role.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+#include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/averaging.hpp"
 
 #include <array>
@@ -56,14 +57,69 @@ CAPS_MESSAGE(pair_request, weights, buffers)
 struct pair_refusal {};
 CAPS_MESSAGE(pair_refusal)
 
+struct ad_psgd_protocol : peer_protocol {
+  ad_psgd_protocol()
+    : peer_protocol("ad_psgd", {.asynchronous = true, .sends_buffers = true}) {}
+
+  void options(option_visitor& visitor) override {
+    visitor.integer(
+      "attempts", attempts, {.min = 1, .max = 100},
+      "maximum number of averaging requests that a node makes per step; if the "
+      "chosen neighbor is busy and refuses, the node draws a neighbor again, "
+      "and after the last attempt it steps without that average");
+    compression.describe(visitor);
+  }
+
+  /// After a network partition, a new membership view ends the wait for a
+  /// dropped request or answer long before a retransmission would. Returning
+  /// false makes that view reset the edges that have dropped messages.
+  bool tolerates_drops() const override { return false; }
+
+  round_cost cost(const node_setting& node) const override {
+    // On average, a node sends one request and one reply per step.
+    if (node.out_neighbors.empty())
+      return {};
+    return {.steps = 1, .messages = 2, .vectors = 2};
+  }
+
+  memory_cost memory(const node_setting& node) const override {
+    // In model-sized vectors, at the peak and in a snapshot. A gradient is
+    // computed on a version that averaging has since replaced.
+    return compression.with_replicas({3, 4}, node, /*fields=*/2);
+  }
+
+  void validate(const node_setting& node) const override {
+    require_undirected(node, name());
+    check_compression(replicas(), node, name());
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{.favors_fast_nodes = true};
+  }
+
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+  bool uniform_rounds() const override { return true; }
+
+  replica_options replicas() const {
+    auto result = compression.per_edge_options();
+    result.delivers = replica_options::delivery::replica;
+    return result;
+  }
+
+  neighbor_compression compression;
+  int64_t attempts = 1;
+};
+
 /// A node plays two parts at once: it requests an average in each of its steps,
 /// and responds to its neighbors' requests at any time.
 class ad_psgd_peer final : public role {
 public:
-  ad_psgd_peer(node_context& node, int64_t attempts,
-               const replica_options& compression)
-    : role(node, "ad_psgd"), attempts_(attempts) {
-    if (compression.compressor != nullptr) {
+  ad_psgd_peer(node_context& node, const ad_psgd_protocol& method)
+    : role(node, method.name()), attempts_(method.attempts) {
+    if (auto compression = method.replicas();
+        compression.compressor != nullptr) {
       requests_ = std::make_unique<replica_codec>(node, compression);
       answers_ = std::make_unique<replica_codec>(node, compression);
       state("requests", *requests_);
@@ -261,78 +317,10 @@ private:
   std::map<node_id, queued_request> queue_;
 };
 
-class ad_psgd_factory final : public protocol_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    visitor.integer(
-      "attempts", attempts_, {.min = 1, .max = 100},
-      "maximum number of averaging requests that a node makes per step; if the "
-      "chosen neighbor is busy and refuses, the node draws a neighbor again, "
-      "and after the last attempt it steps without that average");
-    compression_.describe(visitor);
-  }
-
-  used_settings uses(const exchange_plan&) const override {
-    return {.mixing = false, .communication = false, .buffers = true};
-  }
-
-  std::vector<communication_mode> modes() const override {
-    return {communication_mode::async};
-  }
-
-  /// After a network partition, a new membership view ends the wait for a
-  /// dropped request or answer long before a retransmission would. Returning
-  /// false makes that view reset the edges that have dropped messages.
-  bool tolerates_drops() const override { return false; }
-
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<ad_psgd_peer>(node, attempts_, replicas());
-  }
-
-  round_cost cost(const node_setting& node) const override {
-    // On average, a node sends one request and one reply per step.
-    if (node.out_neighbors.empty())
-      return {};
-    return {.steps = 1, .messages = 2, .vectors = 2};
-  }
-
-  memory_cost memory(const node_setting& node) const override {
-    // In model-sized vectors, at the peak and in a snapshot. A gradient is
-    // computed on a version that averaging has since replaced.
-    return compression_.with_replicas({3, 4}, node, /*fields=*/2);
-  }
-
-  void check(const node_setting& node) const override {
-    if (node.directed)
-      throw input_error(
-        "ad_psgd requires an undirected topology, but this one is directed");
-    check_compression(replicas(), node, "ad_psgd");
-  }
-
-  std::optional<objective_traits>
-  objective(const node_setting&) const override {
-    return objective_traits{.favors_fast_nodes = true};
-  }
-
-  bool elastic_membership() const override { return true; }
-  bool data_independent() const override { return true; }
-  bool uniform_rounds() const override { return true; }
-
-private:
-  replica_options replicas() const {
-    auto result = compression_.per_edge_options();
-    result.delivers = replica_options::delivery::replica;
-    return result;
-  }
-
-  neighbor_compression compression_;
-  int64_t attempts_ = 1;
-};
-
 } // namespace
 
 std::unique_ptr<protocol_factory> ad_psgd() {
-  return std::make_unique<ad_psgd_factory>();
+  return make_protocol<ad_psgd_protocol, ad_psgd_peer>();
 }
 
 } // namespace caps

@@ -9,6 +9,7 @@
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+#include "actors/protocols/presets/role_protocol.hpp"
 #include "models/compression/error_feedback.hpp"
 
 #include <ATen/ops/zeros_like.h>
@@ -19,15 +20,6 @@ namespace caps {
 
 namespace {
 
-struct choco_options {
-  /// The consensus step size gamma; 0 derives it from the compressor.
-  double step_size = 0;
-  std::string compressor = "top_k";
-  /// Factory and options of the selected compressor.
-  std::shared_ptr<compressor_factory> factory
-    = built_in_compressors().at("top_k").factory();
-};
-
 struct choco_message {
   /// The parameters, [P]. The codec sends their compressed difference to the
   /// public copy.
@@ -35,15 +27,74 @@ struct choco_message {
 };
 CAPS_MESSAGE(choco_message, weights)
 
+struct choco_protocol : neighbor_protocol {
+  choco_protocol() : neighbor_protocol("choco_sgd") {}
+
+  void options(option_visitor& visitor) override {
+    visitor.real(
+      "step_size", step_size, {.min = 0, .max = 1},
+      "consensus step size gamma: how far a node moves toward its neighbors in "
+      "each step; stronger compression needs a smaller value; 0 chooses ratio "
+      "for random_k, 5 times ratio for top_k, and at most 0.5");
+    auto known = all_compressors();
+    auto names = known.names();
+    auto before = compressor_name;
+    visitor.choice("compressor", compressor_name, {names.begin(), names.end()},
+                   "compressor for a node's message, which is the difference "
+                   "between its parameters and its neighbors' copy of them");
+    if (compressor_name != before)
+      compression = known.at(compressor_name).factory();
+    compression->describe(visitor);
+    visitor.declare_part(
+      compressor_choice{compressor_name, with_error_feedback(compression)});
+  }
+
+  used_settings uses(const exchange_plan&) const override {
+    return {.buffers = true};
+  }
+
+  /// A dropped delta leaves a public copy permanently out of sync.
+  bool tolerates_drops() const override { return false; }
+
+  memory_cost memory(const node_setting& node) const override {
+    // In vectors of the model's size: the parameters, the gradient, and the
+    // public copies of the node and of its neighbors.
+    auto kept = 3 + static_cast<double>(node.in_neighbors.size());
+    return {kept, kept + 1, compression->make()->retained_fraction(1 << 20)};
+  }
+
+  void validate(const node_setting& node) const override {
+    compression->make(); // refuses incomplete options
+    require_undirected(node, name());
+    require_every_step(node, name());
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return mixing_objective();
+  }
+
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+  bool uniform_rounds() const override { return true; }
+
+  /// The consensus step size gamma; 0 derives it from the compressor.
+  double step_size = 0;
+  std::string compressor_name = "top_k";
+  /// Factory and options of the selected compressor.
+  std::shared_ptr<compressor_factory> compression
+    = built_in_compressors().at("top_k").factory();
+};
+
 /// Each step trains locally, updates the public copies, and mixes them. A
 /// node's public copy is the approximation of its parameters that its neighbors
 /// have built from its compressed messages. The public copies are the replicas
 /// of the group's `replica_codec`.
 class choco_peer final : public role {
 public:
-  choco_peer(node_context& context, const choco_options& options)
-    : role(context, "choco_sgd"), step_size_(options.step_size),
-      compressor_(with_error_feedback(options.factory)),
+  choco_peer(node_context& context, const choco_protocol& method)
+    : role(context, method.name()), step_size_(method.step_size),
+      compressor_(with_error_feedback(method.compression)),
       neighbors_(
         *this, {.compression = {.compressor = compressor_.get(),
                                 .delivers = replica_options::delivery::none}}) {
@@ -51,7 +102,7 @@ public:
     // the copies follow them.
     if (step_size_ == 0)
       step_size_ = std::min(
-        0.5, options.factory->make()->retained_fraction(weights().numel()));
+        0.5, method.compression->make()->retained_fraction(weights().numel()));
     declare<&choco_peer::exchange, &choco_peer::consensus_step>();
   }
 
@@ -96,74 +147,10 @@ private:
   neighbor_group neighbors_;
 };
 
-class choco_factory final : public protocol_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    visitor.real(
-      "step_size", options_.step_size, {.min = 0, .max = 1},
-      "consensus step size gamma: how far a node moves toward its neighbors in "
-      "each step; stronger compression needs a smaller value; 0 chooses ratio "
-      "for random_k, 5 times ratio for top_k, and at most 0.5");
-    auto known = all_compressors();
-    auto names = known.names();
-    auto before = options_.compressor;
-    visitor.choice("compressor", options_.compressor,
-                   {names.begin(), names.end()},
-                   "compressor for a node's message, which is the difference "
-                   "between its parameters and its neighbors' copy of them");
-    if (options_.compressor != before)
-      options_.factory = known.at(options_.compressor).factory();
-    options_.factory->describe(visitor);
-    visitor.declare_part(compressor_choice{
-      options_.compressor, with_error_feedback(options_.factory)});
-  }
-
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<choco_peer>(node, options_);
-  }
-
-  used_settings uses(const exchange_plan&) const override {
-    return {.buffers = true};
-  }
-
-  /// A dropped delta leaves a public copy permanently out of sync.
-  bool tolerates_drops() const override { return false; }
-
-  round_cost cost(const node_setting& node) const override {
-    return exchange_cost(node, 1);
-  }
-
-  memory_cost memory(const node_setting& node) const override {
-    // In vectors of the model's size: the parameters, the gradient, and the
-    // public copies of the node and of its neighbors.
-    auto kept = 3 + static_cast<double>(node.in_neighbors.size());
-    return {kept, kept + 1,
-            options_.factory->make()->retained_fraction(1 << 20)};
-  }
-
-  void check(const node_setting& node) const override {
-    options_.factory->make(); // refuses incomplete options
-    require_undirected(node, "choco_sgd");
-    require_every_step(node, "choco_sgd");
-  }
-
-  std::optional<objective_traits>
-  objective(const node_setting&) const override {
-    return mixing_objective();
-  }
-
-  bool elastic_membership() const override { return true; }
-  bool data_independent() const override { return true; }
-  bool uniform_rounds() const override { return true; }
-
-private:
-  choco_options options_;
-};
-
 } // namespace
 
 std::unique_ptr<protocol_factory> choco_sgd() {
-  return std::make_unique<choco_factory>();
+  return make_protocol<choco_protocol, choco_peer>();
 }
 
 } // namespace caps

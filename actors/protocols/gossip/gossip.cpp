@@ -9,6 +9,7 @@
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+#include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/averaging.hpp"
 
 #include <fmt/format.h>
@@ -28,15 +29,62 @@ struct gossip_message {
 };
 CAPS_MESSAGE(gossip_message, weights, buffers)
 
+struct gossip_protocol : neighbor_protocol {
+  gossip_protocol() : neighbor_protocol("gossip_sgd") {}
+
+  void options(option_visitor& visitor) override {
+    compression.describe(visitor);
+  }
+
+  used_settings uses(const exchange_plan&) const override {
+    return {.mixing = false, .buffers = true};
+  }
+
+  std::vector<communication_mode> modes() const override {
+    return tolerates_drops() ? all_communication_modes()
+                             : protocol_factory::modes();
+  }
+
+  /// A compressor sends deltas, which each neighbor must apply exactly once.
+  bool tolerates_drops() const override {
+    return compression.compressor.none();
+  }
+
+  memory_cost memory(const node_setting& node) const override {
+    // Each neighbor has its own message, and keeps the previous one.
+    auto degree = static_cast<double>(node.in_neighbors.size());
+    return compression.with_replicas({2 + 2 * degree, 3 + 3 * degree}, node,
+                                     /*fields=*/1);
+  }
+
+  void validate(const node_setting& node) const override {
+    require_undirected(node, name());
+    require_exchange_on_all_edges(node, name());
+    check_compression(compression.per_edge_options(), node, name());
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{};
+  }
+
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+  bool uniform_rounds() const override { return true; }
+
+  /// Applies to each edge by itself, unlike that of the trait `compressible`.
+  neighbor_compression compression;
+};
+
 /// Averages parameters and buffers with each neighbor in turn. It is not a
 /// `peer_algorithm` because each neighbor gets different buffers.
 class gossip_peer final : public role {
 public:
-  gossip_peer(node_context& context, const replica_options& compression)
-    : role(context, "gossip_sgd"),
+  gossip_peer(node_context& context, const gossip_protocol& method)
+    : role(context, method.name()),
       neighbors_(*this,
                  {.fields = {{field_like(&gossip_message::weights, weights())}},
-                  .compression = compression,
+                  .compression = method.compression.per_edge_options(),
                   .mixes_buffers = false,
                   .answer = message_per_neighbor(messages())}),
       edges_(context.in_neighbors().size(), new_edge()) {
@@ -139,64 +187,10 @@ private:
   std::vector<edge> edges_;
 };
 
-class gossip_factory final : public protocol_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    compression_.describe(visitor);
-  }
-
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<gossip_peer>(node, compression_.per_edge_options());
-  }
-
-  used_settings uses(const exchange_plan&) const override {
-    return {.mixing = false, .buffers = true};
-  }
-
-  std::vector<communication_mode> modes() const override {
-    return tolerates_drops() ? all_communication_modes()
-                             : protocol_factory::modes();
-  }
-
-  /// A compressor sends deltas, which each neighbor must apply exactly once.
-  bool tolerates_drops() const override {
-    return compression_.compressor.none();
-  }
-
-  round_cost cost(const node_setting& node) const override {
-    return exchange_cost(node, 1);
-  }
-
-  memory_cost memory(const node_setting& node) const override {
-    // Each neighbor has its own message, and keeps the previous one.
-    auto degree = static_cast<double>(node.in_neighbors.size());
-    return compression_.with_replicas({2 + 2 * degree, 3 + 3 * degree}, node,
-                                      /*fields=*/1);
-  }
-
-  void check(const node_setting& node) const override {
-    require_undirected(node, "gossip_sgd");
-    require_exchange_on_all_edges(node, "gossip_sgd");
-    check_compression(compression_.per_edge_options(), node, "gossip_sgd");
-  }
-
-  std::optional<objective_traits>
-  objective(const node_setting&) const override {
-    return objective_traits{};
-  }
-
-  bool elastic_membership() const override { return true; }
-  bool data_independent() const override { return true; }
-  bool uniform_rounds() const override { return true; }
-
-private:
-  neighbor_compression compression_;
-};
-
 } // namespace
 
 std::unique_ptr<protocol_factory> gossip_sgd() {
-  return std::make_unique<gossip_factory>();
+  return make_protocol<gossip_protocol, gossip_peer>();
 }
 
 } // namespace caps

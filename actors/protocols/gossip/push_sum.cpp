@@ -17,6 +17,7 @@
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+#include "actors/protocols/presets/role_protocol.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>
@@ -43,10 +44,6 @@ constexpr double unstable_weight = 0.01;
 /// would overestimate the lost weight, which decays with each of them.
 constexpr double missed_messages_max = 2;
 
-struct push_sum_options {
-  std::string step_on = "sum";
-};
-
 /// The part of its mass that a node pushes to each receiver in one step.
 struct mass_share {
   /// The numerator, [P].
@@ -72,12 +69,51 @@ struct running_sum {
 };
 CAPS_MESSAGE(running_sum, y, view, since_view, x)
 
+struct push_sum_protocol : neighbor_protocol {
+  push_sum_protocol() : neighbor_protocol("push_sum") {}
+
+  void options(option_visitor& visitor) override {
+    visitor.choice(
+      "step_on", step_on, {"sum", "ratio"},
+      "where the local step is applied, given that a node's parameters are the "
+      "push-sum numerator x divided by the weight y: to x (sum, as published), "
+      "or to x/y (ratio), which tolerates dropped messages and stragglers");
+  }
+
+  used_settings uses(const exchange_plan&) const override {
+    return {.mixing = false, .buffers = true};
+  }
+
+  /// Dropped mass permanently rescales steps taken on the numerator.
+  bool tolerates_drops() const override { return step_on == "ratio"; }
+
+  memory_cost memory(const node_setting& node) const override {
+    // In model-sized vectors: the parameters, the gradient, the numerator, and
+    // the part of it that is sent.
+    return {4, 5 + static_cast<double>(node.in_neighbors.size())};
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{.parameters = step_on == "ratio"
+                                            ? graph_factor::push_sum_weight
+                                            : graph_factor::none,
+                            .favors_fast_nodes = true};
+  }
+
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+  bool uniform_rounds() const override { return true; }
+
+  std::string step_on = "sum";
+};
+
 /// `push` and `update` are the published algorithm. The rest keeps the total
 /// mass intact when messages are late or lost, or nodes leave.
 class push_sum_peer final : public role {
 public:
-  push_sum_peer(node_context& context, const push_sum_options& options)
-    : role(context, "push_sum"), steps_on_ratio_(options.step_on == "ratio"),
+  push_sum_peer(node_context& context, const push_sum_protocol& method)
+    : role(context, method.name()), steps_on_ratio_(method.step_on == "ratio"),
       neighbors_(*this, {.fields = {{field_like(&mass_share::x, weights())}},
                          .delivers_overtaken = true,
                          .mixes_buffers = false}),
@@ -405,57 +441,10 @@ private:
   int64_t since_view_ = 0;
 };
 
-class push_sum_factory final : public protocol_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    visitor.choice(
-      "step_on", options_.step_on, {"sum", "ratio"},
-      "where the local step is applied, given that a node's parameters are the "
-      "push-sum numerator x divided by the weight y: to x (sum, as published), "
-      "or to x/y (ratio), which tolerates dropped messages and stragglers");
-  }
-
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<push_sum_peer>(node, options_);
-  }
-
-  used_settings uses(const exchange_plan&) const override {
-    return {.mixing = false, .buffers = true};
-  }
-
-  /// Dropped mass permanently rescales steps taken on the numerator.
-  bool tolerates_drops() const override { return options_.step_on == "ratio"; }
-
-  round_cost cost(const node_setting& node) const override {
-    return exchange_cost(node, 1);
-  }
-
-  memory_cost memory(const node_setting& node) const override {
-    // In model-sized vectors: the parameters, the gradient, the numerator, and
-    // the part of it that is sent.
-    return {4, 5 + static_cast<double>(node.in_neighbors.size())};
-  }
-
-  std::optional<objective_traits>
-  objective(const node_setting&) const override {
-    return objective_traits{.parameters = options_.step_on == "ratio"
-                                            ? graph_factor::push_sum_weight
-                                            : graph_factor::none,
-                            .favors_fast_nodes = true};
-  }
-
-  bool elastic_membership() const override { return true; }
-  bool data_independent() const override { return true; }
-  bool uniform_rounds() const override { return true; }
-
-private:
-  push_sum_options options_;
-};
-
 } // namespace
 
 std::unique_ptr<protocol_factory> push_sum() {
-  return std::make_unique<push_sum_factory>();
+  return make_protocol<push_sum_protocol, push_sum_peer>();
 }
 
 } // namespace caps

@@ -25,6 +25,7 @@
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/local_rounds.hpp"
+#include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/aggregation.hpp"
 
 #include <ATen/ops/empty_like.h>
@@ -36,15 +37,6 @@ namespace caps {
 
 namespace {
 
-struct noloco_options {
-  int64_t local_steps = 50;
-  double outer_lr = 0.7;
-  double outer_momentum = 0.5;
-  double gamma = 0.7;
-  aggregation_rule aggregation;
-  neighbor_compression compression;
-};
-
 /// What the nodes of a pair exchange after a round.
 struct noloco_message {
   /// The slow weights that the round started from, [P].
@@ -55,18 +47,89 @@ struct noloco_message {
 };
 CAPS_NAMED_MESSAGE(noloco_message, "parameters", slow, delta, buffers)
 
+struct noloco_protocol : peer_protocol {
+  noloco_protocol() : peer_protocol("noloco") {}
+
+  void options(option_visitor& visitor) override {
+    describe_local_steps(visitor, period);
+    visitor.real(
+      "outer_lr", outer_lr, {.min = 0, .max = 1e30, .min_open = true},
+      "learning rate beta of the outer step, which multiplies the mean "
+      "parameter change of a node and its partner in the last round");
+    visitor.real("outer_momentum", outer_momentum, between_open(0, 1),
+                 "momentum alpha: the fraction of the previous outer step that "
+                 "is added to the next one");
+    visitor.real("gamma", gamma, between(0, 1e30),
+                 "strength with which the outer step pulls a node toward the "
+                 "mean of its own and its partner's parameters at the start of "
+                 "the round; keeps the models from drifting apart");
+    aggregation.describe(visitor);
+    compression.describe(visitor);
+  }
+
+  bool has_outer_model() const override { return true; }
+
+  int64_t local_steps() const override { return period; }
+
+  used_settings uses(const exchange_plan&) const override {
+    return {.mixing = false, .buffers = true};
+  }
+
+  round_cost cost(const node_setting& node) const override {
+    return exchange_cost(node, /*vectors=*/2);
+  }
+
+  memory_cost memory(const node_setting& node) const override {
+    // In model-sized vectors: parameters, gradient, slow weights and momentum,
+    // and what an outer step needs briefly.
+    return compression.with_replicas({5, 4}, node, /*fields=*/2);
+  }
+
+  /// Each round pairs the nodes at random, and any two may form a pair.
+  std::string scenario_defaults(int64_t) const override {
+    return R"(topology.kind = "full"
+              communication.kind = "random_matching")";
+  }
+
+  void validate(const node_setting& node) const override {
+    const auto& schedule = *node.communication->schedule;
+    if (!schedule.averages_in_groups() || !schedule.symmetric())
+      throw input_error("noloco exchanges in random pairs; set "
+                        "communication.kind = \"random_matching\", and "
+                        "topology.kind = \"full\" to allow every pair");
+    check_aggregation(aggregation, node);
+    check_compression(compression.per_edge_options(), node, name());
+  }
+
+  std::optional<objective_traits>
+  objective(const node_setting&) const override {
+    return objective_traits{};
+  }
+
+  bool elastic_membership() const override { return true; }
+  bool data_independent() const override { return true; }
+  bool uniform_rounds() const override { return true; }
+
+  int64_t period = 50;
+  double outer_lr = 0.7;
+  double outer_momentum = 0.5;
+  double gamma = 0.7;
+  aggregation_rule aggregation;
+  neighbor_compression compression;
+};
+
 class noloco_peer final : public role {
 public:
-  noloco_peer(node_context& node, const noloco_options& options)
-    : role(node, "noloco"), options_(options),
+  noloco_peer(node_context& node, const noloco_protocol& method)
+    : role(node, method.name()), method_(method),
       momentum_(at::zeros_like(weights())) {
     std::vector fields{field_like(&noloco_message::slow, weights()),
                        field_like(&noloco_message::delta, weights())};
     if (node.averages_buffers())
       fields.push_back(field_like(&noloco_message::buffers, buffers()));
-    if (!options.compression.compressor.none())
+    if (!method.compression.compressor.none())
       state("compression",
-            codec_.emplace(node, options.compression.per_edge_options()));
+            codec_.emplace(node, method.compression.per_edge_options()));
     declare_message<noloco_message>(
       {.fields = fields, .codec = codec_ ? &*codec_ : nullptr});
     declare<&noloco_peer::synchronize, &noloco_peer::outer_step>();
@@ -85,7 +148,7 @@ public:
 private:
   /// The last step of the current round; the run may end before it.
   int64_t end_of_round() const {
-    return (step() / options_.local_steps + 1) * options_.local_steps - 1;
+    return (step() / method_.period + 1) * method_.period - 1;
   }
 
   const exchange_schedule& schedule() const {
@@ -103,28 +166,27 @@ private:
     noloco_message own{.slow = slow_, .delta = weights().sub(slow_)};
     if (node().averages_buffers())
       own.buffers = {buffers()};
-    exchange(partners, step() / options_.local_steps, own,
+    exchange(partners, step() / method_.period, own,
              {&noloco_peer::outer_step, own});
   }
 
   void outer_step(const gathered<noloco_message>& pair,
                   const noloco_message& own) {
-    const auto& rule = options_.aggregation;
+    const auto& rule = method_.aggregation;
     // Follow the pair's mean change. Different pairs take different steps, so
     // also pull toward the pair's mean start, which keeps the models close.
     momentum_
-      = momentum_.mul(options_.outer_momentum)
-          .add_(mean(pair, own, &noloco_message::delta, rule),
-                options_.outer_lr)
+      = momentum_.mul(method_.outer_momentum)
+          .add_(mean(pair, own, &noloco_message::delta, rule), method_.outer_lr)
           .add_(mean(pair, own, &noloco_message::slow, rule).sub_(slow_),
-                options_.gamma);
+                method_.gamma);
     // The next round starts from the new slow weights.
     slow_ = slow_.add(momentum_);
     set_weights(slow_);
     auto buffers_of = [](const noloco_message& x) { return x.buffers.value; };
     if (node().averages_buffers())
       set_buffers(mean(pair, own, buffers_of, rule.for_buffers()));
-    train(options_.local_steps, &noloco_peer::synchronize);
+    train(method_.period, &noloco_peer::synchronize);
   }
 
   /// Averages a field over this node and the partners that have answered.
@@ -149,90 +211,16 @@ private:
     return result;
   }
 
-  const noloco_options& options_;
+  const noloco_protocol& method_;
   std::optional<replica_codec> codec_;
   at::Tensor slow_;
   at::Tensor momentum_;
 };
 
-class noloco_factory final : public protocol_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    describe_local_steps(visitor, options_.local_steps);
-    visitor.real(
-      "outer_lr", options_.outer_lr, {.min = 0, .max = 1e30, .min_open = true},
-      "learning rate beta of the outer step, which multiplies the mean "
-      "parameter change of a node and its partner in the last round");
-    visitor.real("outer_momentum", options_.outer_momentum, between_open(0, 1),
-                 "momentum alpha: the fraction of the previous outer step that "
-                 "is added to the next one");
-    visitor.real("gamma", options_.gamma, between(0, 1e30),
-                 "strength with which the outer step pulls a node toward the "
-                 "mean of its own and its partner's parameters at the start of "
-                 "the round; keeps the models from drifting apart");
-    options_.aggregation.describe(visitor);
-    options_.compression.describe(visitor);
-  }
-
-  bool has_outer_model() const override { return true; }
-
-  int64_t local_steps() const override { return options_.local_steps; }
-
-  std::vector<communication_mode> modes() const override {
-    return {communication_mode::sync};
-  }
-
-  used_settings uses(const exchange_plan&) const override {
-    return {.mixing = false, .buffers = true};
-  }
-
-  std::unique_ptr<protocol> make(node_context& node) const override {
-    return std::make_unique<noloco_peer>(node, options_);
-  }
-
-  round_cost cost(const node_setting& node) const override {
-    return exchange_cost(node, /*vectors=*/2);
-  }
-
-  memory_cost memory(const node_setting& node) const override {
-    // In model-sized vectors: parameters, gradient, slow weights and momentum,
-    // and what an outer step needs briefly.
-    return options_.compression.with_replicas({5, 4}, node, /*fields=*/2);
-  }
-
-  /// Each round pairs the nodes at random, and any two may form a pair.
-  std::string scenario_defaults(int64_t) const override {
-    return R"(topology.kind = "full"
-              communication.kind = "random_matching")";
-  }
-
-  void check(const node_setting& node) const override {
-    const auto& schedule = *node.communication->schedule;
-    if (!schedule.averages_in_groups() || !schedule.symmetric())
-      throw input_error("noloco exchanges in random pairs; set "
-                        "communication.kind = \"random_matching\", and "
-                        "topology.kind = \"full\" to allow every pair");
-    check_aggregation(options_.aggregation, node);
-    check_compression(options_.compression.per_edge_options(), node, "noloco");
-  }
-
-  std::optional<objective_traits>
-  objective(const node_setting&) const override {
-    return objective_traits{};
-  }
-
-  bool elastic_membership() const override { return true; }
-  bool data_independent() const override { return true; }
-  bool uniform_rounds() const override { return true; }
-
-private:
-  noloco_options options_;
-};
-
 } // namespace
 
 std::unique_ptr<protocol_factory> noloco() {
-  return std::make_unique<noloco_factory>();
+  return make_protocol<noloco_protocol, noloco_peer>();
 }
 
 } // namespace caps
