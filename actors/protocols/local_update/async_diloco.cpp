@@ -31,12 +31,6 @@ namespace caps {
 
 namespace {
 
-struct async_diloco_options {
-  int64_t local_steps = 10;
-  bool dynamic_steps = true;
-  node_context::duration grace{0};
-};
-
 /// What a server adds to the parameters in its reply.
 struct round_assignment {
   /// The length of the worker's next round; unset for protocol.local_steps.
@@ -51,17 +45,17 @@ struct async_diloco_protocol : parameter_server_protocol {
         {.min_workers = 1, .asynchronous = true, .workers_update = true}) {}
 
   void options(option_visitor& visitor) override {
-    describe_local_steps(visitor, settings.local_steps);
+    describe_local_steps(visitor, period);
     visitor.boolean(
-      "dynamic_steps", settings.dynamic_steps,
+      "dynamic_steps", dynamic_steps,
       "give slower workers proportionally fewer local steps, so that all "
       "rounds take about the same time; the fastest worker takes local_steps");
-    visitor.time("grace", settings.grace,
+    visitor.time("grace", grace,
                  "time by which the server delays its reply to a push, so that "
                  "all workers that push within this time continue from the "
                  "same parameters; 0 replies at once");
     outer.describe(visitor);
-    if (settings.local_steps == 1)
+    if (period == 1)
       visitor.mark_ineffective("dynamic_steps", "local_steps is 1");
   }
 
@@ -73,7 +67,7 @@ struct async_diloco_protocol : parameter_server_protocol {
     return optimizer_vectors_of(outer);
   }
 
-  int64_t local_steps() const override { return settings.local_steps; }
+  int64_t local_steps() const override { return period; }
 
   void validate(const node_setting& node) const override {
     if (node.id == 0)
@@ -128,7 +122,9 @@ struct async_diloco_protocol : parameter_server_protocol {
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 
-  async_diloco_options settings;
+  int64_t period = 10;
+  bool dynamic_steps = true;
+  node_context::duration grace{0};
   /// At DiLoCo's rate of 0.7, stale pseudo-gradients make the model oscillate.
   outer_optimizer_choice outer{
     {.learning_rate = 0.2, .momentum = 0.9, .nesterov = true},
@@ -171,7 +167,7 @@ private:
 class async_diloco_server final : public role {
 public:
   async_diloco_server(node_context& node, const async_diloco_protocol& method)
-    : role(node, method.name()), options_(method.settings),
+    : role(node, method.name()), method_(method),
       outer_(node.make_outer_optimizer(method.outer)),
       workers_(*this, method.group_options(), &async_diloco_server::apply),
       speeds_(workers_.members().size()) {
@@ -197,14 +193,14 @@ private:
     if (!workers_.update(*outer_, workers_.weighted(from.id, push->gradient),
                          push->steps))
       return;
-    if (options_.grace.count() == 0 || from.is_done) {
+    if (method_.grace.count() == 0 || from.is_done) {
       reply_with(from.id, next_round_length(from.id));
       return;
     }
     // The first push opens a grace period. Workers that finish almost together
     // then all continue from parameters that include each other's updates.
     if (deferred_.empty())
-      after(options_.grace, &async_diloco_server::end_grace);
+      after(method_.grace, &async_diloco_server::end_grace);
     deferred_[from.id] = next_round_length(from.id);
   }
 
@@ -216,8 +212,7 @@ private:
   /// All servers see the same pushes, so only the first sets round lengths.
   void reply_with(node_id worker, int64_t length) {
     round_assignment assigned;
-    if (options_.dynamic_steps
-        && node().servers().front().server == node().id())
+    if (method_.dynamic_steps && node().servers().front().server == node().id())
       assigned.local_steps = length;
     workers_.reply(worker, assigned);
   }
@@ -229,14 +224,14 @@ private:
         fastest = std::max(fastest, speed_of(other.id));
     auto share = fastest > 0 ? speed_of(worker) / fastest : 1;
     return std::max<int64_t>(
-      1, std::llround(share * static_cast<double>(options_.local_steps)));
+      1, std::llround(share * static_cast<double>(method_.period)));
   }
 
   double& speed_of(node_id worker) {
     return speeds_.at(static_cast<size_t>(worker));
   }
 
-  async_diloco_options options_;
+  const async_diloco_protocol& method_;
   std::unique_ptr<optimizer> outer_;
   worker_group workers_;
   /// Steps per second in each worker's last round, including communication.

@@ -32,14 +32,6 @@ namespace caps {
 
 namespace {
 
-struct async_options {
-  /// Steps a worker may be ahead of the slowest; infinite for no bound.
-  double max_staleness = std::numeric_limits<double>::infinity();
-  std::string staleness_rate = "constant";
-  /// The strength of the delay compensation: lambda in `compensate_delay`.
-  double compensation = 0;
-};
-
 /// Counts how often each value of a metric has occurred, for each worker.
 struct worker_histograms {
   std::map<node_id, std::map<int64_t, int64_t>> counts;
@@ -72,26 +64,25 @@ struct async_sgd_protocol : parameter_server_protocol {
 
   void describe(option_visitor& visitor) override {
     serving.describe(visitor);
-    visitor.real("max_staleness", settings.max_staleness,
+    visitor.real("max_staleness", max_staleness,
                  {.min = 0, .max = std::numeric_limits<double>::infinity()},
                  "maximum number of steps that a worker may be ahead of the "
                  "slowest worker before the server makes it wait (stale "
                  "synchronous parallel); inf never waits");
-    visitor.choice("staleness_rate", settings.staleness_rate,
-                   {"constant", "inverse"},
+    visitor.choice("staleness_rate", staleness_rate, {"constant", "inverse"},
                    "learning rate for a gradient that was computed on outdated "
                    "parameters: unchanged (constant), or divided by the number "
                    "of server updates since those parameters (inverse)");
-    visitor.real("compensation", settings.compensation, non_negative(),
+    visitor.real("compensation", compensation, non_negative(),
                  "strength lambda of DC-ASGD, which corrects a gradient g from "
                  "the outdated parameters w_old for the current ones w, as g + "
                  "lambda g^2 (w - w_old); 0 disables it");
-    if (settings.max_staleness == 0)
+    if (max_staleness == 0)
       visitor.mark_ineffective("shared_steps", "max_staleness is 0");
   }
 
   void validate(const node_setting&) const override {
-    auto bound = settings.max_staleness;
+    auto bound = max_staleness;
     if (std::isfinite(bound) && bound != std::floor(bound))
       throw input_error(fmt::format(
         "async_sgd: max_staleness must be an integer or inf, but is {}",
@@ -103,23 +94,23 @@ struct async_sgd_protocol : parameter_server_protocol {
   timing_traits timing() const override {
     // The bound may hold the workers back only after many steps, so the time of
     // a long run cannot be extrapolated from its start.
-    auto is_bounded = std::isfinite(settings.max_staleness);
+    auto is_bounded = std::isfinite(max_staleness);
     return {.unsteady_key = is_bounded ? "protocol.max_staleness" : ""};
   }
 
   std::optional<objective_traits>
   objective(const node_setting&) const override {
-    auto is_inverse = settings.staleness_rate == "inverse";
+    auto is_inverse = staleness_rate == "inverse";
     // A bound on the staleness makes all workers push equally often.
     return objective_traits{.weighting = serving.weighting,
                             .favors_fast_nodes
-                            = std::isinf(settings.max_staleness) || is_inverse};
+                            = std::isinf(max_staleness) || is_inverse};
   }
 
   std::vector<std::string>
   scenario_warnings(const node_setting& node,
                     const optimizer_setting& optimizer) const override {
-    if (settings.staleness_rate == "inverse") // this damps the oscillation
+    if (staleness_rate == "inverse") // this damps the oscillation
       return {};
     return stale_momentum_warnings(name(), node.nodes - serving.servers - 1,
                                    optimizer);
@@ -128,20 +119,24 @@ struct async_sgd_protocol : parameter_server_protocol {
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 
-  async_options settings;
+  /// Steps a worker may be ahead of the slowest; infinite for no bound.
+  double max_staleness = std::numeric_limits<double>::infinity();
+  std::string staleness_rate = "constant";
+  /// The strength of the delay compensation: lambda in `compensate_delay`.
+  double compensation = 0;
 };
 
 /// Applies each gradient on arrival. The workers are `gradient_worker`s.
 class async_server final : public role {
 public:
   async_server(node_context& node, const async_sgd_protocol& method)
-    : role(node, method.name()), options_(method.settings),
+    : role(node, method.name()), method_(method),
       workers_(*this, method.group_options(), &async_server::apply,
                &async_server::release) {
     declare<&async_server::apply, &async_server::release>();
     declared_state().add("staleness", staleness_);
     declared_state().add("steps_ahead", steps_ahead_);
-    if (options_.compensation > 0)
+    if (method_.compensation > 0)
       workers_.keep_parameters();
   }
 
@@ -159,7 +154,7 @@ private:
     ++steps_ahead_.counts[push.from][bin_of_lead(push.step - slowest())];
     // Apply the gradient without waiting for others. If it came from the
     // slowest worker, the staleness bound may now let faster ones continue.
-    auto slows_down = options_.staleness_rate == "inverse" && staleness > 1;
+    auto slows_down = method_.staleness_rate == "inverse" && staleness > 1;
     if (workers_.update(
           node().optimizer(), workers_.weighted(push.from, compensated(push)),
           /*steps=*/1, slows_down ? 1 / static_cast<double>(staleness) : 1))
@@ -170,11 +165,11 @@ private:
   /// worker pulled to the current ones (DC-ASGD).
   at::Tensor compensated(const incoming<worker_push>& push) {
     const auto& pulled = workers_[push.from].parameters;
-    if (options_.compensation == 0 || !pulled.defined())
+    if (method_.compensation == 0 || !pulled.defined())
       return push->gradient;
     auto& corrected = node().parameters().gradient();
     corrected.renew([&](const at::Tensor& next) {
-      compensate_delay(push->gradient, weights(), pulled, options_.compensation,
+      compensate_delay(push->gradient, weights(), pulled, method_.compensation,
                        next);
     });
     return corrected.read();
@@ -191,14 +186,14 @@ private:
 
   /// Answers the waiting workers that are within the staleness bound.
   void release() {
-    auto limit = static_cast<double>(slowest()) + options_.max_staleness;
+    auto limit = static_cast<double>(slowest()) + method_.max_staleness;
     for (const auto& worker : workers_.members())
       if (worker.request
           && (worker.is_done || static_cast<double>(worker.steps) <= limit))
         workers_.reply(worker.id);
   }
 
-  async_options options_;
+  const async_sgd_protocol& method_;
   worker_group workers_;
   worker_histograms staleness_;
   worker_histograms steps_ahead_;
