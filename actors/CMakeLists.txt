@@ -10,7 +10,6 @@ caps_sources(actors GROUP core
   protocols/core/compressed_payload.cpp
   protocols/core/compression_metrics.cpp
   protocols/core/continuation.cpp
-  protocols/core/declared_state.cpp
   protocols/core/field_types.cpp
   protocols/core/gradient_fields.cpp
   protocols/core/handler_scope.cpp
@@ -20,6 +19,7 @@ caps_sources(actors GROUP core
   protocols/core/message_spec.cpp
   protocols/core/message_struct.cpp
   protocols/core/named_values.cpp
+  protocols/core/neighbor_states.cpp
   protocols/core/peer_record.cpp
   protocols/core/pending_wait.cpp
   protocols/core/residual_scaler.cpp

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "actors/protocols/core/declared_state.hpp"
 #include "actors/protocols/core/dynamic_role.hpp"
+#include "actors/protocols/core/neighbor_states.hpp"
 #include "actors/protocols/core/update_codec.hpp"
 #include "models/rules/aggregation.hpp"
 #include "runtime/bridge/role_class.hpp"
@@ -108,7 +108,7 @@ private:
   setup setup_;
   state_table state_;
   /// The per-neighbor state, if there is any.
-  std::optional<caps::declared_state> edges_;
+  std::optional<neighbor_states> edges_;
   /// The role's optimizers, keyed by their names in the state.
   std::map<std::string, std::unique_ptr<optimizer>> optimizers_;
   std::list<update_codec> codecs_;

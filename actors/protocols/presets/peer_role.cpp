@@ -12,15 +12,6 @@
 
 namespace caps {
 
-namespace {
-
-std::vector<state_field> per_neighbor(std::vector<state_field> fields) {
-  std::erase_if(fields, [](const auto& field) { return !field.per_neighbor; });
-  return fields;
-}
-
-} // namespace
-
 peer_role::peer_role(node_context& context, const peer_algorithm& algorithm)
   : dynamic_role(context, algorithm.name()), algorithm_(algorithm),
     traits_(algorithm.traits()),
@@ -33,7 +24,7 @@ peer_role::peer_role(node_context& context, const peer_algorithm& algorithm)
             = sends_after_update() && algorithm.aggregation().is_mean()
               && (!traits_.only_averages || traits_.fresh_messages_only)}),
     peer_(context, algorithm.state(), algorithm.aggregation()),
-    edges_(context, per_neighbor(algorithm.state())) {
+    edges_(context, algorithm.state()) {
   on("exchange", &peer_role::exchange);
   on("send", &peer_role::send_and_collect);
   on("update", &peer_role::update);

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "actors/protocols/core/declared_state.hpp"
 #include "actors/protocols/core/in_place_guard.hpp"
+#include "actors/protocols/core/neighbor_states.hpp"
 #include "actors/protocols/groups/dynamic_groups.hpp"
 #include "actors/protocols/presets/flow_repair.hpp"
 #include "actors/protocols/presets/peer_algorithm.hpp"
@@ -48,7 +48,7 @@ private:
   dynamic_neighbor_group group_;
   peer_node peer_;
   /// The state declared with `per_neighbor`.
-  caps::declared_state edges_;
+  neighbor_states edges_;
   /// The fields of the first message, which all others must have.
   std::optional<std::vector<field_spec>> message_fields_;
   /// Set if a state of the algorithm must sum to zero over all nodes; restores

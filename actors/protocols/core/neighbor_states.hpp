@@ -11,14 +11,13 @@
 namespace caps {
 
 /// Holds the tensors that a peer algorithm or a Python role has declared as its
-/// state: one `state_table` for the node, and one for each incoming or outgoing
+/// state per neighbor: one `state_table` for each incoming or outgoing
 /// neighbor. It adds and removes tables when a membership view changes the
 /// neighbors.
-class declared_state {
+class neighbor_states {
 public:
-  declared_state(node_context& context, std::vector<state_field> fields);
-
-  state_table& of_node() noexcept { return node_; }
+  /// Ignores those of `fields` that are not `per_neighbor`.
+  neighbor_states(node_context& context, std::vector<state_field> fields);
 
   /// The reference is valid until the next view.
   /// @pre `id` is a neighbor in the current view
@@ -42,7 +41,6 @@ private:
 
   node_context& context_;
   std::vector<state_field> fields_;
-  state_table node_;
   std::map<node_id, state_table> neighbors_;
 };
 
