@@ -116,6 +116,15 @@ void visit_list(state_visitor& visitor, std::string_view name, List& list,
   visitor.leave();
 }
 
+/// Visits a variable-length list of components that have `visit_state`.
+template <class List>
+void visit_list(state_visitor& visitor, std::string_view name, List& list) {
+  visit_list(visitor, name, list, {},
+             [&](const std::string& index, auto& item) {
+               visit_nested(visitor, index, item);
+             });
+}
+
 /// Visits a map with integer keys, calling `element(value)` in a scope named
 /// after each key.
 template <class Map, class F>

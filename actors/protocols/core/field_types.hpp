@@ -194,15 +194,6 @@ void visit_field(state_visitor& visitor, std::string_view name, T& value) {
   }
 }
 
-template <class T>
-void visit_elements(state_visitor& visitor, std::string_view name,
-                    std::vector<T>& list) {
-  visit_list(visitor, name, list, {},
-             [&](const std::string& index, T& element) {
-               visit_value(visitor, index, element);
-             });
-}
-
 /// Type-erased `write_field`, `read_field` and `visit_field` for one field
 /// type.
 struct field_type {

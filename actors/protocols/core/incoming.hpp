@@ -86,10 +86,4 @@ void visit_value(state_visitor& visitor, std::string_view name,
   visit_nested(visitor, name, value);
 }
 
-template <class M>
-void visit_value(state_visitor& visitor, std::string_view name,
-                 std::vector<incoming<M>>& list) {
-  typed::visit_elements(visitor, name, list);
-}
-
 } // namespace caps

@@ -184,10 +184,4 @@ void visit_value(state_visitor& visitor, std::string_view name, M& content) {
   typed::visit_struct(typed::fields_of<M>, &content, visitor, name);
 }
 
-template <message_struct M>
-void visit_value(state_visitor& visitor, std::string_view name,
-                 std::vector<M>& list) {
-  typed::visit_elements(visitor, name, list);
-}
-
 } // namespace caps

@@ -26,17 +26,6 @@
 
 namespace caps {
 
-namespace {
-
-void visit_queued(state_visitor& visitor, auto& computations) {
-  visit_list(visitor, "queued", computations, {},
-             [&](const std::string& index, auto& work) {
-               visit_nested(visitor, index, work);
-             });
-}
-
-} // namespace
-
 role_base::role_base(node_context& node, std::string_view protocol_name)
   : node_(node), protocol_name_(protocol_name), channel_(node, *this) {}
 
@@ -714,7 +703,7 @@ void role_base::enter_phase(phase other) {
 
 void role_base::phase::visit_state(state_visitor& visitor, node_context& node) {
   visit_value(visitor, "work", work);
-  visit_queued(visitor, queued);
+  visit_list(visitor, "queued", queued);
   visit_list(visitor, "waits", waits, {},
              [&](const std::string& index, pending_wait& wait) {
                visitor.enter(index);
@@ -1018,7 +1007,7 @@ void role_base::visit_state(state_visitor& visitor) {
   if (!is_used)
     return;
   visit_value(visitor, "computation", computation_);
-  visit_queued(visitor, queued_);
+  visit_list(visitor, "queued", queued_);
   visit_value(visitor, "is_held", is_held_);
   visit_value(visitor, "has_uncounted_step", has_uncounted_step_);
   visit_value(visitor, "computing_since", computing_since_);

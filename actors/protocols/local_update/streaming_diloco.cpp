@@ -150,10 +150,7 @@ public:
       state("global_buffers", global_buffers_, never_copied);
     state("outer", outer_);
     declared_state().add_visited("transfers", [this](state_visitor& visitor) {
-      visit_list(visitor, "queue", transfers_, {},
-                 [&](const std::string& index, fragment_transfer& transfer) {
-                   visit_nested(visitor, index, transfer);
-                 });
+      visit_list(visitor, "queue", transfers_);
     });
   }
 

@@ -51,10 +51,7 @@ ring_group::ring_group(role_base& owner, ring_options options)
     visit_value(visitor, "is_launched", is_launched_);
     visit_value(visitor, "missing", missing_);
     links_.visit_percent(visitor);
-    visit_list(visitor, "gathered", gathered_, {},
-               [&](const std::string& index, named_values& values) {
-                 visit_nested(visitor, index, values);
-               });
+    visit_list(visitor, "gathered", gathered_);
   };
   owner.declared_state().add_visited("ring_operation", visit_own, never_copied);
   owner.declared_state().add("ring_own_missing", own_missing_);
