@@ -78,13 +78,8 @@ void python_role::declare_state(const std::string& attribute) {
     rule = declared.key == "outer"
              ? node().make_outer_optimizer(declared.choice)
              : node().make_optimizer(declared.choice);
-    declared_state().add_visited(
-      declared.name,
-      [&own = *rule](state_visitor& visitor) {
-        visit_state_except_lr(visitor, own);
-      },
-      policy(node().role() == node_role::peer));
-    declared_state().show_last();
+    declared_state().add_optimizer(declared.name, *rule,
+                                   policy(node().role() == node_role::peer));
   }
 }
 

@@ -7,6 +7,7 @@
 #include "actors/protocols/core/state_list.hpp"
 
 #include "messages/base/errors.hpp"
+#include "models/optim/outer_optimizer.hpp"
 
 #include <fmt/format.h>
 
@@ -29,6 +30,14 @@ void state_list::add_visited(std::string name, visit_function visit,
                         visit(visitor);
                         visitor.leave();
                       }});
+}
+
+void state_list::add_optimizer(std::string name, optimizer& rule,
+                               state_policy policy) {
+  auto visit_rule
+    = [&rule](state_visitor& visitor) { visit_state_except_lr(visitor, rule); };
+  add_visited(std::move(name), visit_rule, policy);
+  show_last();
 }
 
 void state_list::show_last() {

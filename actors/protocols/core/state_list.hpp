@@ -12,6 +12,8 @@
 
 namespace caps {
 
+class optimizer;
+
 /// Where a piece of declared state goes, besides into run snapshots.
 struct state_policy {
   /// Whether a joining node copies this state from its donor. If unset, the
@@ -87,6 +89,12 @@ public:
   /// Declares state that `visit` lists, under the prefix `name`.
   void add_visited(std::string name, visit_function visit,
                    state_policy policy = {});
+
+  /// Declares the state of a further optimizer, such as an outer one, as the
+  /// protocol's own. Its learning rate is left out; see
+  /// `visit_state_except_lr`.
+  void add_optimizer(std::string name, optimizer& rule,
+                     state_policy policy = {});
 
   /// Declares that the entry added last is the protocol's own state.
   void show_last();

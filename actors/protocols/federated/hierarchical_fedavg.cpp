@@ -162,13 +162,7 @@ public:
     : role(node, method.name()), sites_(*this, method.group_options()),
       outer_(node.make_outer_optimizer(method.group_options().outer)) {
     declare<&hierarchical_server::average>();
-    // Save the outer optimizer in snapshots, and show it in the debugger.
-    declared_state().add_visited("outer",
-                                 [this](state_visitor& visitor) {
-                                   visit_state_except_lr(visitor, *outer_);
-                                 },
-                                 {.retained = true});
-    declared_state().show_last();
+    declared_state().add_optimizer("outer", *outer_, {.retained = true});
   }
 
   void start() override {

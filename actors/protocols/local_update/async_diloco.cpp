@@ -174,13 +174,7 @@ public:
     declare<&async_diloco_server::apply, &async_diloco_server::end_grace>();
     state("speeds", speeds_);
     state("deferred", deferred_);
-    // Save the outer optimizer in snapshots, and show it in the debugger.
-    declared_state().add_visited("outer",
-                                 [this](state_visitor& visitor) {
-                                   visit_state_except_lr(visitor, *outer_);
-                                 },
-                                 {.retained = true});
-    declared_state().show_last();
+    declared_state().add_optimizer("outer", *outer_, {.retained = true});
   }
 
 private:

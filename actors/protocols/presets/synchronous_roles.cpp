@@ -8,7 +8,6 @@
 
 #include "actors/protocols/groups/servers/server_group.hpp"
 #include "actors/protocols/groups/servers/worker_group.hpp"
-#include "models/optim/outer_optimizer.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -66,15 +65,9 @@ public:
     declare<&synchronous_server::update_if_complete>("update");
     state("pushes", pushes_);
     state("dropped", dropped_);
-    if (update_.outer) {
-      declared_state().add_visited("outer",
-                                   [this](state_visitor& visitor) {
-                                     visit_state_except_lr(visitor,
-                                                           *update_.outer);
-                                   },
-                                   {.retained = true});
-      declared_state().show_last();
-    }
+    if (update_.outer)
+      declared_state().add_optimizer("outer", *update_.outer,
+                                     {.retained = true});
   }
 
   void add_metrics(std::vector<metric_value>& metrics) override {
