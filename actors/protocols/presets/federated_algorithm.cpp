@@ -1,11 +1,8 @@
 // Base class of federated algorithms that override only the steps of a round:
 // broadcast, local step, upload and aggregation. The defaults here are FedAvg.
-// `attributed` adds the names of the protocol and a function to any error that
-// a user's code raises.
+// federated_roles.cpp has `make`, and the roles that call these steps.
 
 #include "actors/protocols/presets/federated_algorithm.hpp"
-
-#include "actors/protocols/presets/federated_roles.hpp"
 
 #include <fmt/format.h>
 
@@ -26,14 +23,6 @@ named_values federated_algorithm::upload(federated_client& client) const {
 
 void federated_algorithm::aggregate(federated_server& server) const {
   server.optimizer_step(server.mean("delta"));
-}
-
-std::unique_ptr<protocol> federated_algorithm::make(node_context& node) const {
-  if (node.role() == node_role::parameter_server)
-    return attributed(name(), "server_state",
-                      [&] { return make_federated_server(node, *this); });
-  return attributed(name(), "client_state",
-                    [&] { return make_federated_client(node, *this); });
 }
 
 double federated_algorithm::server_vectors() const {

@@ -138,15 +138,10 @@ public:
   /// weights. Centered clipping starts from the result of the corresponding
   /// call in the previous round.
   /// @throws error if their number, dtypes or shapes differ
-  at::Tensor mean(const std::vector<at::Tensor>& values) const {
-    return combine(values);
-  }
+  virtual at::Tensor mean(const std::vector<at::Tensor>& values) const = 0;
 
 protected:
   using federated_node::federated_node;
-
-  /// Implements `mean`.
-  virtual at::Tensor combine(const std::vector<at::Tensor>& values) const = 0;
 
   std::vector<client_upload> uploads_;
 };

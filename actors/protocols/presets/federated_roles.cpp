@@ -3,11 +3,10 @@
 // means client-level differential privacy, under which the server's role sees
 // one noised mean instead of the uploads.
 
-#include "actors/protocols/presets/federated_roles.hpp"
-
 #include "actors/protocols/core/handler_scope.hpp"
 #include "actors/protocols/groups/clients/round_fields.hpp"
 #include "actors/protocols/groups/dynamic_groups.hpp"
+#include "actors/protocols/presets/federated_algorithm.hpp"
 
 #include <fmt/format.h>
 
@@ -92,7 +91,7 @@ public:
 private:
   caps::optimizer& optimizer() const override { return *optimizer_; }
 
-  at::Tensor combine(const std::vector<at::Tensor>& values) const override {
+  at::Tensor mean(const std::vector<at::Tensor>& values) const override {
     std::vector<node_id> senders;
     for (const auto& upload : uploads_)
       senders.push_back(upload.id);
@@ -413,16 +412,13 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol>
-make_federated_server(node_context& node,
-                      const federated_algorithm& algorithm) {
-  return std::make_unique<server_role>(node, algorithm);
-}
-
-std::unique_ptr<protocol>
-make_federated_client(node_context& node,
-                      const federated_algorithm& algorithm) {
-  return std::make_unique<client_role>(node, algorithm);
+std::unique_ptr<protocol> federated_algorithm::make(node_context& node) const {
+  if (node.role() == node_role::parameter_server)
+    return attributed(name(), "server_state", [&] {
+      return std::make_unique<server_role>(node, *this);
+    });
+  return attributed(name(), "client_state",
+                    [&] { return std::make_unique<client_role>(node, *this); });
 }
 
 } // namespace caps
