@@ -2,10 +2,10 @@
 
 #include "actors/node/protocol.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "actors/protocols/presets/exchange_order.hpp"
 #include "actors/protocols/presets/peer_node.hpp"
 #include "models/rules/aggregation.hpp"
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,6 +14,16 @@
 // and its update rule.
 
 namespace caps {
+
+/// When a peer exchanges messages with its neighbors, relative to the update of
+/// its parameters. A `peer_algorithm` chooses this in its traits.
+enum class exchange_order : uint8_t {
+  /// Update k uses the messages sent after update k - 1, so communication
+  /// overlaps with the next gradient computation (as published).
+  update_then_exchange,
+  /// Update k uses the messages of step k: local step, exchange, update.
+  exchange_within_update,
+};
 
 /// The properties and requirements of a `peer_algorithm`. A scenario that
 /// conflicts with them is refused.
