@@ -103,8 +103,7 @@ private:
         || arrived < std::min(active, std::ssize(all) - update_.backup_workers))
       return;
     if (!workers_.update(update_.outer ? *update_.outer : node().optimizer(),
-                         workers_.aggregate(pushes_),
-                         update_.next_version(step()) - step()))
+                         workers_.aggregate(pushes_), update_.steps))
       return;
     // Release the waiting workers, all with the same new version.
     for (size_t i = 0; i < all.size(); ++i)
@@ -128,10 +127,8 @@ make_synchronous_role(node_context& node, std::string_view protocol_name,
   if (node.role() == node_role::worker)
     return std::make_unique<synchronous_worker>(node, protocol_name, options,
                                                 local_steps);
-  return make_synchronous_server(
-    node, protocol_name, options,
-    {std::move(outer),
-     [local_steps](int64_t version) { return version + local_steps; }});
+  return make_synchronous_server(node, protocol_name, options,
+                                 {std::move(outer), local_steps});
 }
 
 std::unique_ptr<protocol>

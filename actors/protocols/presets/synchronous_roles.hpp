@@ -6,7 +6,6 @@
 #include "models/optim/optimizer.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string_view>
 
@@ -27,10 +26,9 @@ make_synchronous_role(node_context& node, std::string_view protocol_name,
 struct synchronous_update {
   /// Null for the scenario's optimizer.
   std::unique_ptr<optimizer> outer{};
-  /// Returns the version of the parameters that follows a given one. Versions
-  /// count steps, so a round of local steps adds its length.
-  std::function<int64_t(int64_t)> next_version
-    = [](int64_t version) { return version + 1; };
+  /// The steps by which each update advances the version of the parameters,
+  /// such as the length of a round of local steps.
+  int64_t steps = 1;
   /// Number of slowest workers that an update does not wait for.
   int64_t backup_workers = 0;
 };
