@@ -497,7 +497,7 @@ void channel::enter_view(const edge_changes& changes) {
 void channel::receive(const protocol_message& content) {
   auto from = content.stamp.source;
   if (!is_reachable(from) && !content.has(protocol_message::outlives_edge)) {
-    listener_.handle_failure(
+    listener_.fail(
       error_code::unknown_sender,
       fmt::format(
         "node {} received a message from node {}, which is not its neighbor",

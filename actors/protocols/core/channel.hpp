@@ -35,7 +35,7 @@ public:
   virtual void handle_close(node_id peer) = 0;
 
   /// The node cannot continue.
-  virtual void handle_failure(error_code code, const std::string& text) = 0;
+  virtual void fail(error_code code, const std::string& text) = 0;
 
   /// Whether a computation is pending, in which case the node is not
   /// deadlocked.

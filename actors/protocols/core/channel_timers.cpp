@@ -159,7 +159,7 @@ void channel::time_out(pending_wait& wait) {
     return;
   // With a `missed_max` of 0, the first miss ends the run.
   if (plan().missed_max == 0 && !late.empty()) {
-    listener_.handle_failure(
+    listener_.fail(
       error_code::deadline_passed,
       fmt::format("node {} timed out after {:.3f} s waiting for {} from node "
                   "{}; check that node or increase communication.timeout ({})",
@@ -374,7 +374,7 @@ void channel::receive_probe_answer(const protocol_message& content) {
       member.next_probe
         = std::max(member.next_probe, node_.now() + member.probe_interval);
     if (member.distance > node_.nodes() + spare_probes && !wait.ends)
-      return listener_.handle_failure(
+      return listener_.fail(
         error_code::fault,
         fmt::format("the run is deadlocked: node {} has waited {:.3f} s for {} "
                     "from node {}, which {}has no work pending and waits for "

@@ -24,19 +24,14 @@ void in_place_guard::watch(const flat_buffer& buffer, std::string_view name) {
                       buffer.version(), std::string{name}});
 }
 
-void in_place_guard::watch(const at::Tensor& tensor, std::string_view name) {
-  watched_.push_back(
-    {tensor, nullptr, tensor._version(), nullptr, 0, std::string{name}});
-}
-
 void in_place_guard::watch(const state_table& table) {
   for (const auto& item : table.entries())
     watch(item.value, item.field.name);
 }
 
 void in_place_guard::watch(const named_values& message) {
-  for (const auto& item : message.fields())
-    watch(item.value, item.name);
+  for (const auto& [name, tensor] : message.fields())
+    watched_.push_back({tensor, nullptr, tensor._version(), nullptr, 0, name});
 }
 
 void in_place_guard::check() {

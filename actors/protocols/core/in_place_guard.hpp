@@ -24,9 +24,6 @@ public:
   /// Updates through the buffer's own functions are allowed.
   void watch(const flat_buffer& buffer, std::string_view name);
 
-  /// Watches a received tensor.
-  void watch(const at::Tensor& tensor, std::string_view name);
-
   /// Watches every value of a table or message.
   void watch(const state_table& table);
   void watch(const named_values& message);

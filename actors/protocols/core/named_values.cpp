@@ -20,26 +20,13 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <ranges>
 #include <stdexcept>
 #include <utility>
 
 namespace caps {
 
 namespace {
-
-void require_defined(const named_values::field& entry) {
-  if (!entry.value.defined())
-    throw error(
-      fmt::format("message field '{}' is an undefined tensor", entry.name));
-}
-
-template <class List>
-std::string field_names(const List& fields) {
-  std::vector<std::string> names;
-  for (const auto& entry : fields)
-    names.push_back(entry.name);
-  return names.empty() ? "none" : join(names);
-}
 
 // Each scalar travels as 64 bits. Unless those are a float64, a prefix of the
 // name gives their type. Names that start with '@' belong to the runtime.
@@ -104,8 +91,10 @@ const at::Tensor& named_values::operator[](std::string_view name) const {
       fmt::format("the message has no field '{}' because it is empty, as when "
                   "a neighbor has sent nothing yet; test message.empty() first",
                   name));
+  auto names = fields_ | std::views::transform(&field::name)
+               | std::ranges::to<std::vector>();
   throw error(fmt::format("the message has no field '{}'; its fields: {}", name,
-                          field_names(fields_)));
+                          names.empty() ? "none" : join(names)));
 }
 
 at::Tensor named_values::real(std::string_view name) const {
@@ -220,7 +209,9 @@ message_body to_body(const named_values& values) {
   message_body result{.compressed = values.compressed_,
                       .attachments = values.attachments_};
   for (const auto& field : values.fields_) {
-    require_defined(field);
+    if (!field.value.defined())
+      throw error(
+        fmt::format("message field '{}' is an undefined tensor", field.name));
     try {
       if (field.value.dim() == 0)
         result.scalars.push_back(to_scalar_field(field));

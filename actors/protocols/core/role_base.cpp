@@ -259,10 +259,6 @@ void role_base::handle_close(node_id peer) {
                 [&](role_part& part) { part.neighbor_finished(peer); });
 }
 
-void role_base::handle_failure(error_code code, const std::string& text) {
-  fail(code, text);
-}
-
 // -- handlers -----------------------------------------------------------------
 
 void role_base::call(const std::string& handler, const event& argument) {

@@ -213,7 +213,7 @@ public:
   bool is_finished() const noexcept final { return ending_ != ending::none; }
 
   /// Ends the run with an error. `text` is one line.
-  void fail(error_code code, const std::string& text);
+  void fail(error_code code, const std::string& text) override;
 
   // -- waits and liveness -----------------------------------------------------
 
@@ -477,7 +477,6 @@ private:
                    error_code code) override;
   void handle_return(node_id peer) override;
   void handle_close(node_id peer) override;
-  void handle_failure(error_code code, const std::string& text) override;
 
   /// Runs `f` as one event, and then the continuations that are due.
   template <class F>

@@ -44,13 +44,6 @@ flat_buffer initial_value(const state_field& field,
   return flat_buffer{at::scalar_tensor(field.value, field.value.type())};
 }
 
-void visit_entry(state_visitor& visitor, state_table::entry& item) {
-  auto value = item.value.read();
-  visitor.tensor(item.field.name, value);
-  if (!value.is_same(item.value.read()))
-    item.value = flat_buffer{std::move(value)};
-}
-
 } // namespace
 
 /// Counts the fields that are as large as the parameters, for memory estimates.
@@ -140,8 +133,12 @@ void state_table::enter_view(const parameter_vector& parameters) {
 }
 
 void state_table::visit_state(state_visitor& visitor) {
-  for (auto& item : entries_)
-    visit_entry(visitor, item);
+  for (auto& item : entries_) {
+    auto value = item.value.read();
+    visitor.tensor(item.field.name, value);
+    if (!value.is_same(item.value.read()))
+      item.value = flat_buffer{std::move(value)};
+  }
 }
 
 void require_like(const at::Tensor& value, const at::Tensor& like,

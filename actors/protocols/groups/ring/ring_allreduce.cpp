@@ -77,7 +77,7 @@ element_range ring_allreduce::range_in(int64_t numel, int64_t hops) const {
 }
 
 at::Tensor ring_allreduce::latest_chunk_of(const at::Tensor& whole) const {
-  auto [offset, numel] = latest_range();
+  auto [offset, numel] = range_in(numel_, /*hops=*/0);
   return whole.narrow(0, offset, numel);
 }
 

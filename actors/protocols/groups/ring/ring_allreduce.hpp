@@ -52,9 +52,6 @@ public:
     return is_gathering() && hop_ == 2 * (position_.size - 1);
   }
 
-  /// The elements of the latest chunk.
-  element_range latest_range() const { return range_in(numel_, 0); }
-
   /// Returns the elements that this node handles `hops` hops from now, if the
   /// vector has `numel` elements.
   element_range range_in(int64_t numel, int64_t hops) const;
