@@ -7,51 +7,34 @@
 
 #include "models/rules/averaging.hpp"
 
+#include <algorithm>
 #include <numeric>
-#include <optional>
-#include <utility>
 
 namespace caps {
 
 namespace {
 
-/// Collects the averaging weights of the group members whose message arrived.
-class group_mixing_weights {
-public:
-  group_mixing_weights(const node_context& context, int64_t step)
-    : context_(context), step_(step), equal_(step < 0) {}
-
-  /// Includes in-neighbor `index`.
-  void add(size_t index) {
-    auto from = context_.in_neighbors()[index].id;
-    auto share = equal_ ? std::nullopt
-                        : context_.communication().schedule->share(
-                            step_, from, context_.id());
-    // The sender of a late message may not be in this step's group, and then
-    // has no weight. Fall back to uniform weights in that case.
-    equal_ = !share || *share <= 0;
-    result_.push_back(share.value_or(0));
-  }
-
-  /// Returns the neighbors' weights. The self weight is 1 minus their sum.
-  std::vector<double> take() {
-    if (equal_)
-      result_.assign(result_.size(),
-                     1 / static_cast<double>(result_.size() + 1));
-    return std::move(result_);
-  }
-
-private:
-  const node_context& context_;
-  int64_t step_;
-  std::vector<double> result_;
-  bool equal_;
-};
+/// Returns the schedule's weights of the in-neighbors marked `fresh`. The self
+/// weight is 1 minus their sum.
+std::vector<double> shares_in_group(const node_context& context, int64_t step,
+                                    const std::vector<bool>& fresh) {
+  const auto& all = context.in_neighbors();
+  const auto& schedule = *context.communication().schedule;
+  std::vector<double> shares;
+  for (size_t i = 0; i < all.size(); ++i)
+    if (fresh[i])
+      shares.push_back(
+        step < 0 ? 0
+                 : schedule.share(step, all[i].id, context.id()).value_or(0));
+  // The schedule has no weights before the first step, nor for the sender of a
+  // late message that is not in this step's group. Use uniform weights then.
+  if (std::ranges::any_of(shares, [](double share) { return share <= 0; }))
+    std::ranges::fill(shares, 1 / static_cast<double>(shares.size() + 1));
+  return shares;
+}
 
 } // namespace
 
-/// `fresh` marks the in-neighbors to include. A negative `step` is an exchange
-/// before the first step, for which the schedule has no weights.
 void average_received(const node_context& context, int64_t step,
                       const at::Tensor& own,
                       const std::vector<at::Tensor>& received,
@@ -60,7 +43,6 @@ void average_received(const node_context& context, int64_t step,
   const auto& all = context.in_neighbors();
   auto averages_in_groups
     = context.communication().schedule->averages_in_groups();
-  group_mixing_weights of_group{context, step};
   std::vector<at::Tensor> inputs;
   std::vector<double> shares;
   // Select the vectors that have arrived, and find this node's place among
@@ -71,15 +53,13 @@ void average_received(const node_context& context, int64_t step,
     if (!fresh[i])
       continue;
     inputs.push_back(received[i]);
-    if (averages_in_groups)
-      of_group.add(i);
-    else
+    if (!averages_in_groups)
       shares.push_back(all[i].weight);
     if (all[i].id < context.id())
       place = inputs.size();
   }
   if (averages_in_groups)
-    shares = of_group.take();
+    shares = shares_in_group(context, step, fresh);
   if (!rule.is_mean())
     return rule.mix(own, inputs, shares, next);
   // The node takes over the weight of missing neighbors, so that the weights
