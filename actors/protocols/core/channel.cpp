@@ -26,21 +26,14 @@ void append_all(std::vector<T>& to, const std::vector<T>& more) {
   to.insert(to.end(), more.begin(), more.end());
 }
 
-/// Returns the index of `id` among neighbors that are sorted by id.
-std::optional<size_t> position_of(const std::vector<neighbor>& all,
-                                  node_id id) {
-  auto i = std::ranges::lower_bound(all, id, {}, &neighbor::id);
-  if (i == all.end() || i->id != id)
-    return std::nullopt;
-  return static_cast<size_t>(i - all.begin());
-}
-
 /// Whether a new view has kept the edge with `id`. A view may also reset an
 /// edge, which both ends then treat as a new one.
 bool keeps_edge(const node_context& node, const edge_changes& changes,
                 node_id id) {
-  if (auto i = position_of(node.in_neighbors(), id))
-    return changes.in[*i].has_value();
+  const auto& in = node.in_neighbors();
+  auto sender = std::ranges::lower_bound(in, id, {}, &neighbor::id);
+  if (sender != in.end() && sender->id == id)
+    return changes.in[static_cast<size_t>(sender - in.begin())].has_value();
   const auto& out = node.out_neighbors();
   auto i = std::ranges::lower_bound(out, id);
   return i != out.end() && *i == id
@@ -425,7 +418,7 @@ std::vector<node_id> channel::awaited_nodes() const {
 
 bool channel::is_reachable(node_id peer) const {
   return std::ranges::binary_search(node_.out_neighbors(), peer)
-         || position_of(node_.in_neighbors(), peer).has_value();
+         || has_neighbor(node_.in_neighbors(), peer);
 }
 
 bool channel::is_available(node_id peer) const {

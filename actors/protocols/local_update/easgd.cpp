@@ -126,7 +126,6 @@ private:
   void begin_round() {
     // All steps of a round but the last are ordinary local steps.
     auto steps = servers_.round_length(local_steps_ - step() % local_steps_);
-    steps = std::min(steps, node().steps_total() - step());
     if (steps > 1)
       train(steps - 1, &easgd_worker::last_step);
     else

@@ -9,6 +9,7 @@
 #include "actors/protocols/core/state_table.hpp"
 #include "actors/protocols/core/update_codec.hpp"
 #include "actors/protocols/groups/clients/round_fields.hpp"
+#include "actors/protocols/groups/servers/parameter_server_options.hpp"
 #include "messages/base/options.hpp"
 #include "models/rules/distance.hpp"
 
@@ -161,9 +162,7 @@ double client_group::weight(node_id client) const {
   if (client < 0 || client >= node_.nodes() || client == tree.server())
     throw error(fmt::format("node {} is not a client", client));
   if (weights_.empty()) {
-    auto sizes = node_.shard_weights();
-    if (options_.weighting == "uniform")
-      std::ranges::fill(sizes, 1);
+    auto sizes = aggregation_weights(node_, options_.weighting);
     auto total = std::accumulate(sizes.begin(), sizes.end(), 0.0);
     weights_.resize(static_cast<size_t>(node_.nodes()));
     for (size_t i = 0; i < sizes.size(); ++i) {

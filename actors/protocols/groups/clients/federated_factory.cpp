@@ -6,6 +6,7 @@
 
 #include "actors/protocols/groups/clients/federated_factory.hpp"
 
+#include "actors/protocols/groups/servers/parameter_server_options.hpp"
 #include "models/compression/stream_size.hpp"
 #include "models/optim/optimizer_size.hpp"
 
@@ -45,14 +46,8 @@ std::optional<double> federated_factory::outer_optimizer_vectors() const {
   return optimizer_vectors_of(common_.outer);
 }
 
-/// Lists the scenario keys that have no effect, so that planning can warn of
-/// them. `consensus` stands for `evaluation.rounds`.
 used_settings federated_factory::uses(const exchange_plan&) const {
-  return {.topology = false,
-          .mixing = false,
-          .communication = false,
-          .shared_init = false,
-          .consensus = false};
+  return used_with_servers();
 }
 
 round_cost federated_factory::cost(const node_setting& node) const {

@@ -41,11 +41,12 @@ double vote(bool is_unclipped) {
   return is_unclipped ? 0.5 : -0.5;
 }
 
-at::Tensor only_delta(const named_values& upload) {
+at::Tensor only_delta(const named_values& upload, const at::Tensor& weights) {
   if (upload.fields().size() != 1 || !upload.contains("delta"))
     throw error("client-level privacy needs an upload with the single field "
                 "\"delta\"; change the protocol, or use privacy.level = "
                 "\"sample\"");
+  require_like(upload["delta"], weights, "message field 'delta'");
   return upload["delta"];
 }
 
@@ -99,11 +100,8 @@ at::Tensor private_aggregator::aggregate(const event& replies, int64_t round,
     // then hides. Divide by the expected count, because the actual one is
     // secret.
     clipped_sum sum{weights, clip_norm_};
-    for (const auto& upload : replies.received) {
-      auto delta = only_delta(own_fields(upload.values));
-      require_like(delta, weights, "message field 'delta'");
-      votes += vote(sum.add(delta));
-    }
+    for (const auto& upload : replies.received)
+      votes += vote(sum.add(only_delta(own_fields(upload.values), weights)));
     result = std::move(sum).release(update_noise_multiplier(budget_),
                                     expected_clients_, *random);
     if (adaptive.quantile > 0)
@@ -148,8 +146,7 @@ named_values private_uploader::privatize(const named_values& upload,
                                          const at::Tensor& weights) {
   require_fixed_round(steps_ > 0 && gradients_ == steps_ && steps == steps_);
   steps_ = 0;
-  auto delta = only_delta(upload);
-  require_like(delta, weights, "message field 'delta'");
+  auto delta = only_delta(upload, weights);
   const auto& adaptive = budget_.config().adaptive;
   named_values result{{"delta", at::zeros_like(delta)}};
   double noised_vote = 0;

@@ -107,13 +107,13 @@ slice_codecs::slice_codecs(node_context& node,
   if (options.compression.none())
     return;
   const auto& factory = options.compression.factory();
-  if (content == push_content::parameters)
+  if (content == push_content::parameters) {
     pushed_parameters
       = std::make_unique<parameter_codec>(node, factory, "gradient");
-  else
+  } else {
     pushed_updates = std::make_unique<update_codec>(node, factory);
-  if (pushed_updates)
     pushed_updates->send_to_servers(server_rule);
+  }
   if (options.compress_pulls)
     pulls = std::make_unique<parameter_codec>(node, factory, "parameters");
   // Such a push can be decoded only after all earlier ones of its stream.
