@@ -17,19 +17,8 @@ namespace caps {
 
 namespace {
 
-/// Whether all adjacency lists are sorted, which allows binary search.
-bool has_sorted_lists(const adjacency& graph) {
-  return std::all_of(graph.begin(), graph.end(), [](const auto& list) {
-    return std::is_sorted(list.begin(), list.end());
-  });
-}
-
-bool list_contains_node(const std::vector<int64_t>& list, int64_t node,
-                        bool ordered) {
-  if (ordered)
-    return std::binary_search(list.begin(), list.end(), node);
-  return std::find(list.begin(), list.end(), node) != list.end();
-}
+/// The rounding error that the checks accept in a weight or a sum of weights.
+constexpr double weight_tolerance = 1e-9;
 
 size_t index(int64_t node) {
   return static_cast<size_t>(node);
@@ -123,14 +112,16 @@ mixing_matrix uniform_mixing(adjacency graph) {
 
 mixing_matrix metropolis_hastings_mixing(adjacency graph) {
   check_adjacency(graph);
-  auto ordered = has_sorted_lists(graph);
+  auto is_sorted = std::ranges::all_of(graph, std::ranges::is_sorted);
   mixing_matrix result;
   for (size_t i = 0; i < graph.size(); ++i) {
     std::vector<double> row;
     double rest = 1;
     for (auto j : graph[i]) {
       const auto& other = graph[index(j)];
-      if (!list_contains_node(other, static_cast<int64_t>(i), ordered))
+      auto own = static_cast<int64_t>(i);
+      if (is_sorted ? !std::ranges::binary_search(other, own)
+                    : !std::ranges::contains(other, own))
         throw input_error(
           fmt::format("Metropolis-Hastings weights require an undirected "
                       "graph: node {} has neighbor {}, but not vice versa",
@@ -156,9 +147,9 @@ void set_weight(mixing_matrix& weights, size_t i, size_t j, double weight) {
   weights.self[i] = 1 - std::accumulate(row.begin(), row.end(), 0.0);
 }
 
-void check_weights(const mixing_matrix& weights, double tolerance) {
+void check_weights(const mixing_matrix& weights) {
   for (size_t i = 0; i < weights.self.size(); ++i)
-    if (!(weights.self[i] >= -tolerance))
+    if (!(weights.self[i] >= -weight_tolerance))
       throw input_error(
         fmt::format("the neighbor weights of node {} sum to {}, more than 1", i,
                     1 - weights.self[i]));
@@ -173,7 +164,7 @@ mixing_matrix lazy_mixing(mixing_matrix weights) {
   return weights;
 }
 
-void check_doubly_stochastic(const mixing_matrix& weights, double tolerance) {
+void check_doubly_stochastic(const mixing_matrix& weights) {
   auto rows = weights.self;
   auto columns = weights.self;
   for (size_t i = 0; i < weights.graph.size(); ++i) {
@@ -186,7 +177,7 @@ void check_doubly_stochastic(const mixing_matrix& weights, double tolerance) {
     auto worse
       = [](double x, double y) { return std::abs(x - 1) < std::abs(y - 1); };
     auto worst = std::max_element(sums.begin(), sums.end(), worse);
-    if (worst != sums.end() && !(std::abs(*worst - 1) <= tolerance))
+    if (worst != sums.end() && !(std::abs(*worst - 1) <= weight_tolerance))
       throw input_error(fmt::format(
         "the mixing matrix is not doubly stochastic: {} {} sums to {}, not 1",
         description, worst - sums.begin(), *worst));
@@ -195,13 +186,13 @@ void check_doubly_stochastic(const mixing_matrix& weights, double tolerance) {
   check(columns, "column");
 }
 
-void check_symmetric(const mixing_matrix& weights, double tolerance) {
+void check_symmetric(const mixing_matrix& weights) {
   for (size_t i = 0; i < weights.graph.size(); ++i) {
     for (size_t k = 0; k < weights.graph[i].size(); ++k) {
       auto j = weights.graph[i][k];
       auto there = weights.neighbors[i][k];
       auto back = weight_between(weights, index(j), i);
-      if (!(std::abs(there - back) <= tolerance))
+      if (!(std::abs(there - back) <= weight_tolerance))
         throw input_error(
           fmt::format("the mixing matrix is not symmetric: node {} gives "
                       "weight {} to node {}, but the reverse weight is {}",

@@ -38,7 +38,7 @@ mixing_matrix metropolis_hastings_mixing(adjacency graph);
 void set_weight(mixing_matrix& weights, size_t i, size_t j, double weight);
 
 /// Throws `input_error` naming a node whose self weight is negative.
-void check_weights(const mixing_matrix& weights, double tolerance = 1e-9);
+void check_weights(const mixing_matrix& weights);
 
 /// Returns the lazy matrix (I + W)/2. It mixes half as fast, but has no
 /// negative eigenvalues if W is symmetric, which suits D^2.
@@ -59,14 +59,12 @@ void check_adjacency(const adjacency& graph);
 void check_connected(const adjacency& graph);
 
 /// Throws `input_error` naming the worst row or column unless all sum to 1
-/// within `tolerance`. Only then does mixing preserve the global mean, so that
+/// within 1e-9. Only then does mixing preserve the global mean, so that
 /// D-SGD minimizes the total loss.
-void check_doubly_stochastic(const mixing_matrix& weights,
-                             double tolerance = 1e-9);
+void check_doubly_stochastic(const mixing_matrix& weights);
 
-/// Throws `input_error` naming two nodes unless W is symmetric within
-/// `tolerance`.
-void check_symmetric(const mixing_matrix& weights, double tolerance = 1e-9);
+/// Throws `input_error` naming two nodes unless W is symmetric within 1e-9.
+void check_symmetric(const mixing_matrix& weights);
 
 /// Returns the worst-case factor by which one mixing step shrinks the consensus
 /// distance, in the norm weighted by the stationary distribution. This is the

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 namespace caps {
@@ -148,9 +149,7 @@ void channel::time_out(pending_wait& wait) {
     wait.ends.reset();
     return;
   }
-  std::vector<node_id> late;
-  for (const auto& [id, member] : wait.members)
-    late.push_back(id);
+  auto late = std::ranges::to<std::vector>(std::views::keys(wait.members));
   wait.failure = "the deadline has passed";
   complete(wait);
   // A deadline is the protocol's own choice. Only `communication.timeout`

@@ -19,7 +19,7 @@
 namespace caps {
 
 bool has_any(const tensor_mask& mask) {
-  return std::find(mask.begin(), mask.end(), true) != mask.end();
+  return std::ranges::contains(mask, true);
 }
 
 void set_missing(named_values& values, const tensor_mask& missing) {

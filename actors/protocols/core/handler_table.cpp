@@ -17,7 +17,7 @@ namespace caps {
 
 void handler_table::add_handler(std::string name, handler_function function,
                                 member_key key) {
-  if (std::ranges::count(handlers_, name, &named_handler::name) > 0)
+  if (std::ranges::contains(handlers_, name, &named_handler::name))
     throw error(
       fmt::format("handler '{}' is declared twice; messages and continuations, "
                   "also those of groups, need different names",

@@ -36,7 +36,7 @@ const field_spec* declaration_of(const std::string& name,
   // A member may travel under its name with a suffix, such as ":text".
   auto member = name.substr(0, name.find(':'));
   if (std::ranges::none_of(fields, [&](const field_spec& field) {
-        return std::ranges::count(field.names_in_struct, member) > 0;
+        return std::ranges::contains(field.names_in_struct, member);
       }))
     throw error(fmt::format("message field '{}' is not declared", name));
   return nullptr;

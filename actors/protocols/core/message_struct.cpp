@@ -44,7 +44,7 @@ named_values other_fields(struct_fields fields, const named_values& values) {
   for (const auto& field : values.fields()) {
     // A member may travel under its name with a suffix, such as ":text".
     auto name = std::string_view{field.name}.substr(0, field.name.find(':'));
-    if (std::ranges::count(fields, name, &struct_field::name) == 0)
+    if (!std::ranges::contains(fields, name, &struct_field::name))
       result.set(field);
   }
   return result;

@@ -22,6 +22,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace caps {
 
@@ -223,9 +224,7 @@ void update_codec::visit_state(state_visitor& visitor) {
     auto to = std::ranges::find_if(streams_, [&](const auto& entry) {
                 return &entry.second == &fields;
               })->first;
-    std::vector<std::string> names;
-    for (const auto& [name, sent] : fields)
-      names.push_back(name);
+    auto names = std::ranges::to<std::vector>(std::views::keys(fields));
     visit_list(visitor, "fields", names, {},
                [&](const std::string& index, std::string& name) {
                  visitor.bytes(index, name);

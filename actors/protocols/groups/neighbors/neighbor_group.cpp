@@ -467,7 +467,7 @@ bool neighbor_group::needs_buffer_correction() const {
   return options_.corrects_buffers && sent_buffers_.defined()
          && (!node_.communication().has_equal_self_weights
              || node_.view().value_or(0) > 0)
-         && std::ranges::count(buffers_.fresh, true) > 0;
+         && std::ranges::contains(buffers_.fresh, true);
 }
 
 /// Mixes the buffers as they were sent, which preserves the mean of the nodes,

@@ -19,6 +19,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace caps {
@@ -36,9 +37,7 @@ double stable_step_size(double retained_fraction) {
 /// Visits a map by name. `visit(name)` must create an entry that is missing.
 template <class Map, class F>
 void visit_fields(state_visitor& visitor, const Map& fields, F visit) {
-  std::vector<std::string> names;
-  for (const auto& [name, value] : fields)
-    names.push_back(name);
+  auto names = std::ranges::to<std::vector>(std::views::keys(fields));
   visit_list(visitor, "fields", names, {},
              [&](const std::string& index, std::string& name) {
                visitor.bytes(index, name);

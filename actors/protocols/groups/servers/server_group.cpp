@@ -324,7 +324,7 @@ void server_group::send_slice(const event& request) {
 bool server_group::lose(node_id peer, const std::string& reason,
                         error_code code) {
   auto& node = owner_.node();
-  if (std::ranges::count(slices_, peer, &slice::server) == 0)
+  if (!std::ranges::contains(slices_, peer, &slice::server))
     return false;
   // If only the final reply is missing, the server has probably finished.
   if (node.is_last_step() && round_.kind != round::type::pull)
@@ -344,7 +344,7 @@ bool server_group::lose(node_id peer, const std::string& reason,
 }
 
 void server_group::neighbor_finished(node_id peer) {
-  if (std::ranges::count(slices_, peer, &slice::server) > 0)
+  if (std::ranges::contains(slices_, peer, &slice::server))
     take_end(peer);
 }
 

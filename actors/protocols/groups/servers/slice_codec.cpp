@@ -13,6 +13,7 @@
 #include <ATen/ops/clone.h>
 
 #include <algorithm>
+#include <ranges>
 #include <vector>
 
 namespace caps {
@@ -81,9 +82,8 @@ void parameter_codec::add_metrics(std::vector<metric_value>& metrics) const {
 }
 
 void parameter_codec::visit_state(state_visitor& visitor) {
-  std::vector<int64_t> peers;
-  for (const auto& [peer, sent] : streams_)
-    peers.push_back(peer);
+  auto peers
+    = std::ranges::to<std::vector<int64_t>>(std::views::keys(streams_));
   visitor.integers("peers", peers);
   auto random = node_.stream(); // a copy: constructors may draw from it
   for (auto peer : peers) {
