@@ -124,8 +124,6 @@ void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
 void aggregation_rule::aggregate(std::span<const at::Tensor> vectors,
                                  std::span<const int64_t> weights,
                                  flat_buffer& result) const {
-  if (is_mean())
-    return average_defined(vectors, weights, result);
   std::vector<at::Tensor> inputs;
   std::vector<double> shares;
   for (size_t i = 0; i < vectors.size(); ++i)

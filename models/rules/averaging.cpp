@@ -73,20 +73,4 @@ void average_uniformly(const at::Tensor& weights,
   average(weights, share, received, shares, next);
 }
 
-void average_defined(std::span<const at::Tensor> vectors,
-                     std::span<const int64_t> weights, flat_buffer& mean) {
-  std::vector<linear_term> terms;
-  double total = 0;
-  for (size_t i = 0; i < vectors.size(); ++i)
-    if (vectors[i].defined()) {
-      terms.push_back({static_cast<double>(weights[i]), vectors[i]});
-      total += terms.back().factor;
-    }
-  if (terms.empty())
-    return;
-  for (auto& term : terms)
-    term.factor /= total;
-  mean.renew([&](const at::Tensor& next) { linear_sum(next, terms); });
-}
-
 } // namespace caps

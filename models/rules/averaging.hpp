@@ -53,12 +53,4 @@ std::vector<T> select_fresh(std::span<const T> all,
   return result;
 }
 
-/// Makes the weighted mean of the defined `vectors` the next version of `mean`,
-/// or leaves `mean` unchanged if none is defined. Equal weights give the same
-/// bits as `average_uniformly`.
-/// @param vectors each undefined, or of the shape and dtype of `mean`
-/// @param weights one positive count per vector; normalized here
-void average_defined(std::span<const at::Tensor> vectors,
-                     std::span<const int64_t> weights, flat_buffer& mean);
-
 } // namespace caps

@@ -9,6 +9,7 @@
 #include "models/optim/delayed_nesterov.hpp"
 #include "models/optim/outer_step.hpp"
 #include "models/optim/sgd.hpp"
+#include "models/rules/aggregation.hpp"
 #include "models/rules/averaging.hpp"
 #include "models/rules/d_squared.hpp"
 #include "models/rules/elastic.hpp"
@@ -288,8 +289,8 @@ private:
     for (const auto& w : weights)
       difference(part.of(theta_), part.of(w),
                  pseudo_gradients.emplace_back(at::empty_like(part.of(w))));
-    average_defined(pseudo_gradients,
-                    std::vector<int64_t>(pseudo_gradients.size(), 1), mean);
+    aggregation_rule{}.aggregate(
+      pseudo_gradients, std::vector<int64_t>(pseudo_gradients.size(), 1), mean);
     part.outer.step(part.of(theta_), mean.read(), part.of(theta_));
     part.back_at = std::min(made + ref_.hyper.overlap, last_);
     part.turn += ref_.hyper.local_steps;
