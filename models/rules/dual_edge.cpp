@@ -38,7 +38,7 @@ void prepare_duals(const dual_step& step, element_range block) {
 }
 
 /// The fused element-wise form of `run` for a node of degree `Edges`.
-template <size_t Edges, bool averaging, bool reads_parameters, bool prepares>
+template <size_t Edges, bool averaging, bool reads_parameters>
 struct fused_dual_rule {
   coefficient weights, gradient, parameters;
   std::array<coefficient, Edges> duals, twice;
@@ -53,7 +53,6 @@ struct fused_dual_rule {
     // term.
     auto next = weights * w + gradient * g;
     constexpr size_t averaged = averaging ? Edges : 0;
-    constexpr size_t to_prepare = prepares ? Edges : 0;
     auto means = for_each_neighbor<averaged>(
       [&](size_t j) { return half * (inputs[Edges + j] + inputs[j]); });
     for (size_t j = 0; j < Edges; ++j)
@@ -65,16 +64,13 @@ struct fused_dual_rule {
       for (size_t j = 0; j < Edges; ++j)
         next = next + parameters * inputs[inputs.size() - Edges + j];
     // Dual update: it uses the new parameters, and is sent to the neighbor.
-    auto prepared = for_each_neighbor<to_prepare>(
+    auto prepared = for_each_neighbor<Edges>(
       [&](size_t j) { return inputs[j] - twice[j] * next; });
-    if constexpr (averaging || prepares)
-      return std::tuple_cat(std::tuple{next}, means, prepared);
-    else
-      return next;
+    return std::tuple_cat(std::tuple{next}, means, prepared);
   }
 };
 
-template <size_t Edges, bool averaging, bool reads_parameters, bool prepares>
+template <size_t Edges, bool averaging, bool reads_parameters>
 void run_in_one_pass(const dual_step& step, element_range range,
                      const dual_factors& f) {
   auto vectors = [&]<bool wanted>(std::bool_constant<wanted>,
@@ -84,43 +80,37 @@ void run_in_one_pass(const dual_step& step, element_range range,
       [&](size_t j) { return flat_view{step.edges[j].*which}; });
   };
   auto means = vectors(std::bool_constant<averaging>{}, &dual_edge::average);
-  fused_pass(
-    range,
-    joined(std::array{step.next}, means,
-           vectors(std::bool_constant<prepares>{}, &dual_edge::prepared)),
-    joined(
-      std::array{step.weights, step.gradient},
-      vectors(std::true_type{}, &dual_edge::received), means,
-      vectors(std::bool_constant<reads_parameters>{}, &dual_edge::parameters)),
-    fused_dual_rule<Edges, averaging, reads_parameters, prepares>{
-      f.weights, f.gradient, f.parameters,
-      for_each_neighbor<Edges>(
-        [&](size_t j) { return coefficient{f.dual * step.edges[j].sign}; }),
-      for_each_neighbor<Edges>(
-        [&](size_t j) { return coefficient{2 * step.edges[j].sign}; })});
+  fused_pass(range,
+             joined(std::array{step.next}, means,
+                    vectors(std::true_type{}, &dual_edge::prepared)),
+             joined(std::array{step.weights, step.gradient},
+                    vectors(std::true_type{}, &dual_edge::received), means,
+                    vectors(std::bool_constant<reads_parameters>{},
+                            &dual_edge::parameters)),
+             fused_dual_rule<Edges, averaging, reads_parameters>{
+               f.weights, f.gradient, f.parameters,
+               for_each_neighbor<Edges>([&](size_t j) {
+                 return coefficient{f.dual * step.edges[j].sign};
+               }),
+               for_each_neighbor<Edges>([&](size_t j) {
+                 return coefficient{2 * step.edges[j].sign};
+               })});
 }
 
 /// Returns false if no fused kernel covers this step.
 bool run_in_one_pass(const dual_step& step, element_range range,
                      const dual_factors& f) {
-  auto prepared = std::ranges::count_if(
-    step.edges, [](const dual_edge& edge) { return edge.prepared.defined(); });
-  auto all = std::ssize(step.edges);
-  if (prepared != 0 && prepared != all)
+  if (!std::ranges::all_of(step.edges, &at::Tensor::defined,
+                           &dual_edge::prepared))
     return false;
   // Turn the options into template arguments, so that the loop over the
   // elements has no branches.
   return dispatch_degree(step.edges.size(), [&](auto edges) {
-    auto with = [&](auto averaging, auto parameters, auto prepares) {
-      run_in_one_pass<edges(), averaging(), parameters(), prepares()>(step,
-                                                                      range, f);
+    auto dispatch = [&](auto averaging, auto parameters) {
+      run_in_one_pass<edges(), averaging(), parameters()>(step, range, f);
     };
     std::true_type yes;
     std::false_type no;
-    auto dispatch = [&](auto averaging, auto parameters) {
-      prepared > 0 ? with(averaging, parameters, yes)
-                   : with(averaging, parameters, no);
-    };
     if (step.averaging)
       f.parameters != 0 ? dispatch(yes, yes) : dispatch(yes, no);
     else
