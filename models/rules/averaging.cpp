@@ -59,8 +59,6 @@ void average_in_order(const at::Tensor& weights, double self_weight,
                       std::span<const at::Tensor> received,
                       std::span<const double> neighbor_weights, size_t place,
                       const at::Tensor& next) {
-  // Sum in node id order, with the node's own term at `place`. Nodes that
-  // average the same vectors with uniform weights then get identical bits.
   linear_term own{snap_self_weight(self_weight, neighbor_weights), weights};
   linear_sum(next, terms_of(own, place, received, neighbor_weights));
 }

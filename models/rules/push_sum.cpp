@@ -38,8 +38,6 @@ push_sum_mass push_sum_share(const push_sum_mass& own, size_t out_neighbors,
   return {part, p * checked(own.y)};
 }
 
-/// Like `push_sum_share`, for a node that has applied its optimizer to z
-/// instead of x. Its mass is then x = y z.
 push_sum_mass push_sum_share_ratio(const at::Tensor& z, double y,
                                    size_t out_neighbors,
                                    const at::Tensor& part) {

@@ -51,7 +51,6 @@ struct allreduce_sgd_protocol : ring_protocol {
   }
 
   bool elastic_membership() const override { return true; }
-  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 

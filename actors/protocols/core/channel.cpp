@@ -327,8 +327,6 @@ void channel::abandon(const request_id& request) {
   }
 }
 
-/// Copies the waits for a node that takes over this node's pending operations.
-/// The awaited nodes will not send to that node, so they all count as missing.
 std::vector<pending_wait> channel::copy_waits() const {
   std::vector<pending_wait> copies;
   for (const auto& [id, wait] : waits_) {

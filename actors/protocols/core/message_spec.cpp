@@ -72,8 +72,6 @@ void check_fields(const named_values& values,
       throw error(fmt::format("the message has no field '{}'", field.name));
 }
 
-/// For algorithms that declare no fields: the first message sets `fields`, and
-/// all later ones must match it.
 void check_like_first(const named_values& values,
                       std::optional<std::vector<field_spec>>& fields) {
   if (!fields) {

@@ -85,8 +85,6 @@ protocol_message* peer_record::find_stored(const protocol_message& probe) {
   return nullptr;
 }
 
-/// Starts over when a membership change adds or removes the edge. Requests are
-/// kept, so that a repeated one is not executed twice.
 void peer_record::reset_edge() {
   peer_record fresh;
   fresh.requests = std::move(requests);

@@ -29,13 +29,11 @@ public:
     return step_correction{};
   }
 
-  /// Declares how much each client's loss counts in the result.
   std::optional<objective_traits>
   objective(const node_setting&) const override {
     return averaging_objective();
   }
 
-  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 };

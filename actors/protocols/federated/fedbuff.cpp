@@ -109,8 +109,6 @@ public:
       lag, outer->learning_rate * margin * gain_max / gain)};
   }
 
-  /// Message sizes and order do not depend on gradients or losses, so
-  /// `target.timing_only` need not warn.
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 

@@ -41,7 +41,6 @@ public:
     return averaging_objective();
   }
 
-  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 

@@ -108,8 +108,6 @@ const at::Tensor& flow_repair::flow_of(edge& link) {
   return link.flow;
 }
 
-/// Every node restarts its correction from zero when the membership changes, so
-/// the flows restart too.
 void flow_repair::enter_view(const edge_changes& changes) {
   edge_changes::remap_or(edges_, changes.in, edge{});
   for (auto& kept : edges_)

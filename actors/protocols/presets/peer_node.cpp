@@ -62,8 +62,6 @@ std::vector<at::Tensor> peer_node::received(std::string_view field) const {
   return result;
 }
 
-/// Records what an edge adds to a state that must sum to zero over all nodes,
-/// so that `flow_repair` can restore that sum after a lost message.
 void peer_node::record_flow(const peer_neighbor& from, std::string_view field,
                             const at::Tensor& own, double factor) {
   if (flows_ == nullptr)

@@ -188,8 +188,6 @@ void parameter_server_protocol::check(const node_setting& node) const {
 
 // -- the choice of a role -----------------------------------------------------
 
-/// Returns an index into the protocol's roles: 0 for a client, 1 for the
-/// server, and 2 for a site aggregator between them.
 size_t federated_protocol::role_of(const node_context& node) {
   return tier_of(node) == tier::site ? 2 : server_protocol::role_of(node);
 }

@@ -67,7 +67,6 @@ public:
     return objective_traits{};
   }
 
-  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 

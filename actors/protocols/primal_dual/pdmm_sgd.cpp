@@ -54,7 +54,6 @@ public:
   bool uniform_rounds() const override { return true; }
 
 private:
-  /// Returns +1 or -1, with opposite signs at the two ends of an edge.
   double sign(node_id own, node_id other) const override {
     return pdmm_sgd_sign(own, other);
   }

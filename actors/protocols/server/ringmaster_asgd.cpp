@@ -56,8 +56,6 @@ struct ringmaster_protocol : parameter_server_protocol {
   }
 
   bool elastic_membership() const override { return true; }
-  /// Message sizes and order do not depend on gradients or losses, so the run's
-  /// timing can be simulated without training.
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 

@@ -66,7 +66,6 @@ public:
   }
 
   bool elastic_membership() const override { return true; }
-  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 

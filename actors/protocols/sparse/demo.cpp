@@ -77,7 +77,6 @@ public:
                       "sent it; for the exact mean, use allreduce_sgd"};
   }
 
-  /// Message sizes and order do not depend on gradients or losses.
   bool data_independent() const override { return true; }
   bool uniform_rounds() const override { return true; }
 };

@@ -70,8 +70,6 @@ void average_received(const node_context& context, int64_t step,
   average_in_order(own, kept, inputs, shares, place, next);
 }
 
-/// Unlike `average_received`, this always uses the mixing matrix, does not sum
-/// in id order, and may work in place.
 void average_active(const node_context& context, const at::Tensor& own,
                     const std::vector<at::Tensor>& received,
                     const std::vector<bool>& active, const at::Tensor& next,

@@ -30,7 +30,8 @@ void average_received(const node_context& context, int64_t step,
 /// Averages with the mixing matrix over the in-neighbors marked `active`. The
 /// weights of the others go to the node itself. That keeps a symmetric matrix
 /// doubly stochastic, provided that both ends of an edge leave each other out.
-/// Unlike `average_received`, it can work in place.
+/// Unlike `average_received`, it can work in place, and does not sum in id
+/// order.
 /// @param next output; may alias `own`
 void average_active(const node_context& context, const at::Tensor& own,
                     const std::vector<at::Tensor>& received,

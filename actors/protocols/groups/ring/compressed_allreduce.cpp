@@ -84,8 +84,6 @@ void compressed_allreduce::receive_mean(at::Tensor mean, tensor_mask missing) {
     on_mean_(multiply_factors(mean), std::move(missing));
 }
 
-/// Called when the membership changes. PowerSGD forgets its warm start, which
-/// not all nodes of the new ring may have.
 void compressed_allreduce::reset() {
   buckets_.reset();
   pending_.reset();

@@ -49,8 +49,6 @@ void ring_operation::visit_state(state_visitor& visitor) {
     visit_value(visitor, "residual_scale", residual_scale);
 }
 
-/// `percent` is the elapsed part of `training.duration` on which the ring has
-/// agreed, for learning rate schedules.
 void ring_result::visit_state(state_visitor& visitor) {
   visit_nested(visitor, "id", id);
   visit_value(visitor, "mean", mean);

@@ -96,7 +96,6 @@ allreduce_options::fixed_options(int64_t local_steps) const {
                                 - allreduce_dtypes.begin()}};
 }
 
-/// Names an averaged vector, so that `field_sizes` can declare its length.
 std::string fragment_quantity(int64_t fragment) {
   return fmt::format("@fragment {}", fragment);
 }
@@ -123,8 +122,6 @@ bool ring_options::compresses_sums() const {
              || powersgd_rank(compression.factory()));
 }
 
-/// Whether the ring passes partial sums. If not, it gathers every node's
-/// vector.
 bool ring_options::sends_sums() const {
   return aggregation.is_mean()
          && (compression.none() || compression.factory().only_skips_ranges()

@@ -76,7 +76,6 @@ void ring_replica::count_operation(const ring_result& result) {
     last_result_ = result;
 }
 
-/// Called at the role's last step, after which it must not compute or restart.
 void ring_replica::close() {
   is_closed_ = true;
   owner_.hold_computation(true);

@@ -64,7 +64,6 @@ void ring_member::visit_state(state_visitor& visitor) {
   });
 }
 
-/// This node's distance from the member with the lowest id, which has rank 0.
 int64_t ring_roster::rank() const {
   return std::ranges::min_element(members, {}, &ring_member::id)
          - members.begin();
@@ -74,8 +73,6 @@ int64_t ring_roster::lowest_id() const {
   return members.at(static_cast<size_t>(rank())).id;
 }
 
-/// Whether all members are linked, so that they can exchange directly, as in a
-/// butterfly all-reduce. `edges` counts a member's out-neighbors.
 bool ring_roster::is_complete_graph() const {
   return size() > 2
          && std::ranges::count(members, size() - 1, &ring_member::edges)

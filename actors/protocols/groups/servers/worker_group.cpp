@@ -251,8 +251,6 @@ std::vector<int64_t> worker_group::weights() const {
   return aggregation_weights(owner_.node(), options_.weighting);
 }
 
-/// Scales a gradient by its sender's weight, relative to the mean weight of the
-/// live workers.
 at::Tensor worker_group::weighted(node_id from,
                                   const at::Tensor& gradient) const {
   auto all = weights();
