@@ -112,6 +112,7 @@ mixing_matrix uniform_mixing(adjacency graph) {
 
 mixing_matrix metropolis_hastings_mixing(adjacency graph) {
   check_adjacency(graph);
+  // Sorted lists allow binary search.
   auto is_sorted = std::ranges::all_of(graph, std::ranges::is_sorted);
   mixing_matrix result;
   for (size_t i = 0; i < graph.size(); ++i) {

@@ -12,8 +12,9 @@
 // Cost per node and step: 2 (n - 1) messages, which together have the size of
 // 2 (n - 1) / n gradients. An all-gather sends n - 1 compressed gradients.
 
-#include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
+#include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 
 #include <string>

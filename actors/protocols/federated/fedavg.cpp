@@ -10,6 +10,7 @@
 // 2019), and Adam without bias correction gives FedAdam.
 
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/federated_algorithm.hpp"
 
 namespace caps {

@@ -10,6 +10,7 @@
 // arrives, as in FLSim and FedScale, and does not count toward K.
 
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/federated_algorithm.hpp"
 
 #include <ATen/TensorOperators.h>

@@ -8,6 +8,7 @@
 // data drift apart.
 
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/federated_algorithm.hpp"
 
 namespace caps {

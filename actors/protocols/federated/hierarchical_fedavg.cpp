@@ -7,9 +7,10 @@
 // In a round, the server exchanges two models with each site, and a site
 // 2 kappa_2 with each of its clients.
 
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/groups/clients/client_group.hpp"
 #include "actors/protocols/groups/clients/client_model.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/optim/update.hpp"
 

@@ -17,6 +17,7 @@
 // server.
 
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/federated_algorithm.hpp"
 
 #include <ATen/TensorOperators.h>

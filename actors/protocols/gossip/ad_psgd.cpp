@@ -18,9 +18,10 @@
 //
 // Cost per node and step: about one parameter vector in each direction.
 
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/core/role.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/averaging.hpp"
 

@@ -5,12 +5,13 @@
 //
 // Cost of each message to a neighbor: one compressed parameter vector.
 
-#include "models/rules/choco.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/compression/error_feedback.hpp"
+#include "models/rules/choco.hpp"
 
 #include <ATen/ops/zeros_like.h>
 

@@ -17,10 +17,11 @@
 // This is D^2 with lazy mixing weights, so it works on any undirected graph.
 // The cost is that of D^2.
 
-#include "models/rules/d_squared.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/peer_algorithm.hpp"
 #include "models/rules/averaging.hpp"
+#include "models/rules/d_squared.hpp"
 
 #include <ATen/ops/empty_like.h>
 

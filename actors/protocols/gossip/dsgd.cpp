@@ -17,6 +17,7 @@
 // compressed.
 
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/peer_algorithm.hpp"
 
 namespace caps {

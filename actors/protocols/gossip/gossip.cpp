@@ -5,12 +5,13 @@
 //
 // Cost of each message to a neighbor: one parameter vector.
 
-#include "models/rules/gossip.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/averaging.hpp"
+#include "models/rules/gossip.hpp"
 
 #include <fmt/format.h>
 

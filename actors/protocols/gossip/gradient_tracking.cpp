@@ -5,9 +5,10 @@
 // Cost per node and step: two parameter-sized vectors per neighbor, in one
 // message.
 
-#include "models/rules/gradient_tracking.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/peer_algorithm.hpp"
+#include "models/rules/gradient_tracking.hpp"
 
 namespace caps {
 

@@ -11,13 +11,14 @@
 //
 // Cost of each message to a neighbor: one parameter-sized vector.
 
-#include "models/rules/push_sum.hpp"
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/gossip/push_sum_account.hpp"
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
+#include "models/rules/push_sum.hpp"
 #include "models/tensor/state_values.hpp"
 
 #include <fmt/format.h>

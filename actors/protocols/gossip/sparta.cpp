@@ -7,9 +7,10 @@
 // Cost per node and step: the configured fraction of a parameter vector per
 // neighbor. Indices are not sent.
 
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/groups/neighbors/mixing.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_group.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/compression/selection.hpp"
 #include "models/compression/sparse_indexing.hpp"

@@ -12,9 +12,10 @@
 // Cost per worker and H steps: one pseudo-gradient sent and one parameter
 // vector received.
 
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/groups/servers/server_group.hpp"
 #include "actors/protocols/groups/servers/worker_group.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/local_rounds.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/optim/optimizer_size.hpp"

@@ -16,6 +16,7 @@
 // one pseudo-gradient sent and one parameter vector received.
 
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/local_rounds.hpp"
 #include "models/optim/outer_optimizer.hpp"
 

@@ -21,9 +21,10 @@
 // Cost per worker and tau steps: its parameters to the servers, and the center
 // back.
 
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/groups/servers/server_group.hpp"
 #include "actors/protocols/groups/servers/worker_group.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/local_rounds.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/kernels/linear_sum.hpp"

@@ -8,6 +8,7 @@
 // one pseudo-gradient sent and one parameter vector received.
 
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/local_rounds.hpp"
 
 namespace caps {

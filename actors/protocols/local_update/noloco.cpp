@@ -21,9 +21,10 @@
 // Cost per node and H steps: one message of two parameter vectors, s and
 // w - s, as in the authors' code.
 
+#include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/core/role.hpp"
 #include "actors/protocols/groups/neighbors/neighbor_settings.hpp"
-#include "actors/protocols/presets/built_in_factories.hpp"
 #include "actors/protocols/presets/local_rounds.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/aggregation.hpp"

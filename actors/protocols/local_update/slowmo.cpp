@@ -17,6 +17,7 @@
 // Cost per node and tau steps: one parameter vector per neighbor.
 
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/local_rounds.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "models/optim/sgd.hpp"

@@ -17,8 +17,9 @@
 //
 // Cost per node and H steps: 2 (n - 1) / n parameter vectors.
 
-#include "actors/protocols/groups/ring/ring_factory.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
+#include "actors/protocols/groups/ring/ring_factory.hpp"
 #include "models/optim/optimizer_size.hpp"
 #include "models/optim/outer_optimizer.hpp"
 #include "models/rules/averaging.hpp"

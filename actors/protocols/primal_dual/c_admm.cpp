@@ -6,9 +6,10 @@
 //
 // Cost per node and step: one parameter vector per neighbor.
 
-#include "models/rules/c_admm.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/peer_algorithm.hpp"
+#include "models/rules/c_admm.hpp"
 
 namespace caps {
 

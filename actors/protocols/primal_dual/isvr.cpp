@@ -8,9 +8,10 @@
 // implementation averages only if the option `piw`, the weight of the duals,
 // is 2; this one always does.
 
-#include "models/rules/isvr.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/primal_dual_algorithm.hpp"
+#include "models/rules/isvr.hpp"
 
 namespace caps {
 

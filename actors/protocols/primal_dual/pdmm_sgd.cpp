@@ -8,9 +8,10 @@
 //
 // ADMM-SGD: PDMM-SGD with a running mean of the duals.
 
-#include "models/rules/pdmm_sgd.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
 #include "actors/protocols/presets/primal_dual_algorithm.hpp"
+#include "models/rules/pdmm_sgd.hpp"
 
 namespace caps {
 

@@ -15,8 +15,9 @@
 // Cost per worker and step: one gradient sent and one parameter vector
 // received.
 
-#include "actors/protocols/groups/servers/worker_group.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
+#include "actors/protocols/groups/servers/worker_group.hpp"
 #include "actors/protocols/presets/gradient_worker.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "models/rules/delay_compensation.hpp"
@@ -82,11 +83,11 @@ struct async_sgd_protocol : parameter_server_protocol {
   }
 
   void validate(const node_setting&) const override {
-    auto bound = max_staleness;
-    if (std::isfinite(bound) && bound != std::floor(bound))
+    if (std::isfinite(max_staleness)
+        && max_staleness != std::floor(max_staleness))
       throw input_error(fmt::format(
         "async_sgd: max_staleness must be an integer or inf, but is {}",
-        to_text(bound)));
+        to_text(max_staleness)));
   }
 
   bool elastic_membership() const override { return true; }

@@ -12,8 +12,9 @@
 // Cost per gradient, discarded or not: one gradient sent and one parameter
 // vector received.
 
-#include "actors/protocols/groups/servers/worker_group.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
+#include "actors/protocols/groups/servers/worker_group.hpp"
 #include "actors/protocols/presets/gradient_worker.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 

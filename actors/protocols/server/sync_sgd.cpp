@@ -8,8 +8,9 @@
 // Cost per worker and step: one gradient sent and one parameter vector
 // received.
 
-#include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
+#include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/presets/gradient_worker.hpp"
 #include "actors/protocols/presets/role_protocol.hpp"
 #include "actors/protocols/presets/synchronous_roles.hpp"

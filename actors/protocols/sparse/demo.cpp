@@ -14,8 +14,9 @@
 // values and indices per chunk. An index has 12 bits in a 64 x 64 chunk; the
 // authors' code sends it as int64.
 
-#include "actors/protocols/groups/ring/ring_group.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
+#include "actors/protocols/groups/ring/ring_group.hpp"
 #include "actors/protocols/presets/sparse_updates.hpp"
 
 namespace caps {

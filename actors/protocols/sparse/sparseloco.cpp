@@ -15,8 +15,9 @@
 // of index and `bits` bits of value per element sent from a 64 x 64 chunk, and
 // 2^bits levels per tensor. The indices are not entropy-coded.
 
-#include "actors/protocols/groups/ring/ring_group.hpp"
 #include "actors/protocols/presets/built_in_factories.hpp"
+
+#include "actors/protocols/groups/ring/ring_group.hpp"
 #include "actors/protocols/presets/local_rounds.hpp"
 #include "actors/protocols/presets/sparse_updates.hpp"
 
