@@ -89,11 +89,6 @@ caps_sources(models GROUP data
   data/least_squares.cpp
   data/mnist.cpp
   data/partition.cpp
-  data/partition_dirichlet.cpp
-  data/partition_even.cpp
-  data/partition_labels.cpp
-  data/partition_schemes.cpp
-  data/partition_shards.cpp
   data/preprocessing.cpp
   data/private_data.cpp
   data/published_data.cpp

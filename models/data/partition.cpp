@@ -1,6 +1,6 @@
 // Divides a training set: into training and validation samples, and into one
 // shard per node. This file has the holdout splits and the case of data that
-// is already partitioned. The schemes of [partition] have their own files.
+// is already partitioned. built_in_partitions.cpp has the other schemes.
 
 #include "models/data/partition.hpp"
 
