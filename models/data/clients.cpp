@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numeric>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -58,9 +57,8 @@ shards group_by_client(std::span<const int64_t> samples,
 }
 
 shards group_by_client(std::span<const int64_t> client_of, size_t clients) {
-  std::vector<int64_t> all(client_of.size());
-  std::iota(all.begin(), all.end(), int64_t{0});
-  return group_by_client(all, client_of, clients);
+  return group_by_client(all_samples(std::ssize(client_of)), client_of,
+                         clients);
 }
 
 shards hold_out_per_client(shards& all, double fraction,

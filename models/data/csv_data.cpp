@@ -7,12 +7,12 @@
 #include "messages/base/files.hpp"
 #include "messages/base/name_list.hpp"
 #include "models/data/factories.hpp"
+#include "models/data/partition.hpp"
 #include "models/data/table_split.hpp"
 
 #include <fmt/format.h>
 
 #include <filesystem>
-#include <numeric>
 
 namespace caps {
 
@@ -73,11 +73,9 @@ public:
       table.require_clients();
     data.integer_labels = !table_.regression && table.has_numeric_labels();
     data.train = table.read_labels(data.integer_labels);
-    std::vector<int64_t> rows(data.train.size());
-    std::iota(rows.begin(), rows.end(), 0);
     data.columns = source.saved != nullptr && table.fits(source.saved->columns)
                      ? source.saved->columns
-                     : table.fit(rows);
+                     : table.fit(all_samples(std::ssize(data.train)));
     data.train.samples = table.encode(data.columns);
     return make_file_split(std::move(data), options_, source);
   }

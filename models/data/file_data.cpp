@@ -15,7 +15,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numeric>
 
 namespace caps {
 
@@ -47,12 +46,6 @@ void override_statistics(std::vector<channel_statistics>& result,
     for (size_t c = 0; c < channel_count; ++c)
       result[c].deviation = given[c];
   }
-}
-
-std::vector<int64_t> all_rows(const labeled_samples& split) {
-  std::vector<int64_t> result(split.size());
-  std::iota(result.begin(), result.end(), 0);
-  return result;
 }
 
 void check_sizes(const labeled_samples& split) {
@@ -261,7 +254,8 @@ split_rows split_samples(const raw_data& data, const file_data_options& options,
       throw input_error(fmt::format(
         "data.test_fraction: {} already has a test split; remove this key",
         source.path));
-    return {all_rows(data.train), all_rows(*data.test)};
+    return {all_samples(std::ssize(data.train)),
+            all_samples(std::ssize(*data.test))};
   }
   random_stream stream{source.seed, -1, "test samples"};
   if (!data.train.clients.empty())
@@ -352,7 +346,7 @@ dataset_pair make_file_split(raw_data data, const file_data_options& options,
                       "data.path is the test set; remove this key");
   const auto& split = data.train;
   check_sizes(split);
-  auto rows = all_rows(split);
+  auto rows = all_samples(std::ssize(split));
   auto summary = summarize_channels(*split.samples, rows);
   auto transform = fit_features(data, summary, options, source);
   if (!split.labels.empty())

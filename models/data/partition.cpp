@@ -26,13 +26,13 @@ held_out without(std::vector<int64_t> order, int64_t first, int64_t last) {
   return result;
 }
 
-std::vector<int64_t> all_of(int64_t size) {
+} // namespace
+
+std::vector<int64_t> all_samples(int64_t size) {
   std::vector<int64_t> result(static_cast<size_t>(size));
   std::iota(result.begin(), result.end(), int64_t{0});
   return result;
 }
-
-} // namespace
 
 held_out hold_out(int64_t size, int64_t validation, random_stream& stream) {
   if (validation < 0 || validation >= std::max<int64_t>(size, 1))
@@ -40,7 +40,7 @@ held_out hold_out(int64_t size, int64_t validation, random_stream& stream) {
       "cannot hold out {} of {} training samples for validation: at least one "
       "must be left to train on",
       validation, size));
-  auto order = all_of(size);
+  auto order = all_samples(size);
   if (validation > 0)
     stream.shuffle(std::span{order});
   return without(std::move(order), 0, validation);
@@ -53,7 +53,7 @@ held_out hold_out_fold(int64_t size, int64_t folds, int64_t fold,
       fmt::format("cannot hold out fold {} of {} from {} training samples; "
                   "check data.fold and data.folds",
                   fold, folds, size));
-  auto order = all_of(size);
+  auto order = all_samples(size);
   stream.shuffle(std::span{order});
   return without(std::move(order), size * fold / folds,
                  size * (fold + 1) / folds);

@@ -39,6 +39,9 @@ public:
 /// The built-in partitions.
 registry<partition_factory> built_in_partitions();
 
+/// Returns the indices 0 to `size` - 1.
+std::vector<int64_t> all_samples(int64_t size);
+
 /// A training/validation split; both index lists are ascending.
 struct held_out {
   std::vector<int64_t> train;

@@ -239,8 +239,7 @@ private:
     if (slot.samples != nullptr)
       return slot;
     auto data = read(node);
-    std::vector<int64_t> rows(static_cast<size_t>(data.train->size()));
-    std::iota(rows.begin(), rows.end(), 0);
+    auto rows = all_samples(data.train->size());
     slot.summary
       = {data.train->digest(), class_histogram(*data.train, rows),
          std::move(data.warnings), /*is_stream=*/false, std::move(data.notes)};
