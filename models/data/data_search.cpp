@@ -38,13 +38,12 @@ std::vector<data_directory> search_directories(const data_source& source,
 
 data_directory find_data(const data_source& source,
                          const dataset_search& search) {
-  auto candidates = search_directories(source, search);
-  for (const auto& place : candidates)
+  std::vector<std::string> searched;
+  for (const auto& place : search_directories(source, search)) {
     if (find_file(place.path, search.probe))
       return place;
-  std::vector<std::string> searched;
-  for (const auto& place : candidates)
     searched.push_back(place.path);
+  }
   throw data_error(fmt::format(
     "no {} data: {} not found in {}; {}run 'caps_runtime download {}'; {}",
     search.dataset, search.probe.front(), join(searched),

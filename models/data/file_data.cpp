@@ -20,32 +20,19 @@ namespace caps {
 
 namespace {
 
-/// Returns one value per channel, broadcasting a single value.
-std::vector<double> broadcast_to_channels(const std::vector<double>& given,
-                                          size_t channel_count,
-                                          const char* name) {
-  if (given.size() == channel_count)
-    return given;
-  if (given.size() == 1)
-    return std::vector<double>(channel_count, given[0]);
-  throw input_error(fmt::format("data.{}: has {} values, expected 1 or {}, one "
-                                "for each channel or feature",
-                                name, given.size(), channel_count));
-}
-
-void override_statistics(std::vector<channel_statistics>& result,
-                         const file_data_options& options) {
-  auto channel_count = result.size();
-  if (!options.mean.empty()) {
-    auto given = broadcast_to_channels(options.mean, channel_count, "mean");
-    for (size_t c = 0; c < channel_count; ++c)
-      result[c].mean = given[c];
-  }
-  if (!options.deviation.empty()) {
-    auto given = broadcast_to_channels(options.deviation, channel_count, "std");
-    for (size_t c = 0; c < channel_count; ++c)
-      result[c].deviation = given[c];
-  }
+/// Sets a statistic to the values of `data.<key>`, if there are any: one for
+/// all channels, or one for each.
+void override_statistic(std::vector<channel_statistics>& channels,
+                        double channel_statistics::* statistic,
+                        const std::vector<double>& given, const char* key) {
+  if (given.empty())
+    return;
+  if (given.size() != 1 && given.size() != channels.size())
+    throw input_error(fmt::format("data.{}: has {} values, expected 1 or {}, "
+                                  "one for each channel or feature",
+                                  key, given.size(), channels.size()));
+  for (size_t c = 0; c < channels.size(); ++c)
+    channels[c].*statistic = given[given.size() == 1 ? 0 : c];
 }
 
 void check_sizes(const labeled_samples& split) {
@@ -213,7 +200,10 @@ fit_features(raw_data& data, const std::vector<channel_summary>& fitted,
   // Saved statistics replace the measured ones, and the scenario's replace
   // both.
   result->reuse_statistics(source.saved.get());
-  override_statistics(result->statistics, options);
+  override_statistic(result->statistics, &channel_statistics::mean,
+                     options.mean, "mean");
+  override_statistic(result->statistics, &channel_statistics::deviation,
+                     options.deviation, "std");
   return result;
 }
 

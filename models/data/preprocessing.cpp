@@ -30,14 +30,6 @@ bool classes_match(const std::vector<std::string>& a,
   return a.size() == b.size() && (a == b || a == indices || b == indices);
 }
 
-std::string column_list(const preprocessing& preprocessing) {
-  std::vector<std::string> names;
-  for (const auto& column : preprocessing.columns)
-    names.push_back(column.name
-                    + (column.categories.empty() ? "" : " (categorical)"));
-  return name_list(names, 20);
-}
-
 } // namespace
 
 void preprocessing::reuse_statistics(const preprocessing* saved) {
@@ -116,6 +108,14 @@ std::vector<std::string> index_names(int64_t count) {
   for (int64_t i = 0; i < count; ++i)
     result.push_back(std::to_string(i));
   return result;
+}
+
+std::string column_list(const preprocessing& preprocessing) {
+  std::vector<std::string> names;
+  for (const auto& column : preprocessing.columns)
+    names.push_back(column.name
+                    + (column.categories.empty() ? "" : " (categorical)"));
+  return name_list(names, 20);
 }
 
 std::string preprocessing_mismatch(const preprocessing& saved,

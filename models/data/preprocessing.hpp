@@ -72,6 +72,9 @@ struct preprocessing {
 /// "0", "1", ...: the names of classes that only have an index.
 std::vector<std::string> index_names(int64_t count);
 
+/// Lists the columns for an error, and marks the categorical ones.
+std::string column_list(const preprocessing& preprocessing);
+
 /// Explains why weights trained with `saved` do not apply to data prepared with
 /// `actual`; empty if they do.
 std::string preprocessing_mismatch(const preprocessing& saved,

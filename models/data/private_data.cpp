@@ -64,7 +64,7 @@ node_files list_node_files(const std::string& folder) {
 node_files find_node_files(const private_data_options& options) {
   const auto& path = options.node_path;
   node_files result;
-  if (path.find(node_placeholder) != path.npos) {
+  if (path.contains(node_placeholder)) {
     for (int64_t node = 0; node < options.nodes; ++node) {
       result.ids.push_back(std::to_string(node));
       result.paths.push_back(path_of_node(path, node));
@@ -97,12 +97,9 @@ client_table match_clients(std::vector<std::string> node_ids,
   return result;
 }
 
-std::string describe_features(const preprocessing& preprocessing) {
-  std::vector<std::string> names;
-  for (const auto& column : preprocessing.columns)
-    names.push_back(column.name
-                    + (column.categories.empty() ? "" : " (categorical)"));
-  return names.empty() ? "no columns" : "the columns " + name_list(names, 20);
+std::string describe_features(const preprocessing& transform) {
+  return transform.columns.empty() ? "no columns"
+                                   : "the columns " + column_list(transform);
 }
 
 std::string describe_targets(const preprocessing& transform) {
