@@ -10,13 +10,12 @@
 #include "models/data/crop_flip.hpp"
 
 #include <ATen/ops/empty.h>
+#include <c10/util/accumulate.h>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
-#include <functional>
-#include <numeric>
 
 namespace caps {
 
@@ -29,8 +28,7 @@ struct channel_strides {
   explicit channel_strides(const array_samples& source)
     : channels(sample_shape(source).front()), last(source.channels_last()) {
     auto shape = sample_shape(source);
-    plane = std::accumulate(shape.begin() + 1, shape.end(), int64_t{1},
-                            std::multiplies<>{});
+    plane = c10::multiply_integers(shape.begin() + 1, shape.end());
   }
 
   int64_t first(int64_t channel) const {

@@ -112,9 +112,7 @@ void sampler::visit_state(state_visitor& visitor) {
   }
   // Store the generator state instead of the much larger permutation that it
   // determines.
-  std::vector<int64_t> words;
-  for (auto word : epoch_stream_)
-    words.push_back(static_cast<int64_t>(word));
+  std::vector<int64_t> words(epoch_stream_.begin(), epoch_stream_.end());
   visitor.integer("steps", steps_);
   visitor.integers("stream", words);
   random_stream::state restored{};
@@ -122,8 +120,7 @@ void sampler::visit_state(state_visitor& visitor) {
     throw input_error(
       fmt::format("invalid sampler state: step {}, {} words of random state",
                   steps_, words.size()));
-  std::transform(words.begin(), words.end(), restored.begin(),
-                 [](int64_t word) { return static_cast<uint64_t>(word); });
+  std::ranges::copy(words, restored.begin());
   // The generator state is unchanged when saving, and then `order_` is still
   // valid. Otherwise repeat the shuffle of the restored epoch.
   if (restored == epoch_stream_)

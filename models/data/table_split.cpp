@@ -6,11 +6,11 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/name_list.hpp"
+#include "messages/base/parse_number.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <map>
 #include <numeric>
@@ -28,7 +28,7 @@ bool is_among(const std::vector<std::string>& names, std::string_view name) {
   return std::ranges::contains(names, name);
 }
 
-/// Parses a whole field as a number. Unlike `std::from_chars`, accepts
+/// Parses a whole field as a number. Unlike `parse_number`, accepts
 /// surrounding spaces and a leading plus sign.
 template <class T>
 std::optional<T> parse_field(std::string_view text) {
@@ -38,12 +38,7 @@ std::optional<T> parse_field(std::string_view text) {
     text.remove_suffix(1);
   if (text.starts_with('+') && !text.starts_with("+-"))
     text.remove_prefix(1);
-  T result{};
-  auto end = text.data() + text.size();
-  auto [stop, problem] = std::from_chars(text.data(), end, result);
-  if (problem != std::errc{} || stop != end)
-    return std::nullopt;
-  return result;
+  return parse_number<T>(text);
 }
 
 size_t feature_count(const column_encoding& encoding) {

@@ -64,7 +64,7 @@ void note_skipped_files(const std::string& path,
   std::vector<std::string> skipped;
   std::vector<std::string> used;
   for (const auto& entry : folder_entries(path))
-    (std::ranges::count(files, entry.string()) > 0 ? used : skipped)
+    (std::ranges::contains(files, entry.string()) ? used : skipped)
       .push_back(entry.filename().string());
   if (!skipped.empty())
     notes.push_back(fmt::format("{}: skipped {}; read only {}", path,

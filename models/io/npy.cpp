@@ -6,14 +6,13 @@
 #include "models/io/array.hpp"
 #include "models/tensor/parameter_layout.hpp"
 
+#include <c10/util/accumulate.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cctype>
 #include <charconv>
-#include <functional>
 #include <limits>
-#include <numeric>
 #include <optional>
 #include <string_view>
 
@@ -164,8 +163,7 @@ std::optional<size_t> size_of(const std::vector<int64_t>& shape,
 } // namespace
 
 int64_t file_array::numel() const {
-  return std::accumulate(shape.begin(), shape.end(), int64_t{1},
-                         std::multiplies<>{});
+  return c10::multiply_integers(shape);
 }
 
 file_array widen_unsigned(file_array array) {

@@ -242,8 +242,7 @@ private:
     // multiplication. For an empty tensor, count zero extents as 1, so that the
     // product of the others is checked too.
     auto size = slot.end - slot.begin;
-    auto empty
-      = std::find(slot.shape.begin(), slot.shape.end(), 0) != slot.shape.end();
+    auto empty = std::ranges::contains(slot.shape, 0);
     auto limit = empty ? std::numeric_limits<int64_t>::max() : size;
     auto bytes = static_cast<int64_t>(c10::elementSize(slot.dtype));
     auto fits = bytes <= limit;
@@ -260,11 +259,9 @@ private:
 
   /// Checks that the tensors cover the data exactly, without gaps or overlaps.
   void check_offsets(uint64_t data_bytes) {
-    std::stable_sort(slots_.begin(), slots_.end(),
-                     [](const auto& a, const auto& b) {
-                       return std::pair{a.slot.begin, a.slot.end}
-                              < std::pair{b.slot.begin, b.slot.end};
-                     });
+    std::ranges::stable_sort(slots_, {}, [](const located_slot& located) {
+      return std::pair{located.slot.begin, located.slot.end};
+    });
     int64_t next = 0;
     for (const auto& [slot, offset] : slots_) {
       if (slot.begin != next)

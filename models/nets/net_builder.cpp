@@ -10,13 +10,12 @@
 #include <ATen/ops/add.h>
 #include <ATen/ops/mean.h>
 #include <ATen/ops/relu.h>
+#include <c10/util/accumulate.h>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cassert>
-#include <functional>
-#include <numeric>
 #include <utility>
 
 namespace caps {
@@ -139,8 +138,7 @@ net_builder& net_builder::global_average() {
 net_builder& net_builder::flatten() {
   if (shape_.size() == 1)
     return *this;
-  shape_ = {std::accumulate(shape_.begin(), shape_.end(), int64_t{1},
-                            std::multiplies<>{})};
+  shape_ = {c10::multiply_integers(shape_)};
   return append(
     [](const forward_pass&, const at::Tensor& x) { return x.flatten(1); },
     /*fresh=*/false);

@@ -44,9 +44,8 @@ schedule schedule::for_run_of(int64_t length) const {
 
 bool schedule::needs_length() const {
   return spans_run()
-         || std::ranges::any_of(goals_, [](const schedule_milestone& goal) {
-              return goal.option == "length";
-            });
+         || std::ranges::contains(goals_, std::string_view{"length"},
+                                  &schedule_milestone::option);
 }
 
 double schedule::rate(double base_rate, int64_t position) const {

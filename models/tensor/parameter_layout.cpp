@@ -178,13 +178,7 @@ parameter_role parse_parameter_role(std::string_view text) {
 }
 
 std::string shape_text(const std::vector<int64_t>& shape) {
-  std::string result = "[";
-  for (auto extent : shape) {
-    if (result.size() > 1)
-      result += ", ";
-    result += std::to_string(extent);
-  }
-  return result + "]";
+  return fmt::format("[{}]", fmt::join(shape, ", "));
 }
 
 } // namespace caps

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <bit>
 #include <mutex>
 
 namespace caps {
@@ -17,16 +16,13 @@ void visit_random(state_visitor& visitor, std::string_view name,
   // One path serves both directions: a saving visitor reads `words`, and a
   // restoring visitor overwrites them.
   auto state = stream.save();
-  std::vector<int64_t> words;
-  for (auto word : state)
-    words.push_back(std::bit_cast<int64_t>(word));
+  std::vector<int64_t> words(state.begin(), state.end());
   visitor.integers(name, words);
   if (words.size() != state.size())
     throw input_error(fmt::format("the random stream '{}' has {} words, "
                                   "expected {}",
                                   name, words.size(), state.size()));
-  std::transform(words.begin(), words.end(), state.begin(),
-                 [](int64_t word) { return std::bit_cast<uint64_t>(word); });
+  std::ranges::copy(words, state.begin());
   stream.restore(state);
 }
 

@@ -361,8 +361,7 @@ private:
   bool is_frozen(const std::string& name) const {
     return std::ranges::any_of(
       placement_.frozen_layout.entries(), [&](const parameter_entry& entry) {
-        return entry.name == name
-               || std::ranges::count(entry.aliases, name) > 0;
+        return entry.name == name || std::ranges::contains(entry.aliases, name);
       });
   }
 
