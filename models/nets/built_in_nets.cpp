@@ -20,20 +20,7 @@ namespace {
 using net_ptr = std::shared_ptr<const net>;
 using make_factory = std::function<std::unique_ptr<net_factory>()>;
 
-/// Factory for a model without options.
-class plain_factory final : public net_factory {
-public:
-  using maker = std::function<net_ptr(const data_shape&)>;
-
-  explicit plain_factory(maker f) : make_(std::move(f)) {}
-
-  net_ptr make(const data_shape& data) const override { return make_(data); }
-
-private:
-  maker make_;
-};
-
-/// Factory for a model with options.
+/// Holds the options of a model, and passes them to the function that makes it.
 template <class Options>
 class option_factory final : public net_factory {
 public:
@@ -54,13 +41,18 @@ private:
   Options options_;
 };
 
-make_factory plain(const plain_factory::maker& f) {
-  return [f] { return std::make_unique<plain_factory>(f); };
-}
-
 template <class Options>
 make_factory with_options(const typename option_factory<Options>::maker& f) {
   return [f] { return std::make_unique<option_factory<Options>>(f); };
+}
+
+struct no_options {
+  void describe(option_visitor&) {}
+};
+
+make_factory plain(const std::function<net_ptr(const data_shape&)>& f) {
+  return with_options<no_options>(
+    [f](const data_shape& data, no_options) { return f(data); });
 }
 
 make_factory resnet(const std::string& name, const resnet_depth& depth) {
@@ -79,13 +71,6 @@ make_factory vgg(const std::string& name, const vgg_depth& depth) {
   return with_options<vgg_options>(
     [=](const data_shape& data, const vgg_options& options) {
       return make_vgg(name, depth, data, options);
-    });
-}
-
-make_factory least_squares() {
-  return with_options<least_squares_options>(
-    [](const data_shape& data, const least_squares_options& options) {
-      return make_least_squares(data, options);
     });
 }
 
@@ -130,7 +115,7 @@ registry<net_factory> built_in_nets() {
       with_options<gpt_options>(make_gpt));
   add("least_squares",
       "linear least squares, a convex problem with a known minimizer",
-      least_squares());
+      with_options<least_squares_options>(make_least_squares));
   return nets;
 }
 

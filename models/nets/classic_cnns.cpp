@@ -32,9 +32,9 @@ std::shared_ptr<const net> make_lenet5(const data_shape& data,
   auto padding = options.padding && is_small ? 2 : 0;
   builder.conv("conv1",
                {.filters = 6, .kernel = {.size = 5, .padding = padding}});
-  builder.relu().max_pool({.size = 2, .stride = 2});
+  builder.relu().max_pool(pool_2x2);
   builder.conv("conv2", {.filters = 16, .kernel = {.size = 5}});
-  builder.relu().max_pool({.size = 2, .stride = 2});
+  builder.relu().max_pool(pool_2x2);
   builder.flatten();
   builder.linear("fc1", 120).relu();
   builder.linear("fc2", 84).relu();

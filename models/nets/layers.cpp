@@ -77,16 +77,15 @@ conv2d::conv2d(parameter_layout& layout, const std::string& name,
       layout.add(name + ".weight",
                  {config.filters, in.channels, kernel_.size, kernel_.size},
                  parameter_role::convolution)),
-    bias_(config.bias
-            ? layout.add(name + ".bias", {config.filters}, parameter_role::bias)
-            : 0),
-    has_bias_(config.bias),
-    multiply_adds_(out_.numel() * in.channels * kernel_.size * kernel_.size) {}
+    multiply_adds_(out_.numel() * in.channels * kernel_.size * kernel_.size) {
+  if (config.bias)
+    bias_ = layout.add(name + ".bias", {config.filters}, parameter_role::bias);
+}
 
 at::Tensor conv2d::operator()(const forward_pass& pass,
                               const at::Tensor& input) const {
   const auto& weight = pass.parameters[weight_];
-  auto bias = has_bias_ ? pass.parameters[bias_] : at::Tensor{};
+  auto bias = bias_ ? pass.parameters[*bias_] : at::Tensor{};
   // oneDNN's backward pass pads a single channel to eight, which makes training
   // this layer up to 2.4 times slower. Its forward pass alone is faster.
   if (pass.training && input.size(1) == 1 && !input.is_cuda())

@@ -88,8 +88,7 @@ private:
   window kernel_;
   image_shape out_;
   size_t weight_;
-  size_t bias_;
-  bool has_bias_;
+  std::optional<size_t> bias_;
   int64_t multiply_adds_;
 };
 

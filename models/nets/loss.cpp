@@ -6,8 +6,6 @@
 
 #include <ATen/Functions.h>
 
-#include <fmt/format.h>
-
 namespace caps {
 
 namespace {
@@ -86,9 +84,8 @@ std::shared_ptr<const net> with_loss(std::shared_ptr<const net> model,
   if (data.vocabulary > 0)
     return model;
   if (data.classes == 0 && options.kind != "mse")
-    throw input_error(
-      fmt::format("training.loss: cross entropy requires class labels, but the "
-                  "data has none; use \"mse\""));
+    throw input_error("training.loss: cross entropy requires class labels, but "
+                      "the data has none; use \"mse\"");
   return std::make_shared<net_with_loss>(std::move(model), options,
                                          data.classes);
 }

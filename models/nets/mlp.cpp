@@ -3,41 +3,12 @@
 
 #include "models/nets/mlp.hpp"
 
+#include "models/nets/loss.hpp"
 #include "models/nets/net_builder.hpp"
-
-#include <ATen/ops/mse_loss.h>
 
 #include <fmt/format.h>
 
-#include <utility>
-
 namespace caps {
-
-namespace {
-
-/// Trains a model with a single output on the mean squared error.
-class regression_net final : public net {
-public:
-  explicit regression_net(std::shared_ptr<const net> model)
-    : net(model->layout_ptr()), model_(std::move(model)) {}
-
-  at::Tensor forward(const forward_pass& pass,
-                     const at::Tensor& input) const override {
-    return model_->forward(pass, input).squeeze(1);
-  }
-
-  at::Tensor loss(const at::Tensor& output,
-                  const at::Tensor& target) const override {
-    return at::mse_loss(output, target);
-  }
-
-  int64_t multiply_adds() const override { return model_->multiply_adds(); }
-
-private:
-  std::shared_ptr<const net> model_;
-};
-
-} // namespace
 
 void mlp_options::describe(option_visitor& visitor) {
   visitor.integers("hidden", hidden, at_least(1),
@@ -67,7 +38,7 @@ std::shared_ptr<const net> make_mlp(const data_shape& data,
   auto regression = data.classes == 0;
   builder.linear(fmt::format("fc{}", number), regression ? 1 : data.classes);
   if (regression)
-    return std::make_shared<regression_net>(builder.finish());
+    return with_loss(builder.squeeze().finish(), {.kind = "mse"}, data);
   return builder.finish();
 }
 

@@ -43,19 +43,19 @@ private:
 net_builder::net_builder(std::string model, const data_shape& data,
                          bool supports_regression)
   : model_(std::move(model)), layout_(std::make_shared<parameter_layout>()),
-    shape_(data.sample), classes_(data.classes) {
+    shape_(data.sample) {
   if (data.vocabulary > 0)
     throw input_error(
       fmt::format("model '{}' cannot train on text; use 'gpt'", model_));
-  if (classes_ == 0 && !supports_regression)
+  if (data.classes == 0 && !supports_regression)
     throw input_error(
       fmt::format("model '{}' is a classifier, but the data has regression "
                   "targets; use 'mlp' or 'least_squares'",
                   model_));
-  if (classes_ == 1)
+  if (data.classes == 1)
     throw input_error(fmt::format("model '{}' is a classifier and requires at "
                                   "least 2 classes, but the data has {}",
-                                  model_, classes_));
+                                  model_, data.classes));
   for (auto extent : shape_)
     if (extent < 1)
       throw input_error(
@@ -160,6 +160,13 @@ net_builder& net_builder::linear(std::string_view name, int64_t outputs) {
   shape_ = {outputs};
   multiply_adds_ += added.multiply_adds();
   return append(added, /*fresh=*/true);
+}
+
+net_builder& net_builder::squeeze() {
+  shape_.clear();
+  return append(
+    [](const forward_pass&, const at::Tensor& x) { return x.squeeze(1); },
+    /*fresh=*/false);
 }
 
 net_builder& net_builder::sum(const branch& body, const branch& shortcut) {

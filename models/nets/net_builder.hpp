@@ -55,15 +55,15 @@ public:
   /// @pre samples are flat
   net_builder& linear(std::string_view name, int64_t outputs);
 
+  /// Turns a single feature into a scalar, the output of a regression.
+  net_builder& squeeze();
+
   /// Appends the sum of two branches. The body's parameters are registered
   /// first. An empty shortcut is the identity.
   net_builder& sum(const branch& body, const branch& shortcut);
 
   /// Current number of channels or features.
   int64_t channels() const noexcept { return shape_.front(); }
-
-  /// Number of classes of the data.
-  int64_t classes() const noexcept { return classes_; }
 
   /// Returns the model. The builder must not be used afterward.
   std::shared_ptr<const net> finish();
@@ -87,7 +87,6 @@ private:
   std::shared_ptr<parameter_layout> layout_;
   /// Current sample shape: [channels, height, width] or [features].
   std::vector<int64_t> shape_;
-  int64_t classes_;
   int64_t multiply_adds_ = 0;
   layers layers_;
   /// Whether the next layer may run in place: no other layer or backward pass

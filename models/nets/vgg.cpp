@@ -39,28 +39,24 @@ std::shared_ptr<const net> make_vgg(const std::string& model,
   net_builder builder{model, data};
   builder.expect_images(32);
   // Indices follow `nn.Sequential`, which also counts ReLU and pooling.
-  auto name = [i = 0](int step) mutable {
-    auto result = fmt::format("features.{}", i);
-    i += step;
-    return result;
-  };
+  auto index = 0;
+  auto next_name = [&] { return fmt::format("features.{}", index++); };
   for (size_t stage = 0; stage < depth.size(); ++stage) {
     for (int64_t i = 0; i < depth[stage]; ++i) {
-      auto plain = options.norm == "none";
-      builder.conv(name(plain ? 2 : 1), {.filters = stage_channels[stage],
-                                         .kernel = {.size = 3, .padding = 1}});
+      builder.conv(next_name(), {.filters = stage_channels[stage],
+                                 .kernel = {.size = 3, .padding = 1}});
       if (options.norm == "batch")
-        builder.batch_norm(name(2));
-      else if (!plain)
-        builder.group_norm(name(2), options.group_channels);
+        builder.batch_norm(next_name());
+      else if (options.norm == "group")
+        builder.group_norm(next_name(), options.group_channels);
       builder.relu();
+      ++index;
     }
-    builder.max_pool({.size = 2, .stride = 2});
-    name(1);
+    builder.max_pool(pool_2x2);
+    ++index;
   }
   builder.flatten();
-  auto last = options.hidden.empty() ? std::string{"classifier"}
-                                     : std::string{"classifier.0"};
+  std::string last = options.hidden.empty() ? "classifier" : "classifier.0";
   for (size_t i = 0; i < options.hidden.size(); ++i) {
     builder.linear(last, options.hidden[i]).relu().dropout(options.dropout);
     last = fmt::format("classifier.{}", 3 * (i + 1));
