@@ -25,7 +25,6 @@ caps_sources(kernels GROUP rules
   kernels/norms.cpp
   kernels/trimmed_mean.cpp
   kernels/vector_loop.cpp
-  kernels/vector_slices.cpp
   nets/logistic.cpp
   nets/max_pool.cpp
   optim/adam.cpp

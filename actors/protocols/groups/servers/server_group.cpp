@@ -11,7 +11,6 @@
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/core/state_table.hpp"
 #include "models/kernels/linear_sum.hpp"
-#include "models/kernels/vector_slices.hpp"
 
 #include <fmt/format.h>
 
@@ -225,14 +224,20 @@ void server_group::end_round() {
     node.set_global_step(static_cast<int64_t>(slices_.front().version)
                          / (node.nodes() - std::ssize(slices_)));
   // All servers have replied: join their slices into the next parameters.
-  std::vector<vector_slice> parts;
-  for (const auto& pulled : slices_)
-    parts.push_back({pulled.part, pulled.parameters});
+  auto assemble = [this](flat_buffer& whole) {
+    if (slices_.size() == 1) // save the copy
+      return whole.adopt(slices_.front().parameters);
+    whole.renew([this](const at::Tensor& next) {
+      for (const auto& pulled : slices_)
+        next.narrow(0, pulled.part.offset, pulled.part.numel)
+          .copy_(pulled.parameters);
+    });
+  };
   if (done.merge.empty()) {
-    assemble(parts, node.parameters().weights());
+    assemble(node.parameters().weights());
   } else {
     flat_buffer whole{owner_.weights()};
-    assemble(parts, whole);
+    assemble(whole);
     owner_.resume({done.merge, done.then.kept},
                   {{.values = {{"parameters", whole.read()}}}});
   }
