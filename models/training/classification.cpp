@@ -10,14 +10,6 @@
 namespace caps {
 
 model_prediction predict_batch(const net& model, const at::Tensor& weights,
-                               const at::Tensor& buffers, const dataset& data,
-                               std::span<const int64_t> indices) {
-  return predict_batch(
-    model, weights, buffers,
-    data.gather_on(weights.device(), indices, weights.scalar_type()));
-}
-
-model_prediction predict_batch(const net& model, const at::Tensor& weights,
                                const at::Tensor& buffers,
                                const batch& samples) {
   at::NoGradGuard no_grad;

@@ -9,9 +9,6 @@
 
 #include <ATen/core/Tensor.h>
 
-#include <cstdint>
-#include <span>
-
 namespace caps {
 
 /// A model's outputs for a batch, with the targets.
@@ -22,15 +19,9 @@ struct model_prediction {
   at::Tensor target;
 };
 
-/// Runs a forward pass on the samples at `indices`, in evaluation mode and
-/// without gradients.
+/// Runs a forward pass on a batch, in evaluation mode and without gradients.
 /// @param weights flat parameters of shape [P]; determine dtype and device
 /// @param buffers flat buffers; read-only
-model_prediction predict_batch(const net& model, const at::Tensor& weights,
-                               const at::Tensor& buffers, const dataset& data,
-                               std::span<const int64_t> indices);
-
-/// Overload for an already gathered batch.
 model_prediction predict_batch(const net& model, const at::Tensor& weights,
                                const at::Tensor& buffers, const batch& samples);
 

@@ -64,16 +64,6 @@ evaluation_chunks(std::span<const int64_t> indices, int64_t size) {
   return result;
 }
 
-evaluation_sum evaluate_chunk(const net& model, const at::Tensor& weights,
-                              const at::Tensor& buffers, const dataset& data,
-                              std::span<const int64_t> indices, int64_t top) {
-  if (indices.empty())
-    return {};
-  return evaluate_batch(
-    model, weights, buffers,
-    data.gather_on(weights.device(), indices, weights.scalar_type()), top);
-}
-
 evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
                               const at::Tensor& buffers, const batch& samples,
                               int64_t top) {
@@ -129,15 +119,6 @@ evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape) {
   if (shape.has_perplexity)
     result.metrics["perplexity"] = std::exp(result.loss);
   return result;
-}
-
-evaluation evaluate(const net& model, const at::Tensor& weights,
-                    const at::Tensor& buffers, const dataset& data,
-                    std::span<const int64_t> indices, int64_t chunk_size) {
-  std::vector<evaluation_sum> sums;
-  for (auto chunk : evaluation_chunks(indices, chunk_size))
-    sums.push_back(evaluate_chunk(model, weights, buffers, data, chunk));
-  return to_evaluation(combine(sums), data.shape());
 }
 
 } // namespace caps

@@ -1,5 +1,5 @@
-// Computes a model's loss and accuracy. The functions that take a `net` serve
-// only the built-in models; the others also serve Python tasks. The samples are
+// Computes a model's loss and accuracy. `evaluate_batch` serves only the
+// built-in models; the other functions also serve Python tasks. The samples are
 // split into chunks that can run in parallel. Each chunk yields sums, which are
 // then added and converted to means.
 
@@ -49,17 +49,10 @@ std::vector<std::span<const int64_t>>
 evaluation_chunks(std::span<const int64_t> indices,
                   int64_t size = evaluation_batch_size);
 
-/// Evaluates the samples at `indices` in one forward pass, in evaluation mode
-/// and without gradients.
+/// Evaluates a non-empty batch in evaluation mode and without gradients.
 /// @param weights flat parameters of shape [P]; determine dtype and device
 /// @param buffers flat buffers; read-only
 /// @param top k of the top-k accuracy
-evaluation_sum evaluate_chunk(const net& model, const at::Tensor& weights,
-                              const at::Tensor& buffers, const dataset& data,
-                              std::span<const int64_t> indices,
-                              int64_t top = 1);
-
-/// Like `evaluate_chunk` for a gathered, non-empty batch.
 evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
                               const at::Tensor& buffers, const batch& samples,
                               int64_t top = 1);
@@ -72,11 +65,5 @@ evaluation_sum combine(std::span<const evaluation_sum> sums);
 /// Converts sums to means. Perplexity is the exponential of the mean loss.
 /// @throws input_error if there are no samples
 evaluation to_evaluation(const evaluation_sum& sum, const data_shape& shape);
-
-/// Evaluates the samples at `indices`, chunk by chunk.
-evaluation evaluate(const net& model, const at::Tensor& weights,
-                    const at::Tensor& buffers, const dataset& data,
-                    std::span<const int64_t> indices,
-                    int64_t chunk_size = evaluation_batch_size);
 
 } // namespace caps

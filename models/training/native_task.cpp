@@ -34,8 +34,12 @@ public:
   evaluation_sum evaluate(const at::Tensor& weights, const at::Tensor& buffers,
                           const dataset& data, std::span<const int64_t> samples,
                           int64_t top) const override {
+    if (samples.empty())
+      return {};
     no_spill_guard activations;
-    return evaluate_chunk(*model_, weights, buffers, data, samples, top);
+    return evaluate_batch(
+      *model_, weights, buffers,
+      data.gather_on(weights.device(), samples, weights.scalar_type()), top);
   }
 
   model_prediction predict(const at::Tensor& weights, const at::Tensor& buffers,

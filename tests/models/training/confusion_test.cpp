@@ -88,20 +88,23 @@ TEST_CASE("model predictions are counted by class", "[confusion]") {
   instance net{make_net("logistic", data.train->shape())};
   std::vector<int64_t> indices(300);
   std::iota(indices.begin(), indices.end(), int64_t{0});
-  auto counts = confusion_of(
-    predict_batch(*net.model, net.weights, net.buffers, *data.train, indices));
+  auto counts_of = [&](std::span<const int64_t> samples) {
+    return confusion_of(predict_batch(*net.model, net.weights, net.buffers,
+                                      data.train->gather(samples, at::kFloat)));
+  };
+  auto counts = counts_of(indices);
   auto whole
-    = evaluate(*net.model, net.weights, net.buffers, *data.train, indices, 300);
+    = to_evaluation(evaluate_batch(*net.model, net.weights, net.buffers,
+                                   data.train->gather(indices, at::kFloat)),
+                    data.train->shape());
   CHECK(counts.total() == 300);
   CHECK(static_cast<double>(counts.correct()) / 300 == whole.accuracy);
   for (int64_t i = 0; i < counts.classes(); ++i)
     CHECK(counts.actual(i) == std::ranges::count(data.train->labels(), i));
   // Summing chunks gives the same matrix.
   std::span<const int64_t> all{indices};
-  auto sum = confusion_of(predict_batch(*net.model, net.weights, net.buffers,
-                                        *data.train, all.first(100)));
-  sum += confusion_of(predict_batch(*net.model, net.weights, net.buffers,
-                                    *data.train, all.subspan(100)));
+  auto sum = counts_of(all.first(100));
+  sum += counts_of(all.subspan(100));
   for (int64_t i = 0; i < counts.classes(); ++i)
     for (int64_t k = 0; k < counts.classes(); ++k)
       CHECK(sum.count(i, k) == counts.count(i, k));

@@ -4,7 +4,8 @@
 #include "models/data/image_dataset.hpp"
 #include "models/data/row_dataset.hpp"
 #include "models/tensor/threads.hpp"
-#include "models/training/evaluation.hpp"
+#include "models/training/native_task.hpp"
+#include "models/training/task_evaluation.hpp"
 #include "tests/models/data/support.hpp"
 #include "tests/models/nets/support.hpp"
 #include "tests/support/set_options.hpp"
@@ -23,6 +24,13 @@ using namespace caps::test;
 
 namespace {
 
+evaluation evaluate(const instance& net, const dataset& data,
+                    std::span<const int64_t> indices, int64_t chunk) {
+  auto model = make_native_task(net.model);
+  task_evaluation work{*model, net.weights, net.buffers, data, indices, chunk};
+  return work.run_all();
+}
+
 struct subject {
   dataset_pair data = configured(built_in_datasets(), "synthetic",
                                  {{"train", int64_t{700}},
@@ -39,8 +47,12 @@ struct subject {
   }
 
   evaluation run(int64_t chunk) const {
-    return evaluate(*net.model, net.weights, net.buffers, *data.train, indices,
-                    chunk);
+    return evaluate(net, *data.train, indices, chunk);
+  }
+
+  evaluation_sum sum_of(std::span<const int64_t> chunk, int64_t top = 1) const {
+    return make_native_task(net.model)->evaluate(net.weights, net.buffers,
+                                                 *data.train, chunk, top);
   }
 };
 
@@ -84,9 +96,7 @@ TEST_CASE("multi-threaded evaluation is bit-identical", "[evaluation]") {
     threads.emplace_back([&, first] {
       init_math_threads();
       for (auto i = first; i < chunks.size(); i += 2)
-        sums[i]
-          = evaluate_chunk(*fixture.net.model, fixture.net.weights,
-                           fixture.net.buffers, *fixture.data.train, chunks[i]);
+        sums[i] = fixture.sum_of(chunks[i]);
     });
   for (auto& thread : threads)
     thread.join();
@@ -98,12 +108,8 @@ TEST_CASE("multi-threaded evaluation is bit-identical", "[evaluation]") {
 
 TEST_CASE("top-k accuracy grows with k", "[evaluation]") {
   subject fixture;
-  auto right = [&](int64_t top) {
-    return evaluate_chunk(*fixture.net.model, fixture.net.weights,
-                          fixture.net.buffers, *fixture.data.train,
-                          fixture.indices, top)
-      .correct;
-  };
+  auto right
+    = [&](int64_t top) { return fixture.sum_of(fixture.indices, top).correct; };
   auto classes = fixture.data.train->shape().classes;
   CHECK(right(1) < right(2));
   CHECK(right(classes) == 500);
@@ -134,8 +140,7 @@ TEST_CASE("regression has a loss and no accuracy", "[evaluation]") {
                     .mean()
                   * 0.5;
   for (int64_t chunk : {30, 8}) {
-    auto result
-      = evaluate(*net.model, net.weights, net.buffers, *data, all, chunk);
+    auto result = evaluate(net, *data, all, chunk);
     CHECK_FALSE(result.accuracy.has_value());
     CHECK(result.loss == Approx(expected.item<double>()).epsilon(1e-12));
   }

@@ -6,6 +6,7 @@
 #include "models/tensor/threads.hpp"
 #include "models/training/evaluation.hpp"
 #include "models/training/landscape/plane_losses.hpp"
+#include "models/training/task_evaluation.hpp"
 #include "tests/models/nets/support.hpp"
 #include "tests/support/set_options.hpp"
 
@@ -58,6 +59,13 @@ struct subject {
     auto hits = scores.argmax(1).eq(samples.target).sum().item<int64_t>();
     return {at::cross_entropy_loss(scores, samples.target).item<double>(),
             static_cast<double>(hits) / static_cast<double>(indices.size())};
+  }
+
+  evaluation evaluate(const at::Tensor& weights) const {
+    auto task = make_native_task(model);
+    task_evaluation work{*task,       weights, buffers,
+                         *data.train, indices, evaluation_batch_size};
+    return work.run_all();
   }
 
   plane_losses losses() const {
@@ -152,8 +160,7 @@ TEST_CASE("the loss at the origin equals the model's loss", "[plane_losses]") {
   init_math_threads();
   auto data = pictures(1, 28, 500);
   subject fixture{net_for("lenet5", data), data, 230};
-  auto itself = evaluate(*fixture.model, fixture.plane.origin, fixture.buffers,
-                         *fixture.data.train, fixture.indices);
+  auto itself = fixture.evaluate(fixture.plane.origin);
   auto shape = fixture.data.train->shape();
   auto origin = to_evaluation(fixture.losses().at(0, 0), shape);
   CHECK(origin.loss == itself.loss);
@@ -171,8 +178,7 @@ TEST_CASE("plane losses support float64 and regression", "[plane_losses]") {
   subject line{net_for("least_squares", rows), rows, 12, at::kDouble};
   auto got = to_evaluation(line.losses().at(1, 1), rows.train->shape());
   auto weights = point_of(line.plane, 1, 1);
-  auto expected
-    = evaluate(*line.model, weights, line.buffers, *rows.train, line.indices);
+  auto expected = line.evaluate(weights);
   CHECK(got.loss == expected.loss);
   CHECK_FALSE(got.accuracy);
 }
