@@ -12,22 +12,18 @@
 #include <ATen/ops/sum.h>
 #include <ATen/ops/zero.h>
 
-#include <optional>
-
 namespace caps {
 
-namespace {
-
-std::optional<gradient_summary>
-try_analytic_gradient(const net& model, const gradient_tensors& tensors,
-                      const batch& data) {
-  return model.analytic_gradient(tensors.weights, data.input, data.target,
-                                 tensors.gradient);
-}
-
-gradient_summary by_autograd(const net& model, const gradient_tensors& tensors,
-                             const batch& data,
-                             const at::Generator& generator) {
+gradient_summary compute_gradient(const net& model,
+                                  const gradient_tensors& tensors,
+                                  const batch& data, uint64_t seed) {
+  if (auto analytic = model.analytic_gradient(tensors.weights, data.input,
+                                              data.target, tensors.gradient))
+    return *analytic;
+  // Seeding a generator costs more than a small model's analytic gradient, and
+  // creating one costs more than seeding it.
+  thread_local auto generator = at::detail::createCPUGenerator();
+  generator.set_current_seed(seed);
   const auto& layout = model.layout();
   auto leaves = parameter_views(layout, tensors.weights);
   auto slots = parameter_views(layout, tensors.gradient);
@@ -56,27 +52,6 @@ gradient_summary by_autograd(const net& model, const gradient_tensors& tensors,
     result.correct
       = output.detach().argmax(1).eq(data.target).sum().item().toLong();
   return result;
-}
-
-} // namespace
-
-gradient_summary compute_gradient(const net& model,
-                                  const gradient_tensors& tensors,
-                                  const batch& data,
-                                  const at::Generator& generator) {
-  auto analytic = try_analytic_gradient(model, tensors, data);
-  return analytic ? *analytic : by_autograd(model, tensors, data, generator);
-}
-
-gradient_summary compute_gradient(const net& model,
-                                  const gradient_tensors& tensors,
-                                  const batch& data, uint64_t seed) {
-  if (auto analytic = try_analytic_gradient(model, tensors, data))
-    return *analytic;
-  // Creating a generator costs more than seeding one.
-  thread_local auto generator = at::detail::createCPUGenerator();
-  generator.set_current_seed(seed);
-  return by_autograd(model, tensors, data, generator);
 }
 
 } // namespace caps

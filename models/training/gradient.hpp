@@ -37,15 +37,7 @@ inline double accuracy(int64_t correct, int64_t samples) {
 }
 
 /// Computes the gradient of the training loss on a batch directly into the flat
-/// gradient. `generator` drives dropout and may be undefined for models without
-/// it.
-gradient_summary compute_gradient(const net& model,
-                                  const gradient_tensors& tensors,
-                                  const batch& data,
-                                  const at::Generator& generator);
-
-/// Overload that uses a thread-local generator. It is seeded only for autograd,
-/// because seeding costs more than a small model's analytic gradient.
+/// gradient. `seed` drives dropout.
 gradient_summary compute_gradient(const net& model,
                                   const gradient_tensors& tensors,
                                   const batch& data, uint64_t seed);

@@ -27,7 +27,6 @@ constexpr double goal = 0.02;
 struct skipping_fixture {
   std::shared_ptr<const net> model;
   at::Tensor weights, gradient, computed, buffers;
-  at::Generator dropout = at::detail::createCPUGenerator(1);
   batch data;
   random_stream stream{1};
   std::unique_ptr<stream_compressor> sender;
@@ -53,7 +52,7 @@ struct skipping_fixture {
   }
 
   void compute() {
-    compute_gradient(*model, {weights, computed, buffers}, data, dropout);
+    compute_gradient(*model, {weights, computed, buffers}, data, /*seed=*/1);
   }
 
   // All regions are skipped, so only detection is timed.

@@ -26,7 +26,7 @@ void check_gradient(std::shared_ptr<const net> model, const data_shape& data,
   auto result = compute_gradient(
     *net_instance.model,
     {net_instance.weights, net_instance.gradient, net_instance.buffers}, sample,
-    generator(5));
+    /*seed=*/5);
   auto loss = [&] {
     net_instance.buffers.copy_(before);
     return net_instance.model
