@@ -40,13 +40,6 @@ std::vector<at::Tensor> views_of(const Entries& entries,
 } // namespace
 
 parameter_vector::parameter_vector(
-  std::shared_ptr<const parameter_layout> layout, at::TensorOptions options)
-  : layout_(std::move(layout)), weights_(layout_->numel(), options),
-    gradient_(layout_->numel(), options),
-    buffers_(layout_->averaged_numel(), options),
-    local_(layout_->buffer_numel() - layout_->averaged_numel(), options) {}
-
-parameter_vector::parameter_vector(
   std::shared_ptr<const parameter_layout> layout, at::Tensor weights,
   at::Tensor buffers)
   : parameter_vector(std::move(layout), weights, at::zeros_like(weights),

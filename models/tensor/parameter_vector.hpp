@@ -16,10 +16,6 @@ namespace caps {
 /// Versions shared with messages or jobs are never modified; see `flat_buffer`.
 class parameter_vector {
 public:
-  /// Zero parameters, gradients and buffers.
-  parameter_vector(std::shared_ptr<const parameter_layout> layout,
-                   at::TensorOptions options);
-
   /// Starts from the given tensors and a zero gradient. Shared tensors are
   /// never modified.
   /// @param buffers all buffers, [B]

@@ -30,7 +30,7 @@ class fake_node final : public node_context {
 public:
   fake_node(fake_network& network, node_id id, node_id nodes)
     : network_(network), id_(id), nodes_(nodes),
-      parameters_(bias_layout(2), at::kDouble) {
+      parameters_(zero_parameters(2)) {
     for (node_id other = 0; other < nodes; ++other)
       if (other != id) {
         in.push_back({other, 1.0 / nodes});
@@ -153,7 +153,7 @@ public:
   }
 
   void resize_parameters(int64_t numel) {
-    parameters_ = parameter_vector{bias_layout(numel), at::kDouble};
+    parameters_ = zero_parameters(numel);
   }
 
   std::vector<server_slice> slices;
@@ -175,6 +175,11 @@ public:
   std::unique_ptr<caps::role_base> behavior;
 
 private:
+  static parameter_vector zero_parameters(int64_t numel) {
+    return {bias_layout(numel), at::zeros({numel}, at::kDouble),
+            at::zeros({numel}, at::kDouble), at::zeros({0}, at::kDouble)};
+  }
+
   static std::shared_ptr<const parameter_layout> bias_layout(int64_t numel) {
     auto layout = std::make_shared<parameter_layout>();
     layout->add("bias", {numel}, parameter_role::bias);
