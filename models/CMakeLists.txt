@@ -158,7 +158,6 @@ caps_sources(models GROUP training
   optim/schedule.cpp
   optim/task_optimizer.cpp
   optim/update.cpp
-  training/accumulation.cpp
   training/byzantine.cpp
   training/classification.cpp
   training/confusion.cpp

@@ -16,7 +16,7 @@
 #include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/range_copy.hpp"
 #include "models/tensor/state_values.hpp"
-#include "models/training/accumulation.hpp"
+#include "models/training/gradient.hpp"
 
 #include <ATen/EmptyTensor.h>
 

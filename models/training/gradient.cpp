@@ -1,8 +1,10 @@
 // Computes the gradient of a C++ model on one batch: by the model's own formula
-// if it has one, and by autograd otherwise.
+// if it has one, and by autograd otherwise. For any model, it also combines the
+// summaries of batches and clips gradients.
 
 #include "models/training/gradient.hpp"
 
+#include "models/kernels/norms.hpp"
 #include "models/training/classification.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
@@ -52,6 +54,39 @@ gradient_summary compute_gradient(const net& model,
     result.correct
       = output.detach().argmax(1).eq(data.target).sum().item().toLong();
   return result;
+}
+
+double add_batch_summary(gradient_summary& total,
+                         const gradient_summary& next) {
+  if (next.samples == 0)
+    return 0;
+  // A task may report a metric for only some batches, so each metric has its
+  // own weight.
+  for (const auto& [name, mean] : total.metrics)
+    total.metric_weights.try_emplace(name, total.weight());
+  for (const auto& [name, value] : next.metrics) {
+    auto& mean = total.metrics.try_emplace(name, value).first->second;
+    auto so_far = total.metric_weights[name] += next.weight();
+    mean += next.weight() / so_far * (value - mean);
+  }
+  auto weight = total.weight() + next.weight();
+  total.samples += next.samples;
+  total.correct += next.correct;
+  // A Python task may give a batch a fractional weight in place of its number
+  // of samples.
+  if (total.fractional_count || next.fractional_count)
+    total.fractional_count = weight;
+  auto fraction = next.weight() / weight;
+  total.loss += fraction * (next.loss - total.loss);
+  return fraction;
+}
+
+void clip_gradient_norm(const at::Tensor& gradient, double max_norm) {
+  constexpr double epsilon = 1e-6; // as in PyTorch
+  auto scale
+    = max_norm / (caps::norm(gradient, {0, gradient.numel()}) + epsilon);
+  if (scale < 1)
+    gradient.mul_(scale);
 }
 
 } // namespace caps

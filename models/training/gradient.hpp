@@ -1,5 +1,6 @@
 // Computes the gradient of a C++ model on one batch: by the model's own formula
-// if it has one, and by autograd otherwise.
+// if it has one, and by autograd otherwise. For any model, it also combines the
+// summaries of batches and clips gradients.
 
 #pragma once
 
@@ -41,5 +42,13 @@ inline double accuracy(int64_t correct, int64_t samples) {
 gradient_summary compute_gradient(const net& model,
                                   const gradient_tensors& tensors,
                                   const batch& data, uint64_t seed);
+
+/// Adds a batch to the running means in `total` and returns the batch's
+/// fraction of all samples so far.
+double add_batch_summary(gradient_summary& total, const gradient_summary& next);
+
+/// Scales a flat gradient of shape [P] in place so that its L2 norm is at most
+/// `max_norm`, as `torch.nn.utils.clip_grad_norm_` does.
+void clip_gradient_norm(const at::Tensor& gradient, double max_norm);
 
 } // namespace caps

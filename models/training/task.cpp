@@ -6,11 +6,43 @@
 #include "models/training/task.hpp"
 
 #include "messages/base/errors.hpp"
-#include "models/training/accumulation.hpp"
+
+#include <ATen/ops/empty_like.h>
+
+#include <utility>
 
 namespace caps {
 
 namespace {
+
+/// Accumulates the gradients of several mini-batches in `tensors.gradient`, of
+/// shape [P]. Batches are weighted by their samples, so the result is the
+/// gradient of one large batch. Buffers are updated by each batch in turn.
+/// @returns the loss and metrics over all samples
+/// @pre `batches` is not empty
+gradient_summary
+accumulate_gradient(const task& model, gradient_tensors& tensors,
+                    std::span<const gradient_request> batches) {
+  auto total = model.gradient(tensors, batches.front());
+  if (batches.size() == 1)
+    return total;
+  // Each batch overwrites the gradient, so later batches get a scratch tensor.
+  auto sum = std::exchange(tensors.gradient, at::empty_like(tensors.gradient));
+  auto missing = tensors.missing;
+  auto sums_loss = model.describe().sums_loss;
+  for (const auto& next : batches.subspan(1)) {
+    auto fraction = add_batch_summary(total, model.gradient(tensors, next));
+    // A tensor lacks a gradient only if no batch has given it one.
+    intersect(missing, tensors.missing);
+    // A running mean needs no total, which is known only after the last batch.
+    if (!sums_loss)
+      sum.mul_(1 - fraction);
+    sum.add_(tensors.gradient, sums_loss ? 1.0 : fraction);
+  }
+  tensors.gradient = std::move(sum);
+  tensors.missing = std::move(missing);
+  return total;
+}
 
 gradient_summary evaluate_step(const task& model,
                                const gradient_tensors& tensors,
@@ -35,11 +67,7 @@ gradient_summary task::step_gradient(gradient_tensors& tensors,
                                      const step_request& request) const {
   if (request.only_evaluates)
     return evaluate_step(*this, tensors, request);
-  auto result
-    = accumulate_gradient(tensors, request.batches.size(), describe().sums_loss,
-                          [&](gradient_tensors& target, size_t index) {
-                            return gradient(target, request.batches[index]);
-                          });
+  auto result = accumulate_gradient(*this, tensors, request.batches);
   if (request.max_grad_norm > 0)
     clip_gradient_norm(tensors.gradient, request.max_grad_norm);
   return result;

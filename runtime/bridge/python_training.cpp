@@ -8,7 +8,7 @@
 #include "models/optim/update.hpp"
 #include "models/tensor/memory_traffic.hpp"
 #include "models/tensor/range_copy.hpp"
-#include "models/training/accumulation.hpp"
+#include "models/training/gradient.hpp"
 #include "runtime/bridge/python_optimizer.hpp"
 #include "runtime/bridge/remote_dataset.hpp"
 

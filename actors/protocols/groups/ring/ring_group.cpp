@@ -17,7 +17,7 @@
 #include "actors/protocols/core/gradient_fields.hpp"
 #include "actors/protocols/core/group_sizes.hpp"
 #include "actors/protocols/core/state_table.hpp"
-#include "models/training/accumulation.hpp"
+#include "models/training/gradient.hpp"
 
 #include <ATen/ops/cat.h>
 #include <ATen/ops/empty_like.h>

@@ -11,7 +11,7 @@
 #include "actors/protocols/core/state_table.hpp"
 #include "models/kernels/norms.hpp"
 #include "models/optim/update.hpp"
-#include "models/training/accumulation.hpp"
+#include "models/training/gradient.hpp"
 
 #include <ATen/ops/clone.h>
 

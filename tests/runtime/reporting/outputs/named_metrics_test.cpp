@@ -10,7 +10,7 @@
 #include "actors/observation/row_state.hpp"
 #include "actors/observation/run_metrics.hpp"
 #include "models/io/state_archive.hpp"
-#include "models/training/accumulation.hpp"
+#include "models/training/gradient.hpp"
 #include "runtime/reporting/outputs/metrics_csv.hpp"
 #include "runtime/reporting/report/metrics_json.hpp"
 #include "runtime/reporting/report/run_reader.hpp"
