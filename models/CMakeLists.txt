@@ -162,7 +162,6 @@ caps_sources(models GROUP training
   training/classification.cpp
   training/confusion.cpp
   training/evaluation.cpp
-  training/finite.cpp
   training/gaussian_mechanism.cpp
   training/gradient.cpp
   training/landscape/directions.cpp

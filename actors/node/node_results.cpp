@@ -4,7 +4,7 @@
 
 #include "actors/node/node_results.hpp"
 
-#include "models/training/finite.hpp"
+#include "models/training/task.hpp"
 
 #include <fmt/format.h>
 

@@ -77,4 +77,15 @@ void task::train(gradient_tensors&, const training_request&) const {
   throw error("the task has no executors");
 }
 
+bool buffers_are_finite(const task& model, const at::Tensor& buffers) {
+  if (buffers.numel() == 0)
+    return true;
+  auto values = buffers.cpu();
+  auto valid = values.isfinite();
+  // Accept values that still equal their initial ones, such as a mask's -inf.
+  if (const auto& start = model.describe().start.buffers; start.defined())
+    valid.logical_or_(values.eq(start));
+  return valid.all().item<bool>();
+}
+
 } // namespace caps

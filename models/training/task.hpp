@@ -231,6 +231,12 @@ private:
   task_description description_;
 };
 
+/// Whether the flat `buffers` of `model` are free of NaN and infinity.
+/// Infinities that ship with the model, as in an attention mask, are allowed.
+/// Nodes need this check to detect divergence, because the training loss does
+/// not depend on running statistics.
+bool buffers_are_finite(const task& model, const at::Tensor& buffers);
+
 /// The settings of DP-SGD that a task has given to Opacus.
 struct task_privacy {
   double noise_multiplier = 0;

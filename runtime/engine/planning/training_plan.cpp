@@ -7,7 +7,7 @@
 #include "messages/base/checked_arithmetic.hpp"
 #include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
-#include "models/training/finite.hpp"
+#include "models/training/task.hpp"
 #include "runtime/engine/planning/compression_checks.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
 #include "runtime/engine/planning/intervals.hpp"

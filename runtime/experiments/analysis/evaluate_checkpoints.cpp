@@ -6,7 +6,7 @@
 
 #include "messages/base/files.hpp"
 #include "models/training/evaluation.hpp"
-#include "models/training/finite.hpp"
+#include "models/training/task.hpp"
 #include "models/training/task_evaluation.hpp"
 #include "runtime/engine/execution/run_actors.hpp"
 #include "runtime/engine/planning/client_data.hpp"
