@@ -40,26 +40,13 @@ public:
   bool fixed_size() const noexcept override { return true; }
 };
 
-class half_factory final : public compressor_factory {
-public:
-  std::unique_ptr<compressor> make() const override {
-    return std::make_unique<half_compressor>();
-  }
-};
-
-class no_compressor_factory final : public compressor_factory {
-public:
-  std::unique_ptr<compressor> make() const override {
-    return std::make_unique<no_compressor>();
-  }
-};
-
 } // namespace
 
 registry<compressor_factory> built_in_compressors() {
   registry<compressor_factory> result{"compressor"};
-  result.add({"none", "no compression; sends vectors without copying",
-              [] { return std::make_unique<no_compressor_factory>(); }});
+  result.add({"none", "no compression; sends vectors without copying", [] {
+                return std::make_unique<copying_factory<no_compressor>>();
+              }});
   result.add({"top_k",
               "top-k sparsification by magnitude (Aji and Heafield 2017)",
               top_k});
@@ -67,8 +54,9 @@ registry<compressor_factory> built_in_compressors() {
               "random-k sparsification (Stich et al. 2018); sends a seed "
               "instead of indices",
               random_k});
-  result.add({"half", "16 bits per element (IEEE 754 half precision)",
-              [] { return std::make_unique<half_factory>(); }});
+  result.add({"half", "16 bits per element (IEEE 754 half precision)", [] {
+                return std::make_unique<copying_factory<half_compressor>>();
+              }});
   result.add(
     {"quantize8",
      "8-bit quantization with one scale per block (QSGD: Alistarh et al. 2017)",

@@ -60,6 +60,24 @@ public:
 
 using compressor_factory = factory<std::unique_ptr<compressor>>;
 
+/// The factory of a compressor that holds its own options, if it has any, and
+/// declares them in `describe`. `make` returns a copy with these options.
+template <class Compressor>
+class copying_factory final : public compressor_factory {
+public:
+  void describe([[maybe_unused]] option_visitor& visitor) override {
+    if constexpr (requires { configured_.describe(visitor); })
+      configured_.describe(visitor);
+  }
+
+  std::unique_ptr<compressor> make() const override {
+    return std::make_unique<Compressor>(configured_);
+  }
+
+private:
+  Compressor configured_;
+};
+
 /// The built-in compressors: none, top_k, random_k, half, quantize8,
 /// quantize4, sign.
 registry<compressor_factory> built_in_compressors();

@@ -85,14 +85,20 @@ void round_blocks(const T* values, int64_t n, int64_t block, Rounding round,
 
 class quantize8_compressor final : public compressor {
 public:
-  quantize8_compressor(int64_t block, bool stochastic)
-    : block_(block), stochastic_(stochastic) {}
+  void describe(option_visitor& visitor) {
+    visitor.integer("block", block_, at_least(1),
+                    "number of consecutive elements that share one scale");
+    visitor.choice(
+      "rounding", rounding_, {"nearest", "stochastic"},
+      "how a value is rounded to a level. nearest has the smaller error; "
+      "stochastic rounds up or down at random and is unbiased");
+  }
 
   compressed_vector compress(const at::Tensor& input,
                              random_stream& stream) const override {
     check_vector(input);
     std::optional<stochastic_rounding::seeds> seeds;
-    if (stochastic_)
+    if (rounding_ == "stochastic")
       seeds = stochastic_rounding::draw_seeds(stream);
     auto on_host = input.cpu();
     auto n = on_host.numel();
@@ -137,27 +143,6 @@ private:
                   first, std::min(first + block_, result.numel) - 1));
   }
 
-  int64_t block_;
-  bool stochastic_;
-};
-
-class quantize8_factory final : public compressor_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    visitor.integer("block", block_, at_least(1),
-                    "number of consecutive elements that share one scale");
-    visitor.choice(
-      "rounding", rounding_, {"nearest", "stochastic"},
-      "how a value is rounded to a level. nearest has the smaller error; "
-      "stochastic rounds up or down at random and is unbiased");
-  }
-
-  std::unique_ptr<compressor> make() const override {
-    return std::make_unique<quantize8_compressor>(block_,
-                                                  rounding_ == "stochastic");
-  }
-
-private:
   int64_t block_ = 256;
   std::string rounding_ = "nearest";
 };
@@ -165,7 +150,7 @@ private:
 } // namespace
 
 std::unique_ptr<compressor_factory> quantize8() {
-  return std::make_unique<quantize8_factory>();
+  return std::make_unique<copying_factory<quantize8_compressor>>();
 }
 
 } // namespace caps

@@ -49,8 +49,11 @@ double effective_ratio(double ratio, int64_t numel) {
 
 class top_k_compressor final : public compressor {
 public:
-  top_k_compressor(double share, value_format format)
-    : ratio_(share), format_(std::move(format)) {}
+  void describe(option_visitor& visitor) {
+    visitor.real("ratio", ratio_, ratio_range(),
+                 "fraction of elements to send, by largest magnitude");
+    format_.describe(visitor);
+  }
 
   compressed_vector compress(const at::Tensor& input,
                              random_stream&) const override {
@@ -83,14 +86,21 @@ public:
   }
 
 private:
-  double ratio_;
+  double ratio_ = 0.01;
   value_format format_;
 };
 
 class random_k_compressor final : public compressor {
 public:
-  random_k_compressor(double share, bool unbiased, value_format format)
-    : ratio_(share), unbiased_(unbiased), format_(std::move(format)) {}
+  void describe(option_visitor& visitor) {
+    visitor.real("ratio", ratio_, ratio_range(),
+                 "fraction of elements to send, chosen at random");
+    visitor.boolean(
+      "unbiased", unbiased_,
+      "divide the sent values by the fraction that is sent, which gives an "
+      "unbiased estimate; incompatible with error feedback");
+    format_.describe(visitor);
+  }
 
   compressed_vector compress(const at::Tensor& input,
                              random_stream& stream) const override {
@@ -128,45 +138,6 @@ public:
   }
 
 private:
-  double ratio_;
-  bool unbiased_;
-  value_format format_;
-};
-
-class top_k_factory final : public compressor_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    visitor.real("ratio", ratio_, ratio_range(),
-                 "fraction of elements to send, by largest magnitude");
-    format_.describe(visitor);
-  }
-
-  std::unique_ptr<compressor> make() const override {
-    return std::make_unique<top_k_compressor>(ratio_, format_);
-  }
-
-private:
-  double ratio_ = 0.01;
-  value_format format_;
-};
-
-class random_k_factory final : public compressor_factory {
-public:
-  void describe(option_visitor& visitor) override {
-    visitor.real("ratio", ratio_, ratio_range(),
-                 "fraction of elements to send, chosen at random");
-    visitor.boolean(
-      "unbiased", unbiased_,
-      "divide the sent values by the fraction that is sent, which gives an "
-      "unbiased estimate; incompatible with error feedback");
-    format_.describe(visitor);
-  }
-
-  std::unique_ptr<compressor> make() const override {
-    return std::make_unique<random_k_compressor>(ratio_, unbiased_, format_);
-  }
-
-private:
   double ratio_ = 0.01;
   bool unbiased_ = false;
   value_format format_;
@@ -175,11 +146,11 @@ private:
 } // namespace
 
 std::unique_ptr<compressor_factory> top_k() {
-  return std::make_unique<top_k_factory>();
+  return std::make_unique<copying_factory<top_k_compressor>>();
 }
 
 std::unique_ptr<compressor_factory> random_k() {
-  return std::make_unique<random_k_factory>();
+  return std::make_unique<copying_factory<random_k_compressor>>();
 }
 
 } // namespace caps
