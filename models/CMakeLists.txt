@@ -138,7 +138,6 @@ caps_sources(models GROUP nets
 
 caps_sources(models GROUP training
   compression/built_in_compressors.cpp
-  compression/built_in_stream_compressors.cpp
   compression/external_compressor.cpp
   compression/replica.cpp
   compression/skip_threshold.cpp

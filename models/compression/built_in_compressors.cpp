@@ -1,8 +1,12 @@
-// The registry of the stateless compressors, which compress one vector at a
-// time, and the two simplest of them, "none" and "half".
-// built_in_stream_compressors.cpp adds error feedback to each.
+// The registries of the built-in compressors, and the simplest of them, "none"
+// and "half". A stateless compressor takes one vector at a time. The choices
+// for `protocol.compressor` take a stream, the successive gradients or
+// parameters that a node sends, and keep state from one message to the next.
 
+#include "models/compression/caps_skipping.hpp"
+#include "models/compression/error_feedback.hpp"
 #include "models/compression/low_bit.hpp"
+#include "models/compression/powersgd.hpp"
 #include "models/compression/quantize8.hpp"
 #include "models/compression/sparsifiers.hpp"
 #include "models/compression/value_format.hpp"
@@ -40,6 +44,18 @@ public:
   bool fixed_size() const noexcept override { return true; }
 };
 
+class no_stream_compressor_factory final : public stream_compressor_factory {
+public:
+  std::unique_ptr<stream_compressor> make(const parameter_layout&,
+                                          random_stream&) const override {
+    return nullptr;
+  }
+
+  bool needs_whole_tensors() const override { return false; }
+
+  compressor_traits traits() const override { return no_compression; }
+};
+
 } // namespace
 
 registry<compressor_factory> built_in_compressors() {
@@ -67,6 +83,35 @@ registry<compressor_factory> built_in_compressors() {
               "1 bit per element and the mean magnitude of each block "
               "(EF-signSGD: Karimireddy et al. 2019)",
               signs});
+  return result;
+}
+
+registry<stream_compressor_factory> built_in_stream_compressors() {
+  registry<stream_compressor_factory> result{"compressor"};
+  auto compressors = built_in_compressors();
+  for (const auto& entry : compressors.entries()) {
+    // A pure quantizer can also round the partial sums of an all-reduce; see
+    // `rounding_of`.
+    auto only_rounds = entry.name == "half" || entry.name == "quantize8"
+                       || entry.name == "quantize4";
+    if (entry.name == "none")
+      result.add({entry.name, "no compression", [] {
+                    return std::make_unique<no_stream_compressor_factory>();
+                  }});
+    else
+      result.add({entry.name, entry.doc, [make = entry.factory, only_rounds] {
+                    return with_error_feedback(make(), only_rounds);
+                  }});
+  }
+  result.add(
+    {"powersgd",
+     "low-rank approximation of weight matrices (PowerSGD: Vogels et al. 2019)",
+     powersgd});
+  result.add(
+    {"caps",
+     "convergence-aware parameter skipping: sends only the elements that "
+     "change the weights in bfloat16 (PULSE), or only such layers (CaPS-Learn)",
+     caps_skipping});
   return result;
 }
 
