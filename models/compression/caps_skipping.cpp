@@ -371,7 +371,10 @@ public:
 
   void check() const override {
     const auto& threshold = options_.threshold;
-    caps::check(threshold);
+    if (threshold.lower_bound > threshold.max_bound)
+      throw input_error(
+        fmt::format("caps: lower_bound {} is above max_bound {}",
+                    threshold.lower_bound, threshold.max_bound));
     if (!options_.has_regions() && !options_.error_feedback)
       throw input_error(
         "caps: error_feedback = false would freeze each element that is "

@@ -16,6 +16,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <numeric>
 
 namespace caps {
@@ -23,15 +24,6 @@ namespace caps {
 namespace {
 
 using std::nearbyint;
-
-/// 10^digits, by which numbers are multiplied before rounding.
-double rounding_scale(double digits) {
-  if (!(digits >= 0 && digits <= 15))
-    throw input_error(fmt::format("round_factor is {}, but must be from 0 to "
-                                  "15 digits",
-                                  digits));
-  return std::pow(10.0, digits);
-}
 
 /// Calls `f` with a function that rounds elements or tensors to `precision`.
 template <class F>
@@ -51,7 +43,7 @@ auto with_equality(rounding_digits digits, wire_precision precision, F f) {
     if (!digits)
       return f([=](auto now, auto before) { return arriving(now) == before; });
     return f(
-      [=, c = coefficient{rounding_scale(*digits)}](auto now, auto before) {
+      [=, c = coefficient{std::pow(10.0, *digits)}](auto now, auto before) {
         return nearbyint(c * arriving(now)) == nearbyint(c * before);
       });
   };
@@ -118,9 +110,6 @@ int64_t count_equal_at(const flat_view& now, const flat_view& before,
 
 /// How many elements of a region make up its sample.
 size_t sample_size(const element_range& region, double share) {
-  if (!(share >= 0 && share <= 1))
-    throw input_error(
-      fmt::format("the sample fraction is {}, but must be from 0 to 1", share));
   return static_cast<size_t>(static_cast<double>(region.numel) * share);
 }
 
@@ -134,10 +123,6 @@ std::vector<int64_t> all_indices(const element_range& region) {
 
 std::vector<element_range> change_regions(const parameter_layout& layout,
                                           int64_t block_numel) {
-  if (block_numel < 0)
-    throw input_error(fmt::format(
-      "the block size is {}, but must be positive, or 0 for whole layers",
-      block_numel));
   std::vector<element_range> result;
   for (const auto& entry : layout.entries()) {
     auto step = block_numel > 0 ? block_numel : entry.numel;

@@ -24,7 +24,6 @@ namespace caps {
 
 /// Returns the regions that are sent or skipped as a unit: whole layers, or
 /// blocks of up to `block_numel` elements within a layer if that is positive.
-/// @throws input_error if `block_numel` is negative
 std::vector<element_range> change_regions(const parameter_layout& layout,
                                           int64_t block_numel = 0);
 
@@ -83,7 +82,7 @@ unchanged_percent(const at::Tensor& now, const at::Tensor& before,
 
 /// Samples the fraction `share` of each region without replacement, in
 /// ascending order. The sample size is rounded down, as in CaPS-Learn.
-/// @throws input_error if `share` is outside [0, 1]
+/// @pre 0 <= share <= 1
 element_samples random_samples(std::span<const element_range> regions,
                                double share, random_stream& stream);
 
@@ -95,7 +94,7 @@ void count_changes(const at::Tensor& now, const at::Tensor& before,
 
 /// Returns the fraction `share` (rounded down) of each region with the highest
 /// counts, in ascending index order. Ties favor lower indices.
-/// @throws input_error if `share` is outside [0, 1]
+/// @pre 0 <= share <= 1
 element_samples most_changed_samples(const at::Tensor& counts,
                                      std::span<const element_range> regions,
                                      double share);

@@ -5,37 +5,10 @@
 
 #include "models/compression/skip_threshold.hpp"
 
-#include "messages/base/errors.hpp"
-
-#include <fmt/format.h>
-
 #include <algorithm>
 
 namespace caps {
 
-void check(const skip_threshold_options& options) {
-  auto require_percent = [](const char* name, double value) {
-    if (!(value >= 0 && value <= 100))
-      throw input_error(
-        fmt::format("caps: {} is {}, but must be from 0 to 100", name, value));
-  };
-  require_percent("unchange_rate", options.unchange_rate);
-  require_percent("adjust_rate", options.adjust_rate);
-  require_percent("lower_bound", options.lower_bound);
-  require_percent("max_bound", options.max_bound);
-  if (options.lower_bound > options.max_bound)
-    throw input_error(fmt::format("caps: lower_bound {} is above max_bound {}",
-                                  options.lower_bound, options.max_bound));
-  auto require_count = [](const char* name, int64_t value) {
-    if (value < 1)
-      throw input_error(
-        fmt::format("caps: {} is {}, but must be 1 or more", name, value));
-  };
-  require_count("scheduling_freq", options.scheduling_freq);
-  require_count("history_length", options.history_length);
-}
-
-/// `step` counts the compressor's messages.
 bool adjusts_at(const skip_threshold_options& options, int64_t step) {
   return step > 0 && step % options.scheduling_freq == 0;
 }

@@ -27,10 +27,6 @@ struct skip_threshold_options {
   int64_t history_length = 10;
 };
 
-/// Throws `input_error` for a rate or bound outside 0 to 100, bounds in the
-/// wrong order, and a frequency or length below 1.
-void check(const skip_threshold_options& options);
-
 /// Whether the threshold is adjusted before the message with the zero-based
 /// number `step`. False for 0.
 bool adjusts_at(const skip_threshold_options& options, int64_t step);

@@ -50,8 +50,6 @@ TEST_CASE("regions cover every layer", "[change_detection]") {
   CHECK(blocks[2].offset == 8192);
   CHECK(blocks[2].numel == 10'000 - 8192);
   CHECK(blocks[3].offset == 10'000);
-  CHECK_THROWS_AS(caps::change_regions(example_layout(), -1),
-                  caps::input_error);
 }
 
 TEST_CASE("exact detection counts equal elements", "[change_detection]") {
@@ -80,9 +78,6 @@ TEST_CASE("rounding hides small changes", "[change_detection]") {
         == percents{100, 100, 100});
   CHECK(caps::unchanged_percent(small, zero, regions, 3.3)
         == percents{0, 0, 0});
-  for (auto digits : {-1.0, -0.1, 15.1, 16.0, double{NAN}})
-    CHECK_THROWS_AS(caps::unchanged_percent(now, before, regions, digits),
-                    caps::input_error);
 }
 
 TEST_CASE("NaN is never unchanged", "[change_detection]") {
@@ -118,9 +113,6 @@ TEST_CASE("random samples estimate the unchanged percentage of a layer",
   CHECK(estimate != 75);
   auto none = caps::random_samples(regions, 0.01, stream);
   CHECK(caps::unchanged_percent(before, before, none) == percents{100, 0, 0});
-  for (auto share : {-0.1, 1.1, std::nan("")})
-    CHECK_THROWS_AS(caps::random_samples(regions, share, stream),
-                    caps::input_error);
 }
 
 TEST_CASE("samples are uniform", "[change_detection]") {

@@ -2,8 +2,11 @@
 
 #include "messages/base/errors.hpp"
 #include "models/compression/skip_threshold.hpp"
+#include "models/compression/stream_compressor.hpp"
+#include "tests/support/set_options.hpp"
 
 #include <cmath>
+#include <utility>
 #include <vector>
 
 namespace skip_threshold_test {
@@ -46,19 +49,23 @@ TEST_CASE("the threshold is adjusted every scheduling_freq steps",
 }
 
 TEST_CASE("threshold options are checked", "[skip_threshold]") {
-  CHECK_NOTHROW(caps::check(options));
-  CHECK_NOTHROW(caps::check(caps::skip_threshold_options{}));
-  auto refuse = [](auto change, const char* reason) {
-    auto bad = options;
-    change(bad);
-    CHECK_THROWS_WITH(caps::check(bad), contains(reason));
+  auto check = [](caps::test::option_values values) {
+    caps::test::configured(caps::built_in_stream_compressors(), "caps",
+                           std::move(values))
+      ->check();
   };
-  refuse([](auto& x) { x.unchange_rate = 101; }, "unchange_rate is 101");
-  refuse([](auto& x) { x.adjust_rate = -1; }, "adjust_rate is -1");
-  refuse([](auto& x) { x.lower_bound = NAN; }, "lower_bound is nan");
-  refuse([](auto& x) { x.lower_bound = 20; }, "lower_bound 20 is above");
-  refuse([](auto& x) { x.scheduling_freq = 0; }, "scheduling_freq is 0");
-  refuse([](auto& x) { x.history_length = 0; }, "history_length is 0");
+  CHECK_NOTHROW(check({}));
+  CHECK_THROWS_WITH(check({{"unchange_rate", 101.0}}),
+                    contains("unchange_rate"));
+  CHECK_THROWS_WITH(check({{"adjust_rate", -1.0}}), contains("adjust_rate"));
+  CHECK_THROWS_WITH(check({{"lower_bound", double{NAN}}}),
+                    contains("lower_bound"));
+  CHECK_THROWS_WITH(check({{"lower_bound", 20.0}, {"max_bound", 13.0}}),
+                    contains("lower_bound 20 is above"));
+  CHECK_THROWS_WITH(check({{"scheduling_freq", int64_t{0}}}),
+                    contains("scheduling_freq"));
+  CHECK_THROWS_WITH(check({{"history_length", int64_t{0}}}),
+                    contains("history_length"));
 }
 
 } // namespace skip_threshold_test
