@@ -17,31 +17,9 @@
 
 #include <fmt/format.h>
 
-namespace caps {
+#include <array>
 
-std::string_view to_text(compression_kind kind) noexcept {
-  switch (kind) {
-    case compression_kind::none:
-      return "none";
-    case compression_kind::top_k:
-      return "top_k";
-    case compression_kind::random_k:
-      return "random_k";
-    case compression_kind::quantize8:
-      return "quantize8";
-    case compression_kind::parts:
-      return "parts";
-    case compression_kind::quantize4:
-      return "quantize4";
-    case compression_kind::sign:
-      return "sign";
-    case compression_kind::low_rank:
-      return "powersgd";
-    case compression_kind::external:
-      return "an external compressor";
-  }
-  return "?";
-}
+namespace caps {
 
 namespace {
 
@@ -53,6 +31,14 @@ void check_type(at::ScalarType type) {
 }
 
 } // namespace
+
+std::string_view to_text(compression_kind kind) noexcept {
+  constexpr std::array names{"none",      "top_k",    "random_k",
+                             "quantize8", "parts",    "quantize4",
+                             "sign",      "powersgd", "an external compressor"};
+  auto index = static_cast<size_t>(kind);
+  return index < names.size() ? names[index] : "?";
+}
 
 void visit_value(state_visitor& visitor, std::string_view name,
                  compressed_vector& value) {
@@ -198,15 +184,22 @@ T steps_of(uint8_t level) {
   return static_cast<T>(level) - T{128};
 }
 
-/// Calls `f(range, step)` for each block with its quantization step.
-template <class T, class F>
-void for_each_scale(const compressed_vector& compressed, F f) {
+/// Like `decode`, for 8-bit quantization.
+template <class T>
+void decode_bytes(const compressed_vector& compressed, bool add, T weight,
+                  T* target) {
+  auto levels = compressed.values.data_ptr<uint8_t>();
   auto scale = compressed.scales.data_ptr<T>();
-  for (int64_t b = 0; b < compressed.scales.numel(); ++b) {
-    auto offset = b * compressed.block;
-    f(element_range{offset,
-                    std::min(compressed.block, compressed.numel - offset)},
-      scale[b] / T{127});
+  for (int64_t first = 0; first < compressed.numel;
+       first += compressed.block, ++scale) {
+    auto n = std::min(compressed.block, compressed.numel - first);
+    auto out = target + first;
+    auto in = levels + first;
+    auto unit = weight * (*scale / T{127});
+    if (add)
+      fused::loop(n, [=](int64_t i) { out[i] += unit * steps_of<T>(in[i]); });
+    else
+      fused::loop(n, [=](int64_t i) { out[i] = unit * steps_of<T>(in[i]); });
   }
 }
 
@@ -232,12 +225,11 @@ void decode_few_bits(const compressed_vector& compressed, bool add, T weight,
 template <class T, class F>
 void with_values(const compressed_vector& compressed, F f) {
   if (compressed.values.scalar_type() == at::kHalf)
-    f(static_cast<const at::Half*>(compressed.values.data_ptr<at::Half>()));
+    f(compressed.values.data_ptr<at::Half>());
   else if (compressed.values.scalar_type() == at::kBFloat16)
-    f(static_cast<const at::BFloat16*>(
-      compressed.values.data_ptr<at::BFloat16>()));
+    f(compressed.values.data_ptr<at::BFloat16>());
   else
-    f(static_cast<const T*>(compressed.values.data_ptr<T>()));
+    f(compressed.values.data_ptr<T>());
 }
 
 /// Returns the transmitted ranges.
@@ -274,21 +266,8 @@ void decode(const compressed_vector& compressed, bool add, T weight,
     });
     return;
   }
-  if (compressed.kind == compression_kind::quantize8) {
-    auto level = compressed.values.data_ptr<uint8_t>();
-    for_each_scale<T>(compressed, [=](element_range block, T step) {
-      auto out = target + block.offset;
-      auto in = level + block.offset;
-      auto unit = weight * step;
-      if (add)
-        fused::loop(block.numel,
-                    [=](int64_t i) { out[i] += unit * steps_of<T>(in[i]); });
-      else
-        fused::loop(block.numel,
-                    [=](int64_t i) { out[i] = unit * steps_of<T>(in[i]); });
-    });
-    return;
-  }
+  if (compressed.kind == compression_kind::quantize8)
+    return decode_bytes(compressed, add, weight, target);
   if (compressed.kind == compression_kind::quantize4)
     return decode_few_bits<4>(compressed, add, weight, target);
   if (compressed.kind == compression_kind::sign)

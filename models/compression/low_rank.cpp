@@ -20,8 +20,7 @@ at::Tensor pack_shapes(std::span<const matrix_factors> matrices) {
   std::vector<uint8_t> bytes;
   for (const auto& matrix : matrices)
     for (auto number : {matrix.rows, matrix.columns, matrix.rank})
-      write_leb128(static_cast<uint64_t>(number),
-                   [&](uint8_t group) { bytes.push_back(group); });
+      append_varint(bytes, number);
   return byte_tensor(bytes);
 }
 

@@ -12,25 +12,16 @@
 
 namespace caps {
 
-namespace {
-
-void append(std::vector<uint8_t>& bytes, int64_t number) {
-  write_leb128(static_cast<uint64_t>(number),
-               [&](uint8_t group) { bytes.push_back(group); });
-}
-
-} // namespace
-
 at::Tensor pack_ranges(std::span<const element_range> ranges) {
   std::vector<uint8_t> bytes;
   int64_t end = 0;
   for (size_t i = 0; i < ranges.size();) {
     auto first = ranges[i].offset;
-    append(bytes, first - end);
+    append_varint(bytes, first - end);
     end = first;
     for (; i < ranges.size() && ranges[i].offset == end; ++i)
       end += ranges[i].numel;
-    append(bytes, end - first);
+    append_varint(bytes, end - first);
   }
   return byte_tensor(bytes);
 }

@@ -24,6 +24,12 @@ void write_leb128(uint64_t value, F put) {
   put(static_cast<uint8_t>(value));
 }
 
+/// @pre `number` is not negative
+inline void append_varint(std::vector<uint8_t>& bytes, int64_t number) {
+  write_leb128(static_cast<uint64_t>(number),
+               [&](uint8_t group) { bytes.push_back(group); });
+}
+
 /// Decodes a varint and advances `byte` past it. Returns `nullopt` if it is
 /// truncated or longer than `groups_max` bytes.
 /// @pre 7 * groups_max < 64
