@@ -1,12 +1,10 @@
-// Samples, reads and writes selected elements of a flat vector, for the
-// protocol SPARTA, which averages only a random subset of the parameters at a
-// time.
+// Samples elements of a flat vector for the protocol SPARTA, which averages
+// only a random subset of the parameters at a time.
 
 #include "models/compression/sparse_indexing.hpp"
 
 #include "models/compression/selection.hpp"
 
-#include <ATen/ops/index_select.h>
 #include <ATen/ops/tensor.h>
 
 #include <vector>
@@ -18,16 +16,6 @@ at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
   auto drawn = random_elements(seed, count, numel);
   std::vector<int64_t> positions{drawn.begin(), drawn.end()};
   return at::tensor(positions, at::kLong).to(device);
-}
-
-at::Tensor gather_elements(const at::Tensor& flat,
-                           const at::Tensor& positions) {
-  return at::index_select(flat, 0, positions);
-}
-
-void scatter_elements(const at::Tensor& values, const at::Tensor& positions,
-                      const at::Tensor& flat) {
-  flat.index_copy_(0, positions, values);
 }
 
 } // namespace caps

@@ -1,6 +1,5 @@
-// Samples, reads and writes selected elements of a flat vector, for the
-// protocol SPARTA, which averages only a random subset of the parameters at a
-// time.
+// Samples elements of a flat vector for the protocol SPARTA, which averages
+// only a random subset of the parameters at a time.
 
 #pragma once
 
@@ -14,12 +13,5 @@ namespace caps {
 /// int64 tensor on `device`.
 at::Tensor random_index_tensor(uint64_t seed, int64_t count, int64_t numel,
                                at::Device device);
-
-/// Returns `flat[positions]`.
-at::Tensor gather_elements(const at::Tensor& flat, const at::Tensor& positions);
-
-/// Sets `flat[positions] = values`.
-void scatter_elements(const at::Tensor& values, const at::Tensor& positions,
-                      const at::Tensor& flat);
 
 } // namespace caps

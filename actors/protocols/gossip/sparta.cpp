@@ -92,7 +92,7 @@ private:
 
   void exchange() {
     // All nodes derive the same indices from the step, so only values are sent.
-    auto subset = gather_elements(weights(), elements_of(step()));
+    auto subset = weights().index_select(0, elements_of(step()));
     neighbors_.exchange(sparta_message{subset}, &sparta_peer::average);
   }
 
@@ -112,12 +112,11 @@ private:
       }
       // Average only that step's subset, and leave the other parameters alone.
       auto elements = elements_of(number);
-      auto own = gather_elements(weights(), elements);
+      auto own = weights().index_select(0, elements);
       auto mean = at::empty_like(own);
       average_received(node(), number, own, received, fresh, mean,
                        aggregation_);
-      scatter_elements(mean, elements,
-                       node().parameters().weights().writable());
+      node().parameters().weights().writable().index_copy_(0, elements, mean);
     }
     train(1, &sparta_peer::exchange);
   }

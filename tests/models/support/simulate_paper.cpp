@@ -175,10 +175,10 @@ private:
                             numel, simulated_device());
     tensors parts;
     for (const auto& w : weights)
-      parts.push_back(gather_elements(w, elements));
+      parts.push_back(w.index_select(0, elements));
     parts = average_all(mixing(), parts);
     for (size_t i = 0; i < weights.size(); ++i)
-      scatter_elements(parts[i], elements, weights[i]);
+      weights[i].index_copy_(0, elements, parts[i]);
   }
 };
 
