@@ -376,8 +376,6 @@ void decompress(const compressed_vector& compressed, const at::Tensor& target) {
   decode(compressed, /*add=*/false, /*weight=*/1, target);
 }
 
-/// Overwrites only the transmitted elements, whereas `decompress` sets the
-/// others to zero.
 void place_decompressed(const compressed_vector& compressed,
                         const at::Tensor& target) {
   flat_view view{target};

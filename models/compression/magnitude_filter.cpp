@@ -1,8 +1,6 @@
 // The inner loop of top-k selection (selection.hpp), with AVX2 and AVX-512
 // variants. It copies the elements whose magnitude lies in a range, with their
-// indices, and stops once it has more than `max_count`. A key is the bit
-// pattern of |x| as an integer, which sorts like |x|. Stores may run
-// `filter_padding` elements past the result.
+// indices, and stops once it has more than `max_count`.
 
 #include "models/compression/magnitude_filter.hpp"
 

@@ -1,7 +1,5 @@
 // A compact encoding of the ranges of elements that a message contains, for
-// compressors that skip the rest of a vector (`compression_kind::parts`). Each
-// range is two varints: the gap before it and its length. Adjacent ranges are
-// merged.
+// compressors that skip the rest of a vector (`compression_kind::parts`).
 
 #include "models/compression/packed_ranges.hpp"
 

@@ -162,8 +162,7 @@ struct candidates {
 template <class T>
 candidates<T> candidates_of(std::span<const T> input, size_t count);
 
-/// Returns the `count`-th largest key of `input`. A key is an integer that
-/// sorts like the element's magnitude; see magnitude.hpp.
+/// Returns the `count`-th largest key of `input`.
 /// @param ceiling a guess slightly above the result, which only saves time; 0
 ///   for none
 template <class T>

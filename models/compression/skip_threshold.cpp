@@ -1,7 +1,5 @@
 // Adapts the skip threshold of the `caps` compressor, which skips a layer or
-// block if at least that percentage of its elements is unchanged. A lower
-// threshold therefore skips more. It falls while a training metric, such as the
-// loss, never increases.
+// block if at least that percentage of its elements is unchanged.
 
 #include "models/compression/skip_threshold.hpp"
 

@@ -101,9 +101,6 @@ public:
     return make_file_datasets(std::move(data), options_, source);
   }
 
-  /// Reads one split alone, for data that is stored per node
-  /// (`data.node_path`). The samples go into `train` even if they are the test
-  /// set.
   dataset_pair make_split(const data_source& source,
                           const std::string& split) const override {
     auto arrays = read_(source.path);

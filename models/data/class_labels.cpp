@@ -121,7 +121,6 @@ std::vector<std::string> fit_classes(raw_data& data, const split_rows& rows,
   return names;
 }
 
-/// Like `fit_classes`, for a single split such as the file of one node.
 std::vector<std::string> fit_split_classes(const raw_data& data,
                                            int64_t class_count,
                                            const data_source& source) {

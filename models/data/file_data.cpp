@@ -327,8 +327,6 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
           std::move(data.notes)};
 }
 
-/// Like `make_file_datasets`, for data that is a single split: one node's own
-/// file, or the common test set of such a run. It is returned as `train`.
 dataset_pair make_file_split(raw_data data, const file_data_options& options,
                              const data_source& source) {
   if (options.test_fraction != file_data_options{}.test_fraction)

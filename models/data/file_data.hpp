@@ -80,7 +80,7 @@ dataset_pair make_file_datasets(raw_data data, const file_data_options& options,
                                 const data_source& source);
 
 /// Like `make_file_datasets` for a single split in `data.train`, such as one
-/// node's own file. The result has no test set.
+/// node's own file or the common test set. It is returned as `train`.
 dataset_pair make_file_split(raw_data data, const file_data_options& options,
                              const data_source& source);
 

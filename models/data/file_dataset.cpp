@@ -190,8 +190,6 @@ uint64_t file_dataset::digest() const {
                      source_->numbers().shape, rows_, classes_, numbers_);
 }
 
-/// Returns the normalized value of a black pixel in each channel, with which
-/// random crops are padded.
 std::vector<double> file_dataset::black() const {
   std::vector<double> result;
   if (shape_.sample.size() == 3)

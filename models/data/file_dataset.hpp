@@ -42,7 +42,6 @@ public:
                const augmentation& transform,
                random_stream* stream) const override;
 
-  /// The normalized value of a padding pixel, per channel.
   std::vector<double> black() const override;
 
   uint64_t digest() const override;

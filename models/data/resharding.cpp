@@ -36,8 +36,6 @@ std::vector<int64_t> reassigned_samples(const shards& all,
   return result;
 }
 
-/// Returns the shard sizes that `reassigned_samples` leads to, without needing
-/// the samples. An absent node keeps its old size.
 std::vector<int64_t> redistributed_sizes(std::vector<int64_t> sizes,
                                          std::span<const int64_t> live_nodes) {
   std::span recipients{live_nodes.begin(),

@@ -21,7 +21,7 @@ std::vector<int64_t> reassigned_samples(const shards& all,
                                         std::span<const int64_t> live_nodes,
                                         int64_t recipient);
 
-/// Adds the number of `reassigned_samples` to the shard size of each node.
+/// Adds the number of `reassigned_samples` to the shard size of each live node.
 /// @param sizes shard sizes, indexed by node id
 /// @param live_nodes as for `reassigned_samples`
 std::vector<int64_t> redistributed_sizes(std::vector<int64_t> sizes,

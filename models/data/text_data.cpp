@@ -181,8 +181,6 @@ public:
             .notes = std::move(notes)};
   }
 
-  /// Reads one split alone, for data that is stored per node
-  /// (`data.node_path`).
   dataset_pair make_split(const data_source& source,
                           const std::string& split) const override {
     if (test_fraction_ != text_test_fraction)

@@ -1,5 +1,4 @@
 // Multinomial logistic regression: one linear layer on the flattened sample.
-// 7,850 parameters for 28 x 28 inputs and 10 classes.
 
 #include "models/nets/logistic.hpp"
 

@@ -29,8 +29,6 @@ void optimizer::write_state(const std::string& name, const at::Tensor& value) {
 
 tensor_mask optimizer::skipped_tensors(const parameter_layout& layout,
                                        const at::Tensor& gradient) const {
-  // `missing_` flags the tensors that got no gradient. Skip only those that are
-  // still all zero, because a protocol may have added to them.
   return zeros_among(missing_, layout, gradient);
 }
 

@@ -1,6 +1,4 @@
 // Measures the size of an optimizer's state by taking one step on a tiny model.
-// Memory estimates use the result, which is in multiples of the parameter
-// vector's size.
 
 #include "models/optim/optimizer_size.hpp"
 

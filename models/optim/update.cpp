@@ -20,7 +20,6 @@ void counted_step(optimizer& rule, const at::Tensor& weights,
     memory_traffic_scope reported{&bytes};
     rule.step(weights, gradient, next);
   }
-  // An optimizer that reports no traffic is charged as plain SGD.
   if (bytes > 0)
     count_memory_traffic(bytes);
   else

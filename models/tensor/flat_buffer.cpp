@@ -1,7 +1,5 @@
 // A copy-on-write flat tensor. A node can hand its parameters to a message or
-// job without a copy. While anybody else holds the current version, `target`
-// gives a writer a new tensor, which `commit` makes current. A borrowed tensor
-// belongs to someone else and is never written.
+// job without a copy.
 
 #include "models/tensor/flat_buffer.hpp"
 

@@ -1,7 +1,5 @@
 // Describes where each named tensor of a model lies in a node's flat vectors.
-// There is one vector for the parameters and one for the buffers. Buffers are
-// averaged between nodes, or private (they never leave their node), or else
-// counters.
+// There is one vector for the parameters and one for the buffers.
 
 #include "models/tensor/parameter_layout.hpp"
 

@@ -73,8 +73,6 @@ at::Tensor parameter_vector::all_buffers() const {
            : at::cat({buffers_.read(), local_.read()});
 }
 
-/// Repairs the `mean` of several nodes' buffers: integers and counters must not
-/// be averaged, so they get the values of the `first` node.
 at::Tensor keep_counters(const parameter_layout& layout, at::Tensor mean,
                          const at::Tensor& first) {
   for (const auto& buffer : layout.buffers())

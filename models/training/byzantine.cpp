@@ -1,6 +1,5 @@
 // The attacks with which a simulated malicious (Byzantine) node corrupts its
-// gradients. The result is kept finite, so that the attacker can go on training
-// and compressing after its own model has diverged.
+// gradients.
 
 #include "models/training/byzantine.hpp"
 

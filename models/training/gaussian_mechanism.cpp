@@ -32,8 +32,6 @@ std::vector<uint64_t> draw_secure_bits() {
 
 } // namespace
 
-/// A seed makes a simulation reproducible, but gives no real privacy. Without
-/// one, the bits come from OpenSSL.
 uint64_t private_random::next() {
   if (seeded_)
     return seeded_->next();
@@ -82,7 +80,6 @@ clipped_sum::clipped_sum(const at::Tensor& like, double clip_norm)
   : sum_(at::zeros({like.numel()}, at::kDouble)), options_(like.options()),
     clip_norm_(clip_norm) {}
 
-/// Returns whether `term` was within the clipping norm. It is added either way.
 bool clipped_sum::add(const at::Tensor& term) {
   auto values = term.to(sum_.options(), /*non_blocking=*/false, /*copy=*/true);
   auto norm = values.norm().item().toDouble();

@@ -1,7 +1,5 @@
 // The evaluation of one model on a set of samples, divided into jobs that may
-// run concurrently and in any order without changing the result. Job 0 computes
-// the metrics that need all samples at once, such as macro-F1. Each other job
-// evaluates one batch.
+// run concurrently and in any order without changing the result.
 
 #include "models/training/task_evaluation.hpp"
 

@@ -1,8 +1,6 @@
 // Wraps a model in a task that skips its forward and backward passes, for runs
 // that predict only time and traffic. The loss is 0. The gradients are small
-// random numbers, so that compressors still get realistic input. Planning uses
-// it for `target.timing_only`, and reports use it to simulate a run again with
-// faster hardware.
+// random numbers, so that compressors still get realistic input.
 
 #include "models/training/timing_task.hpp"
 
