@@ -158,7 +158,6 @@ caps_sources(models GROUP training
   optim/task_optimizer.cpp
   optim/update.cpp
   training/byzantine.cpp
-  training/classification.cpp
   training/confusion.cpp
   training/evaluation.cpp
   training/gaussian_mechanism.cpp

@@ -1,12 +1,13 @@
-// Computes a model's loss and accuracy. `evaluate_batch` serves only the
-// built-in models; the other functions also serve Python tasks. The samples are
-// split into chunks that can run in parallel. Each chunk yields sums, which are
-// then added and converted to means.
+// Computes a model's predictions, loss and accuracy. The functions that take a
+// `net` serve only the built-in models; the others also serve Python tasks. The
+// samples are split into chunks that can run in parallel. Each chunk yields
+// sums, which are then added and converted to means.
 
 #pragma once
 
 #include "models/data/dataset.hpp"
 #include "models/nets/net.hpp"
+#include "models/training/confusion.hpp"
 
 #include <ATen/core/Tensor.h>
 
@@ -16,6 +17,28 @@
 #include <vector>
 
 namespace caps {
+
+/// A model's outputs for a batch, with the targets.
+struct model_prediction {
+  /// Logits of shape [n, classes], or [n] for regression.
+  at::Tensor output;
+  /// Ground truth of shape [n]; see `batch::target`.
+  at::Tensor target;
+};
+
+/// Runs a forward pass on a batch, in evaluation mode and without gradients.
+/// @param weights flat parameters of shape [P]; determine dtype and device
+/// @param buffers flat buffers; read-only
+model_prediction predict_batch(const net& model, const at::Tensor& weights,
+                               const at::Tensor& buffers, const batch& samples);
+
+/// Returns the confusion matrix of the argmax predictions.
+/// @pre `prediction.output` holds logits of shape [n, classes]
+confusion_matrix confusion_of(const model_prediction& prediction);
+
+/// Returns the fraction of tokens [n, length] that have the largest of their
+/// logits [n, length, vocabulary].
+double token_accuracy(const at::Tensor& logits, const at::Tensor& tokens);
 
 /// Default evaluation batch size. Activations stay in cache at this size;
 /// larger batches measured about 17% slower.
@@ -49,9 +72,7 @@ std::vector<std::span<const int64_t>>
 evaluation_chunks(std::span<const int64_t> indices,
                   int64_t size = evaluation_batch_size);
 
-/// Evaluates a non-empty batch in evaluation mode and without gradients.
-/// @param weights flat parameters of shape [P]; determine dtype and device
-/// @param buffers flat buffers; read-only
+/// Evaluates a non-empty batch with `predict_batch`.
 /// @param top k of the top-k accuracy
 evaluation_sum evaluate_batch(const net& model, const at::Tensor& weights,
                               const at::Tensor& buffers, const batch& samples,

@@ -5,7 +5,7 @@
 #include "models/training/gradient.hpp"
 
 #include "models/kernels/norms.hpp"
-#include "models/training/classification.hpp"
+#include "models/training/evaluation.hpp"
 
 #include <ATen/CPUGeneratorImpl.h>
 #include <ATen/core/grad_mode.h>

@@ -9,7 +9,6 @@
 #include "models/data/dataset.hpp"
 #include "models/io/safetensors.hpp"
 #include "models/optim/task_optimizer.hpp"
-#include "models/training/classification.hpp"
 #include "models/training/evaluation.hpp"
 #include "models/training/gradient.hpp"
 #include "models/training/training_session.hpp"

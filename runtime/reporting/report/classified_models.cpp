@@ -6,7 +6,7 @@
 
 #include "messages/base/errors.hpp"
 #include "models/data/preprocessing.hpp"
-#include "models/training/classification.hpp"
+#include "models/training/evaluation.hpp"
 #include "runtime/os/jobs.hpp"
 
 #include <fmt/format.h>

@@ -5,7 +5,7 @@
 
 #include "messages/base/errors.hpp"
 #include "models/data/preprocessing.hpp"
-#include "models/training/classification.hpp"
+#include "models/training/evaluation.hpp"
 
 #include <ATen/TensorOperators.h>
 #include <ATen/core/grad_mode.h>

@@ -3,7 +3,6 @@
 #include "tests/support/catch.hpp"
 
 #include "models/tensor/threads.hpp"
-#include "models/training/classification.hpp"
 #include "models/training/confusion.hpp"
 #include "models/training/evaluation.hpp"
 #include "tests/models/data/support.hpp"
