@@ -213,9 +213,9 @@ void erase_other_lengths(toml::table& base, const toml::table& layer) {
 void resolve_evaluations(scenario& scenario, const source_map& locations) {
   auto& every = scenario.evaluation_every;
   if (every.count == 0)
-    throw input_error(locations.location("evaluation.every")
-                      + ": evaluation.every: must not be 0; to evaluate only "
-                        "at the end, give an interval as long as the run");
+    locations.refuse("evaluation.every",
+                     "must not be 0; to evaluate only at the end, give an "
+                     "interval as long as the run");
   if (!every.is_automatic())
     return;
   // The tenth is rounded up, so that there is no eleventh interval.
@@ -669,7 +669,11 @@ bool source_map::overrides_key(const std::string& a,
 }
 
 void source_map::refuse(const std::string& key, std::string_view reason) const {
-  throw input_error(fmt::format("{}: {}: {}", location(key), key, reason));
+  fail_at(key, fmt::format("{}: {}", key, reason));
+}
+
+void source_map::fail_at(const std::string& key, std::string_view text) const {
+  throw input_error(fmt::format("{}: {}", location(key), text));
 }
 
 std::string source_map::location(std::string key) const {

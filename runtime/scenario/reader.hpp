@@ -49,6 +49,10 @@ public:
   [[noreturn]] void refuse(const std::string& key,
                            std::string_view reason) const;
 
+  /// Throws `input_error` with the location of `key`, but without its name.
+  [[noreturn]] void fail_at(const std::string& key,
+                            std::string_view text) const;
+
   void refuse_if(bool is_wrong, const std::string& key,
                  std::string_view reason) const {
     if (is_wrong)
@@ -61,7 +65,7 @@ public:
     try {
       return f();
     } catch (const input_error& e) {
-      throw input_error(location(key) + ": " + e.what());
+      fail_at(key, e.what());
     }
   }
 

@@ -221,11 +221,8 @@ public:
 
   void mark_conflicting(std::string_view name,
                         std::string_view reason) override {
-    auto key = full(name);
-    locations_.locate(key, [&] {
-      if (locations_.changes(key))
-        throw input_error(fmt::format("{}: {}; remove this key", key, reason));
-    });
+    if (auto key = full(name); locations_.changes(key))
+      locations_.refuse(key, fmt::format("{}; remove this key", reason));
   }
 
   /// Whether the policy has skipped code that this table names.

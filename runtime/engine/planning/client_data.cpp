@@ -32,13 +32,12 @@ client_test_sets take_client_test_sets(const scenario& scenario,
       = {task.data.test, group_by_client(clients.test, clients.ids.size())};
   }
   if (std::ranges::all_of(result.samples, &std::vector<int64_t>::empty))
-    throw input_error(fmt::format(
-      "{}: evaluation.per_client: {}",
-      locations.location("evaluation.per_client"),
+    locations.refuse(
+      "evaluation.per_client",
       scenario.client_holdout > 0
         ? "no client has a sample to hold out, since each has only one"
         : "the test set has no client ids; set data.client_id, or hold out a "
-          "part of each client's samples with evaluation.client_holdout"));
+          "part of each client's samples with evaluation.client_holdout");
   // Personal models are scored on these samples. Limit them as in that score,
   // so that clients.csv lists the values that the final mean averages.
   if (has_personal_models(scenario, task.layout()))

@@ -122,25 +122,14 @@ communication_mode resolve_mode(const scenario& scenario,
                               fmt::join(names, "\", \""), scenario.mode)
                 : fmt::format("add `communication_mode::{}` to its `modes`",
                               scenario.mode);
-  throw input_error(fmt::format(
-    "{}: communication.mode: {} as configured does not support \"{}\"; use "
-    "\"{}\"{}",
-    locations.location("communication.mode"), scenario.protocol.name(),
-    scenario.mode, fmt::join(names, "\" or \""),
-    is_impossible
-      ? ""
-      : ", or, if it is your own and correct in that mode, " + line));
-}
-
-void require_two_way_edges(const graph& topology,
-                           const exchange_schedule& schedule,
-                           const source_map& locations) {
-  if (topology.directed || !schedule.symmetric())
-    throw input_error(fmt::format(
-      "{}: communication.mode: \"async\" needs a reply over every edge, but "
-      "this {} sends one way; use \"sync\" or \"overlap\"",
-      locations.location("communication.mode"),
-      topology.directed ? "topology" : "communication.kind"));
+  locations.refuse(
+    "communication.mode",
+    fmt::format(
+      "{} as configured does not support \"{}\"; use \"{}\"{}",
+      scenario.protocol.name(), scenario.mode, fmt::join(names, "\" or \""),
+      is_impossible
+        ? ""
+        : ", or, if it is your own and correct in that mode, " + line));
 }
 
 exchange_plan make_exchange_plan(const scenario& scenario,
@@ -158,8 +147,13 @@ exchange_plan make_exchange_plan(const scenario& scenario,
   if (factory->servers().servers == 0)
     result.mode = resolve_mode(scenario, factory->uses(result), locations);
   if (result.mode == communication_mode::async
-      && factory->uses(result).communication)
-    require_two_way_edges(topology, *result.schedule, locations);
+      && factory->uses(result).communication
+      && (topology.directed || !result.schedule->symmetric()))
+    locations.refuse(
+      "communication.mode",
+      fmt::format("\"async\" needs a reply over every edge, but this {} sends "
+                  "one way; use \"sync\" or \"overlap\"",
+                  topology.directed ? "topology" : "communication.kind"));
   if (result.mode == communication_mode::overlap)
     result.dual_relaxation = scenario.dual_relaxation;
   result.adaptive = scenario.exchange_timeout == "adaptive";

@@ -250,12 +250,11 @@ std::vector<compute_model> compute_models(const scenario& scenario,
     if (auto [known, is_new] = entry_of_node.emplace(override.id, i); !is_new)
       throw_duplicate_entry("node", fmt::format("node {}", override.id),
                             known->second, i, locations);
-    locations.locate(fmt::format("node[{}].id", i), [&] {
-      if (override.id >= scenario.nodes)
-        throw input_error(fmt::format("node.id: there is no node {}, nodes are "
-                                      "0 to {}",
-                                      override.id, scenario.nodes - 1));
-    });
+    if (override.id >= scenario.nodes)
+      locations.fail_at(
+        fmt::format("node[{}].id", i),
+        fmt::format("node.id: there is no node {}, nodes are 0 to {}",
+                    override.id, scenario.nodes - 1));
     result[static_cast<size_t>(override.id)]
       = make_compute(override.compute, fmt::format("node[{}]", i), scenario,
                      training, locations);

@@ -33,13 +33,10 @@ namespace {
 void refuse(const scenario& scenario, const std::string& key,
             const source_map& locations,
             std::string_view advice = "remove this key") {
-  for (const auto& name : locations.changed_in(key)) {
-    if (locations.overrides_key("protocol.name", name))
-      continue;
-    throw input_error(fmt::format("{}: {}: is not used by {}; {}",
-                                  locations.location(name), name,
-                                  scenario.protocol.name(), advice));
-  }
+  for (const auto& name : locations.changed_in(key))
+    if (!locations.overrides_key("protocol.name", name))
+      locations.refuse(name, fmt::format("is not used by {}; {}",
+                                         scenario.protocol.name(), advice));
 }
 
 /// Refuses or resets the keys that count in the wrong unit. Federated protocols
@@ -203,10 +200,10 @@ void check_lossy_links(const run_plan& plan, source_map& locations) {
     return;
   auto check = [&](const std::string& key, bool is_one_way) {
     if (is_one_way && parts_of(scenario).compression.compresses)
-      throw input_error(fmt::format(
-        "{}: {}: a compressed update that is lost on a one-way edge cannot be "
-        "recovered; use an undirected topology, or remove protocol.compressor",
-        locations.location(key), key));
+      locations.refuse(
+        key,
+        "a compressed update that is lost on a one-way edge cannot be "
+        "recovered; use an undirected topology, or remove protocol.compressor");
     locations.note(key, scenario.protocol.name()
                           + " does not tolerate dropped messages");
   };

@@ -213,23 +213,21 @@ loaded_task load_task(const scenario& scenario, const source_map& locations) {
   });
   if (std::ranges::count(policies.parameters, tensor_policy::shared) == 0
       && scenario.protocol.factory()->needs_shared_parameters())
-    throw input_error(
-      locations.location("model.tensors")
-      + ": model.tensors leaves no shared parameter, so the nodes have nothing "
-        "to train together; narrow the patterns, or use a protocol whose "
-        "needs_shared_parameters is false");
+    locations.fail_at("model.tensors",
+                      "model.tensors leaves no shared parameter, so the nodes "
+                      "have nothing to train together; narrow the patterns, or "
+                      "use a protocol whose needs_shared_parameters is false");
   auto freezes
-    = std::ranges::count(policies.parameters, tensor_policy::frozen) > 0;
+    = std::ranges::contains(policies.parameters, tensor_policy::frozen);
   if (freezes && result.model->describe().clips_per_sample)
-    throw input_error(locations.location("model.tensors")
-                      + ": model.tensors: DP-SGD would include the gradients "
-                        "of the frozen parameters in the norm that it clips; "
-                        "use requires_grad_(False) in the task");
+    locations.refuse(
+      "model.tensors",
+      "DP-SGD would include the gradients of the frozen parameters in the norm "
+      "that it clips; use requires_grad_(False) in the task");
   if (freezes && result.model->describe().has_custom_step)
-    throw input_error(
-      locations.location("model.tensors")
-      + ": model.tensors: cannot freeze parameters that Task.step updates "
-        "itself; use requires_grad_(False) in the task");
+    locations.refuse("model.tensors",
+                     "cannot freeze parameters that Task.step updates itself; "
+                     "use requires_grad_(False) in the task");
   policies.saves_frozen = scenario.checkpoint_tensors == "all";
   auto weights = common_weights(scenario, *result.model);
   result.model = locations.locate("model.init_from", [&] {

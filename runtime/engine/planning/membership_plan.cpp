@@ -95,42 +95,45 @@ public:
       const auto& declared = entry();
       if (!declared.is_byzantine())
         continue;
-      auto attack = at_key("attack", [&] { return attack_of(declared); });
+      auto attack = locations_.locate(path("attack"),
+                                      [&] { return attack_of(declared); });
       auto key = declared.nodes.empty() ? "node" : "nodes";
-      for (auto id : nodes_of(declared))
-        at_key(key, [&] {
-          auto node = checked(id, key);
-          if (node >= scenario_.nodes)
-            throw input_error(fmt::format("fault: node {} is a {}, which has "
-                                          "no gradients of its own to corrupt",
-                                          node, serving_role(scenario_, node)));
-          if (!result[node].emplace(declared.at, attack).second)
-            throw input_error(fmt::format(
-              "fault: node {} has two Byzantine faults at {}; remove one", node,
-              to_text(declared.at)));
-        });
+      for (auto id : nodes_of(declared)) {
+        auto node = checked(id, key);
+        if (node >= scenario_.nodes)
+          fail(key, fmt::format("fault: node {} is a {}, which has no "
+                                "gradients of its own to corrupt",
+                                node, serving_role(scenario_, node)));
+        if (!result[node].emplace(declared.at, attack).second)
+          fail(key,
+               fmt::format(
+                 "fault: node {} has two Byzantine faults at {}; remove one",
+                 node, to_text(declared.at)));
+      }
     }
     if (std::ssize(result) == nodes_)
-      throw input_error(
-        locations_.location("fault[0]")
-        + ": fault: all nodes are Byzantine, so none would report a model");
+      locations_.fail_at(
+        "fault[0]",
+        "fault: all nodes are Byzantine, so none would report a model");
     return result;
   }
 
 private:
   const node_fault& entry() const { return scenario_.faults[number_]; }
 
-  template <class F>
-  auto at_key(const char* key, F f) -> decltype(f()) {
-    return locations_.locate(fmt::format("fault[{}].{}", number_, key), f);
+  /// Returns the full name of a key of the current entry.
+  std::string path(const char* key) const {
+    return fmt::format("fault[{}].{}", number_, key);
   }
 
-  node_id checked(int64_t node, const char* key) {
+  [[noreturn]] void fail(const char* key, std::string_view text) const {
+    locations_.fail_at(path(key), text);
+  }
+
+  node_id checked(int64_t node, const char* key) const {
     if (node < 0 || node >= nodes_)
-      throw input_error(
-        fmt::format("fault.{}: there is no node {}, nodes are 0 "
-                    "to {}",
-                    key, node, nodes_ - 1));
+      fail(key, fmt::format("fault.{}: there is no node {}, nodes are 0 to {}",
+                            key, node, nodes_ - 1));
     return static_cast<node_id>(node);
   }
 
@@ -139,25 +142,22 @@ private:
     fault result;
     result.kind = fault_kind_of(declared.kind);
     result.at = declared.at;
-    at_key("nodes", [&] {
-      for (auto node : declared.nodes)
-        result.nodes.push_back(checked(node, "nodes"));
-    });
+    for (auto node : declared.nodes)
+      result.nodes.push_back(checked(node, "nodes"));
     read_edge(declared, result);
     if (result.nodes.empty() && !result.edge && declared.rate.empty()
         && result.kind != fault_kind::heal)
-      at_key("node", [&] { result.nodes = {checked(declared.node, "node")}; });
+      result.nodes = {checked(declared.node, "node")};
     if (declared.duration.count() > 0)
       result.lasts = declared.duration;
     else if (result.kind == fault_kind::restart
              || result.kind == fault_kind::pause)
-      at_key("kind", [&] {
-        throw input_error(fmt::format("fault: a {} requires a duration; add, "
-                                      "for example, duration = \"1s\"",
-                                      declared.kind));
-      });
+      fail("kind", fmt::format("fault: a {} requires a duration; add, for "
+                               "example, duration = \"1s\"",
+                               declared.kind));
     if (!declared.rate.empty())
-      at_key("rate", [&] { result.gap = parse_fault_interval(declared.rate); });
+      result.gap = locations_.locate(
+        path("rate"), [&] { return parse_fault_interval(declared.rate); });
     // Random faults without a node list apply to all training nodes.
     if (result.gap && result.nodes.empty())
       for (int64_t node = 0; node < scenario_.nodes; ++node)
@@ -168,16 +168,14 @@ private:
   void read_edge(const node_fault& declared, fault& result) {
     if (declared.link.empty())
       return;
-    at_key("link", [&] {
-      if (declared.link.size() != 2)
-        throw input_error(fmt::format(
-          "fault.link: expected two node ids, got {}", declared.link.size()));
-      result.edge = {checked(declared.link[0], "link"),
-                     checked(declared.link[1], "link")};
-      if (!declared.nodes.empty())
-        throw input_error(
-          "fault.link: set either nodes or link for a partition, not both");
-    });
+    if (declared.link.size() != 2)
+      fail("link", fmt::format("fault.link: expected two node ids, got {}",
+                               declared.link.size()));
+    result.edge
+      = {checked(declared.link[0], "link"), checked(declared.link[1], "link")};
+    if (!declared.nodes.empty())
+      fail("link",
+           "fault.link: set either nodes or link for a partition, not both");
   }
 
   const scenario& scenario_;
@@ -204,38 +202,21 @@ crash_times(const std::vector<fault>& faults) {
 void reject_static_weights(const scenario& scenario,
                            const source_map& locations) {
   for (size_t i = 0; i < scenario.link_overrides.size(); ++i)
-    locations.locate(fmt::format("edge[{}].weight", i), [&] {
-      if (scenario.link_overrides[i].weight >= 0)
-        throw input_error(
-          "edge.weight: is not supported with elastic membership, which "
-          "recomputes weights from topology.mixing");
-    });
+    if (scenario.link_overrides[i].weight >= 0)
+      locations.fail_at(
+        fmt::format("edge[{}].weight", i),
+        "edge.weight: is not supported with elastic membership, which "
+        "recomputes weights from topology.mixing");
   if (scenario.mixing == "fastest")
-    locations.locate("topology.mixing", [] {
-      throw input_error(
-        "elastic membership requires metropolis_hastings or uniform mixing");
-    });
-}
-
-void reject_elastic_keys(const source_map& locations) {
-  for (const auto& key : locations.changed_in("membership"))
-    locations.refuse(
-      key,
-      "it requires elastic membership (membership.elastic); remove this key");
+    locations.fail_at(
+      "topology.mixing",
+      "elastic membership requires metropolis_hastings or uniform mixing");
 }
 
 /// Each membership change is an event at every node, which therefore needs an
 /// actor. With `membership.data = "redistribute"`, each also gets the list of
 /// all members, which takes 3.6 GB for this many nodes.
 constexpr int64_t elastic_nodes_max = 30'000;
-
-void reject_large_views(const scenario& scenario, const source_map& locations) {
-  if (scenario.nodes > elastic_nodes_max)
-    throw input_error(fmt::format(
-      "{}: nodes.count: elastic membership supports at most {} nodes; disable "
-      "it, and use only faults that crash a single node",
-      locations.location("nodes.count"), elastic_nodes_max));
-}
 
 /// Returns why the scenario cannot be assumed to support elastic membership;
 /// empty if it can.
@@ -260,11 +241,10 @@ void reject_joining_servers(const scenario& scenario,
   for (size_t i = 0; i < faults.size(); ++i)
     for (auto id : nodes_of(faults[i]))
       if (faults[i].kind == "join" && id >= scenario.nodes)
-        locations.locate(fmt::format("fault[{}].node", i), [&] {
-          throw input_error(
-            fmt::format("fault: node {} is a {} and cannot join late", id,
-                        serving_role(scenario, id)));
-        });
+        locations.fail_at(
+          fmt::format("fault[{}].node", i),
+          fmt::format("fault: node {} is a {} and cannot join late", id,
+                      serving_role(scenario, id)));
 }
 
 /// Appends the absences of the availability trace to `faults`.
@@ -279,10 +259,11 @@ void add_availability(const scenario& scenario, const source_map& locations,
   for (size_t i = 0; i < scenario.faults.size(); ++i)
     for (auto id : nodes_of(scenario.faults[i]))
       if (scenario.faults[i].kind == "join" && traced.contains(id))
-        throw input_error(fmt::format(
-          "{}: fault: availability.file already determines when node {} joins; "
-          "remove this fault",
-          locations.location(fmt::format("fault[{}]", i)), id));
+        locations.fail_at(
+          fmt::format("fault[{}]", i),
+          fmt::format("fault: availability.file already determines when node "
+                      "{} joins; remove this fault",
+                      id));
   faults.insert(faults.end(), absences.begin(), absences.end());
 }
 
@@ -346,14 +327,22 @@ membership_plan plan_membership(const scenario& scenario,
         scenario.availability.read_online_times(scenario.nodes));
     });
   if (!scenario.is_elastic()) {
-    reject_elastic_keys(locations);
+    for (const auto& key : locations.changed_in("membership"))
+      locations.refuse(
+        key,
+        "it requires elastic membership (membership.elastic); remove this key");
     result.crashes = crash_times(faults);
     return result;
   }
 
   // Elastic membership: collect the rules by which the membership actor
   // rebuilds the graph and its mixing weights for each view.
-  reject_large_views(scenario, locations);
+  if (scenario.nodes > elastic_nodes_max)
+    locations.refuse(
+      "nodes.count",
+      fmt::format("elastic membership supports at most {} nodes; disable it, "
+                  "and use only faults that crash a single node",
+                  elastic_nodes_max));
   reject_static_weights(scenario, locations);
   reject_joining_servers(scenario, locations);
   if (!result.availability)
@@ -369,21 +358,18 @@ membership_plan plan_membership(const scenario& scenario,
                   scenario.heals && is_peer_to_peer && uses_all_edges,
                   scenario.protocol.factory()->forms_ring(),
                   communication.ring};
-  locations.locate("membership.heal", [&] {
-    if (rules->graph.ring && !scenario.heals)
-      throw input_error("membership.heal: cannot be false, because ring "
-                        "all-reduce needs a closed ring; remove this key");
-  });
+  if (rules->graph.ring && !scenario.heals)
+    locations.refuse("membership.heal",
+                     "cannot be false, because ring all-reduce needs a closed "
+                     "ring; remove this key");
   for (const auto& scheduled : faults)
     if (scheduled.starts_offline())
       rules->absent.insert(scheduled.nodes.begin(), scheduled.nodes.end());
-  locations.locate("membership.min_nodes", [&] {
-    if (scenario.min_nodes
-        > scenario.nodes - static_cast<int64_t>(rules->absent.size()))
-      throw input_error(fmt::format(
-        "membership.min_nodes: exceeds the {} nodes that the run starts with",
-        scenario.nodes - static_cast<int64_t>(rules->absent.size())));
-  });
+  if (auto present = scenario.nodes - std::ssize(rules->absent);
+      scenario.min_nodes > present)
+    locations.refuse(
+      "membership.min_nodes",
+      fmt::format("exceeds the {} nodes that the run starts with", present));
   rules->faults = std::move(faults);
   rules->adaptive = scenario.failure_timeout == "adaptive";
   if (!rules->adaptive)
@@ -396,17 +382,14 @@ membership_plan plan_membership(const scenario& scenario,
   auto is_present = [&](int64_t id) {
     return !rules->absent.contains(static_cast<node_id>(id));
   };
-  locations.locate("task.python", [&] {
-    if (auto loss = find_lost_part(rules->parts, is_present))
-      throw input_error("task.python: at the start of the run, " + *loss);
-  });
+  if (auto loss = find_lost_part(rules->parts, is_present))
+    locations.refuse("task.python",
+                     fmt::format("at the start of the run, {}", *loss));
   rules->restore_own_state = scenario.state_from == "file";
-  locations.locate("membership.state_from", [&] {
-    if (rules->restore_own_state && !is_peer_to_peer)
-      throw input_error(
-        "membership.state_from: is not supported with parameter servers, "
-        "because workers pull their parameters");
-  });
+  if (rules->restore_own_state && !is_peer_to_peer)
+    locations.refuse("membership.state_from",
+                     "is not supported with parameter servers, because workers "
+                     "pull their parameters");
   if (scenario.departed_data == "redistribute")
     result.resharding
       = make_resharding_data(scenario, samples, length.sampling, *rules);

@@ -48,35 +48,33 @@ link_model make_link(link_model link, const std::string& key,
 void override_links(const scenario& scenario, const graph& topology,
                     const source_map& locations, link_plan& links) {
   std::map<std::pair<int64_t, int64_t>, size_t> entry_of_edge;
-  size_t current_entry = 0;
-  auto set = [&](int64_t from, int64_t to, const link_model& link) {
-    if (from >= topology.nodes() || to >= topology.nodes()
-        || !std::ranges::binary_search(topology.out[static_cast<size_t>(from)],
-                                       to))
-      throw input_error(
-        locations.location(fmt::format("edge[{}]", current_entry)) + ": "
-        + fmt::format("edge: node {} does not send to node {}", from, to));
-    if (auto [known, is_new]
-        = entry_of_edge.emplace(std::pair{from, to}, current_entry);
-        !is_new)
-      throw_duplicate_entry(
-        "edge", fmt::format("the edge from node {} to node {}", from, to),
-        known->second, current_entry, locations);
-    links.of_node[static_cast<size_t>(from)][static_cast<node_id>(to)] = link;
-  };
   for (size_t i = 0; i < scenario.link_overrides.size(); ++i) {
     const auto& edge = scenario.link_overrides[i];
     auto key = fmt::format("edge[{}]", i);
-    current_entry = i;
     if (topology.directed && locations.is_set(key + ".reverse"))
-      throw input_error(fmt::format(
-        "{0}: the graph is directed, so the [[edge]] from node {1} to node {2} "
-        "does not apply in reverse; first set edge.{1}-{2}.bidirectional=false",
-        locations.location(key + ".reverse"), edge.from, edge.to));
+      locations.fail_at(
+        key + ".reverse",
+        fmt::format("the graph is directed, so the [[edge]] from node {0} to "
+                    "node {1} does not apply in reverse; first set "
+                    "edge.{0}-{1}.bidirectional=false",
+                    edge.from, edge.to));
     auto link = make_link(edge.link, key, locations);
-    set(edge.from, edge.to, link);
+    auto set = [&](int64_t from, int64_t to) {
+      if (from >= topology.nodes() || to >= topology.nodes()
+          || !std::ranges::binary_search(
+            topology.out[static_cast<size_t>(from)], to))
+        locations.fail_at(
+          key, fmt::format("edge: node {} does not send to node {}", from, to));
+      if (auto [known, is_new] = entry_of_edge.emplace(std::pair{from, to}, i);
+          !is_new)
+        throw_duplicate_entry(
+          "edge", fmt::format("the edge from node {} to node {}", from, to),
+          known->second, i, locations);
+      links.of_node[static_cast<size_t>(from)][static_cast<node_id>(to)] = link;
+    };
+    set(edge.from, edge.to);
     if (edge.bidirectional && !topology.directed && edge.from != edge.to)
-      set(edge.to, edge.from, link);
+      set(edge.to, edge.from);
   }
 }
 

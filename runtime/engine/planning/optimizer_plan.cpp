@@ -22,9 +22,8 @@ namespace {
 [[noreturn]] void throw_task_conflict(const source_map& locations,
                                       const std::string& key,
                                       std::string_view field) {
-  throw input_error(
-    fmt::format("{}: {}: conflicts with Task.{}; remove one of the two",
-                locations.location(key), key, field));
+  locations.refuse(
+    key, fmt::format("conflicts with Task.{}; remove one of the two", field));
 }
 
 /// Resets a table that a field of the task replaces. As with unused keys, that
@@ -147,17 +146,18 @@ void check_schedule_unit(const scenario& scenario, const schedule& rates,
   auto is_by_time = rates.unit() == schedule_unit::percent;
   auto has_duration = times.has_duration();
   if (is_by_time && !has_duration)
-    throw input_error(fmt::format(
-      "{}: lr_schedule.unit: the schedule counts percent of training.duration, "
-      "which is not set; set it, or set lr_schedule.unit to \"step\" or "
-      "\"epoch\"",
-      locations.location("lr_schedule.unit")));
+    locations.refuse(
+      "lr_schedule.unit",
+      "the schedule counts percent of training.duration, which is not set; set "
+      "it, or set lr_schedule.unit to \"step\" or \"epoch\"");
   if (has_duration && !is_by_time && rates.needs_length())
-    throw input_error(fmt::format(
-      "{}: lr_schedule.unit: the {} schedule needs the length of the run, "
-      "which training.duration gives only as a time; set lr_schedule.unit = "
-      "\"percent\", with a warmup and a length that add up to 100",
-      locations.location("lr_schedule.unit"), scenario.lr_schedule.name()));
+    locations.refuse(
+      "lr_schedule.unit",
+      fmt::format(
+        "the {} schedule needs the length of the run, which training.duration "
+        "gives only as a time; set lr_schedule.unit = \"percent\", with a "
+        "warmup and a length that add up to 100",
+        scenario.lr_schedule.name()));
 }
 
 } // namespace
@@ -249,11 +249,10 @@ void check_clipping(const run_plan& plan, const source_map& locations) {
     return;
   auto clipping = parts_of(plan.scenario).clipping;
   if (clipping && clipping->max_norm > 0)
-    throw input_error(fmt::format(
-      "{}: protocol.{}: clips the averaged gradient, which omits the personal "
-      "tensors; use training.max_grad_norm, which clips each node's whole "
-      "gradient",
-      locations.location("protocol." + clipping->key), clipping->key));
+    locations.refuse(
+      "protocol." + clipping->key,
+      "clips the averaged gradient, which omits the personal tensors; use "
+      "training.max_grad_norm, which clips each node's whole gradient");
 }
 
 } // namespace caps

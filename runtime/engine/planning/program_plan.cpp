@@ -48,9 +48,9 @@ public:
 private:
   [[noreturn]] void refuse(const std::string& key,
                            std::string_view reason) const {
-    throw input_error(fmt::format(
-      "{}: {}: is not supported with {}, because {}; remove it",
-      locations_.location(key), key, scenario_.protocol.name(), reason));
+    locations_.refuse(
+      key, fmt::format("is not supported with {}, because {}; remove it",
+                       scenario_.protocol.name(), reason));
   }
 
   void refuse_changed(const std::string& key, std::string_view reason) const {
@@ -127,10 +127,9 @@ void plan_open_ended_training(training_length& length) {
 void reject_launched_program(const loaded_scenario& loaded,
                              std::string_view reason) {
   if (loaded.scenario.protocol.factory()->program())
-    throw input_error(
-      fmt::format("{}: protocol.name: {} runs a launched program, but {}",
-                  loaded.locations.location("protocol.name"),
-                  loaded.scenario.protocol.name(), reason));
+    loaded.locations.refuse(
+      "protocol.name", fmt::format("{} runs a launched program, but {}",
+                                   loaded.scenario.protocol.name(), reason));
 }
 
 } // namespace caps

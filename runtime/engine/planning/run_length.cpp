@@ -162,17 +162,16 @@ void check_evaluation_count(const run_plan& plan, const source_map& locations) {
   if (!times.has_interval())
     return;
   constexpr int64_t evaluations_max = 1'000'000;
-  auto place = locations.location("evaluation.every");
   if (plan.scenario.clock == "real" && !times.has_duration()) {
     if (times.interval < std::chrono::milliseconds{1})
-      throw input_error(place
-                        + ": evaluation.every: is too short for the real "
-                          "clock; use at least \"1ms\"");
+      locations.refuse("evaluation.every",
+                       "is too short for the real clock; use at least \"1ms\"");
   } else if (auto count = estimated_positions(plan); count > evaluations_max) {
-    throw input_error(
-      fmt::format("{}: evaluation.every: gives {} evaluations, but the "
-                  "limit is {}; use a longer interval",
-                  place, count, evaluations_max));
+    locations.refuse(
+      "evaluation.every",
+      fmt::format(
+        "gives {} evaluations, but the limit is {}; use a longer interval",
+        count, evaluations_max));
   }
 }
 
@@ -292,10 +291,10 @@ run_plan shortened_for_extrapolation(run_plan plan,
           || !obstacle.empty() || !plan.training.protocol->uniform_rounds()))
     return plan;
   if (!obstacle.empty())
-    throw input_error(fmt::format("{}: target.extrapolate: cannot extrapolate "
-                                  "a run with {}; remove this key",
-                                  locations.location("target.extrapolate"),
-                                  obstacle));
+    locations.refuse(
+      "target.extrapolate",
+      fmt::format("cannot extrapolate a run with {}; remove this key",
+                  obstacle));
   // Five runs estimate the spread better than three, but need at least 1 + 2 +
   // 3 + 4 + 5 = 15 periods.
   auto periods = std::min(extrapolation_events / events,

@@ -228,10 +228,9 @@ training_config make_training(const scenario& scenario, const task_plan& task,
   result.network = plan_network(scenario, result.nodes, locations);
   if (scenario.network.connections > 1 && scenario.clock == "real"
       && result.network->is_ideal())
-    throw input_error(fmt::format(
-      "{}: network.connections: only the simulated network has parallel TCP "
-      "streams; remove this key, or emulate a [network] on one machine",
-      locations.location("network.connections")));
+    locations.refuse("network.connections",
+                     "only the simulated network has parallel TCP streams; "
+                     "remove this key, or emulate a [network] on one machine");
 
   // The updates.
   result.optimizer = optimizers.rule;
@@ -271,12 +270,10 @@ void check_batch_size(const scenario& scenario, const data_plan& samples,
       remedy = "increase training.batch_size";
     else if (*index > 0)
       remedy = "set training.drop_last = true to skip the sampler's last batch";
-    throw input_error(
-      fmt::format("{}: node {} would train on batches of one sample, but batch "
+    locations.fail_at(
+      sampling.batch_size == 1 || *index > 0 ? "training.batch_size" : "model",
+      fmt::format("node {} would train on batches of one sample, but batch "
                   "normalization needs at least two; {}",
-                  locations.location(sampling.batch_size == 1 || *index > 0
-                                       ? "training.batch_size"
-                                       : "model"),
                   node, remedy));
   }
 }
