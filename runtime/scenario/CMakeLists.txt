@@ -19,7 +19,6 @@ caps_sources(engine GROUP scenario
   toml_file.cpp
   topology/built_in_topologies.cpp
   topology/graph.cpp
-  topology/random_topologies.cpp
   writer.cpp
   availability_trace.cpp
   parameter_roles.cpp
