@@ -16,7 +16,6 @@ caps_sources(engine GROUP protocols
   role_operations.cpp
   file_exchanges.cpp
   flower_roles.cpp
-  program_command.cpp
   program_factory.cpp
   program_role.cpp
   program_timer.cpp

@@ -4,7 +4,6 @@
 
 #include "actors/node/online_times.hpp"
 #include "models/kernels/device/device.hpp"
-#include "runtime/bridge/program_command.hpp"
 #include "runtime/bridge/program_role.hpp"
 
 #include <fmt/format.h>
@@ -147,7 +146,7 @@ public:
                       "the directory with the app's pyproject.toml");
     visitor.text("run_config", run_config_,
                  "overrides of its configuration, such as \"lr=0.1 rounds=5\"");
-    command_.describe(visitor);
+    describe_command(visitor);
     visitor.time("deadline", deadline_,
                  "a client's reply counts as timed out after this time; "
                  "\"0s\": only the strategy's own timeout applies");
@@ -156,7 +155,7 @@ public:
 
   std::optional<std::string> program() const override {
     if (app_.empty())
-      return command_.name();
+      return program_factory::program();
     // Take the directory's name, whether or not the path ends with a slash.
     return (std::filesystem::path{app_} / "")
       .lexically_normal()
@@ -166,11 +165,11 @@ public:
   }
 
   void check_files() const override {
-    if (!command_.empty()) {
+    if (has_command()) {
       if (!app_.empty() || !run_config_.empty())
         throw input_error("protocol: app and run_config conflict with script, "
                           "module and arguments; remove one of the two groups");
-      return command_.check(sources());
+      return program_factory::check_files();
     }
     auto file = std::filesystem::path{app_} / "pyproject.toml";
     // A replay uses the saved copy, so the original need not exist.
@@ -184,7 +183,6 @@ public:
 
   program_wire::settings settings(node_context& node) const override {
     auto result = program_factory::settings(node);
-    command_.add_to(result);
     result.app = app_;
     result.run_config = run_config_;
     return result;
@@ -213,7 +211,6 @@ private:
     return result;
   }
 
-  program_command command_;
   std::string app_;
   std::string run_config_;
   std::chrono::nanoseconds deadline_{0};

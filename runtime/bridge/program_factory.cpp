@@ -12,6 +12,7 @@
 #include "runtime/bridge/program_timer.hpp"
 
 #include <atomic>
+#include <filesystem>
 
 #include <unistd.h>
 
@@ -33,6 +34,31 @@ void program_factory::describe(option_visitor& visitor) {
   visitor.boolean("emulate_cuda", emulates_cuda_,
                   "show the program one GPU for each node of its host, and "
                   "compute on the CPU");
+}
+
+void program_factory::describe_command(option_visitor& visitor) {
+  visitor.code_file("script", script_, "the Python file to run");
+  // The scenario stores the script's digest, so that `check` can tell whether
+  // the script has changed since.
+  digest_.describe(visitor, "script_digest", "protocol.script", script_);
+  visitor.entry_point("module", module_,
+                      "a module to run instead of a script, as with python -m");
+  visitor.texts("arguments", arguments_, "its command line arguments");
+}
+
+std::optional<std::string> program_factory::program() const {
+  return module_.empty() ? std::filesystem::path{script_}.filename().string()
+                         : module_;
+}
+
+void program_factory::check_files() const {
+  if (script_.empty() && module_.empty())
+    throw input_error("protocol.script: is not set; expected a Python file");
+  if (module_.empty())
+    sources_->check(script_, digest_, "a Python script");
+  else if (!script_.empty())
+    throw input_error(
+      "protocol.module: conflicts with protocol.script; remove one of them");
 }
 
 used_settings program_factory::uses(const exchange_plan&) const {
@@ -94,6 +120,9 @@ program_wire::settings program_factory::settings(node_context& node) const {
           .emulate_cuda = emulates_cuda_,
           .measure = node.speed().measure,
           .seconds_per_flop = seconds_per_flop(node.speed()),
+          .arguments = arguments_,
+          .script = script_,
+          .module = module_,
           .device_slot
           = own_device_share().slot(static_cast<size_t>(node.id()))};
 }

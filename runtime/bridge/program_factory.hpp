@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/node/protocol.hpp"
+#include "messages/base/file_digest.hpp"
 #include "messages/base/registry.hpp"
 #include "runtime/bridge/executor_channel.hpp"
 #include "runtime/bridge/file_exchanges.hpp"
@@ -9,6 +10,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,6 +27,8 @@ class program_factory : public protocol_factory {
 public:
   void describe(option_visitor& visitor) override;
   used_settings uses(const exchange_plan&) const override;
+  /// Returns the module, or the script without its directory.
+  std::optional<std::string> program() const override;
   /// Returns the copy that one run uses, with fresh state for its nodes to
   /// share.
   std::shared_ptr<const protocol_factory>
@@ -35,7 +39,7 @@ public:
   on_hosts(const std::vector<host_options>& hosts) const;
 
   /// @throws input_error if the program is missing or has changed
-  virtual void check_files() const = 0;
+  virtual void check_files() const;
 
   virtual program_wire::settings settings(node_context& node) const;
 
@@ -55,6 +59,16 @@ public:
                       const program_wire::file_report& report) const;
 
 protected:
+  /// Declares the command, as it would follow `python` on a command line: a
+  /// script or a module, and its arguments. `describe` leaves these keys out,
+  /// so that a subclass can choose their position.
+  void describe_command(option_visitor& visitor);
+
+  /// Whether any key of the command is set.
+  bool has_command() const noexcept {
+    return !script_.empty() || !module_.empty() || !arguments_.empty();
+  }
+
   /// Returns a copy with the same options, but with a new instance of any state
   /// that the nodes of one run share. That run has `threads` compute threads.
   virtual std::shared_ptr<program_factory> fresh_copy(size_t threads) const = 0;
@@ -66,6 +80,10 @@ protected:
 
 private:
   std::shared_ptr<source_files> sources_ = source_files::being_parsed();
+  std::string script_;
+  file_digest digest_;
+  std::string module_;
+  std::vector<std::string> arguments_;
   std::string directory_;
   std::chrono::nanoseconds timeout_ = std::chrono::minutes{10};
   bool emulates_cuda_ = false;

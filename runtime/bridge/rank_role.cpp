@@ -3,7 +3,6 @@
 // in a Python subprocess, and its collectives become messages on the simulated
 // network. A call's `key` is the same on all ranks that take part.
 
-#include "runtime/bridge/program_command.hpp"
 #include "runtime/bridge/program_role.hpp"
 #include "runtime/bridge/rank_operation.hpp"
 
@@ -210,20 +209,8 @@ private:
 class torch_distributed final : public program_factory {
 public:
   void describe(option_visitor& visitor) override {
-    command_.describe(visitor);
+    describe_command(visitor);
     program_factory::describe(visitor);
-  }
-
-  std::optional<std::string> program() const override {
-    return command_.name();
-  }
-
-  void check_files() const override { command_.check(sources()); }
-
-  program_wire::settings settings(node_context& node) const override {
-    auto result = program_factory::settings(node);
-    command_.add_to(result);
-    return result;
   }
 
   std::unique_ptr<protocol> make(node_context& node) const override {
@@ -238,7 +225,6 @@ private:
     return result;
   }
 
-  program_command command_;
   std::shared_ptr<rank_checks> checks_;
 };
 
