@@ -13,17 +13,12 @@
 namespace caps {
 
 rank_operation::rank_operation(program_wire::rank_call call)
-  : key_(call.key), kind_(std::move(call.kind)),
-    call_site_(std::move(call.call_site)) {
-  if (call.collective)
-    group_ = call.collective->group;
-  for (auto& [name, value] : call.slots)
+  : call_(std::move(call)) {
+  for (auto& [name, value] : std::exchange(call_.slots, {}))
     slots_[name] = std::move(value);
-  if (auto* listed = std::get_if<program_wire::schedule>(&call.algorithm)) {
-    schedule_ = std::move(listed->transfers);
+  if (std::holds_alternative<program_wire::schedule>(call_.algorithm))
     return;
-  }
-  const auto& ring = std::get<program_wire::ring>(call.algorithm);
+  const auto& ring = std::get<program_wire::ring>(call_.algorithm);
   ring_position position{ring.rank, ring.size, ring.predecessor,
                          ring.successor};
   if (ring.reduction == "MIN")
@@ -59,8 +54,9 @@ bool rank_operation::advance_ring(const transport& messages) {
 }
 
 bool rank_operation::advance_schedule(const transport& messages) {
-  for (; next_ < schedule_.size(); ++next_) {
-    const auto& [sends, peer, slot] = schedule_[next_];
+  const auto& [transfers] = std::get<program_wire::schedule>(call_.algorithm);
+  for (; next_ < transfers.size(); ++next_) {
+    const auto& [sends, peer, slot] = transfers[next_];
     if (sends) {
       messages.send(peer ? *peer : result_.source.value(),
                     slot.empty() ? at::Tensor{} : slots_.at(slot));

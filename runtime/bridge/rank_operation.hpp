@@ -3,12 +3,10 @@
 #include "actors/protocols/groups/ring/ring_allreduce.hpp"
 #include "runtime/bridge/program_wire.hpp"
 
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace caps {
 
@@ -32,17 +30,8 @@ public:
 
   explicit rank_operation(program_wire::rank_call call);
 
-  /// Identifies the call; equal on all ranks that take part.
-  int64_t key() const noexcept { return key_; }
-
-  /// Labels its messages, such as "all_reduce".
-  const std::string& kind() const noexcept { return kind_; }
-
-  /// Such as "all_reduce at train.py:12".
-  const std::string& call_site() const noexcept { return call_site_; }
-
-  /// The process group of a collective; unset for a send or a receive.
-  std::optional<int64_t> group() const noexcept { return group_; }
+  /// The call without its slots.
+  const program_wire::rank_call& call() const noexcept { return call_; }
 
   /// The node whose message the last call of `advance` was waiting for.
   node_id awaited() const noexcept { return awaited_; }
@@ -56,13 +45,9 @@ private:
   bool advance_ring(const transport& messages);
   bool advance_schedule(const transport& messages);
 
-  int64_t key_;
-  std::string kind_;
-  std::string call_site_;
-  std::optional<int64_t> group_;
+  program_wire::rank_call call_;
   /// The tensors that the schedule refers to, by name.
   std::map<std::string, at::Tensor> slots_;
-  std::vector<program_wire::transfer> schedule_;
   size_t next_ = 0;
   std::optional<ring_allreduce> ring_;
   ring_allreduce::reduction reduction_ = ring_allreduce::reduction::sum;

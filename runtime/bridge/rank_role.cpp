@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <list>
 #include <set>
 #include <utility>
@@ -117,7 +116,7 @@ private:
 
   void count_wait(int64_t operation, duration time) override {
     if (auto found = operations_.find(operation); found != operations_.end())
-      call_sites_[found->second.call_site()].waited += time;
+      call_sites_[found->second.call().call_site].waited += time;
   }
 
   void add_metrics(std::vector<metric_value>& values) override {
@@ -143,14 +142,14 @@ private:
     advance();
   }
 
-  void transmit(const rank_operation& operation, node_id to,
+  void transmit(const program_wire::rank_call& call, node_id to,
                 const at::Tensor& data) {
     named_values values{
-      {"key", static_cast<double>(operation.key())},
+      {"key", static_cast<double>(call.key)},
       {"number", static_cast<double>(connections_[to].sent++)}};
     if (data.defined())
       values.set({"data", data});
-    send(to, operation.kind(), std::move(values));
+    send(to, call.kind, std::move(values));
   }
 
   std::optional<rank_operation::incoming> take(int64_t key, node_id from) {
@@ -176,20 +175,21 @@ private:
     std::set<int64_t> busy_groups;
     for (auto i = operations_.begin(); i != operations_.end();) {
       auto& operation = i->second;
+      const auto& call = operation.call();
       auto is_queued
-        = operation.group() && busy_groups.contains(*operation.group());
+        = call.collective && busy_groups.contains(call.collective->group);
       if (!is_queued
           && operation.advance(
             {[&](node_id to, const at::Tensor& data) {
-               transmit(operation, to, data);
+               transmit(call, to, data);
              },
-             [&](node_id from) { return take(operation.key(), from); }})) {
+             [&](node_id from) { return take(call.key, from); }})) {
         complete_operation(i->first, operation.take_result());
         i = operations_.erase(i);
         continue;
       }
-      if (operation.group())
-        busy_groups.insert(*operation.group());
+      if (call.collective)
+        busy_groups.insert(call.collective->group);
       ++i;
     }
   }
