@@ -8,6 +8,8 @@
 #include "models/kernels/device/device.hpp"
 #include "models/training/task.hpp"
 
+#include <c10/util/ScopeExit.h>
+
 #include <algorithm>
 #include <future>
 #include <utility>
@@ -96,6 +98,11 @@ void python_executor_pool::run_in(std::optional<size_t> wanted,
                                   const std::string& kind,
                                   const job_function& job) {
   auto& taken = acquire(kind, wanted);
+  auto release = c10::make_scope_exit([&] {
+    std::lock_guard lock{mutex_};
+    taken.is_busy = false;
+    released_.notify_all();
+  });
   try {
     retry_on_executor_exit([&] {
       if (taken.executor == nullptr)
@@ -103,17 +110,10 @@ void python_executor_pool::run_in(std::optional<size_t> wanted,
       attempt(taken, job);
     });
   } catch (const executor_lost_error& e) {
-    {
-      std::lock_guard lock{mutex_};
-      losses_.emplace(kind, e);
-    }
-    release(taken);
-    throw;
-  } catch (...) {
-    release(taken);
+    std::lock_guard lock{mutex_};
+    losses_.emplace(kind, e);
     throw;
   }
-  release(taken);
 }
 
 size_t python_executor_pool::home_of(int64_t affinity) {
@@ -166,12 +166,6 @@ python_executor_pool::acquire(const std::string& kind,
     throw loss->second;
   result->is_busy = true;
   return *result;
-}
-
-void python_executor_pool::release(slot& taken) {
-  std::lock_guard lock{mutex_};
-  taken.is_busy = false;
-  released_.notify_all();
 }
 
 } // namespace caps

@@ -90,7 +90,6 @@ private:
   /// Makes one attempt at a job, in an executor that is running.
   void attempt(slot& taken, const job_function& job);
   slot& acquire(const std::string& kind, std::optional<size_t> wanted);
-  void release(slot& taken);
 
   python_executor_config config_;
   size_t description_hash_;
