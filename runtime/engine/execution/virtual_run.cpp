@@ -59,16 +59,10 @@ std::string describe_deadlock(const actor_handles& actors,
   return join(lines, "\n  ");
 }
 
-/// Returns the membership rules if a change has replaced the faults so far.
-std::shared_ptr<const membership_rules>
-changed_rules(const run_plan& plan, const node_environment& environment) {
-  return plan.changes ? plan.changes->rules_in(environment) : nullptr;
-}
-
-/// Returns the network of the last change so far; null before the first.
-std::shared_ptr<const network_topology>
-changed_network(const run_plan& plan, const node_environment& environment) {
-  return plan.changes ? plan.changes->network_in(environment) : nullptr;
+/// Returns the last change so far; null before the first.
+const change_schedule::ready_change*
+last_change(const run_plan& plan, const node_environment& environment) {
+  return plan.changes ? plan.changes->applied_to(environment) : nullptr;
 }
 
 /// Applies all configuration changes up to event number `position`, where the
@@ -78,16 +72,16 @@ std::optional<run_plan> adopt_changes(const run_plan& plan, int64_t position,
                                       node_environment& environment) {
   if (plan.changes)
     plan.changes->up_to(position, environment);
-  if (!environment.updated_config)
+  const auto* change = last_change(plan, environment);
+  if (change == nullptr)
     return std::nullopt;
   auto result = plan;
-  if (auto rules = changed_rules(plan, environment))
-    result.membership = std::move(rules);
-  if (auto network = changed_network(plan, environment))
-    environment.network = std::move(network);
+  if (change->rules)
+    result.membership = change->rules;
+  environment.network = change->network;
   for (auto& own : result.nodes)
     own.copy_changeable_settings(
-      environment.updated_config->at(static_cast<size_t>(own.id)));
+      change->nodes->at(static_cast<size_t>(own.id)));
   return result;
 }
 
@@ -282,9 +276,12 @@ virtual_end run_virtual(const run_plan& plan, const run_settings& settings,
       continue;
     }
     // All actors are idle, so their state can be changed or saved consistently.
-    states.change_faults(changed_rules(plan, *environment));
-    states.change_crash_times(*environment);
-    states.change_network(changed_network(plan, *environment), *environment);
+    if (const auto* change = last_change(plan, *environment)) {
+      states.change_faults(change->rules);
+      states.change_crash_times(*environment); // its events may apply a change
+      states.change_network(last_change(plan, *environment)->network,
+                            *environment);
+    }
     snapshots.take_if_due();
     if (is_interrupted && !stopping && !snapshots.is_saving())
       continue; // stop at the very event that was saved

@@ -325,35 +325,24 @@ change_schedule::applied_to(const node_environment& environment) const {
   return nullptr;
 }
 
-std::shared_ptr<const membership_rules>
-change_schedule::rules_in(const node_environment& environment) const {
-  auto change = applied_to(environment);
-  return change != nullptr ? change->rules : nullptr;
-}
-
-std::shared_ptr<const network_topology>
-change_schedule::network_in(const node_environment& environment) const {
-  auto change = applied_to(environment);
-  return change != nullptr ? change->network : nullptr;
-}
-
 void change_schedule::after(int64_t sequence,
                             node_environment& environment) const {
   auto found = changes_.find(sequence);
   if (found == changes_.end())
     return;
-  if (found->second.optimizer)
-    environment.optimizer = found->second.optimizer;
-  environment.rates = found->second.rates;
-  if (found->second.protocol) {
-    environment.protocol = found->second.protocol;
-    environment.projection = found->second.projection;
+  const auto& change = found->second;
+  if (change.optimizer)
+    environment.optimizer = change.optimizer;
+  environment.rates = change.rates;
+  if (change.protocol) {
+    environment.protocol = change.protocol;
+    environment.projection = change.projection;
     environment.communication.may_defer_small_updates
-      = found->second.may_defer_small_updates;
+      = change.may_defer_small_updates;
   }
-  environment.updated_config = found->second.nodes;
+  environment.updated_config = change.nodes;
   // A message that was lost before the change may still be awaited.
-  environment.communication.loses_messages |= found->second.loses_messages;
+  environment.communication.loses_messages |= change.loses_messages;
 }
 
 } // namespace caps

@@ -36,48 +36,7 @@ std::vector<scenario_change> parse_changes(std::string_view json);
 /// schedule, and optimizer and protocol options can change.
 class change_schedule {
 public:
-  /// Builds a plan for each change.
-  /// @throws input_error if a key cannot change during a run
-  change_schedule(const std::string& scenario_text,
-                  const std::vector<scenario_change>& changes,
-                  const components& registry);
-
-  /// Applies the change after event `sequence`, if any. No node may be handling
-  /// another event.
-  void after(int64_t sequence, node_environment& environment) const;
-
-  /// Applies all changes up to event `sequence`, for a resumed run.
-  void up_to(int64_t sequence, node_environment& environment) const;
-
-  /// Returns the membership rules of the last change applied to `environment`
-  /// that replaced the faults of an elastic run; null if there is none.
-  std::shared_ptr<const membership_rules>
-  rules_in(const node_environment& environment) const;
-
-  /// The same once all changes are applied.
-  std::shared_ptr<const membership_rules> final_rules() const {
-    return changes_.empty() ? nullptr : changes_.rbegin()->second.rules;
-  }
-
-  /// Returns the faults and the message loss of all changes.
-  planned_faults faults() const;
-
-  /// Returns the network of the last change applied to `environment`; null if
-  /// there is none.
-  std::shared_ptr<const network_topology>
-  network_in(const node_environment& environment) const;
-
-  /// Whether the learning rates after a change depend on the run's length.
-  bool has_schedule_spanning_run() const noexcept {
-    return has_schedule_spanning_run_;
-  }
-
-  /// Warnings about settings that have no effect once all changes are applied.
-  const std::vector<std::string>& warnings() const noexcept {
-    return warnings_;
-  }
-
-private:
+  /// The parts of a run that one change replaces.
   struct ready_change {
     /// Null for a task's own optimizer, which must keep running in the
     /// executors that hold the run's weights. Only `rates` can change it.
@@ -94,9 +53,41 @@ private:
     bool may_defer_small_updates = true;
   };
 
+  /// Builds a plan for each change.
+  /// @throws input_error if a key cannot change during a run
+  change_schedule(const std::string& scenario_text,
+                  const std::vector<scenario_change>& changes,
+                  const components& registry);
+
+  /// Applies the change after event `sequence`, if any. No node may be handling
+  /// another event.
+  void after(int64_t sequence, node_environment& environment) const;
+
+  /// Applies all changes up to event `sequence`, for a resumed run.
+  void up_to(int64_t sequence, node_environment& environment) const;
+
   /// Returns the last change applied to `environment`; null if there is none.
   const ready_change* applied_to(const node_environment& environment) const;
 
+  /// Returns `ready_change::rules` once all changes are applied.
+  std::shared_ptr<const membership_rules> final_rules() const {
+    return changes_.empty() ? nullptr : changes_.rbegin()->second.rules;
+  }
+
+  /// Returns the faults and the message loss of all changes.
+  planned_faults faults() const;
+
+  /// Whether the learning rates after a change depend on the run's length.
+  bool has_schedule_spanning_run() const noexcept {
+    return has_schedule_spanning_run_;
+  }
+
+  /// Warnings about settings that have no effect once all changes are applied.
+  const std::vector<std::string>& warnings() const noexcept {
+    return warnings_;
+  }
+
+private:
   std::map<int64_t, ready_change> changes_;
   bool has_schedule_spanning_run_ = false;
   std::vector<std::string> warnings_;

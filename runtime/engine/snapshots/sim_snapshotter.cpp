@@ -183,7 +183,7 @@ void sim_snapshotter::change_crash_times(const node_environment& environment) {
 void sim_snapshotter::change_network(
   const std::shared_ptr<const network_topology>& next,
   node_environment& environment) {
-  if (next == nullptr || next == environment.network || !network().is_settled())
+  if (next == environment.network || !network().is_settled())
     return;
   environment.network = next;
   network().change(next);

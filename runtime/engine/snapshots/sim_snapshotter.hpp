@@ -62,9 +62,9 @@ public:
   /// the timers of their own crashes. Call it when no actor is ready.
   void change_crash_times(const node_environment& environment);
 
-  /// Makes `next` the network of `environment`, unless it is null or the rates
-  /// of new transfers are still to be computed. Call it whenever no actor is
-  /// ready, so that a skipped change is applied later.
+  /// Makes `next` the network of `environment`, unless the rates of new
+  /// transfers are still to be computed. Call it whenever no actor is ready, so
+  /// that a skipped change is applied later.
   void change_network(const std::shared_ptr<const network_topology>& next,
                       node_environment& environment);
 
