@@ -29,14 +29,12 @@ constexpr std::array<std::string_view, 12> changeable{
   "lr_schedule", "network", "node", "optimizer", "protocol", "site"};
 
 void check(const std::vector<std::string>& settings) {
-  auto can_change = [](std::string_view table) {
-    return std::ranges::count(changeable, table) > 0;
-  };
   for (const auto& setting : settings)
-    if (!std::ranges::all_of(tables_of_setting(setting), can_change))
-      throw input_error(
-        fmt::format("{}: cannot change during a run; only keys of [{}] can",
-                    setting, fmt::join(changeable, "], [")));
+    for (const auto& table : tables_of_setting(setting))
+      if (!std::ranges::contains(changeable, table))
+        throw input_error(
+          fmt::format("{}: cannot change during a run; only keys of [{}] can",
+                      setting, fmt::join(changeable, "], [")));
   reject_settings(
     settings, {"protocol.python"},
     "the protocol cannot change during a run; only its options can");
@@ -81,16 +79,16 @@ void check_program_change(const scenario& original,
                           const std::vector<std::string>& settings) {
   if (!original.protocol.factory()->program())
     return;
-  for (const auto& setting : settings)
+  for (const auto& setting : settings) {
     if (changes_tables({setting}, {"protocol"}))
       throw input_error(fmt::format(
         "{}: a running program cannot change; launch it again", setting));
-    else if (changes_tables({setting}, {"compute", "node", "devices"})) {
-      if (original.compute.measure || setting.find("measure") != setting.npos)
-        throw input_error(fmt::format("{}: measured compute times cannot "
-                                      "change during a run; launch it again",
-                                      setting));
-    }
+    if (changes_tables({setting}, {"compute", "node", "devices"})
+        && (original.compute.measure || setting.contains("measure")))
+      throw input_error(fmt::format("{}: measured compute times cannot change "
+                                    "during a run; launch it again",
+                                    setting));
+  }
 }
 
 /// Extracts the mutable parts of each node's configuration.
@@ -112,6 +110,7 @@ changed_protocol(const scenario& original, const run_plan& plan,
                  const std::vector<std::string>& settings) {
   if (!changes_tables(settings, {"protocol"}))
     return nullptr;
+  auto before = original.protocol.factory();
   const auto& changed = plan.training.protocol;
   auto has_personal_models = [](const protocol_factory& factory) {
     auto rounds = factory.servers().rounds;
@@ -120,26 +119,23 @@ changed_protocol(const scenario& original, const run_plan& plan,
   if (plan.scenario.protocol.name() != original.protocol.name())
     throw input_error("protocol.name: cannot change during a run; only the "
                       "protocol's options can");
-  if (changed->servers().servers
-      != original.protocol.factory()->servers().servers)
+  if (changed->servers().servers != before->servers().servers)
     throw input_error("protocol.servers: cannot change during a run");
   if (count_sites(plan.scenario) != count_sites(original))
     throw input_error("protocol.sites: cannot change during a run");
-  if (changed->servers().shared_steps
-      != original.protocol.factory()->servers().shared_steps)
+  if (changed->servers().shared_steps != before->servers().shared_steps)
     throw input_error("protocol.shared_steps: cannot change during a run");
-  if (has_personal_models(*changed)
-      != has_personal_models(*original.protocol.factory()))
+  if (has_personal_models(*changed) != has_personal_models(*before))
     throw input_error("protocol: the new options add or remove personal "
                       "models; set them from the start of a run");
   if (changed->servers().servers > 1 && changed->needs_whole_tensors()
-      && !original.protocol.factory()->needs_whole_tensors())
+      && !before->needs_whole_tensors())
     throw input_error("protocol: the new compressor or outer optimizer needs "
                       "whole tensors, but the servers' slices may split them; "
                       "set it from the start of a run");
-  if (changed->forms_ring() != original.protocol.factory()->forms_ring())
+  if (changed->forms_ring() != before->forms_ring())
     throw input_error("protocol.collective: cannot change during a run");
-  auto fixed_before = original.protocol.factory()->fixed_options();
+  auto fixed_before = before->fixed_options();
   for (const auto& [key, value] : changed->fixed_options())
     if (fixed_before[key] != value)
       throw input_error(fmt::format("protocol.{}: cannot change during a run "
@@ -148,7 +144,7 @@ changed_protocol(const scenario& original, const run_plan& plan,
   check_changeable_options(original, settings);
   if (original.privacy.level == "client"
       && changed->servers().rounds->concurrency
-           != original.protocol.factory()->servers().rounds->concurrency)
+           != before->servers().rounds->concurrency)
     throw input_error("protocol.clients_per_round: the sampling rate of "
                       "[privacy] cannot change during a run");
   return changed;
