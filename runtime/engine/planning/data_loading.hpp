@@ -16,7 +16,7 @@ inline constexpr int64_t default_interval_steps = 1000;
 
 /// Whether planning knows the length of an epoch. It does not for a stream
 /// without a length, or for a sampler of private data, which only its node's
-/// host can read. For a launched program, see `plan_open_ended_training`.
+/// host can read. For a launched program, see `plan_length`.
 bool has_known_epochs(const task_plan& task);
 
 /// Whether the task's loss accepts training samples, so that planning can try a

@@ -118,12 +118,6 @@ void plan_program(scenario& scenario, const source_map& locations) {
     [&](const auto&) { return program.on_hosts(scenario.network.hosts); });
 }
 
-void plan_open_ended_training(training_length& length) {
-  length.steps = count_max;
-  // A program has no epochs, so this is just the default interval of reports.
-  length.steps_per_epoch = length.unit == progress_unit::round ? 1 : 10;
-}
-
 void reject_launched_program(const loaded_scenario& loaded,
                              std::string_view reason) {
   if (loaded.scenario.protocol.factory()->program())

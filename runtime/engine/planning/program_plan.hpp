@@ -1,6 +1,5 @@
 #pragma once
 
-#include "actors/node/node_config.hpp"
 #include "runtime/scenario/reader.hpp"
 
 // Planning for `caps_runtime launch`, whose nodes run a user's unmodified
@@ -13,10 +12,6 @@ namespace caps {
 /// @throws input_error if the program is missing, or the scenario sets a key
 ///   that cannot affect a program
 void plan_program(scenario& scenario, const source_map& locations);
-
-/// Sets the number of steps to its maximum, so that the program decides when
-/// the run ends.
-void plan_open_ended_training(training_length& length);
 
 /// Refuses a launched program, for a command that rewrites the scenario before
 /// planning it. With a plan, use `run_facts::require_model` instead.

@@ -14,7 +14,6 @@
 #include "runtime/engine/planning/network_plan.hpp"
 #include "runtime/engine/planning/objective_bias.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
-#include "runtime/engine/planning/program_plan.hpp"
 
 #include <fmt/format.h>
 
@@ -124,7 +123,9 @@ training_length plan_length(const scenario& scenario, const data_plan& samples,
   result.times = {.duration = scenario.duration,
                   .interval = scenario.evaluation_every.time()};
   if (samples.model == nullptr) {
-    plan_open_ended_training(result);
+    result.steps = count_max;
+    // A program has no epochs, so this is just the default interval of reports.
+    result.steps_per_epoch = result.unit == progress_unit::round ? 1 : 10;
     return result;
   }
   result.epochs = scenario.epochs;
