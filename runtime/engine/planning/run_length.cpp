@@ -117,20 +117,6 @@ int64_t nearest_length(double estimate) {
     std::clamp(estimate, 1.0, static_cast<double>(count_max)));
 }
 
-int64_t unhindered_steps(const run_plan& plan, const node_config& peer) {
-  const auto& times = plan.training.times;
-  if (!times.has_duration())
-    return plan.training.steps_total();
-  return nearest_length(
-    unhindered_rate(plan.scenario, plan, plan.training, peer)
-    * to_seconds(times.duration));
-}
-
-bool has_simulated_peers(const run_plan& plan) {
-  return plan.facts.has_model && plan.training.servers.empty()
-         && plan.scenario.clock == "virtual";
-}
-
 } // namespace
 
 std::optional<double> estimate_step_rate(const scenario& scenario,
@@ -200,13 +186,14 @@ int64_t estimated_positions(const run_plan& plan) {
 }
 
 int64_t most_steps(const run_plan& plan) {
-  if (!has_simulated_peers(plan))
-    return plan.training.steps_total();
-  int64_t result = 1;
+  const auto& training = plan.training;
+  if (!training.times.has_duration() || !plan.facts.has_model
+      || !training.servers.empty() || plan.scenario.clock != "virtual")
+    return training.steps_total();
+  double rate = 0;
   for (const auto& peer : plan.nodes)
-    if (peer.duties.has_data)
-      result = std::max(result, unhindered_steps(plan, peer));
-  return result;
+    rate = std::max(rate, unhindered_rate(plan.scenario, plan, training, peer));
+  return nearest_length(rate * to_seconds(training.times.duration));
 }
 
 int64_t period_of(const run_plan& plan) {
