@@ -10,6 +10,7 @@
 #include "models/data/private_data.hpp"
 #include "models/training/task_evaluation.hpp"
 #include "runtime/engine/planning/data_loading.hpp"
+#include "runtime/engine/planning/step_probe.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -63,10 +64,7 @@ bool has_training_accuracy(const run_plan& plan) {
   const auto& data = *probe;
   if (data.shape().classes > 0)
     return true;
-  auto initial = initial_weights{}.of(plan.training, /*id=*/0);
-  gradient_tensors tensors{.weights = initial.weights,
-                           .gradient = initial.weights.clone(),
-                           .buffers = initial.buffers.clone()};
+  auto tensors = probe_tensors(plan.training);
   std::vector<int64_t> samples(
     static_cast<size_t>(std::min<int64_t>(2, data.size())));
   std::iota(samples.begin(), samples.end(), 0);

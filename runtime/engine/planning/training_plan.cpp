@@ -3,7 +3,6 @@
 
 #include "runtime/engine/planning/training_plan.hpp"
 
-#include "actors/node/initial_weights.hpp"
 #include "messages/base/checked_arithmetic.hpp"
 #include "models/data/private_data.hpp"
 #include "models/kernels/device/device.hpp"
@@ -14,6 +13,7 @@
 #include "runtime/engine/planning/network_plan.hpp"
 #include "runtime/engine/planning/objective_bias.hpp"
 #include "runtime/engine/planning/privacy_plan.hpp"
+#include "runtime/engine/planning/step_probe.hpp"
 
 #include <fmt/format.h>
 
@@ -104,14 +104,13 @@ bool trains_on_single_sample(training_config training, const dataset& data) {
   int64_t sample = 0;
   training.options = training.options.device(at::kCPU);
   const auto& model = *training.model;
-  auto start = initial_weights{}.of(training, /*id=*/0);
-  gradient_tensors tensors{start.weights, start.weights.clone(), start.buffers};
+  auto tensors = probe_tensors(training);
   try {
     model.gradient(tensors, {data, {&sample, 1}});
   } catch (const std::exception&) {
     return false;
   }
-  return buffers_are_finite(model, start.buffers);
+  return buffers_are_finite(model, tensors.buffers);
 }
 
 } // namespace
