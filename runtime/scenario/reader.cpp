@@ -26,8 +26,6 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <span>
 
 namespace caps {
@@ -478,15 +476,12 @@ std::string written_schedule_unit(std::span<const toml::table> files) {
   return result;
 }
 
-/// Changes the default of a key of [lr_schedule], unless the rate is constant.
-template <class T>
-void set_schedule_default(loaded_scenario& loaded, const std::string& key,
-                          T value) {
-  if (loaded.locations.is_set("lr_schedule." + key)
+/// Changes the default of `lr_schedule.unit`, unless the rate is constant.
+void default_schedule_unit(loaded_scenario& loaded, const std::string& unit) {
+  if (loaded.locations.is_set("lr_schedule.unit")
       || loaded.locations.changed_in("lr_schedule").empty())
     return;
-  toml::table defaults;
-  defaults.insert(key, std::move(value));
+  toml::table defaults{{"unit", unit}};
   source_map unused;
   table_reader reader{defaults, "lr_schedule", "", unused};
   loaded.scenario.lr_schedule.describe(reader, "kind");
@@ -506,7 +501,7 @@ void default_to_time_schedule(loaded_scenario& loaded, std::string unit) {
       || (written.spans_run()
           && !loaded.locations.changes("lr_schedule.warmup")))
     unit = "percent";
-  set_schedule_default(loaded, "unit", unit);
+  default_schedule_unit(loaded, unit);
 }
 
 /// Applies `optimizer.groups`. A group's options default to those of
@@ -628,7 +623,7 @@ loaded_scenario read_layers(std::string_view text, const std::string& origin,
   if (result.scenario.duration.count() > 0 || written_unit == "percent")
     default_to_time_schedule(result, written_unit);
   else if (result.scenario.steps > 0 && !keeps_epochs)
-    set_schedule_default(result, "unit", std::string{"step"});
+    default_schedule_unit(result, "step");
   // A task's model may be of any size. Only its training batches are known to
   // fit in memory, so evaluations default to that batch size.
   if (auto& parsed = result.scenario;
