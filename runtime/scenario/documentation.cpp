@@ -20,6 +20,7 @@
 #include <iterator>
 #include <limits>
 #include <map>
+#include <ranges>
 
 namespace caps {
 
@@ -126,9 +127,7 @@ public:
 
   void texts(std::string_view name, std::vector<std::string>& value,
              std::string_view doc) override {
-    std::vector<std::string> words;
-    for (const auto& word : value)
-      words.push_back(toml_string(word));
+    auto words = std::views::transform(value, toml_string);
     add(name, "array of strings", fmt::format("[{}]", fmt::join(words, ", ")),
         doc);
   }
@@ -317,7 +316,6 @@ std::vector<net_cost> costs_of(const Entry&) {
   return {};
 }
 
-template <>
 std::vector<net_cost> costs_of(const registry<net_factory>::entry& entry) {
   std::vector<net_cost> result;
   // The inputs of MNIST, CIFAR-10, a regression and a byte-level language

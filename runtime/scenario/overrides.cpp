@@ -134,11 +134,10 @@ void flatten_table(const toml::table& table, const std::string& prefix,
                    std::map<std::string, std::string>& result) {
   for (const auto& [name, value] : table) {
     auto key = prefix + std::string{name.str()};
-    if (auto nested = value.as_table()) {
+    if (auto nested = value.as_table())
       flatten_table(*nested, key + ".", result);
-    } else {
+    else
       result[key] = toml_text(value);
-    }
   }
 }
 

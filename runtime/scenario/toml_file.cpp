@@ -15,20 +15,11 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <ranges>
 #include <sstream>
 #include <utility>
 
 namespace caps {
-
-namespace {
-
-std::string kind_of(const toml::node& value) {
-  std::ostringstream kind;
-  kind << value.type();
-  return std::move(kind).str();
-}
-
-} // namespace
 
 std::string location_of(const toml::source_region& region) {
   if (!region.path)
@@ -80,9 +71,7 @@ std::string toml_value_text(const toml::node& value) {
   if (auto number = value.as_floating_point())
     return toml_real(number->get());
   if (auto items = value.as_array()) {
-    std::vector<std::string> texts;
-    for (const auto& item : *items)
-      texts.push_back(toml_value_text(item));
+    auto texts = std::views::transform(*items, toml_value_text);
     return fmt::format("[{}]", fmt::join(texts, ", "));
   }
   std::ostringstream result;
@@ -92,13 +81,14 @@ std::string toml_value_text(const toml::node& value) {
 
 std::string found(const toml::node& value) {
   if (value.is_table() || value.is_array())
-    return "a" + std::string{value.is_array() ? "n array" : " table"};
+    return value.is_array() ? "an array" : "a table";
   std::ostringstream text;
   if (auto string_value = value.as_string())
     text << '"' << string_value->get() << '"';
   else
     value.visit([&](const auto& scalar) { text << scalar; });
-  return fmt::format("{} ({})", std::move(text).str(), kind_of(value));
+  text << " (" << value.type() << ')';
+  return std::move(text).str();
 }
 
 std::string read_config_file(const std::filesystem::path& file,

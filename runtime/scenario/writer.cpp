@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cmath>
 #include <iterator>
+#include <ranges>
 #include <sstream>
 
 namespace caps {
@@ -86,17 +87,13 @@ public:
 
   void reals(std::string_view name, std::vector<double>& value,
              const interval<double>&, std::string_view) override {
-    std::vector<std::string> words;
-    for (auto number : value)
-      words.push_back(toml_real(number));
+    auto words = std::views::transform(value, toml_real);
     line(name, fmt::format("[{}]", fmt::join(words, ", ")));
   }
 
   void texts(std::string_view name, std::vector<std::string>& value,
              std::string_view) override {
-    std::vector<std::string> words;
-    for (const auto& word : value)
-      words.push_back(toml_string(word));
+    auto words = std::views::transform(value, toml_string);
     line(name, fmt::format("[{}]", fmt::join(words, ", ")));
   }
 
@@ -180,11 +177,8 @@ public:
   }
 
   bool skips(std::string_view name) const {
-    auto is_replaced = [name](std::string_view replaced) {
-      return name.substr(0, name.find('.')) == replaced;
-    };
     return is_for_program
-           && std::ranges::any_of(tables_replaced_by_program, is_replaced);
+           && std::ranges::contains(tables_replaced_by_program, name);
   }
 
   /// Whether the nodes run a user's own script (`caps_runtime launch`), to

@@ -9,19 +9,19 @@
 #include "runtime/os/crash_handler.hpp"
 #include "runtime/scenario/plugin/plugin.hpp"
 
-#include <cxxabi.h>
 #include <dlfcn.h>
 #include <elf.h>
 #include <link.h>
 
+#include <c10/util/Type.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <map>
+#include <ranges>
 
 namespace caps {
 
@@ -80,13 +80,10 @@ void check_elf_complete(const std::string& library) {
 /// Parses the fields of an ABI fingerprint.
 std::map<std::string, std::string> abi_fields(std::string_view text) {
   std::map<std::string, std::string> result;
-  while (!text.empty()) {
-    auto end = std::min(text.find('\n'), text.size());
-    auto line = text.substr(0, end);
-    auto equals = line.find('=');
-    if (equals != std::string_view::npos)
+  for (auto part : std::views::split(text, '\n')) {
+    std::string_view line{part};
+    if (auto equals = line.find('='); equals != line.npos)
       result.emplace(line.substr(0, equals), line.substr(equals + 1));
-    text.remove_prefix(std::min(end + 1, text.size()));
   }
   return result;
 }
@@ -117,13 +114,8 @@ std::string demangled(std::string text) {
   if (first == std::string::npos)
     return text;
   auto end = std::min(text.find_first_of(" ,;)", first), text.size());
-  int status = 0;
-  auto name = abi::__cxa_demangle(text.substr(first, end - first).c_str(),
-                                  nullptr, nullptr, &status);
-  if (status == 0)
-    text.replace(first, end - first, name);
-  std::free(name);
-  return text;
+  auto symbol = text.substr(first, end - first);
+  return text.replace(first, symbol.size(), c10::demangle(symbol.c_str()));
 }
 
 /// Opens the library and calls its entry point. The library is never unloaded,
