@@ -189,8 +189,6 @@ std::vector<communication_mode> protocol_class::modes() const {
   return result;
 }
 
-/// Returns how each message field grows with the model, so that traffic can be
-/// projected to the large model of `[target]`.
 std::vector<field_size> protocol_class::field_sizes() const {
   std::shared_ptr<const protocol_class> code = clone();
   std::vector<field_size> result;
@@ -244,8 +242,6 @@ void protocol_class::use_executor(
   }
 }
 
-/// `reads_` remembers which tensors a method read last time, so that the next
-/// call can send them in advance. Each peer has its own entries.
 named_values protocol_class::invoke(method_call& call, uint64_t seed,
                                     bool returns, node_id peer) const {
   call.prepare(configuration_, seed, returns);

@@ -77,7 +77,6 @@ shared_vector shared_heap::input(const at::Tensor& vector,
   return result;
 }
 
-/// Unlike `input`, does not copy the values of a vector outside the heap.
 shared_vector shared_heap::output(const at::Tensor& vector,
                                   at::ScalarType dtype) {
   auto found = vector.scalar_type() == dtype ? find(vector) : std::nullopt;

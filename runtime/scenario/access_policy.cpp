@@ -51,8 +51,6 @@ bool refuse_code(const resource& requested) {
   return true;
 }
 
-/// Allows only the code that the user's own scenario, the TOML text `resolved`,
-/// names under the same key.
 access_policy trust_code_in(std::string resolved) {
   return [own = toml::parse(resolved)](const resource& requested) {
     auto names_it = [&](const auto& value) {

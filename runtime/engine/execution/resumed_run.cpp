@@ -207,8 +207,6 @@ void resumed_run::continue_simulation(const actor_handles& actors,
   actor_object<network_injector>(actors.network).arm();
 }
 
-/// Sends a restored delivery on the real clock. `schedule` is its counterpart
-/// for the virtual clock.
 void resumed_run::deliver(due_delivery pending, const caf::actor& to,
                           event_sink* events) const {
   auto left = pending.time - now_;

@@ -199,8 +199,6 @@ plan_communication(scenario& scenario, const source_map& locations) {
   return {std::move(topology), std::move(communication)};
 }
 
-/// Resolves the scenario's keys as planning would, but loads no data and keeps
-/// no plan. Studies use it to compare a scenario with that of a saved run.
 void normalize_scenario(loaded_scenario& loaded) {
   resolve_privacy(loaded.scenario, loaded.locations);
   plan_communication(loaded.scenario, loaded.locations);

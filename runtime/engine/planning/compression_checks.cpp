@@ -58,8 +58,6 @@ bool may_defer_small_updates(const scenario& scenario,
                              const task_optimizers& of_task) {
   auto rounds = scenario.protocol.factory()->servers().rounds;
   auto clients = scenario.nodes;
-  // An outer optimizer such as Adam can magnify a small update, and a sampled
-  // client might never take part again. Neither allows deferring.
   if (of_task.outer || (rounds && rounds->concurrency_of(clients) < clients))
     return false;
   auto parts = parts_of(scenario);

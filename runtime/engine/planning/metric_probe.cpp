@@ -26,8 +26,6 @@ stopping_config stopping_of(const run_plan& plan) {
           !plan.validation_samples.empty()};
 }
 
-/// Returns the metrics that follow from the data's shape, without running the
-/// model. A Python task may report more, which `probe_metrics` finds.
 metric_names declared_metrics(const run_plan& plan) {
   auto shape = plan.training.train_shape();
   metric_names result{loss_metric};

@@ -12,8 +12,8 @@ namespace caps {
 /// Returns the scenario's stopping rule.
 stopping_config stopping_of(const run_plan& plan);
 
-/// Returns the metrics that follow from the kind of data. A task may add
-/// others.
+/// Returns the metrics that follow from the data's shape, without running the
+/// model. A Python task may report more, which `probe_metrics` finds.
 metric_names declared_metrics(const run_plan& plan);
 
 /// Returns the metrics that a run will report. Unless the model is a built-in

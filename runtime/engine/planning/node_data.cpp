@@ -75,8 +75,6 @@ void check_private_data_keys(const scenario& scenario,
     "private samples cannot move to other nodes; use \"keep\"");
 }
 
-/// Reads the private data of `nodes` before they train, in the process that
-/// runs them. Returns warnings about it.
 std::vector<std::string> load_node_data(const run_plan& plan,
                                         std::span<const node_id> nodes) {
   std::vector<std::string> result;
@@ -109,8 +107,6 @@ std::vector<std::string> load_all_node_data(const run_plan& plan) {
 
 run_plan with_data_schema(run_plan plan) {
   if (reads_node_files(plan.scenario)) {
-    // With the format and sizes of the data in the scenario, other hosts can
-    // build the same plan without the head's files.
     plan.scenario.data_schema = data_schema::of(plan.data).json();
     plan.scenario.node_sizes = plan.data.node_sizes;
   }
@@ -120,7 +116,6 @@ run_plan with_data_schema(run_plan plan) {
 void omit_test_set(scenario& scenario) {
   if (!reads_node_files(scenario) || scenario.data_schema.empty())
     return;
-  // Only the head evaluates, so a node process does not need the test set.
   scenario.data_path.clear();
   // A holdout changes the shards, so it must be planned in every process.
   scenario.evaluation_per_client = scenario.client_holdout > 0;

@@ -47,7 +47,6 @@ run_facts derive_facts(const scenario& scenario,
   result.has_model = result.can_save_state = !runs_program;
   result.has_weights = !runs_program && !scenario.target.timing_only;
   result.measures_each_step = runs_program && scenario.compute.measure;
-  // Unless this is set, a run that only measures time computes no gradients.
   result.timing_needs_gradients = !protocol.data_independent()
                                   || !parts_of(scenario).compression.fixed_size
                                   || training.describe_model().has_custom_step;

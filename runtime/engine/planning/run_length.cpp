@@ -172,8 +172,6 @@ int64_t estimated_steps(const run_plan& plan) {
   return nearest_length(*plan.facts.step_rate * to_seconds(times.duration));
 }
 
-/// Positions number the evaluations. They count epochs, steps or rounds, or
-/// time intervals if `evaluation.every` is a time.
 int64_t estimated_positions(const run_plan& plan) {
   const auto& times = plan.training.times;
   if (!times.has_interval())

@@ -293,8 +293,6 @@ change_schedule::change_schedule(const std::string& scenario_text,
                 [](const std::string& x) { return !x.starts_with("--set"); });
 }
 
-/// Applies all changes up to the event `sequence`, as after restoring a
-/// snapshot. `after` applies only the change at exactly that event.
 planned_faults change_schedule::faults() const {
   planned_faults result;
   for (const auto& [after, change] : changes_) {

@@ -145,7 +145,6 @@ void sim_snapshotter::begin(run_observer& observer) {
   virtual_scheduler::of(system_)->run_ready();
 }
 
-/// Lets the nodes rejoin whose process was down at the restored snapshot.
 void sim_snapshotter::readmit_absent_nodes() {
   if (!actors_.membership)
     return;
