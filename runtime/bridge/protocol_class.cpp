@@ -221,7 +221,7 @@ int64_t protocol_class::count_elements(const std::string& field,
 }
 
 bool protocol_class::overrides(std::string_view method) const {
-  return std::ranges::count(description().attributes, method) > 0;
+  return std::ranges::contains(description().attributes, method);
 }
 
 void protocol_class::start() const {

@@ -87,7 +87,7 @@ void python_role::declare_messages() {
   auto options_of = [this](const std::string& kind) {
     message_options options{code_.fields_of(kind, weights().numel())};
     const auto& compressed = code_.traits().compressed_messages;
-    if (std::ranges::count(compressed, kind) > 0
+    if (std::ranges::contains(compressed, kind)
         && !setup_.compression->none()) {
       auto& added = codecs_.emplace_back(node(), setup_.compression->factory());
       state("compression." + kind, added, never_copied);

@@ -33,7 +33,7 @@ void role_class::describe(option_visitor& visitor) {
 }
 
 bool role_class::has_handler(std::string_view name) const {
-  return std::ranges::count(handlers(), name, &handler::name) > 0;
+  return std::ranges::contains(handlers(), name, &handler::name);
 }
 
 bool role_class::is_compressible() const {

@@ -55,8 +55,8 @@ bool lists_intervals(std::string_view text, const std::string& file) {
   if (!records.next())
     return false;
   const auto& first = records.fields();
-  return std::ranges::count(first, "start") + std::ranges::count(first, "end")
-           > 0
+  return std::ranges::contains(first, "start")
+         || std::ranges::contains(first, "end")
          || (first.size() >= 3 && parse_csv_number(first[1]));
 }
 

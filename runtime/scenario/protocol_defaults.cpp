@@ -26,7 +26,7 @@ toml::table defaults_of(const scenario& selected) {
                  protocol_defaults_origin);
   for (const auto& [name, table] : result)
     if (!table.is_table()
-        || std::ranges::count(tables_with_defaults, name.str()) == 0)
+        || !std::ranges::contains(tables_with_defaults, name.str()))
       throw input_error(fmt::format(
         "{}: scenario_defaults: cannot set '{}'; only keys of [{}] can have "
         "defaults",

@@ -304,7 +304,7 @@ void drop_if_unknown(toml::table& source, const std::string& table,
                      const registry<Factory>& factories,
                      source_map& locations) {
   auto name = source[table][selector].value<std::string>();
-  if (!name || std::ranges::count(factories.names(), *name) > 0)
+  if (!name || std::ranges::contains(factories.names(), *name))
     return;
   source.erase(table);
   locations.mark_unread(table);
@@ -325,8 +325,8 @@ components load_plugins(toml::table& source, components registry,
     auto path = resolve_toml_path(file, *name);
     auto place = location_of(file.source());
     std::error_code missing;
-    if (std::ranges::count(registry.plugins,
-                           std::filesystem::canonical(path, missing).string()))
+    if (std::ranges::contains(
+          registry.plugins, std::filesystem::canonical(path, missing).string()))
       continue;
     if (!registry.policy({resource::kind::code, "plugins.load",
                           std::filesystem::absolute(path, missing).string(),

@@ -142,7 +142,7 @@ void source_files::add(std::string file, std::string content) {
 
 void source_files::include(std::shared_ptr<const source_files> other) {
   std::lock_guard lock{mutex_};
-  if (std::ranges::count(included_, other) == 0)
+  if (!std::ranges::contains(included_, other))
     included_.push_back(std::move(other));
 }
 

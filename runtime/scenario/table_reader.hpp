@@ -139,7 +139,7 @@ public:
     if (given == nullptr)
       return;
     auto word = expect<std::string>(*given, name, "a string");
-    if (std::find(choices.begin(), choices.end(), word) == choices.end()) {
+    if (!std::ranges::contains(choices, word)) {
       std::vector<std::string> valid_names{choices.begin(), choices.end()};
       auto close = nearest(word, valid_names);
       // The value may be meant for a replaced component that had an option of
@@ -258,8 +258,7 @@ public:
         fail(*given, fmt::format("unknown key '{}'; did you mean '{}'?",
                                  full(wrong), right));
     for (const auto& [key, given] : source_) {
-      if (known_keys_.count(std::string{key.str()}) > 0
-          || is_overruled(key.source()))
+      if (knows(std::string{key.str()}) || is_overruled(key.source()))
         continue;
       if (auto form = new_form_of(full(key.str()), given); !form.empty())
         fail(given, fmt::format("{}: this key was replaced; write {}",
@@ -341,7 +340,7 @@ private:
                     std::string& value, resource::kind type, bool is_path) {
     auto text = expect<std::string>(given, name, "a string");
     // System calls would cut the path off at a null character.
-    if (text.find('\0') != text.npos)
+    if (text.contains('\0'))
       fail(given, full(name) + ": contains a null character");
     if (!text.empty() && is_path)
       text = std::filesystem::absolute(resolve_toml_path(given, text))

@@ -93,9 +93,8 @@ resumed_run::resumed_run(const run_snapshot& state, const run_plan& plan,
   // The membership actor requests no new tick while it believes that one is
   // pending. Only the virtual clock saves and restores that tick, so in all
   // other cases the actor must forget it.
-  auto has_tick = std::ranges::count(due_, due_delivery::kind::membership_tick,
-                                     &due_delivery::what)
-                  > 0;
+  auto has_tick = std::ranges::contains(
+    due_, due_delivery::kind::membership_tick, &due_delivery::what);
   if (membership_ != nullptr && !(unread_ && has_tick))
     membership_->armed.reset();
   // Time continues from the snapshot.

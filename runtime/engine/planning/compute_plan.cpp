@@ -121,7 +121,7 @@ void check_compression_rates(const scenario& scenario) {
   auto table = parse_toml("rates = " + costs.compression_rates, "scenario");
   for (const auto& [name, rate] : *table["rates"].as_table()) {
     auto key = fmt::format("network.compression_rates.{}", name.str());
-    if (std::ranges::count(names, name.str()) == 0)
+    if (!std::ranges::contains(names, name.str()))
       throw input_error(
         fmt::format("{}: unknown compressor; known: {}", key, join(names)));
     if (!rate.is_string())

@@ -212,8 +212,8 @@ void check_lossy_links(const run_plan& plan, source_map& locations) {
   for (size_t i = 0; i < scenario.link_overrides.size(); ++i)
     if (const auto& edge = scenario.link_overrides[i]; edge.link.drop > 0)
       check(fmt::format("edge[{}].message_loss", i),
-            !std::ranges::count(plan.topology.out[static_cast<size_t>(edge.to)],
-                                edge.from));
+            !std::ranges::contains(
+              plan.topology.out[static_cast<size_t>(edge.to)], edge.from));
 }
 
 /// Warns if `availability.file`, the trace of when each node is online, takes
@@ -385,7 +385,7 @@ void find_task_conflicts(const run_plan& plan, source_map& locations) {
           std::initializer_list<std::string_view> except = {}) {
         for (const auto& name : locations.changed_in(key))
           // A task may replace the model and data of an included scenario.
-          if (std::ranges::count(except, name) == 0
+          if (!std::ranges::contains(except, name)
               && !locations.overrides_key("task.python", name))
             locations.warn(name, fmt::format("has no effect: {}", reason));
       };

@@ -211,7 +211,7 @@ loaded_task load_task(const scenario& scenario, const source_map& locations) {
   auto policies = locations.locate("model.tensors", [&] {
     return resolve_tensor_policies(result.model->layout(), scenario.tensors);
   });
-  if (std::ranges::count(policies.parameters, tensor_policy::shared) == 0
+  if (!std::ranges::contains(policies.parameters, tensor_policy::shared)
       && scenario.protocol.factory()->needs_shared_parameters())
     locations.fail_at("model.tensors",
                       "model.tensors leaves no shared parameter, so the nodes "

@@ -158,7 +158,7 @@ void apply_network_matrix(const network_options& options,
   auto named = first_lines(rows);
   assign_places(named, network);
   for (const auto& [name, line] : named)
-    if (std::ranges::count(network.places, name) == 0)
+    if (!std::ranges::contains(network.places, name))
       throw input_error(fmt::format("{}:{}: all hosts of site '{}' have their "
                                     "own rows; remove the site's rows",
                                     file, line, name));

@@ -147,9 +147,8 @@ private:
 
   void check_sites_have_hosts() const {
     for (size_t i = 0; i < result_.sites.size(); ++i)
-      if (std::ranges::count(result_.hosts, std::optional{i},
-                             &network_host::site)
-          == 0)
+      if (!std::ranges::contains(result_.hosts, std::optional{i},
+                                 &network_host::site))
         fail(fmt::format("site[{}]", i),
              fmt::format("no [[host]] has site = \"{}\"; add one or remove "
                          "this site",

@@ -99,8 +99,8 @@ std::vector<std::string> load_all_node_data(const run_plan& plan) {
   std::iota(nodes.begin(), nodes.end(), node_id{0});
   std::vector<std::string> result;
   for (auto& text : load_node_data(plan, nodes))
-    if (std::ranges::count(plan.findings.warnings, text) == 0
-        && std::ranges::count(result, text) == 0)
+    if (!std::ranges::contains(plan.findings.warnings, text)
+        && !std::ranges::contains(result, text))
       result.push_back(std::move(text));
   return result;
 }

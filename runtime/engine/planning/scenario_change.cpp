@@ -67,7 +67,7 @@ void check_changeable_options(const scenario& original,
     auto layer = parse_setting(setting);
     if (const auto* options = layer["protocol"].as_table())
       for (const auto& [key, value] : *options)
-        if (std::ranges::count(*allowed, key.str()) == 0)
+        if (!std::ranges::contains(*allowed, key.str()))
           throw input_error(fmt::format(
             "{}: cannot change during a run of {}, whose replicas would "
             "differ; the options that can change are [{}]",

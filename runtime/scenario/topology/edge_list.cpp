@@ -189,7 +189,7 @@ private:
 
   graph from_file(int64_t nodes) const {
     auto text = read_pinned_file(file_, digest_, "an edge list");
-    if (text.find('\0') != text.npos)
+    if (text.contains('\0'))
       throw input_error(fmt::format(
         "{}: contains NUL bytes; expected uncompressed UTF-8 text", file_));
     if (text.starts_with("\xEF\xBB\xBF")) // a byte order mark
