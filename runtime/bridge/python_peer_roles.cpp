@@ -104,17 +104,13 @@ private:
       neighbors_.exchange(call.values(request.values),
                           continuation_of(call, request.then));
     });
-    call.define<protocol_wire::exchange_each>(
-      [&](const auto& request) { exchange_each(call, request); });
-  }
-
-  void exchange_each(method_call& call,
-                     const protocol_wire::exchange_each& request) {
-    auto values_for = [&](node_id to) {
-      return request.values.contains(to) ? call.values(request.values.at(to))
-                                         : named_values{};
-    };
-    neighbors_.exchange_each(values_for, continuation_of(call, request.then));
+    call.define<protocol_wire::exchange_each>([&](const auto& request) {
+      auto values_for = [&](node_id to) {
+        return request.values.contains(to) ? call.values(request.values.at(to))
+                                           : named_values{};
+      };
+      neighbors_.exchange_each(values_for, continuation_of(call, request.then));
+    });
   }
 
   dynamic_neighbor_group neighbors_;

@@ -35,7 +35,6 @@ public:
               std::unique_ptr<python_executor> first)
     : task(std::move(description)), heap_(config.heap),
       allocation_(heap_->route(describe().start.weights.nbytes())),
-      has_plain_state_dict_(first->description().has_plain_state_dict),
       pool_(std::move(config), std::move(first)) {}
 
   void reserve(size_t threads) const override {
@@ -197,7 +196,8 @@ private:
   const std::optional<state_dict_form>& learn_form() const {
     std::lock_guard lock{form_mutex_};
     if (const auto& start = describe().start;
-        has_plain_state_dict_ && !std::exchange(has_learned_form_, true))
+        pool_.description().has_plain_state_dict
+        && !std::exchange(has_learned_form_, true))
       form_ = state_dict_form::of(
         query_state_dict(start.weights, start.buffers), layout());
     return form_;
@@ -207,7 +207,6 @@ private:
   /// While it exists, LibTorch allocates all model-sized CPU tensors in
   /// `heap_`, so that requests need not copy weights and gradients.
   allocation_route allocation_;
-  bool has_plain_state_dict_;
   mutable python_executor_pool pool_;
   mutable std::mutex form_mutex_;
   mutable bool has_learned_form_ = false;

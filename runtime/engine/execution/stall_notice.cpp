@@ -3,9 +3,11 @@
 
 #include "runtime/engine/execution/stall_notice.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include "messages/base/registry.hpp"
 
+#include <fmt/format.h>
+
+#include <ranges>
 #include <vector>
 
 namespace caps {
@@ -41,14 +43,9 @@ std::optional<std::string> stall_notice::take(clock::time_point now) {
     = std::chrono::duration_cast<std::chrono::seconds>(now - last_progress_);
   interval_ *= 2;
   std::vector<std::string> unfinished;
-  for (const auto& [id, step] : steps_) {
-    if (unfinished.size() == shown_max)
-      break;
+  for (const auto& [id, step] : std::views::take(steps_, shown_max))
     unfinished.push_back(fmt::format("node {} (step {})", id, step));
-  }
-  auto text = unfinished.empty()
-                ? "the evaluator"
-                : fmt::format("{}", fmt::join(unfinished, ", "));
+  auto text = unfinished.empty() ? "the evaluator" : join(unfinished);
   if (steps_.size() > shown_max)
     text += fmt::format(" and {} more", steps_.size() - shown_max);
   return fmt::format("no progress for {} s: waiting for {}", seconds.count(),
