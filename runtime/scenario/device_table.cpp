@@ -31,9 +31,8 @@ void device_table::describe(option_visitor& visitor) {
   visitor.file(
     "file", file,
     "CSV file with the column client (a node id), and any of speed, uplink and "
-    "downlink. A speed divides the node's compute time, on both "
-    "clocks. A bandwidth replaces that of [network], unless a "
-    "[[host]] sets it");
+    "downlink. A speed divides the node's compute time, on both clocks. A "
+    "bandwidth replaces that of [network], unless a [[host]] sets it");
   digest.describe(visitor, "file_digest", "devices.file", file);
   visitor.real("uplink_scale", uplink_scale, between(1e-3, 1e6),
                "factor on the uplinks in the file");

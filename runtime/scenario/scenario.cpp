@@ -230,9 +230,8 @@ void scenario::visit(scenario_visitor& visitor) {
   visitor.table(
     "target",
     "Predicts the time and traffic of a [large "
-    "model](../how_to/large_models.md). The "
-    "run trains a small proxy model, but simulates the message sizes and step "
-    "times of this target model.",
+    "model](../how_to/large_models.md). The run trains a small proxy model, "
+    "but simulates the message sizes and step times of this target model.",
     [this](option_visitor& keys) { target.describe(keys); });
   visitor.table(
     "training", "Training length, batch size and loss.",
@@ -393,8 +392,7 @@ void scenario::visit(scenario_visitor& visitor) {
       keys.text(
         "rate", injected.rate,
         "repeat the fault as a seeded Poisson process, such as \"1 per 30s\"; "
-        "each occurrence hits one of nodes (default: any training "
-        "node)");
+        "each occurrence hits one of nodes (default: any training node)");
       keys.choice(
         "attack", injected.attack, {"sign_flip", "scaling", "noise"},
         "a Byzantine node replaces its gradient g with -scale g "
@@ -438,13 +436,13 @@ void scenario::visit(scenario_visitor& visitor) {
         "alive, stop waiting for departed nodes, and recompute their mixing "
         "weights. It is enabled automatically if a fault requires it, and by "
         "default with --processes or on hosts");
-      keys.text("failure_timeout", failure_timeout,
-                "time after which an unresponsive node counts as failed, such "
-                "as \"10s\". "
-                "Crashes are detected immediately; \"adaptive\": 1 s on the "
-                "virtual clock, and 1.5 s to 10 s between processes, based on "
-                "heartbeats. The default is 10 s if membership is elastic only "
-                "because the run uses processes or hosts");
+      keys.text(
+        "failure_timeout", failure_timeout,
+        "time after which an unresponsive node counts as failed, such as "
+        "\"10s\". Crashes are detected immediately; \"adaptive\": 1 s on the "
+        "virtual clock, and 1.5 s to 10 s between processes, based on "
+        "heartbeats. The default is 10 s if membership is elastic only because "
+        "the run uses processes or hosts");
       keys.boolean("heal", heals,
                    "add edges if the live nodes become disconnected; requires "
                    "communication.kind = \"every_step\"");

@@ -29,8 +29,7 @@ void target_options::describe(option_visitor& visitor) {
     "\"frozen 4096x4096\" costs FLOPs but is not sent. A run's scenario.toml "
     "has this key in place of config or python");
   visitor.text("name", name,
-               "name of the target in outputs; defaults to that of its "
-               "class");
+               "name of the target in outputs; defaults to that of its class");
   visitor.choice("dtype", dtype, {"float32", "bfloat16", "float16", "float64"},
                  "data type of parameters and gradients in messages");
   visitor.integer("tokens_per_step", tokens_per_step,

@@ -237,8 +237,7 @@ void resolve_privacy(scenario& scenario, const source_map& locations) {
             "\"keep\"");
   refuse_if(parts_of(scenario).compression.needs_loss, "protocol.compressor",
             "may adapt to the training loss or to local weights, which "
-            "[privacy] withholds; "
-            "use another compressor");
+            "[privacy] withholds; use another compressor");
   refuse_if(scenario.stopping.metric.starts_with("train_"), "stopping.metric",
             "[privacy] withholds training metrics; use a test metric");
   refuse_if(scenario.drop_last && options.level == "sample",

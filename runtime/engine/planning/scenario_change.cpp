@@ -200,9 +200,8 @@ void check_ring(const loaded_scenario& original, const run_plan& plan) {
 void check_changed_faults(const scenario& original, const scenario& changed) {
   if (changed.is_elastic() && !original.is_elastic())
     throw input_error(
-      "fault: a run with fixed membership can only gain "
-      "crashes of single nodes and Byzantine faults; record it with "
-      "membership.elastic = true");
+      "fault: a run with fixed membership can only gain crashes of single "
+      "nodes and Byzantine faults; record it with membership.elastic = true");
   for (const auto& fault : changed.faults)
     if (fault.kind == "join" || !fault.rate.empty())
       throw input_error("fault: a join or a rate cannot be set during a run; "

@@ -117,8 +117,7 @@ target_plan plan_target(const scenario& scenario, const task_plan& task,
     if (compression.needs_shapes && !target->has_shapes)
       throw input_error(
         "target: the message size of protocol.compressor depends on the matrix "
-        "shapes; "
-        "set target.config, python or shapes instead of parameters");
+        "shapes; set target.config, python or shapes instead of parameters");
     // A robust rule makes the ring gather each fragment's compressed messages,
     // and `message_projection` does not know the shapes within a fragment.
     if (protocol.timing().fragments > 1 && compression.needs_shapes
