@@ -38,8 +38,8 @@ void program_factory::describe(option_visitor& visitor) {
 
 void program_factory::describe_command(option_visitor& visitor) {
   visitor.code_file("script", script_, "the Python file to run");
-  // The scenario stores the script's digest, so that `check` can tell whether
-  // the script has changed since.
+  // The scenario stores the script's digest, so that `check_files` can tell
+  // whether the script has changed since.
   digest_.describe(visitor, "script_digest", "protocol.script", script_);
   visitor.entry_point("module", module_,
                       "a module to run instead of a script, as with python -m");
