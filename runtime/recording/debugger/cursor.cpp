@@ -79,7 +79,7 @@ std::map<int64_t, int64_t> first_absences(recording_file& file) {
                      "('crash', 'down') OR (kind = 'start' AND message = ?)"};
   events.bind(static_cast<int64_t>(late_join_sequence));
   while (events.next())
-    add(events.integer(0).value_or(-1), events.integer(1).value_or(0));
+    add(events.integer(0).value_or(-1), events.number(1));
   // A view is a note such as "view 2 from step 14: nodes 0 2; ...".
   query views{file, "SELECT sequence, substr(text, instr(text, 'nodes') + 5) "
                     "FROM note WHERE node = -1 AND text LIKE 'view %'"};
@@ -89,7 +89,7 @@ std::map<int64_t, int64_t> first_absences(recording_file& file) {
                            std::istream_iterator<int64_t>{});
     for (const auto& node : file.nodes())
       if (!live.contains(node.id))
-        add(node.id, views.integer(0).value_or(0));
+        add(node.id, views.number(0));
   }
   return result;
 }
@@ -364,8 +364,7 @@ const std::vector<cursor::epoch_end>& cursor::epoch_ends() {
   while (rows.next())
     // In a truncated recording, the events may end earlier.
     epoch_ends_->push_back(
-      {rows.integer(0).value_or(0),
-       std::clamp(rows.integer(1).value_or(0), start(), end())});
+      {rows.number(0), std::clamp(rows.number(1), start(), end())});
   return *epoch_ends_;
 }
 

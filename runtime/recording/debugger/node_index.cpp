@@ -40,7 +40,7 @@ void node_index::walk(state& nodes, int64_t from, int64_t to, F f) {
       continue;
     auto& node = nodes[found->second];
     auto before = node.step;
-    node = {rows.integer(0).value_or(0), rows.integer(2).value_or(0)};
+    node = {rows.number(0), rows.number(2)};
     if (!f(node.sequence, found->second, before, node.step))
       return;
   }

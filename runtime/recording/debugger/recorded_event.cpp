@@ -14,35 +14,30 @@
 namespace caps {
 
 event_row event_of(query& row) {
-  event_row event;
-  int i = 0;
-  auto number = [&] { return row.integer(i++).value_or(0); };
-  event.sequence = number();
-  event.time = number();
-  event.wall = number();
-  event.kind = row.text(i++);
-  event.source = static_cast<node_id>(number());
-  event.destination = static_cast<node_id>(number());
-  event.message = number();
-  event.step = number();
-  event.version = number();
-  event.staleness = row.integer(i++);
-  event.bytes = number();
-  event.digest = number();
-  event.state = row.integer(i++);
-  event.node_step = number();
-  event.loss = row.real(i++);
-  event.norm = row.real(i++);
-  event.cause = row.integer(i++);
-  event.sent = row.integer(i++);
-  return event;
+  return {.sequence = row.number(0),
+          .time = row.number(1),
+          .wall = row.number(2),
+          .kind = row.text(3),
+          .source = static_cast<node_id>(row.number(4)),
+          .destination = static_cast<node_id>(row.number(5)),
+          .message = row.number(6),
+          .step = row.number(7),
+          .version = row.number(8),
+          .staleness = row.integer(9),
+          .bytes = row.number(10),
+          .digest = row.number(11),
+          .state = row.integer(12),
+          .node_step = row.number(13),
+          .loss = row.real(14),
+          .norm = row.real(15),
+          .cause = row.integer(16),
+          .sent = row.integer(17)};
 }
 
 std::optional<event_row> find_event(recording_file& file, int64_t sequence) {
   query row{file, fmt::format("SELECT {} FROM event WHERE sequence = ?",
                               event_columns)};
-  row.bind(sequence);
-  if (!row.next())
+  if (!row.bind(sequence).next())
     return std::nullopt;
   return event_of(row);
 }

@@ -94,7 +94,7 @@ std::optional<node_state> snapshot_states::find(state_kind kind, int64_t node,
   latest.bind(node).bind(name).bind(position);
   if (!latest.next())
     return std::nullopt;
-  auto row = read_snapshot(file_, latest.integer(0).value_or(0));
+  auto row = read_snapshot(file_, latest.number(0));
   auto values = widened(file_, row);
   node_state result;
   result.node = node;
@@ -117,8 +117,7 @@ std::optional<int64_t> snapshot_states::last_write(int64_t node,
             "SELECT sequence FROM event WHERE sequence <= ? AND "
             "destination = ? AND state IS NOT NULL ORDER BY sequence DESC "
             "LIMIT 1"};
-  row.bind(position).bind(node);
-  return row.next() ? row.integer(0) : std::nullopt;
+  return row.bind(position).bind(node).first_integer();
 }
 
 /// Returns the node's offset in the parameter vector, which is split across
@@ -132,10 +131,9 @@ int64_t snapshot_states::first_element(int64_t node) {
       continue;
     query row{file_, "SELECT id FROM snapshot WHERE node = ? AND kind = "
                      "'parameters' ORDER BY id LIMIT 1"};
-    row.bind(server.id);
-    if (!row.next())
+    if (!row.bind(server.id).next())
       continue;
-    auto part = read_snapshot(file_, row.integer(0).value_or(0));
+    auto part = read_snapshot(file_, row.number(0));
     result += static_cast<int64_t>(widened(file_, part).size());
   }
   return result;

@@ -37,15 +37,15 @@ metric_reader::metric_reader(recording_file& file, const std::string& name)
                       "epoch IS NOT NULL"};
   members.bind(column->name());
   while (members.next())
-    cuts_.add(members.integer(0).value_or(0), members.integer(1).value_or(0));
+    cuts_.add(members.number(0), members.number(1));
 }
 
 std::optional<recorded_metric> metric_reader::next() {
   if (!rows_.next())
     return std::nullopt;
-  auto time = std::max(rows_.integer(1).value_or(0),
-                       cuts_.at(rows_.integer(3).value_or(-1)));
-  return recorded_metric{.sequence = rows_.integer(0).value_or(0),
+  auto time
+    = std::max(rows_.number(1), cuts_.at(rows_.integer(3).value_or(-1)));
+  return recorded_metric{.sequence = rows_.number(0),
                          .time = time,
                          .node = rows_.integer(2).value_or(-1),
                          .position = rows_.integer(3),

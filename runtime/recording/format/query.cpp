@@ -48,6 +48,17 @@ bool query::next() {
   return false;
 }
 
+std::optional<int64_t> query::first_integer() {
+  return next() ? integer(0) : std::nullopt;
+}
+
+std::vector<int64_t> query::numbers() {
+  std::vector<int64_t> result;
+  while (next())
+    result.push_back(number(0));
+  return result;
+}
+
 /// Fetches the value once for both its type and its content. SQLite allows that
 /// because a single thread owns the connection.
 std::optional<int64_t> query::integer(int column) {
@@ -76,10 +87,6 @@ std::string query::text(int column) {
   if (size == 0)
     return {};
   return {static_cast<const char*>(bytes), static_cast<size_t>(size)};
-}
-
-std::string query::bytes(int column) {
-  return text(column);
 }
 
 bool query::is_null(int column) {

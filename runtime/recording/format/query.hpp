@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 struct sqlite3_stmt;
 
@@ -27,15 +28,23 @@ public:
   /// Advances to the next row. Returns false at the end.
   bool next();
 
+  /// Returns the first column of the next row; `nullopt` if there is no row, or
+  /// no integer.
+  std::optional<int64_t> first_integer();
+
+  /// Returns the first column of all remaining rows, read by `number`.
+  std::vector<int64_t> numbers();
+
   /// Reads a column of the current row by zero-based index. Returns `nullopt`
   /// for NULL or a value of another type, but `real` also accepts an integer.
   std::optional<int64_t> integer(int column);
   std::optional<double> real(int column);
+  /// Like `integer`, but returns 0 instead of `nullopt`.
+  int64_t number(int column) { return integer(column).value_or(0); }
+  /// Reads a text or a blob; empty for NULL.
   std::string text(int column);
   /// Reads a node's id; `no_node` for NULL.
   node_id node(int column);
-  /// Reads a blob; empty for NULL.
-  std::string bytes(int column);
 
   bool is_null(int column);
   bool is_integer(int column);

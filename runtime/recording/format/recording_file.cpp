@@ -273,8 +273,7 @@ void recording_file::check_range() {
   int64_t missing = 0;
   for (auto sequence = first_; sequence <= last_; sequence += stride) {
     query one{*this, "SELECT 1 FROM event WHERE sequence = ?1"};
-    one.bind(sequence);
-    ++(one.next() ? present : missing);
+    ++(one.bind(sequence).next() ? present : missing);
   }
   if (missing > present)
     fail();

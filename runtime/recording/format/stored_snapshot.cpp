@@ -39,9 +39,9 @@ public:
     if (!row.next())
       throw data_error(fmt::format("{}: corrupt: snapshot {} is missing",
                                    file_.path().string(), id));
-    auto number = [&](int column) { return row.integer(column).value_or(0); };
-    stored_snapshot result{number(0),   number(1),   number(2),   number(3),
-                           row.text(4), row.text(5), row.bytes(6)};
+    auto number = [&](int column) { return row.number(column); };
+    stored_snapshot result{number(0),   number(1),   number(2),  number(3),
+                           row.text(4), row.text(5), row.text(6)};
     auto refuse = [&](const std::string& description) {
       return data_error(fmt::format(
         "{}: corrupt: snapshot {} (node {}, event {}) {}",
@@ -66,7 +66,7 @@ private:
     // value lets this check one snapshot without reading all earlier ones.
     query before{file_, "SELECT checksum FROM snapshot WHERE id = ?"};
     before.bind(id - 1);
-    auto chain = before.next() ? before.integer(0).value_or(0) : 0;
+    auto chain = before.next() ? before.number(0) : 0;
     row_digest digest{static_cast<uint64_t>(chain)};
     digest.add(snapshot.sequence)
       .add(snapshot.node)

@@ -100,11 +100,7 @@ private:
 
 /// Returns the event times of a part, indexed by sequence number - 1.
 std::vector<int64_t> times_of(recording_part& part) {
-  std::vector<int64_t> result;
-  query rows{part.file, "SELECT time FROM event ORDER BY sequence"};
-  while (rows.next())
-    result.push_back(rows.integer(0).value_or(0));
-  return result;
+  return query{part.file, "SELECT time FROM event ORDER BY sequence"}.numbers();
 }
 
 /// Feeds all messages between different hosts into a `clock_alignment`.
@@ -122,13 +118,13 @@ clock_alignment compare(const recording_part_list& parts,
                                 "AND source <> destination"};
     while (rows.next()) {
       auto home = part_by_node.find(rows.node(0));
-      auto cause = rows.integer(1).value_or(0);
+      auto cause = rows.number(1);
       if (home == part_by_node.end() || hosts.of(home->second) == hosts.of(to)
           || cause < 1 || cause > std::ssize(times[home->second]))
         continue;
       result.add(hosts.of(home->second), hosts.of(to),
                  times[home->second][static_cast<size_t>(cause - 1)],
-                 rows.integer(2).value_or(0));
+                 rows.number(2));
     }
   }
   return result;

@@ -356,8 +356,8 @@ private:
       auto& file = input.part->file;
       query rows{file, select};
       while (rows.next())
-        if (auto number = input.number_of(rows.integer(1).value_or(0)))
-          result.emplace_back(*number, &file, rows.integer(0).value_or(0));
+        if (auto number = input.number_of(rows.number(1)))
+          result.emplace_back(*number, &file, rows.number(0));
     }
     std::ranges::stable_sort(result, {},
                              [](const auto& x) { return std::get<0>(x); });
@@ -439,12 +439,10 @@ private:
   void add_payloads() {
     auto rows = rows_by_event("SELECT sequence, sequence FROM payload");
     for (auto [number, file, sequence] : rows) {
-      query row{*file, "SELECT node, bytes FROM payload WHERE sequence = "
-                       "?"};
-      row.bind(sequence);
-      if (!row.next())
+      query row{*file, "SELECT node, bytes FROM payload WHERE sequence = ?"};
+      if (!row.bind(sequence).next())
         continue;
-      auto bytes = row.bytes(1);
+      auto bytes = row.text(1);
       writer_.add_payload(number, row.node(0), std::as_bytes(std::span{bytes}));
       commit_if_large();
     }
@@ -468,13 +466,13 @@ private:
                  "SELECT sequence, time, node, kind, text FROM note "
                  "ORDER BY id"};
       while (rows.next()) {
-        note_row note{0, rows.integer(1).value_or(0), rows.node(2),
+        note_row note{0, rows.number(1), rows.node(2),
                       rows.text(3) == "failure", rows.text(4)};
         // The head's part duplicates most notes.
         if (!seen_notes.insert({note.node, note.text}).second
             && input.part->is_head())
           continue;
-        if (auto number = input.number_of(rows.integer(0).value_or(0))) {
+        if (auto number = input.number_of(rows.number(0))) {
           note.sequence = *number;
           note.time = time_of(*number);
         } else {
@@ -504,8 +502,8 @@ private:
                "AND step IS NOT NULL AND node >= 0 GROUP BY epoch, node"};
     while (rows.next()) {
       auto node = rows.node(1);
-      auto& last = result[rows.integer(0).value_or(0)];
-      last = std::max(last, events_until(node, rows.integer(2).value_or(0)));
+      auto& last = result[rows.number(0)];
+      last = std::max(last, events_until(node, rows.number(2)));
     }
     return result;
   }
@@ -519,7 +517,7 @@ private:
                  "metric ORDER BY id"};
       while (rows.next()) {
         metric_row metric{0,
-                          rows.integer(0).value_or(0),
+                          rows.number(0),
                           rows.node(1),
                           rows.integer(2),
                           rows.integer(3),

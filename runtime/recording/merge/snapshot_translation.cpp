@@ -195,15 +195,17 @@ find_head_snapshots(recording_file& head, std::optional<run_snapshot> latest) {
                    "ORDER BY id"};
   while (rows.next()) {
     auto kind = rows.text(0);
-    auto column = [&](int i) { return rows.integer(i).value_or(0); };
     if (kind == run_state_kind::run) {
       next = {};
-      next.number = column(1);
-      next.elapsed = column(4);
+      next.number = rows.number(1);
+      next.elapsed = rows.number(4);
     } else if (kind == run_state_kind::process) {
-      next.processes.push_back(
-        {static_cast<size_t>(column(2)), column(3), column(4), {}});
-    } else if (column(2) + 1 == std::ssize(head.nodes())) { // the final row
+      next.processes.push_back({static_cast<size_t>(rows.number(2)),
+                                rows.number(3),
+                                rows.number(4),
+                                {}});
+    } else if (rows.number(2) + 1
+               == std::ssize(head.nodes())) { // the final row
       result.push_back(next);
     }
   }

@@ -63,7 +63,7 @@ std::string symptom_of(const char* name, double value, double initial) {
 std::map<int64_t, std::string> discarded_results(recording_file& file) {
   std::map<int64_t, std::string> result;
   for (query notes{file, "SELECT sequence, text FROM note"}; notes.next();) {
-    auto event = notes.integer(0).value_or(0);
+    auto event = notes.number(0);
     if (auto text = notes.text(1);
         text.find(": its training loss is ") != text.npos)
       result[event] = "the training loss is not finite";
@@ -106,7 +106,7 @@ std::optional<abnormal_value> event_of_error(recording_file& file,
                     "instr(?, text) > 0 ORDER BY sequence"};
   if (!notes.bind(error_text).next())
     return std::nullopt;
-  auto row = find_event(file, notes.integer(0).value_or(0));
+  auto row = find_event(file, notes.number(0));
   if (!row)
     return std::nullopt;
   return abnormal_value{row->sequence, row->destination, row->node_step,

@@ -57,8 +57,7 @@ std::optional<int64_t> first_membership_change(recording_file& file,
               "AND (kind IN ('proposal', 'view', 'down', 'crash') OR (kind = "
               "'gradient_ready' AND digest = 0) OR (kind = 'start' AND ? > "
               "0)) ORDER BY sequence LIMIT 1"};
-  first.bind(after).bind(until).bind(after);
-  return first.next() ? first.integer(0) : std::nullopt;
+  return first.bind(after).bind(until).bind(after).first_integer();
 }
 
 /// A node may apply an all-reduce in one event, and count the step in a later
@@ -69,8 +68,7 @@ int64_t before_update(recording_file& file, int64_t step, int64_t at) {
                     "state IS NOT NULL AND kind != 'gradient_ready' AND "
                     "sequence NOT IN (SELECT min(sequence) FROM event WHERE "
                     "node_step = ?1 GROUP BY destination)"};
-  first.bind(step).next();
-  return std::min(at, first.integer(0).value_or(at + 1) - 1);
+  return std::min(at, first.bind(step).first_integer().value_or(at + 1) - 1);
 }
 
 } // namespace
@@ -97,9 +95,7 @@ replay_spec fork_spec(recording_file& file, const run_plan& plan, int64_t after,
 int64_t last_before_stop(recording_file& file) {
   query stop{file, "SELECT min(sequence) FROM event WHERE kind = 'stop' AND "
                    "sequence <= ?"};
-  stop.bind(file.last());
-  stop.next();
-  auto first = stop.integer(0).value_or(file.last() + 1);
+  auto first = stop.bind(file.last()).first_integer().value_or(file.last() + 1);
   // A stop request crashes the nodes that are offline, and may reach them
   // first. So also exclude the crashes at the time of the first stop.
   query crash{
@@ -107,8 +103,7 @@ int64_t last_before_stop(recording_file& file) {
     "SELECT min(sequence) FROM event WHERE kind = 'crash' AND "
     "sequence <= ?1 AND time = (SELECT time FROM event WHERE sequence = ?1)"};
   crash.bind(std::min(first, file.last()));
-  crash.next();
-  return crash.integer(0).value_or(first) - 1;
+  return crash.first_integer().value_or(first) - 1;
 }
 
 /// Returns the event from which `resume` continues a run that has failed with
@@ -119,15 +114,14 @@ int64_t last_before_failure(recording_file& file,
   query failure{file, "SELECT min(note.sequence) FROM note JOIN event ON "
                       "event.sequence = note.sequence AND destination = node "
                       "WHERE note.kind = 'failure' AND text = ?"};
-  failure.bind(error_text);
-  auto first = failure.next() ? failure.integer(0) : std::nullopt;
+  auto first = failure.bind(error_text).first_integer();
   return first ? std::min(last, *first - 1) : last;
 }
 
 /// A merge inserts a "gap" event where the events of one process are missing.
 std::optional<int64_t> last_gap(recording_file& file) {
   query rows{file, "SELECT max(sequence) FROM event WHERE kind = 'gap'"};
-  return rows.next() ? rows.integer(0) : std::nullopt;
+  return rows.first_integer();
 }
 
 void check_fork(recording_file& file, int64_t after) {
@@ -186,8 +180,7 @@ int64_t last_with_equal_replicas(recording_file& file, const run_plan& plan,
     return at;
   // Find the step of the latest all-reduce that any node has reached.
   query furthest{file, "SELECT max(node_step) FROM event WHERE sequence <= ?"};
-  furthest.bind(at);
-  auto step = furthest.next() ? furthest.integer(0).value_or(0) : 0;
+  auto step = furthest.bind(at).first_integer().value_or(0);
   // A node may apply the last all-reduce long before it counts that step.
   auto last = training.steps_total() - 1;
   auto is_ending = step >= last;

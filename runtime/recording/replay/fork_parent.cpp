@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 int64_t column_at(recording_file& file, const char* column, int64_t event) {
   query row{file,
             fmt::format("SELECT {} FROM event WHERE sequence = ?", column)};
-  return row.bind(event).next() ? row.integer(0).value_or(0) : 0;
+  return row.bind(event).first_integer().value_or(0);
 }
 
 /// Identifies a recording's events up to `event`. The event's chained checksum

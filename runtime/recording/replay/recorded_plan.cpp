@@ -127,8 +127,7 @@ delivery_counts counts_of(recording_file& file) {
                    "WHERE source >= 0 AND source <> destination GROUP BY "
                    "source, destination, message"};
   while (rows.next())
-    result[{rows.node(0), rows.node(1), rows.integer(2).value_or(0)}]
-      = rows.integer(3).value_or(0);
+    result[{rows.node(0), rows.node(1), rows.number(2)}] = rows.number(3);
   return result;
 }
 
@@ -138,7 +137,7 @@ membership_payloads read_membership_payloads(recording_file& file) {
                    "(SELECT sequence FROM event WHERE kind IN ('proposal', "
                    "'view'))"};
   while (rows.next())
-    result.emplace(rows.integer(0).value_or(0), rows.bytes(1));
+    result.emplace(rows.number(0), rows.text(1));
   return result;
 }
 

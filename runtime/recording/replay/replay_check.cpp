@@ -48,7 +48,7 @@ public:
     rows.bind(int64_t{event.destination}).bind(event.sequence);
     if (!rows.next())
       return;
-    recorded_ = read_snapshot(file_, rows.integer(0).value_or(0));
+    recorded_ = read_snapshot(file_, rows.number(0));
   }
 
   /// Whether the snapshot to compare with was taken at this event.
@@ -178,7 +178,7 @@ std::set<int64_t> failed_events_of(recording_file& file) {
                    "time) WHERE destination = node AND note.kind = 'failure' "
                    "AND event.kind <> 'crash'"};
   while (rows.next())
-    result.insert(rows.integer(0).value_or(0));
+    result.insert(rows.number(0));
   return result;
 }
 
@@ -290,7 +290,7 @@ replay_report check_in_recorded_order(recording_file& file,
 /// Whether the user stopped the run, which the scenario alone cannot reproduce.
 bool was_interrupted(recording_file& file, const time_plan& times) {
   query rows{file, "SELECT min(time) FROM event WHERE kind = 'stop'"};
-  auto first = rows.next() ? rows.integer(0) : std::nullopt;
+  auto first = rows.first_integer();
   return first && !times.is_over(time_plan::nanoseconds{*first});
 }
 

@@ -138,8 +138,8 @@ std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
     query later{file_,
                 "SELECT node_step FROM event WHERE sequence BETWEEN ? AND "
                 "? AND destination = ? ORDER BY sequence DESC LIMIT 1"};
-    if (later.bind(found->sequence).bind(position).bind(node).next())
-      result.step = later.integer(0).value_or(found->step);
+    later.bind(found->sequence).bind(position).bind(node);
+    result.step = later.first_integer().value_or(found->step);
   }
   result.exact = true;
   result.parts = parts(kind, id, *found);
@@ -186,7 +186,7 @@ std::shared_ptr<const state_history> rerun_states::history() {
     file_,
     "SELECT destination, count(*) FROM event WHERE sequence <= ? GROUP BY 1"};
   for (counts.bind(file_.last()); counts.next();)
-    totals[counts.integer(0).value_or(-1)] = counts.integer(1).value_or(0);
+    totals[counts.integer(0).value_or(-1)] = counts.number(1);
   auto remaining = totals;
   // Sample every n-th event of a node. Counting down ensures that its last
   // event is among them.
@@ -279,8 +279,7 @@ int64_t rerun_states::last_gradient_event(node_id id, int64_t position) const {
   query last{file_, "SELECT sequence FROM event WHERE sequence <= ? AND "
                     "destination = ? AND kind = 'gradient_ready' ORDER BY "
                     "sequence DESC LIMIT 1"};
-  last.bind(position).bind(int64_t{id});
-  return last.next() ? last.integer(0).value_or(0) : 0;
+  return last.bind(position).bind(id).first_integer().value_or(0);
 }
 
 const rerun_states::cached_state*
@@ -374,7 +373,7 @@ bool rerun_states::restart_from_file(int64_t position, int64_t after) {
                     "sequence <= ? AND (state IS NOT NULL OR kind = "
                     "'gradient_ready') GROUP BY 1"};
   for (last.bind(state->position); last.next();)
-    newest[last.node(0)] = last.integer(1).value_or(0);
+    newest[last.node(0)] = last.number(1);
   adopt_rerun(std::move(replay), std::move(newest));
   return true;
 }

@@ -115,7 +115,7 @@ int64_t last_before_final_rounds(recording_file& file, const run_plan& plan) {
                ? std::numeric_limits<int64_t>::max()
                : step);
   first.bind(step * plan.nodes.back().updates_per_step); // servers come last
-  auto found = first.next() ? first.integer(0) : std::nullopt;
+  auto found = first.first_integer();
   return found ? *found - 1 : file.last();
 }
 

@@ -36,7 +36,7 @@ run_timings measure_run(recording_file& file) {
   while (rows.next()) {
     auto source = rows.node(1);
     auto destination = rows.node(2);
-    auto time = rows.integer(3).value_or(0);
+    auto time = rows.number(3);
     auto sent = rows.integer(4);
     first = first.value_or(time);
     if (auto staleness = rows.integer(5))

@@ -76,8 +76,8 @@ public:
 
 private:
   [[noreturn]] void fail() {
-    auto number = next_ > 0 ? fmt::format(" {}", row_.integer(0).value_or(0))
-                            : std::string{};
+    auto number
+      = next_ > 0 ? fmt::format(" {}", row_.number(0)) : std::string{};
     throw data_error(
       fmt::format("{}: corrupt: {}{}: column {} has the wrong type", path_,
                   table_, number, row_.name(next_)));

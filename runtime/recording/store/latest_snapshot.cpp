@@ -77,7 +77,7 @@ std::optional<stored_snapshot> find_reference(recording_file& file,
     .bind(after)
     .bind(file.readable().snapshots);
   while (rows.next())
-    if (auto row = read_snapshot(file, rows.integer(0).value_or(0));
+    if (auto row = read_snapshot(file, rows.number(0));
         parse_reference(row.bytes).digest == digest)
       return row;
   return std::nullopt;

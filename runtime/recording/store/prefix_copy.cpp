@@ -20,10 +20,6 @@ namespace {
 constexpr size_t copied_bytes_per_commit = size_t{8} << 20;
 constexpr int64_t copied_events_per_commit = 100'000;
 
-int64_t integer(query& row, int column) {
-  return row.integer(column).value_or(0);
-}
-
 std::span<const std::byte> bytes_of(const std::string& x) {
   return std::as_bytes(std::span{x});
 }
@@ -35,7 +31,7 @@ void copy_metrics(recording_file& original, int64_t last,
              "FROM metric WHERE sequence <= ? AND id <= ? ORDER BY id"};
   rows.bind(last).bind(original.readable().metrics);
   while (rows.next())
-    copy.add(metric_row{integer(rows, 0), integer(rows, 1), rows.node(2),
+    copy.add(metric_row{rows.number(0), rows.number(1), rows.node(2),
                         rows.integer(3), rows.integer(4), rows.text(5),
                         rows.real(6)});
 }
@@ -46,7 +42,7 @@ void copy_notes(recording_file& original, int64_t last,
                        "WHERE sequence <= ? AND id <= ? ORDER BY id"};
   rows.bind(last).bind(original.readable().notes);
   while (rows.next())
-    copy.add(note_row{integer(rows, 0), integer(rows, 1), rows.node(2),
+    copy.add(note_row{rows.number(0), rows.number(1), rows.node(2),
                       rows.text(3) == "failure", rows.text(4)});
 }
 
@@ -76,7 +72,7 @@ copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
                   "ORDER BY id"};
   snapshots.bind(last).bind(original.readable().snapshots);
   while (snapshots.next()) {
-    auto snapshot = read_snapshot(original, integer(snapshots, 0));
+    auto snapshot = read_snapshot(original, snapshots.number(0));
     auto node = static_cast<node_id>(snapshot.node);
     copy.add(recording_writer::snapshot_row{
       snapshot.sequence, node, snapshot.step, snapshot.position, snapshot.kind,
@@ -102,8 +98,8 @@ copied_prefix copy_recording_prefix(recording_file& original, int64_t last,
                            "sequence <= ? ORDER BY sequence"};
   payloads.bind(last);
   while (payloads.next()) {
-    auto bytes = payloads.bytes(2);
-    copy.add_payload(integer(payloads, 0), payloads.node(1), bytes_of(bytes));
+    auto bytes = payloads.text(2);
+    copy.add_payload(payloads.number(0), payloads.node(1), bytes_of(bytes));
     if (copy.uncommitted_bytes() > copied_bytes_per_commit)
       pause();
   }

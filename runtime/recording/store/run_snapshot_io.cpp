@@ -24,12 +24,12 @@ std::optional<int64_t> last_stored_position(recording_file& file, int64_t event,
   query newest{file, "SELECT sequence FROM snapshot WHERE kind = ? AND node = "
                      "? AND sequence < ? AND sequence > ? AND id <= ? ORDER BY "
                      "sequence DESC LIMIT 1"};
-  newest.bind(run_state_kind::node)
-    .bind(static_cast<int64_t>(file.nodes().size()) - 1)
+  return newest.bind(run_state_kind::node)
+    .bind(std::ssize(file.nodes()) - 1)
     .bind(event)
     .bind(after)
-    .bind(file.readable().snapshots);
-  return newest.next() ? newest.integer(0) : std::nullopt;
+    .bind(file.readable().snapshots)
+    .first_integer();
 }
 
 run_snapshot read_stored_states(recording_file& file, int64_t position) {
@@ -90,7 +90,7 @@ void read_snapshot_rows(recording_file& file, query& ids, run_snapshot& to) {
     return to.nodes[static_cast<size_t>(node)];
   };
   while (ids.next()) {
-    auto row = read_snapshot(file, ids.integer(0).value_or(0));
+    auto row = read_snapshot(file, ids.number(0));
     if (row.kind == run_state_kind::observed)
       to.observed.push_back(std::move(row.bytes));
     else if (row.kind == run_state_kind::run)
@@ -108,7 +108,7 @@ std::optional<int64_t> last_run_snapshot_position(recording_file& file,
   query newest{file, "SELECT max(sequence) FROM snapshot WHERE kind IN (?, ?) "
                      "AND sequence < ?"};
   newest.bind(run_state_kind::run).bind(run_state_kind::reference).bind(event);
-  return newest.next() ? newest.integer(0) : std::nullopt;
+  return newest.first_integer();
 }
 
 std::optional<run_snapshot> run_states_before(recording_file& file,

@@ -41,10 +41,9 @@ std::map<node_id, moments> find_snapshots(recording_file& file) {
   query rows{file, "SELECT id, node, step, epoch FROM snapshot WHERE kind = "
                    "'parameters' ORDER BY id"};
   while (rows.next()) {
-    parameter_snapshot_ref snapshot{rows.integer(0).value_or(0),
-                                    rows.integer(2).value_or(0)};
+    parameter_snapshot_ref snapshot{rows.number(0), rows.number(2)};
     auto& own = result[rows.node(1)];
-    auto position = rows.integer(3).value_or(0);
+    auto position = rows.number(3);
     auto number = int64_t{0};
     if (!own.empty() && own.rbegin()->first.first == position) {
       // Skip duplicate snapshots of the same step.

@@ -33,7 +33,7 @@ std::map<int64_t, int64_t> staleness_of_events(recording_file& file) {
   query counts{file, "SELECT staleness, count(*) FROM event WHERE staleness IS "
                      "NOT NULL AND source >= 0 GROUP BY staleness"};
   while (counts.next())
-    result[counts.integer(0).value_or(0)] = counts.integer(1).value_or(0);
+    result[counts.number(0)] = counts.number(1);
   return result;
 }
 
@@ -77,7 +77,7 @@ std::map<int64_t, int64_t> staleness_counts(const finished_run& run,
 
 std::vector<staleness_interval> staleness_by_time(recording_file& file) {
   query last{file, "SELECT max(time) FROM event"};
-  auto end = last.next() ? last.integer(0).value_or(0) : 0;
+  auto end = last.first_integer().value_or(0);
   auto width = std::max<int64_t>(1, end / staleness_time_bins + 1);
   query bins{file, "SELECT max(time), avg(staleness), min(staleness), "
                    "max(staleness) FROM event WHERE staleness IS NOT NULL AND "
@@ -85,9 +85,8 @@ std::vector<staleness_interval> staleness_by_time(recording_file& file) {
   bins.bind(width);
   std::vector<staleness_interval> result;
   while (bins.next())
-    result.push_back({in_seconds(bins.integer(0).value_or(0)),
-                      bins.real(1).value_or(0), bins.real(2).value_or(0),
-                      bins.real(3).value_or(0)});
+    result.push_back({in_seconds(bins.number(0)), bins.real(1).value_or(0),
+                      bins.real(2).value_or(0), bins.real(3).value_or(0)});
   if (std::ranges::all_of(result, [](const auto& x) { return x.max == 0; }))
     result.clear();
   return result;
@@ -99,17 +98,16 @@ std::vector<step_loss> step_losses(recording_file& file) {
   constexpr auto rows = " FROM event WHERE kind = 'gradient_ready' AND "
                         "abs(loss) < 1e300 AND NOT (loss = 0 AND norm > 0)";
   query count{file, std::string{"SELECT count(*)"} + rows};
-  count.next();
   query losses{file,
                std::string{"SELECT destination, min(step) + 1, max(time), "
                            "avg(loss)"}
                  + rows + " GROUP BY destination, step / ? ORDER BY 1, 2"};
-  losses.bind(count.integer(0).value_or(0) / step_losses_max + 1);
+  losses.bind(count.first_integer().value_or(0) / step_losses_max + 1);
   std::vector<step_loss> result;
   while (losses.next())
-    result.push_back(
-      {losses.integer(0).value_or(0), losses.integer(1).value_or(0),
-       in_seconds(losses.integer(2).value_or(0)), losses.real(3).value_or(0)});
+    result.push_back({losses.number(0), losses.number(1),
+                      in_seconds(losses.number(2)),
+                      losses.real(3).value_or(0)});
   return result;
 }
 
@@ -133,7 +131,7 @@ std::vector<idle_time> idle_times(recording_file& file,
     auto i = ends.find(computed.node(0));
     if (i == ends.end())
       continue;
-    auto time = computed.integer(1).value_or(0);
+    auto time = computed.number(1);
     auto start = computed.integer(2);
     if (!start) {
       waits_since.try_emplace(i->first, time);

@@ -45,7 +45,7 @@ std::optional<at::Tensor> last_snapshot(recording_file& file, node_id node,
   latest.bind(int64_t{node}).bind(kind);
   if (!latest.next() || latest.integer(1) < latest.integer(2))
     return std::nullopt;
-  return read_vector(file, latest.integer(0).value_or(0));
+  return read_vector(file, latest.number(0));
 }
 
 void copy_snapshot(const recording_file& file, const at::Tensor& from,

@@ -192,7 +192,7 @@ std::set<int64_t> offline_starts(recording_file& file) {
   query rows{file,
              "SELECT sequence FROM event WHERE kind = 'start' AND message > 0"};
   while (rows.next())
-    result.insert(rows.integer(0).value_or(0));
+    result.insert(rows.number(0));
   return result;
 }
 

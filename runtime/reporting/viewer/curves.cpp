@@ -56,7 +56,7 @@ std::set<int64_t> divergences(recording_file& file) {
                    "SELECT sequence, text FROM note WHERE kind = 'failure'"};
        notes.next();)
     if (notes.text(1).contains("diverged"))
-      result.insert(notes.integer(0).value_or(0));
+      result.insert(notes.number(0));
   return result;
 }
 
@@ -133,8 +133,7 @@ bool joins_late(recording_file& file, const event_index& events, size_t node) {
   query start{file, "SELECT message FROM event WHERE sequence = ? AND "
                     "kind = 'start'"};
   start.bind(events.number_of(own.front()));
-  return start.next()
-         && start.integer(0) == static_cast<int64_t>(late_join_sequence);
+  return start.first_integer() == static_cast<int64_t>(late_join_sequence);
 }
 
 /// Finds the nodes that join late, and the times at which nodes go down.

@@ -23,12 +23,9 @@ constexpr size_t parameters_read_max = 20'000'000;
 /// Returns, for each position (such as an epoch) with parameter snapshots, the
 /// event of its last snapshot.
 std::vector<int64_t> last_events_by_position(recording_file& file) {
-  std::vector<int64_t> result;
-  for (query rows{file, "SELECT max(sequence) FROM snapshot WHERE kind = "
-                        "'parameters' AND epoch > 0 GROUP BY epoch ORDER BY 1"};
-       rows.next();)
-    result.push_back(rows.integer(0).value_or(0));
-  return result;
+  query rows{file, "SELECT max(sequence) FROM snapshot WHERE kind = "
+                   "'parameters' AND epoch > 0 GROUP BY epoch ORDER BY 1"};
+  return rows.numbers();
 }
 
 double distance(const node_state& state, const node_state& other) {

@@ -109,8 +109,7 @@ json edges_json(const recording_file& file, const event_index& events) {
 
 int64_t end_of(recording_file& file, const event_index& events) {
   query latest{file, "SELECT max(time) FROM metric"};
-  return std::max(events.end(),
-                  latest.next() ? latest.integer(0).value_or(0) : 0);
+  return std::max(events.end(), latest.first_integer().value_or(0));
 }
 
 json facts_of(recording_file& file, const event_index& events) {

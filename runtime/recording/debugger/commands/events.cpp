@@ -103,16 +103,15 @@ std::string wait_for_edge(recording_file& file, const event_row& event) {
                    ">= ? AND source = ? AND destination = source AND kind = "
                    "'gradient_ready' ORDER BY sequence DESC LIMIT 1"};
   step.bind(event.sequence).bind(*event.cause).bind(event.destination);
-  row.bind(step.next() ? step.integer(0).value_or(0) : *event.cause)
+  row.bind(step.next() ? step.number(0) : *event.cause)
     .bind(event.sequence)
     .bind(event.destination);
   if (!row.next())
     return {};
   return fmt::format("event {} waited {} for the network: the edge from node "
                      "{} to node {} was full\n",
-                     event.sequence,
-                     time_text(event.time - row.integer(0).value_or(0)),
-                     event.destination, row.integer(1).value_or(0));
+                     event.sequence, time_text(event.time - row.number(0)),
+                     event.destination, row.number(1));
 }
 
 /// Sums up a causal chain by the kind, sender and receiver of its events, which
@@ -319,9 +318,8 @@ answer print_command(session& debugger, words& in) {
   // Explain any column without values, which would otherwise show only dashes.
   auto empty = std::ranges::find(has_value, false);
   if (count > 0 && empty != has_value.end()) {
-    auto events = filter.ask("count(*)", "");
-    events.next();
-    auto reason = why_empty(events.integer(0).value_or(0));
+    auto reason
+      = why_empty(filter.ask("count(*)", "").first_integer().value_or(0));
     for (; empty != has_value.end();
          empty = std::find(empty + 1, has_value.end(), false)) {
       const auto& name = names[static_cast<size_t>(empty - has_value.begin())];

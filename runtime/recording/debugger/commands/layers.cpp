@@ -114,11 +114,11 @@ answer when_died(session& debugger, int64_t node) {
     result.text = fmt::format("no failure of node {} is recorded\n", node);
     return result;
   }
-  auto time = row.integer(1).value_or(0);
+  auto time = row.number(1);
   auto text = row.text(2);
   result.json["time"] = time;
   result.json["text"] = text;
-  if (auto event = find_event(debugger.file(), row.integer(0).value_or(0))) {
+  if (auto event = find_event(debugger.file(), row.number(0))) {
     result.json["event"] = to_json(*event);
     result.text = fmt::format("{}, after {} steps\n  {}\n", to_text(*event),
                               event->node_step, text);

@@ -22,13 +22,10 @@ using json = nlohmann::ordered_json;
 /// Returns the positions of the run snapshots, which are cheap to seek to,
 /// followed by the last event.
 std::vector<int64_t> run_snapshot_positions(recording_file& file) {
-  std::vector<int64_t> result;
   query rows{file,
              "SELECT DISTINCT sequence FROM snapshot WHERE kind = 'run' AND "
              "sequence BETWEEN ? AND ? ORDER BY sequence"};
-  rows.bind(file.first()).bind(file.last() - 1);
-  while (rows.next())
-    result.push_back(rows.integer(0).value_or(0));
+  auto result = rows.bind(file.first()).bind(file.last() - 1).numbers();
   result.push_back(file.last());
   return result;
 }
@@ -101,7 +98,7 @@ private:
                "ORDER BY sequence"};
     rows.bind(after).bind(until).bind(file_.first());
     while (rows.next()) {
-      auto event = rows.integer(0).value_or(0);
+      auto event = rows.number(0);
       auto node = rows.integer(1).value_or(-1);
       if (event != file_.first() && !condition_.depends_on(node))
         continue;

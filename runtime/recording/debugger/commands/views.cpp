@@ -21,12 +21,12 @@ answer views_command(session& debugger, words&) {
              "text LIKE 'view %' ORDER BY id"};
   std::string now;
   while (rows.next()) {
-    auto sequence = rows.integer(0).value_or(0);
+    auto sequence = rows.number(0);
     if (sequence <= here) {
       has_changed = true;
       now = rows.text(2);
     }
-    views.add({sequence, time_text(rows.integer(1).value_or(0)), rows.text(2)});
+    views.add({sequence, time_text(rows.number(1)), rows.text(2)});
   }
   answer result;
   result.text = views.empty()

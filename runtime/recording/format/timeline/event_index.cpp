@@ -26,8 +26,7 @@ constexpr int64_t indexed_max = 40'000'000;
 constexpr auto index_columns
   = "SELECT sequence, time, cause, source, destination, node_step, staleness, "
     "bytes, loss, norm, kind, digest, message FROM event WHERE sequence >= ? "
-    "ORDER BY "
-    "sequence";
+    "ORDER BY sequence";
 
 /// Number of events to read between checks of the deadline.
 constexpr size_t events_per_deadline_check = 4096;
@@ -91,7 +90,7 @@ bool event_index::read_until(recording_file& file,
                                    indexed_max, file.events()));
     indexed_event event;
     // Keep the times sorted, because `count_until` uses a binary search.
-    latest = std::max(latest, rows.integer(1).value_or(0));
+    latest = std::max(latest, rows.number(1));
     event.time = latest;
     if (auto cause = rows.integer(2); cause && *cause >= first_) {
       if (*cause >= expected)
@@ -101,15 +100,14 @@ bool event_index::read_until(recording_file& file,
     }
     event.source = place(rows.integer(3));
     event.node = place(rows.integer(4));
-    event.step = narrowed<int32_t>(rows.integer(5).value_or(0));
+    event.step = narrowed<int32_t>(rows.number(5));
     if (auto staleness = rows.integer(6))
       event.staleness = narrowed<int32_t>(*staleness);
-    event.bytes = static_cast<uint64_t>(
-      std::max<int64_t>(0, rows.integer(7).value_or(0)));
+    event.bytes = static_cast<uint64_t>(std::max<int64_t>(0, rows.number(7)));
     event.loss = float_or_nan(rows.real(8));
     event.norm = float_or_nan(rows.real(9));
     event.kind = kind_of(rows.text(10));
-    event.digest = static_cast<uint32_t>(rows.integer(11).value_or(0));
+    event.digest = static_cast<uint32_t>(rows.number(11));
     add(event);
     if (event.node >= 0 && !event.travels())
       track_full_edge(place(rows.integer(12)));
