@@ -20,7 +20,6 @@
 #include <array>
 #include <cstdint>
 #include <limits>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -246,7 +245,7 @@ private:
     while (rows.next()) {
       typed_columns row{rows, path_, "meta"};
       auto key = row.text();
-      meta_[key] = row.text();
+      metadata_.meta[key] = row.text();
     }
     query others{file_, "SELECT id, role, name, neighbors FROM node"};
     while (others.next()) {
@@ -254,28 +253,29 @@ private:
       auto id = row.node();
       auto role = row.text();
       auto name = row.text();
-      nodes_.push_back({id, role, name, row.text()});
+      metadata_.nodes.push_back({id, role, name, row.text()});
     }
   }
 
   void check_metadata() {
     read_metadata();
-    if (signed_bits(metadata_digest(meta_, nodes_)) != seals_.back().facts)
+    if (signed_bits(metadata_digest(metadata_)) != seals_.back().facts)
       fail("meta or node table: checksum mismatch");
-    result_.ended = meta_.contains("ended");
+    result_.ended = metadata_.meta.contains("ended");
   }
 
   /// Like `check_metadata`, but also accepts metadata that is intact except for
   /// the keys added at the end of the run.
   void check_prefix_metadata() {
     read_metadata();
-    auto digest = signed_bits(metadata_digest(meta_, nodes_));
-    result_.ended = digest == seals_.back().facts && meta_.contains("ended");
+    auto digest = signed_bits(metadata_digest(metadata_));
+    result_.ended
+      = digest == seals_.back().facts && metadata_.meta.contains("ended");
     if (result_.ended || digest == seals_.front().facts)
       return;
     for (auto key : {"ended", "events", "chain", "snapshots_left_out"})
-      meta_.erase(key);
-    if (signed_bits(metadata_digest(meta_, nodes_)) != seals_.front().facts)
+      metadata_.meta.erase(key);
+    if (signed_bits(metadata_digest(metadata_)) != seals_.front().facts)
       fail("meta or node table: checksum mismatch");
   }
 
@@ -418,8 +418,7 @@ private:
 
   recording_file& file_;
   std::string path_;
-  std::map<std::string, std::string> meta_;
-  std::vector<node_row> nodes_;
+  recording_metadata metadata_;
   std::vector<seal_row> seals_;
   /// Number of leading seals that match the events.
   size_t sealed_ = 0;

@@ -168,7 +168,9 @@ void recording_writer::create_tables() {
   for (const auto& table : recording_tables())
     database_->exec(std::string{table.definition});
   put_metadata(metadata_.meta);
-  put_nodes();
+  insert_statement put{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
+  for (const auto& node : metadata_.nodes)
+    (put << int64_t{node.id} << node.role << node.name << node.neighbors).put();
   prepare();
   seal();
 }
@@ -190,12 +192,6 @@ void recording_writer::put_metadata(
   insert_statement put{*database_, "INSERT INTO meta VALUES(?, ?)"};
   for (const auto& [key, value] : meta)
     (put << key << value).put();
-}
-
-void recording_writer::put_nodes() {
-  insert_statement put{*database_, "INSERT INTO node VALUES(?, ?, ?, ?)"};
-  for (const auto& node : metadata_.nodes)
-    (put << int64_t{node.id} << node.role << node.name << node.neighbors).put();
 }
 
 void recording_writer::open_transaction() {
@@ -256,8 +252,7 @@ void recording_writer::add(const snapshot_row& snapshot) {
     snapshot_chain_
       = row_digest{snapshot_chain_}
           .add(snapshot.sequence, int64_t{snapshot.node}, snapshot.step,
-               snapshot.position, std::string_view{snapshot.kind},
-               std::string_view{packed.encoding}, bytes)
+               snapshot.position, snapshot.kind, packed.encoding, bytes)
           .result();
     (*put_snapshot_ << snapshot.sequence << int64_t{snapshot.node}
                     << snapshot.step << snapshot.position << snapshot.kind
@@ -273,9 +268,8 @@ void recording_writer::add_payload(int64_t sequence, node_id node,
                                    std::span<const std::byte> bytes) {
   guarded([&] {
     open_transaction();
-    row_digest digest{payload_chain_};
     payload_chain_
-      = digest.add(sequence).add(int64_t{node}).add(bytes).result();
+      = row_digest{payload_chain_}.add(sequence, int64_t{node}, bytes).result();
     (*put_payload_ << sequence << int64_t{node} << bytes
                    << signed_bits(payload_chain_))
       .put();
@@ -288,7 +282,6 @@ void recording_writer::add_payload(int64_t sequence, node_id node,
 /// Ends the transaction with a row that holds the last checksum of each table.
 /// The checksum chains alone would not reveal rows missing at a table's end.
 void recording_writer::seal() {
-  auto metadata = caps::metadata_digest(metadata_.meta, metadata_.nodes);
   row_digest digest{seal_chain_};
   auto number = [&](auto column) {
     auto value = static_cast<int64_t>(column);
@@ -300,7 +293,7 @@ void recording_writer::seal() {
   put << number(events_) << number(event_chain_) << number(metric_chain_)
       << number(note_chain_) << number(snapshot_chain_)
       << number(payload_chain_) << number(rows_) << number(walls_)
-      << number(metadata);
+      << number(metadata_digest(metadata_));
   seal_chain_ = digest.result();
   (put << signed_bits(seal_chain_)).put();
   walls_ = 0;
@@ -350,16 +343,12 @@ void recording_writer::leave_wal_mode() {
   }
 }
 
-uint64_t metadata_digest(const std::map<std::string, std::string>& meta,
-                         const std::vector<node_row>& nodes) {
+uint64_t metadata_digest(const recording_metadata& metadata) {
   row_digest digest{0};
-  for (const auto& [key, value] : meta)
-    digest.add(std::string_view{key}).add(std::string_view{value});
-  for (const auto& node : nodes) {
-    digest.add(int64_t{node.id}).add(std::string_view{node.role});
-    digest.add(std::string_view{node.name})
-      .add(std::string_view{node.neighbors});
-  }
+  for (const auto& [key, value] : metadata.meta)
+    digest.add(key, value);
+  for (const auto& node : metadata.nodes)
+    digest.add(int64_t{node.id}, node.role, node.name, node.neighbors);
   return digest.result();
 }
 

@@ -113,7 +113,6 @@ private:
   void read_metadata();
   void read_last_seal();
   void put_metadata(const std::map<std::string, std::string>& meta);
-  void put_nodes();
   void open_transaction();
   void seal();
   void leave_wal_mode();
@@ -146,7 +145,6 @@ private:
 };
 
 /// Returns the digest of the `meta` and `node` tables that `seal` rows store.
-uint64_t metadata_digest(const std::map<std::string, std::string>& meta,
-                         const std::vector<node_row>& nodes);
+uint64_t metadata_digest(const recording_metadata& metadata);
 
 } // namespace caps

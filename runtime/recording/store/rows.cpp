@@ -33,19 +33,15 @@ uint64_t chain(const event_row& event, uint64_t before) {
 
 uint64_t chain(const metric_row& metric, uint64_t before) {
   row_digest digest{before};
-  digest.add(metric.sequence).add(metric.time).add(int64_t{metric.node});
-  digest.add(metric.position)
-    .add(metric.step)
-    .add(std::string_view{metric.name})
-    .add(metric.value);
+  digest.add(metric.sequence, metric.time, int64_t{metric.node},
+             metric.position, metric.step, metric.name, metric.value);
   return digest.result();
 }
 
 uint64_t chain(const note_row& note, uint64_t before) {
   row_digest digest{before};
-  digest.add(note.sequence).add(note.time).add(int64_t{note.node});
-  digest.add(std::string_view{note.failure ? "failure" : "note"});
-  digest.add(std::string_view{note.text});
+  digest.add(note.sequence, note.time, int64_t{note.node},
+             std::string_view{note.failure ? "failure" : "note"}, note.text);
   return digest.result();
 }
 
@@ -68,8 +64,7 @@ event_row row_of(const event_end& event, int64_t wall) {
           .staleness = event.staleness,
           .bytes = signed_bits(origin.bytes),
           .digest = signed_bits(event.digest.value_or(origin.digest)),
-          .state = event.state ? std::optional{signed_bits(*event.state)}
-                               : std::nullopt,
+          .state = event.state.transform(signed_bits),
           .node_step = event.node_step,
           .loss = unless_nan(event.loss),
           .norm = unless_nan(event.norm),
