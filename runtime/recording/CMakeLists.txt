@@ -22,7 +22,6 @@ caps_sources(recording GROUP store
   format/timeline/critical_path.cpp
   format/timeline/event_index.cpp
   format/timeline/recorded_network.cpp
-  format/timeline/recorded_roles.cpp
   format/timeline/round_index.cpp
   format/timeline/run_timeline.cpp
   format/timeline/spans.cpp

@@ -6,6 +6,7 @@
 
 #include "messages/base/options.hpp"
 #include "messages/base/printable.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/experiments/analysis/fork_process.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/debugger/commands/commands.hpp"
@@ -15,7 +16,6 @@
 #include "runtime/recording/debugger/text_plot.hpp"
 #include "runtime/recording/format/near_miss.hpp"
 #include "runtime/recording/format/recorded_rows.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/replay/fork_parent.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
@@ -134,9 +134,8 @@ std::string plot_branches(open_branch& first, open_branch& second,
     series curve{branch->id, {}};
     // Each point is one evaluation, at the time when its last node reached it.
     for (const auto& [position, aggregate] :
-         recorded_roles(branch->file)
-           .metrics()
-           .by_position(read_column(branch->file, column)))
+         branch->file.roles().metrics().by_position(
+           read_column(branch->file, column)))
       if (auto value = aggregate.get(column); value && std::isfinite(*value))
         curve.points.push_back({aggregate.time, *value});
     if (!curve.points.empty())

@@ -8,6 +8,7 @@
 #include "messages/base/errors.hpp"
 #include "messages/base/printable.hpp"
 #include "messages/base/safe_paths.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/schema.hpp"
 #include "runtime/recording/format/timeline/run_timeline.hpp"
@@ -62,7 +63,7 @@ std::string uri(const std::filesystem::path& path) {
   return is_link ? result + "&readonly_shm=1" : result;
 }
 
-std::string checked_uri(const std::filesystem::path& path) {
+SQLite::Database open(const std::filesystem::path& path) {
   std::error_code failure;
   auto status = std::filesystem::status(path, failure);
   if (!std::filesystem::exists(status))
@@ -71,11 +72,7 @@ std::string checked_uri(const std::filesystem::path& path) {
     throw data_error(
       fmt::format("{}: not a regular file; expected a recording (run.caps)",
                   path.string()));
-  return uri(path);
-}
-
-SQLite::Database open(const std::filesystem::path& path) {
-  auto name = checked_uri(path);
+  auto name = uri(path);
   try {
     return SQLite::Database{
       name, SQLite::OPEN_READONLY | SQLite::OPEN_URI | SQLite::OPEN_NOMUTEX,
@@ -88,19 +85,10 @@ SQLite::Database open(const std::filesystem::path& path) {
 
 } // namespace
 
-template <class F>
-void recording_file::guarded(F f) {
-  try {
-    f();
-  } catch (const SQLite::Exception& e) {
-    fail(e);
-  }
-}
-
 recording_file::recording_file(std::filesystem::path path)
   : path_(std::move(path)), connection_(open(path_)), guard_(connection_) {
   try {
-    guarded([this] { read(); });
+    read();
   } catch (const data_error& e) {
     throw data_error(printable(e.what()));
   } catch (const input_error& e) {
@@ -112,9 +100,14 @@ recording_file::recording_file(std::filesystem::path path)
 
 void recording_file::read() {
   // The authorizer denies pragmas, so it comes after the calls that need them.
-  guard_.prepare();
-  read_header();
-  check_schema();
+  try {
+    guard_.prepare();
+    application_id_ = connection_.execAndGet("PRAGMA application_id").getInt();
+    header_version_ = connection_.execAndGet("PRAGMA user_version").getInt();
+    check_schema();
+  } catch (const SQLite::Exception& e) {
+    fail(e);
+  }
   guard_.install_authorizer();
   read_nodes();
   read_range();
@@ -124,10 +117,8 @@ void recording_file::read() {
 bool recording_file::refresh() {
   auto events = events_;
   auto metrics = std::exchange(metrics_, {});
-  guarded([this] {
-    read_range();
-    read_metrics();
-  });
+  read_range();
+  read_metrics();
   end_at(readable_);
   return events_ != events || metrics_ != metrics;
 }
@@ -154,11 +145,6 @@ void recording_file::fail(const SQLite::Exception& e) const {
     throw data_error(
       fmt::format("{}: not a recording: {}", path_.string(), e.what()));
   throw data_error(fmt::format("{}: corrupt: {}", path_.string(), e.what()));
-}
-
-void recording_file::read_header() {
-  application_id_ = connection_.execAndGet("PRAGMA application_id").getInt();
-  header_version_ = connection_.execAndGet("PRAGMA user_version").getInt();
 }
 
 void recording_file::check_schema() {
@@ -221,6 +207,12 @@ std::optional<std::string> recording_file::meta(std::string_view key) {
   return row.text(0);
 }
 
+node_roles recording_file::roles() {
+  if (auto text = meta(outline_key))
+    return run_outline::parse(*text, path_.string()).roles;
+  return {.training_nodes = INT64_MAX};
+}
+
 void recording_file::read_nodes() {
   query rows{*this, "SELECT id, role, name, neighbors FROM node ORDER BY id"};
   while (rows.next()) {
@@ -228,18 +220,15 @@ void recording_file::read_nodes() {
     entry.id = rows.integer(0).value_or(-1);
     entry.role = rows.text(1);
     entry.name = rows.text(2);
-    auto list = rows.text(3);
-    auto json = nlohmann::json::parse(list, nullptr, false);
-    auto good = json.is_array()
-                && std::ranges::all_of(json, [](const nlohmann::json& id) {
-                     return id.is_number_integer();
-                   });
+    auto json = nlohmann::json::parse(rows.text(3), nullptr, false);
+    auto good
+      = json.is_array()
+        && std::ranges::all_of(json, &nlohmann::json::is_number_integer);
     if (!good)
       throw data_error(fmt::format(
         "{}: corrupt: the neighbors of node {} are not a list of node ids",
         path_.string(), entry.id));
-    for (const auto& id : json)
-      entry.neighbors.push_back(id.get<int64_t>());
+    json.get_to(entry.neighbors);
     nodes_.push_back(std::move(entry));
   }
 }
@@ -265,8 +254,8 @@ void recording_file::check_range() {
       fmt::format("{}: corrupt: events between {} and {} are missing",
                   path_.string(), first_, last_));
   };
-  constexpr auto number_max = int64_t{1} << 48;
-  if (first_ < 0 || last_ < first_ || last_ > number_max)
+  constexpr auto sequence_max = int64_t{1} << 48;
+  if (first_ < 0 || last_ < first_ || last_ > sequence_max)
     fail();
   auto stride = std::max<int64_t>(1, (last_ - first_) / probes);
   int64_t present = 0;
@@ -279,7 +268,6 @@ void recording_file::check_range() {
     fail();
 }
 
-/// Hides the rows of a damaged recording after `rows`, its last intact ones.
 void recording_file::end_at(const readable_rows& rows) {
   readable_ = rows;
   last_ = std::min(last_, std::max(rows.events, first_ - 1));
@@ -318,8 +306,6 @@ const run_timeline& recording_file::timeline() {
   return *timeline_;
 }
 
-/// Makes the SQL functions wait_seconds and wait_source usable. They need the
-/// complete timeline.
 void recording_file::load_waits() {
   if (const auto& problem = timeline().events().problem(); !problem.empty())
     throw data_error(

@@ -16,6 +16,7 @@
 namespace caps {
 
 class run_timeline;
+struct node_roles;
 
 /// A row of a recording's `node` table.
 struct recorded_node {
@@ -70,6 +71,12 @@ public:
   /// @throws input_error if it does not exist, stating the valid range
   const recorded_node& node(int64_t id) const;
 
+  /// Returns the nodes' roles, such as worker or server, from the run's
+  /// outline. The viewer's recording of a cluster's status has no outline, so
+  /// all its nodes are training nodes with the role "node".
+  /// @throws data_error if the outline is corrupt
+  node_roles roles();
+
   /// Number of events.
   int64_t events() const noexcept { return events_; }
 
@@ -107,10 +114,7 @@ public:
   [[noreturn]] void fail(const SQLite::Exception& e) const;
 
 private:
-  template <class F>
-  void guarded(F f);
   void read();
-  void read_header();
   void check_schema();
   void check_version();
   void read_nodes();

@@ -4,8 +4,8 @@
 
 #include "runtime/recording/replay/recording_diff.hpp"
 
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/recorded_rows.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/store/integrity.hpp"
 
@@ -40,7 +40,7 @@ std::map<int64_t, double> curve_of(recording_file& file,
   auto column = parse_metric_column(name).value();
   std::map<int64_t, double> result;
   for (const auto& [position, aggregate] :
-       recorded_roles(file).metrics().by_position(read_column(file, column)))
+       file.roles().metrics().by_position(read_column(file, column)))
     if (auto value = aggregate.get(column))
       result[position] = *value;
   return result;

@@ -5,8 +5,8 @@
 #include "runtime/reporting/timing/node_time.hpp"
 
 #include "actors/observation/event_sink.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/recording/format/timeline/round_index.hpp"
 
 #include <fmt/format.h>
@@ -202,7 +202,7 @@ std::vector<node_time>
 node_times(recording_file& file, const event_index& events,
            const critical_path& path,
            const std::optional<online_times>& availability) {
-  auto roles = recorded_roles(file);
+  auto roles = file.roles();
   round_index rounds{file, events};
   rounds.follow();
   auto late = offline_starts(file);

@@ -5,7 +5,7 @@
 #include "runtime/reporting/timing/time_breakdown.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 
 #include <fmt/format.h>
@@ -88,7 +88,7 @@ time_breakdown time_breakdown_of(recording_file& file,
       "Latency counts as transfer and link utilization is unknown, because the "
       "network cannot be loaded: "
       + path.problem());
-  result.training_role = recorded_roles(file).training_role;
+  result.training_role = file.roles().training_role;
   std::optional<online_times> availability;
   try {
     availability = read_availability(file);

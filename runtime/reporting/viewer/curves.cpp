@@ -5,11 +5,11 @@
 
 #include "actors/observation/start_sequence.hpp"
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/debugger/series.hpp"
 #include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recorded_rows.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/reporting/viewer/derived_metrics.hpp"
 
 #include <fmt/format.h>
@@ -269,7 +269,7 @@ const time_curve& curves::aggregate(const metric_column& column) {
     return found->second;
   if (aggregates_.size() == cached_series_max)
     aggregates_.clear();
-  return aggregates_[column.name()] = recorded_roles(file_).metrics().by_time(
+  return aggregates_[column.name()] = file_.roles().metrics().by_time(
            read_column(file_, column), column,
            membership_of(file_, events_, spans_));
 }

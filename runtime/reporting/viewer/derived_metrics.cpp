@@ -5,9 +5,9 @@
 #include "runtime/reporting/viewer/derived_metrics.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/debugger/snapshot_states.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/reporting/viewer/layer_statistics.hpp"
 
 #include <algorithm>
@@ -64,7 +64,7 @@ std::vector<metric_point> waiting_times(const event_index& events,
 
 std::vector<metric_point> distances_to_mean(recording_file& file,
                                             const event_index& events) {
-  if (!recorded_roles(file).owners.empty()) // no peer has a whole model
+  if (!file.roles().owners.empty()) // no peer has a whole model
     return {};
   std::vector<int64_t> peers;
   std::vector<uint32_t> peer_indices;

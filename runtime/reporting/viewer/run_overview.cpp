@@ -7,7 +7,6 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/query.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
 #include <toml++/toml.h>
@@ -54,7 +53,7 @@ json scenario_overview(recording_file& file) {
 }
 
 json nodes_json(recording_file& file, const event_index& events) {
-  auto roles = recorded_roles(file);
+  auto roles = file.roles();
   auto result = json::array();
   for (size_t i = 0; i < file.nodes().size(); ++i) {
     const auto& node = file.nodes()[i];

@@ -90,7 +90,7 @@ std::string main_causes(const run_timeline& timeline, size_t node,
 } // namespace
 
 run_panels::run_panels(recording_file& file)
-  : file_(file), roles_(recorded_roles(file)), timeline_(file),
+  : file_(file), roles_(file.roles()), timeline_(file),
     curves_(file, events_, spans_), nodes_(file.nodes().size()) {}
 
 bool run_panels::read(std::chrono::nanoseconds time) {

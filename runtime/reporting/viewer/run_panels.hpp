@@ -1,7 +1,7 @@
 #pragma once
 
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/timeline/event_index.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/recording/format/timeline/run_timeline.hpp"
 #include "runtime/reporting/viewer/curves.hpp"
 

@@ -6,8 +6,8 @@
 #include "runtime/reporting/viewer/viewer_api.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/format/recorded_scenario.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/recording/replay/fork_parent.hpp"
 #include "runtime/reporting/timing/time_breakdown.hpp"
 #include "runtime/reporting/viewer/layer_statistics.hpp"
@@ -286,7 +286,7 @@ node_state mean_state(viewer_api& api, const fields& in) {
   if (nodes.empty())
     throw input_error("cannot average parameters: the run has no peer nodes");
   return mean_of(run.states(), nodes, in.number("event", 0, number_max),
-                 recorded_roles(run.debugger_file()));
+                 run.debugger_file().roles());
 }
 
 json layers_endpoint(viewer_api& api, const fields& in) {

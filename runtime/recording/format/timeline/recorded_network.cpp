@@ -8,8 +8,8 @@
 
 #include "runtime/engine/planning/built_in_components.hpp"
 #include "runtime/engine/planning/network_plan.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/engine/planning/scenario_change.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
 #include "runtime/scenario/table_reader.hpp"
 #include "runtime/scenario/toml_file.hpp"
 
@@ -154,7 +154,7 @@ std::vector<recorded_network> read_networks(recording_file& file) {
 }
 
 std::optional<online_times> read_availability(recording_file& file) {
-  auto roles = recorded_roles(file);
+  auto roles = file.roles();
   if (roles.training_role != "client"
       || roles.training_nodes > std::ssize(file.nodes()))
     return std::nullopt;

@@ -6,7 +6,7 @@
 #include "runtime/recording/format/timeline/round_index.hpp"
 
 #include "actors/observation/event_sink.hpp"
-#include "runtime/recording/format/timeline/recorded_roles.hpp"
+#include "runtime/engine/planning/run_outline.hpp"
 
 #include <algorithm>
 
@@ -14,7 +14,7 @@ namespace caps {
 
 round_index::round_index(recording_file& file, const event_index& events)
   : events_(events), is_simulated_(file.meta("clock") == "virtual") {
-  auto roles = recorded_roles(file);
+  auto roles = file.roles();
   const auto& nodes = file.nodes();
   if (roles.training_role != "client") {
     for (size_t i = 0; i < nodes.size(); ++i)

@@ -19,7 +19,7 @@ namespace caps {
 /// `event_index`.
 class round_index {
 public:
-  /// `events` must outlive this object. Throws like `recorded_roles`.
+  /// `events` must outlive this object. Throws like `recording_file::roles`.
   round_index(recording_file& file, const event_index& events);
 
   /// Processes the events added to the index since the previous call.
