@@ -13,26 +13,17 @@
 #include <thread>
 
 #include <fcntl.h>
-#include <unistd.h>
 
 namespace caps {
 
-lock_probe::lock_probe(const std::filesystem::path& recording)
-  : descriptor_(-1) {
+lock_probe::lock_probe(const std::filesystem::path& recording) {
   if (std::error_code unknown;
       std::filesystem::is_regular_file(recording, unknown))
-    descriptor_ = ::open(recording.c_str(), O_RDONLY | O_CLOEXEC);
-}
-
-/// Closing the file releases all POSIX locks that this process holds on it, so
-/// the probe must outlive the process's own connections to the recording.
-lock_probe::~lock_probe() {
-  if (descriptor_ >= 0)
-    ::close(descriptor_);
+    file_ = unique_fd{::open(recording.c_str(), O_RDONLY | O_CLOEXEC)};
 }
 
 std::optional<pid_t> lock_probe::find() const {
-  if (descriptor_ < 0)
+  if (!file_)
     return std::nullopt; // opening the recording reports the error
   // An unfinished recording is in WAL mode, in which every SQLite connection
   // holds a lock on this byte range.
@@ -43,7 +34,7 @@ std::optional<pid_t> lock_probe::find() const {
   lock.l_whence = SEEK_SET;
   lock.l_start = first_lock_byte;
   lock.l_len = lock_bytes;
-  if (::fcntl(descriptor_, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
+  if (::fcntl(file_.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
     return std::nullopt;
   return std::max<pid_t>(lock.l_pid, 0);
 }

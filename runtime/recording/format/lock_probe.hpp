@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/os/file_descriptors.hpp"
+
 #include <chrono>
 #include <filesystem>
 #include <optional>
@@ -21,17 +23,13 @@ inline constexpr std::chrono::milliseconds recording_lock_timeout{3000};
 class lock_probe {
 public:
   explicit lock_probe(const std::filesystem::path& recording);
-  ~lock_probe();
-
-  lock_probe(const lock_probe&) = delete;
-  lock_probe& operator=(const lock_probe&) = delete;
 
   /// Returns the lock holder's process id, 0 if the id is unknown, or `nullopt`
   /// if the file is not locked.
   std::optional<pid_t> find() const;
 
 private:
-  int descriptor_;
+  unique_fd file_;
 };
 
 /// Checks that no other process has the recording open. Waits up to

@@ -67,14 +67,10 @@ public:
     return *this << value.has_value() << value.value_or(T{});
   }
 
-  record_writer& operator<<(std::string_view value) {
+  record_writer& operator<<(const std::string& value) {
     *this << value.size();
     bytes_ += value;
     return *this;
-  }
-
-  record_writer& operator<<(const std::string& value) {
-    return *this << std::string_view{value};
   }
 
   const std::string& done() {
@@ -205,21 +201,15 @@ void add_to(recording_writer& writer, const recovered_rows& recovered) {
   writer.commit();
 }
 
-fs::path wal_segment_path(const fs::path& recording, const char* ending) {
-  auto result = recording;
-  result += ending;
-  return result;
-}
-
 } // namespace
 
 write_ahead_log::write_ahead_log(const fs::path& recording) {
   for (size_t i = 0; i < segments_.size(); ++i) {
     auto& segment = segments_[i];
-    segment.path = wal_segment_path(recording, write_ahead_log_suffixes[i]);
-    segment.file = create_file(segment.path, O_APPEND);
+    segment.path = recording.string() + write_ahead_log_suffixes[i];
+    segment.file = unique_fd{create_file(segment.path, O_APPEND)};
   }
-  if (segments_[0].file < 0 || segments_[1].file < 0)
+  if (!segments_[0].file || !segments_[1].file)
     give_up();
 }
 
@@ -237,7 +227,7 @@ void write_ahead_log::add(const event_row& event) {
 void write_ahead_log::add_payload(int64_t sequence, node_id node,
                                   std::span<const char> bytes) {
   record_writer record{record_kind::payload};
-  record << sequence << node << std::string_view{bytes.data(), bytes.size()};
+  record << sequence << node << std::string{bytes.data(), bytes.size()};
   put(record.done(), sequence);
 }
 
@@ -251,10 +241,10 @@ void write_ahead_log::add(const note_row& note) {
 void write_ahead_log::put(const std::string& record, int64_t sequence) {
   std::lock_guard lock{mutex_};
   auto& segment = segments_[current_];
-  if (segment.file < 0)
+  if (!segment.file)
     return;
   segment.last = std::max(segment.last, sequence);
-  if (::write(segment.file, record.data(), record.size())
+  if (::write(segment.file.get(), record.data(), record.size())
       != static_cast<ssize_t>(record.size()))
     give_up();
 }
@@ -265,9 +255,9 @@ void write_ahead_log::forget(int64_t sequence) {
   // file are committed, empty that file and switch to it.
   auto other = 1 - current_;
   auto& segment = segments_[other];
-  if (segment.file < 0 || segment.last > sequence)
+  if (!segment.file || segment.last > sequence)
     return;
-  if (::ftruncate(segment.file, 0) != 0) {
+  if (::ftruncate(segment.file.get(), 0) != 0) {
     give_up();
     return;
   }
@@ -283,8 +273,7 @@ void write_ahead_log::discard() {
 /// Disables the log and deletes its files. The run continues without it.
 void write_ahead_log::give_up() {
   for (auto& segment : segments_) {
-    if (segment.file >= 0)
-      ::close(std::exchange(segment.file, -1));
+    segment.file = {};
     std::error_code gone;
     pinned_directory folder{segment.path.parent_path()};
     fs::remove(folder / segment.path.filename(), gone);
@@ -295,7 +284,7 @@ void recover_recording(const fs::path& recording) {
   recovered_rows all;
   std::vector<fs::path> read;
   for (auto ending : write_ahead_log_suffixes) {
-    auto path = wal_segment_path(recording, ending);
+    fs::path path = recording.string() + ending;
     if (!fs::exists(path))
       continue;
     read_records(text_of_file(path), all);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/os/file_descriptors.hpp"
 #include "runtime/recording/store/rows.hpp"
 
 #include <array>
@@ -53,7 +54,7 @@ public:
 private:
   struct log_segment {
     std::filesystem::path path;
-    int file = -1;
+    unique_fd file;
     /// The highest sequence number logged in this segment.
     int64_t last = 0;
   };

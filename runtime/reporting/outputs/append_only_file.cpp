@@ -27,7 +27,7 @@ error write_failure(const std::filesystem::path& file) {
 
 append_only_file::append_only_file(std::filesystem::path file)
   : file_(std::move(file)), descriptor_(create_file(file_)) {
-  if (descriptor_ < 0)
+  if (!descriptor_)
     throw write_failure(file_);
 }
 
@@ -37,22 +37,18 @@ append_only_file::append_only_file(std::filesystem::path file,
   replace(bytes);
 }
 
-append_only_file::~append_only_file() {
-  ::close(descriptor_);
-}
-
 void append_only_file::append(std::string_view bytes) {
   auto end = size_ + static_cast<off_t>(bytes.size());
   for (auto at = size_; at < end;) {
     auto left = bytes.substr(static_cast<size_t>(at - size_));
-    auto written = ::pwrite(descriptor_, left.data(), left.size(), at);
+    auto written = ::pwrite(descriptor_.get(), left.data(), left.size(), at);
     if (written < 0 && errno == EINTR)
       continue;
     if (written < 0) {
       auto problem = write_failure(file_);
       // Remove the partial append, so that the file ends with a complete
       // record.
-      static_cast<void>(::ftruncate(descriptor_, size_));
+      static_cast<void>(::ftruncate(descriptor_.get(), size_));
       throw problem;
     }
     at += written;
@@ -62,10 +58,8 @@ void append_only_file::append(std::string_view bytes) {
 
 void append_only_file::replace(std::string_view bytes) {
   write_file(file_, bytes);
-  if (descriptor_ >= 0)
-    ::close(descriptor_);
-  descriptor_ = ::open(file_.c_str(), O_WRONLY | O_CLOEXEC);
-  if (descriptor_ < 0)
+  descriptor_ = unique_fd{::open(file_.c_str(), O_WRONLY | O_CLOEXEC)};
+  if (!descriptor_)
     throw write_failure(file_);
   size_ = static_cast<off_t>(bytes.size());
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/os/file_descriptors.hpp"
+
 #include <filesystem>
 #include <string_view>
 
@@ -19,11 +21,6 @@ public:
   /// @throws error on failure
   append_only_file(std::filesystem::path file, std::string_view bytes);
 
-  ~append_only_file();
-
-  append_only_file(const append_only_file&) = delete;
-  append_only_file& operator=(const append_only_file&) = delete;
-
   /// Appends all of `bytes` or nothing.
   /// @throws error if writing fails, for example on a full disk; later appends
   ///   may succeed
@@ -37,7 +34,7 @@ public:
 
 private:
   std::filesystem::path file_;
-  int descriptor_ = -1;
+  unique_fd descriptor_;
   /// Size after the last successful append.
   off_t size_ = 0;
 };
