@@ -9,7 +9,6 @@ caps_sources(reporting GROUP outputs
   outputs/console.cpp
   outputs/csv_file.cpp
   outputs/csv_outputs.cpp
-  outputs/json_output.cpp
   outputs/metric_format.cpp
   outputs/metrics_csv.cpp
   outputs/output_directory.cpp

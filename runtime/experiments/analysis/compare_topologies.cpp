@@ -4,9 +4,9 @@
 #include "runtime/experiments/analysis/compare_topologies.hpp"
 
 #include "models/mixing/fastest_mixing.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/standard_streams.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/report/run_graph.hpp"
 #include "runtime/scenario/overrides.hpp"

@@ -14,10 +14,10 @@
 #include "runtime/os/cpu_kernels.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/jobs.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/recorded_plan.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/metric_format.hpp"
 
 #include <fmt/format.h>

@@ -7,10 +7,10 @@
 
 #include "runtime/experiments/chaos/chaos.hpp"
 #include "runtime/os/interrupt.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/subprocess.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
 #include <fmt/format.h>

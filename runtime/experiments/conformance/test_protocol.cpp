@@ -6,9 +6,9 @@
 
 #include "runtime/bridge/python_protocol.hpp"
 #include "runtime/experiments/conformance/conformance.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/replay/kernel_selection.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 #include "runtime/scenario/overrides.hpp"

@@ -5,12 +5,12 @@
 
 #include "messages/base/csv_text.hpp"
 #include "messages/base/options.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/recording/debugger/event_query.hpp"
 #include "runtime/recording/debugger/recorded_event.hpp"
 #include "runtime/recording/format/metric_reader.hpp"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
@@ -43,10 +43,9 @@ public:
     out_.write("{\"displayTimeUnit\": \"ns\", \"traceEvents\": [\n");
   }
 
-  void add(const nlohmann::ordered_json& entry) {
+  void add(const json_object& entry) {
     out_.write(separator_);
-    out_.write(entry.dump(-1, ' ', false,
-                          nlohmann::ordered_json::error_handler_t::replace));
+    out_.write(json_line(entry));
     separator_ = ",\n";
   }
 
@@ -103,10 +102,10 @@ private:
   void draw(const std::vector<event_row>& events, int64_t until) {
     for (const auto& event : events) {
       auto width = std::clamp<int64_t>(until - event.time, 1, event_width);
-      nlohmann::ordered_json args{{"sequence", event.sequence},
-                                  {"step", event.step},
-                                  {"version", event.version},
-                                  {"node_step", event.node_step}};
+      json_object args{{"sequence", event.sequence},
+                       {"step", event.step},
+                       {"version", event.version},
+                       {"node_step", event.node_step}};
       if (is_between_nodes(event))
         args["bytes"] = event.bytes;
       if (event.staleness)
@@ -146,13 +145,13 @@ void add_flow_or_compute_slice(trace_writer& out, const event_row& event) {
     return;
   // An arrow is a pair of entries with the same id: start ("s") and finish
   // ("f").
-  nlohmann::ordered_json arrow{{"ph", "s"},
-                               {"pid", event.source},
-                               {"tid", actor_thread},
-                               {"ts", microseconds(*event.sent)},
-                               {"id", event.sequence},
-                               {"cat", "message"},
-                               {"name", event.kind}};
+  json_object arrow{{"ph", "s"},
+                    {"pid", event.source},
+                    {"tid", actor_thread},
+                    {"ts", microseconds(*event.sent)},
+                    {"id", event.sequence},
+                    {"cat", "message"},
+                    {"name", event.kind}};
   out.add(arrow);
   arrow["ph"] = "f";
   arrow["bp"] = "e"; // bind to the enclosing slice, not the next
@@ -214,10 +213,7 @@ int64_t export_events(recording_file& recording, const std::string& condition,
   export_file out{file};
   int64_t count = 0;
   for (; rows.next(); ++count)
-    out.write(
-      to_json(event_of(rows))
-        .dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)
-      + "\n");
+    out.write(json_line(to_json(event_of(rows))) + "\n");
   out.commit();
   return count;
 }

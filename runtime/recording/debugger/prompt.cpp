@@ -5,6 +5,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/line_wrap.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/recording/debugger/branch_set.hpp"
 #include "runtime/recording/debugger/line_editor.hpp"
@@ -59,17 +60,11 @@ void print(const std::string& text, std::FILE* out) {
                             std::strerror(errno != 0 ? errno : EIO)));
 }
 
-std::string dump(const nlohmann::ordered_json& value) {
-  return value.dump(-1, ' ', false,
-                    nlohmann::ordered_json::error_handler_t::replace)
-         + "\n";
-}
-
 void print(const answer& reply, replay_output_format format, std::FILE* out) {
   if (format == replay_output_format::text)
     print(wrapped(reply.text), out);
   else if (!reply.json.empty())
-    print(dump(reply.json), out);
+    print(json_line(reply.json) + "\n", out);
 }
 
 /// Returns the session of the branch that the user has switched to. The
@@ -88,7 +83,7 @@ bool run_line(session& debugger, const std::string& line,
     return !reply.quit;
   } catch (const error& e) {
     if (format == replay_output_format::json)
-      print(dump({{"command", line}, {"error", e.what()}}), out);
+      print(json_line({{"command", line}, {"error", e.what()}}) + "\n", out);
     throw;
   }
 }

@@ -42,39 +42,29 @@ std::optional<event_row> find_event(recording_file& file, int64_t sequence) {
   return event_of(row);
 }
 
-nlohmann::ordered_json to_json(const event_row& event) {
-  nlohmann::ordered_json result{
-    {"sequence", event.sequence},
-    {"time", event.time},
-    {"wall", event.wall},
-    {"kind", event.kind},
-    {"source", event.source},
-    {"destination", event.destination},
-    {"message", event.message},
-    {"step", event.step},
-    {"version", event.version},
-    {"staleness", nullptr},
-    {"bytes", event.bytes},
-    {"digest", digest_text(event.digest)},
-    {"state", nullptr},
-    {"node_step", event.node_step},
-    {"loss", nullptr},
-    {"norm", nullptr},
-    {"cause", nullptr},
-    {"sent", nullptr},
-  };
-  auto set = [&](const char* name, const auto& value) {
-    if (value)
-      result[name] = *value;
-  };
-  set("staleness", event.staleness);
-  if (event.state)
-    result["state"] = digest_text(*event.state);
-  set("loss", event.loss);
-  set("norm", event.norm);
-  set("cause", event.cause);
-  set("sent", event.sent);
-  return result;
+json_object to_json(const event_row& event) {
+  return {{"sequence", event.sequence},
+          {"time", event.time},
+          {"wall", event.wall},
+          {"kind", event.kind},
+          {"source", event.source},
+          {"destination", event.destination},
+          {"message", event.message},
+          {"step", event.step},
+          {"version", event.version},
+          {"staleness", json_or_null(event.staleness)},
+          {"bytes", event.bytes},
+          {"digest", digest_text(event.digest)},
+          {"state", json_or_null(event.state.transform(digest_text))},
+          {"node_step", event.node_step},
+          {"loss", json_or_null(event.loss)},
+          {"norm", json_or_null(event.norm)},
+          {"cause", json_or_null(event.cause)},
+          {"sent", json_or_null(event.sent)}};
+}
+
+json_object sender_json(const event_row& event) {
+  return is_between_nodes(event) ? json_object(event.source) : nullptr;
 }
 
 std::string to_text(const event_row& event) {

@@ -2,10 +2,9 @@
 
 #pragma once
 
+#include "runtime/os/json_output.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/store/rows.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <cstdint>
 #include <optional>
@@ -27,7 +26,10 @@ event_row event_of(query& row);
 std::optional<event_row> find_event(recording_file& file, int64_t sequence);
 
 /// Returns all fields as a JSON object, with digests as 16 hexadecimal digits.
-nlohmann::ordered_json to_json(const event_row& event);
+json_object to_json(const event_row& event);
+
+/// Returns the sender of a message between nodes, and null for other events.
+json_object sender_json(const event_row& event);
 
 /// Describes an event, e.g. "#118 at 40ms: gradient from node 2 to node 3".
 std::string to_text(const event_row& event);

@@ -47,7 +47,7 @@ answer session::execute(std::string_view line) {
     in.finish();
     // The text may quote an untrusted recording.
     result.text = printable_lines(std::move(result.text));
-    nlohmann::ordered_json json{{"command", command.name}};
+    json_object json{{"command", command.name}};
     json.update(result.json);
     result.json = std::move(json);
     return result;

@@ -1,10 +1,9 @@
 #pragma once
 
+#include "runtime/os/json_output.hpp"
 #include "runtime/recording/debugger/cursor.hpp"
 #include "runtime/recording/format/node_states.hpp"
 #include "runtime/recording/format/recording_file.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -23,7 +22,7 @@ class branch_set;
 struct answer {
   /// Newline-terminated lines.
   std::string text;
-  nlohmann::ordered_json json = nlohmann::ordered_json::object();
+  json_object json = json_object::object();
   /// Whether the session should end.
   bool quit = false;
 };

@@ -23,7 +23,7 @@ constexpr int significant_digits = 6;
 /// The least width that a last column of text gets.
 constexpr size_t wrapped_column_width = 24;
 
-std::string cell(const nlohmann::ordered_json& content) {
+std::string cell(const json_object& content) {
   if (content.is_null())
     return "-";
   if (content.is_string())
@@ -41,7 +41,7 @@ std::string cell(const nlohmann::ordered_json& content) {
 
 table::table(std::vector<std::string> columns) : columns_(std::move(columns)) {}
 
-void table::add(std::vector<nlohmann::ordered_json> row) {
+void table::add(std::vector<json_object> row) {
   assert(row.size() == columns_.size());
   rows_.push_back(std::move(row));
 }
@@ -95,10 +95,10 @@ std::string table::text() const {
   return result;
 }
 
-nlohmann::ordered_json table::json() const {
-  auto result = nlohmann::ordered_json::array();
+json_object table::json() const {
+  auto result = json_object::array();
   for (const auto& row : rows_) {
-    nlohmann::ordered_json object;
+    json_object object;
     for (size_t i = 0; i < row.size(); ++i)
       object[columns_[i]] = row[i];
     result.push_back(std::move(object));

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include "runtime/os/json_output.hpp"
 
 #include <string>
 #include <vector>
@@ -14,7 +14,7 @@ public:
   explicit table(std::vector<std::string> columns);
 
   /// Adds a row; @pre one value (number, text, boolean or null) per column.
-  void add(std::vector<nlohmann::ordered_json> row);
+  void add(std::vector<json_object> row);
 
   bool empty() const noexcept { return rows_.empty(); }
   size_t size() const noexcept { return rows_.size(); }
@@ -25,11 +25,11 @@ public:
   std::string text() const;
 
   /// Returns an array with one object per row.
-  nlohmann::ordered_json json() const;
+  json_object json() const;
 
 private:
   std::vector<std::string> columns_;
-  std::vector<std::vector<nlohmann::ordered_json>> rows_;
+  std::vector<std::vector<json_object>> rows_;
 };
 
 } // namespace caps

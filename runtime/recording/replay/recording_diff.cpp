@@ -5,6 +5,7 @@
 #include "runtime/recording/replay/recording_diff.hpp"
 
 #include "runtime/engine/planning/run_outline.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/recording/format/recorded_rows.hpp"
 #include "runtime/recording/replay/divergence.hpp"
 #include "runtime/recording/store/integrity.hpp"
@@ -148,14 +149,11 @@ std::string recording_diff::json() const {
     for (const auto* used : {&kernels->first, &kernels->second})
       kernels_json.push_back(used->text());
   auto& curves_json = result["metrics"] = nlohmann::ordered_json::object();
-  auto value = [](const std::optional<double>& x) {
-    return x ? nlohmann::ordered_json(*x) : nlohmann::ordered_json(nullptr);
-  };
   for (const auto& [name, pairs] : metrics)
     for (const auto& pair : pairs)
       curves_json[name].push_back({{position_key(unit), pair.position},
-                                   {"first", value(pair.a)},
-                                   {"second", value(pair.b)}});
+                                   {"first", json_or_null(pair.a)},
+                                   {"second", json_or_null(pair.b)}});
   return result.dump(2) + "\n";
 }
 

@@ -6,6 +6,7 @@
 #include "runtime/reporting/landscape/export_landscape.hpp"
 
 #include "runtime/os/interrupt.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/python_command.hpp"
 #include "runtime/os/setup_phase.hpp"
 #include "runtime/os/standard_streams.hpp"
@@ -13,7 +14,6 @@
 #include "runtime/recording/replay/recorded_plan.hpp"
 #include "runtime/reporting/landscape/landscape.hpp"
 #include "runtime/reporting/outputs/console.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 
@@ -197,8 +197,7 @@ void print_landscape_json(const landscape_options& options,
   json_object result{
     {"landscape", folder.string()},
     {"directions", options.directions},
-    {"explained", summary.plan.explained ? json_object(*summary.plan.explained)
-                                         : json_object(nullptr)},
+    {"explained", json_or_null(summary.plan.explained)},
     {"samples_of", options.split},
     {"samples", summary.plan.indices.size()},
     {"grid", summary.plan.settings.grid},

@@ -4,7 +4,7 @@
 #include "actors/observation/run_observer.hpp"
 #include "models/data/partition.hpp"
 #include "models/training/task.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/os/json_output.hpp"
 
 #include <cstddef>
 #include <map>

@@ -174,9 +174,6 @@ void privacy_report::notify(const run_event& event) {
 
 json_object privacy_report::json() const {
   const auto& options = plan_.scenario.privacy;
-  auto number = [](std::optional<double> epsilon) {
-    return epsilon ? json_object(*epsilon) : json_object(nullptr);
-  };
   auto describe = [&](const privacy_event& event) {
     return json_object{
       {"noise_multiplier", event.noise_multiplier * config_.sensitivity()},
@@ -192,11 +189,11 @@ json_object privacy_report::json() const {
     else
       for (const auto& earlier : std::span{events}.subspan(1))
         entry["composed_with"].push_back(describe(earlier));
-    entry["epsilon"] = number(epsilon_of(events));
+    entry["epsilon"] = json_or_null(epsilon_of(events));
     mechanisms.push_back(std::move(entry));
   }
   return {{"level", options.level},
-          {"epsilon", number(largest_epsilon())},
+          {"epsilon", json_or_null(largest_epsilon())},
           {"delta", options.delta},
           {"accountant", options.accountant},
           {"randomness", config_.is_simulated() ? "seed" : "system"},

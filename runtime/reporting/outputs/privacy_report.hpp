@@ -2,7 +2,7 @@
 
 #include "actors/observation/run_observer.hpp"
 #include "runtime/engine/planning/accountant.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/os/json_output.hpp"
 
 #include <map>
 #include <mutex>

@@ -6,10 +6,10 @@
 
 #include "actors/node/node_context.hpp"
 #include "runtime/os/cpu_kernels.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/this_process.hpp"
 #include "runtime/os/version.hpp"
 #include "runtime/reporting/outputs/client_report.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <nlohmann/json.hpp>

@@ -2,10 +2,10 @@
 
 #include "actors/observation/run_metrics.hpp"
 #include "actors/observation/run_observer.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/recording/store/recorder.hpp"
 #include "runtime/reporting/outputs/availability.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/reporting/outputs/run_description.hpp"
 #include "runtime/reporting/outputs/stopwatch.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/reporting/report/finished_run.hpp"
 
 namespace caps {

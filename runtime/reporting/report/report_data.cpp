@@ -109,18 +109,17 @@ json_object classified_model_json(const classified_model& model) {
       if (auto count = model.counts.count(actual, predicted); count > 0)
         confusion.push_back(json_object::array({actual, predicted, count}));
   }
-  return {
-    {"name", model.name},
-    {"node", model.node ? json_object(*model.node) : json_object(nullptr)},
-    {"samples", model.counts.total()},
-    {"correct", model.counts.correct()},
-    {"class_names", model.class_names},
-    {"classes", std::move(classes)},
-    {"macro", class_metrics_json(
-                mean_class_metrics(model.counts, /*by_samples=*/false))},
-    {"weighted",
-     class_metrics_json(mean_class_metrics(model.counts, /*by_samples=*/true))},
-    {"confusion", std::move(confusion)}};
+  return {{"name", model.name},
+          {"node", json_or_null(model.node)},
+          {"samples", model.counts.total()},
+          {"correct", model.counts.correct()},
+          {"class_names", model.class_names},
+          {"classes", std::move(classes)},
+          {"macro", class_metrics_json(
+                      mean_class_metrics(model.counts, /*by_samples=*/false))},
+          {"weighted", class_metrics_json(mean_class_metrics(
+                         model.counts, /*by_samples=*/true))},
+          {"confusion", std::move(confusion)}};
 }
 
 json_object speedups_json(const speedup_table& table) {

@@ -3,8 +3,8 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/plan.hpp"
 #include "runtime/os/common_options.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/os/setup_phase.hpp"
-#include "runtime/reporting/outputs/json_output.hpp"
 #include "runtime/scenario/plugin/components.hpp"
 
 #include <filesystem>

@@ -7,6 +7,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/recording/format/recorded_scenario.hpp"
 #include "runtime/recording/replay/fork_parent.hpp"
 #include "runtime/reporting/timing/time_breakdown.hpp"
@@ -140,7 +141,7 @@ json recordings_endpoint(viewer_api& api, const fields&) {
     json fork;
     if (auto parent = find_parent(file)) {
       auto index = api.index_of(parent->recording);
-      fork = {{"parent", index ? json(*index) : json(nullptr)},
+      fork = {{"parent", json_or_null(index)},
               {"event", parent->event},
               {"time", parent->time},
               {"settings", parent->settings}};

@@ -3,6 +3,7 @@
 #include "runtime/reporting/viewer/web_server.hpp"
 
 #include "messages/base/errors.hpp"
+#include "runtime/os/json_output.hpp"
 #include "runtime/reporting/http/http_server.hpp"
 #include "runtime/reporting/viewer/embedded_assets.hpp"
 #include "runtime/reporting/viewer/http_auth.hpp"
@@ -31,9 +32,7 @@ constexpr auto recording_poll_interval = std::chrono::milliseconds{400};
 
 http_response json_response(unsigned status,
                             const nlohmann::ordered_json& body) {
-  return {status, "application/json",
-          body.dump(-1, ' ', false,
-                    nlohmann::ordered_json::error_handler_t::replace)};
+  return {status, "application/json", json_line(body)};
 }
 
 http_response api_error_response(unsigned status, const std::string& message) {

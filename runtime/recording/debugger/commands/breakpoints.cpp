@@ -53,7 +53,7 @@ answer run_to_breakpoint(session& debugger, words& in, bool forward) {
     hit
       ? fmt::format("breakpoint {}: {}", *hit, debugger.breakpoints().at(*hit))
       : fmt::format("the recording {} here", forward ? "ends" : "begins"));
-  result.json["breakpoint"] = hit ? nlohmann::ordered_json(*hit) : nullptr;
+  result.json["breakpoint"] = json_or_null(hit);
   return result;
 }
 

@@ -352,7 +352,7 @@ answer help_command(session& debugger, words& in) {
     size_t width = 0;
     for (const auto& entry : commands)
       width = std::max(width, entry.name.size());
-    auto json = nlohmann::ordered_json::array();
+    auto json = json_object::array();
     for (const auto& command : commands) {
       result.text
         += fmt::format("{:<{}}  {}\n", command.name, width, command.summary);

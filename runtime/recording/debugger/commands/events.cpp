@@ -22,24 +22,18 @@ constexpr int64_t causes_shown = 30;
 /// Row limit of `print`; larger results should be exported.
 constexpr size_t printed_rows_max = 1000;
 
-nlohmann::ordered_json optional_json(const auto& value) {
-  return value ? nlohmann::ordered_json(*value) : nullptr;
-}
-
 table event_table() {
   return table{{"event", "time", "kind", "from", "to", "step", "staleness",
                 "bytes", "cause"}};
 }
 
 void add_event(table& to, const event_row& event) {
-  to.add(
-    {event.sequence, time_text(event.time), event.kind,
-     is_between_nodes(event) ? nlohmann::ordered_json(event.source) : nullptr,
-     event.destination, event.step, optional_json(event.staleness), event.bytes,
-     optional_json(event.cause)});
+  to.add({event.sequence, time_text(event.time), event.kind, sender_json(event),
+          event.destination, event.step, json_or_null(event.staleness),
+          event.bytes, json_or_null(event.cause)});
 }
 
-nlohmann::ordered_json value_of(query& row, int column) {
+json_object value_of(query& row, int column) {
   if (row.is_null(column))
     return nullptr;
   if (row.is_integer(column))
@@ -149,9 +143,8 @@ public:
     for (auto i = groups_.rbegin(); i != groups_.rend(); ++i) {
       const auto& event = i->latest;
       rows.add({event.sequence, time_text(event.time), event.kind,
-                is_between_nodes(event) ? nlohmann::ordered_json(event.source)
-                                        : nullptr,
-                event.destination, i->count, time_text(i->time)});
+                sender_json(event), event.destination, i->count,
+                time_text(i->time)});
     }
     return (omitted_ > 0 ? fmt::format("... {} other causes\n", omitted_) : "")
            + rows.text();
@@ -192,7 +185,7 @@ answer messages_command(session& debugger, words& in) {
   if (back)
     std::ranges::reverse(found);
   auto shown = event_table();
-  auto json = nlohmann::ordered_json::array();
+  auto json = json_object::array();
   for (const auto& event : found) {
     add_event(shown, event);
     json.push_back(to_json(event));
@@ -244,7 +237,7 @@ answer why_command(session& debugger, words& in) {
   answer result;
   result.json["event"] = sequence;
   result.json["length"] = length;
-  auto json = nlohmann::ordered_json::array();
+  auto json = json_object::array();
   auto shown = event_table();
   for (const auto& cause : chain) {
     add_event(shown, cause);
@@ -302,7 +295,7 @@ answer print_command(session& debugger, words& in) {
         has_value[static_cast<size_t>(i)] = true;
     if (count >= printed_rows_max)
       continue;
-    std::vector<nlohmann::ordered_json> row;
+    std::vector<json_object> row;
     for (int i = 0; i < matches.columns(); ++i)
       row.push_back(value_of(matches, i));
     rows.add(std::move(row));

@@ -151,10 +151,9 @@ answer diff_command(session& debugger, words& in) {
     auto norm = statistics_of(first.values).norm;
     squares += delta.distance * delta.distance;
     norms += norm * norm;
-    layers.add(
-      {first.name, first.values.size(), delta.differing, delta.max,
-       delta.distance,
-       norm > 0 ? nlohmann::ordered_json(delta.distance / norm) : nullptr});
+    layers.add({first.name, first.values.size(), delta.differing, delta.max,
+                delta.distance,
+                norm > 0 ? json_object(delta.distance / norm) : nullptr});
   }
   auto start = debugger.place().start();
   answer result;

@@ -125,12 +125,12 @@ answer plot_command(session& debugger, words& in) {
     result.text
       = fmt::format("nothing to plot: {} waited\n",
                     nodes.empty() ? "no node" : "none of these nodes");
-    result.json["series"] = nlohmann::ordered_json::array();
+    result.json["series"] = json_object::array();
     return result;
   }
-  auto json = nlohmann::ordered_json::array();
+  auto json = json_object::array();
   for (const auto& one : all) {
-    auto points = nlohmann::ordered_json::array();
+    auto points = json_object::array();
     for (const auto& point : one.points)
       points.push_back({point.x, point.y});
     json.push_back({{"node", one.node}, {"points", std::move(points)}});
@@ -148,10 +148,8 @@ answer plot_command(session& debugger, words& in) {
   // Python draws the image, from the series as JSON.
   auto plot = result.json;
   plot["series"] = std::move(json);
-  write_file(file, run_python_command(
-                     "draw-series", {format},
-                     plot.dump(-1, ' ', false,
-                               nlohmann::json::error_handler_t::replace)));
+  write_file(file,
+             run_python_command("draw-series", {format}, json_line(plot)));
   result.text = fmt::format("plotted {} into {}\n", name, file.string());
   result.json["file"] = file.string();
   return result;

@@ -167,7 +167,7 @@ answer where_command(session& debugger, words&) {
   result.json["rounds"] = rounds;
   if (!and_epochs.empty())
     result.json["epochs"] = place.epochs();
-  auto notes = nlohmann::ordered_json::array();
+  auto notes = json_object::array();
   query rows{debugger.file(), "SELECT node, text FROM note WHERE sequence = ?"};
   rows.bind(place.position());
   while (rows.next()) {

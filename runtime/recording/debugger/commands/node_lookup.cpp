@@ -37,7 +37,7 @@ std::string origin_text(const node_state& state, int64_t start) {
                      state.exact ? "" : ", the latest snapshot");
 }
 
-nlohmann::ordered_json origin_json(const node_state& state) {
+json_object origin_json(const node_state& state) {
   return {{"node", state.node},
           {"sequence", state.sequence},
           {"step", state.step},

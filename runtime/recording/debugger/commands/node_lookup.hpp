@@ -1,9 +1,8 @@
 #pragma once
 
+#include "runtime/os/json_output.hpp"
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/words.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <cstdint>
 #include <limits>
@@ -27,7 +26,7 @@ node_state state_of(session& debugger, state_kind kind, int64_t node);
 /// @param start the event number that is shown as "the start"
 std::string origin_text(const node_state& state, int64_t start);
 
-nlohmann::ordered_json origin_json(const node_state& state);
+json_object origin_json(const node_state& state);
 
 /// Returns the tensor called `name`.
 /// @throws input_error if it does not exist, listing the valid names

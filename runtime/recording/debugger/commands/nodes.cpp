@@ -83,8 +83,8 @@ answer list_parts(const std::vector<state_tensor>& parts, bool is_model) {
   auto has_total = false;
   for (const auto& part : parts) {
     auto stats = statistics_of(part.values);
-    std::vector<nlohmann::ordered_json> row{
-      part.name, shape_of(part), stats.norm, stats.mean, stats.min, stats.max};
+    std::vector<json_object> row{part.name,  shape_of(part), stats.norm,
+                                 stats.mean, stats.min,      stats.max};
     all.add(row);
     if (!is_model && part.shape.empty()) {
       scalars += fmt::format("{} = {}\n", part.name, stats.mean);
@@ -158,21 +158,19 @@ answer show_message(session& debugger, words& in) {
   for (const auto& [name, description] : contents.encoded) {
     result.text += fmt::format("{}: {}\n", name, description);
     result.json["fields"].push_back(
-      nlohmann::ordered_json{{"name", name}, {"description", description}});
+      json_object{{"name", name}, {"description", description}});
   }
   return result;
 }
 
 answer show_inbox(session& debugger, int64_t node) {
   table shown{{"event", "kind", "from", "sent", "arrives", "step", "bytes"}};
-  auto all = nlohmann::ordered_json::array();
+  auto all = json_object::array();
   for (auto rows = inbox_of(debugger, node); rows.next();) {
     auto event = event_of(rows);
     all.push_back(to_json(event));
     if (shown.size() < inbox_rows_max)
-      shown.add({event.sequence, event.kind,
-                 is_between_nodes(event) ? nlohmann::ordered_json(event.source)
-                                         : nullptr,
+      shown.add({event.sequence, event.kind, sender_json(event),
                  time_text(event.sent.value_or(0)), time_text(event.time),
                  event.step, event.bytes});
   }
@@ -207,8 +205,7 @@ answer show_batch(session& debugger, int64_t node) {
     // Batch normalization needs two samples.
     auto alone = gradient->evaluate(
       std::vector(std::min<size_t>(samples.size(), 2), sample));
-    rows.add({sample, label ? nlohmann::ordered_json(*label) : nullptr,
-              alone.loss, alone.norm});
+    rows.add({sample, json_or_null(label), alone.loss, alone.norm});
   }
   answer result;
   result.text = fmt::format("batch of node {} at step {} (event #{})\n{}", node,
@@ -237,8 +234,7 @@ answer show_options(session& debugger, int64_t node) {
   json << toml::json_formatter{chosen};
   answer result;
   result.text = text.str();
-  result.json
-    = {{"node", node}, {"options", nlohmann::ordered_json::parse(json.str())}};
+  result.json = {{"node", node}, {"options", json_object::parse(json.str())}};
   return result;
 }
 
@@ -352,10 +348,8 @@ answer show_summary(session& debugger, const recorded_node& node) {
     now.since ? fmt::format(" since {}", time_text(*now.since)) : "");
   result.text += hint_at_open_waits(debugger, now);
   result.json["activity"] = now.name;
-  result.json["for"]
-    = now.waits_for ? nlohmann::ordered_json(*now.waits_for) : nullptr;
-  result.json["since"]
-    = now.since ? nlohmann::ordered_json(*now.since) : nullptr;
+  result.json["for"] = json_or_null(now.waits_for);
+  result.json["since"] = json_or_null(now.since);
   if (auto event = find_event(debugger.file(), mine.sequence)) {
     result.text += fmt::format("  last event {}\n", to_text(*event));
     result.json["event"] = to_json(*event);
@@ -377,16 +371,14 @@ answer nodes_command(session& debugger, words&) {
     auto now = activity_at_cursor(debugger, i);
     if (hint.empty())
       hint = hint_at_open_waits(debugger, now);
-    auto since
-      = now.since ? nlohmann::ordered_json(time_text(*now.since)) : nullptr;
+    auto since = json_or_null(now.since.transform(time_text));
     shown.add(
       {node.id, node.role, progress[i].step, now.name, since, now.reason});
     nodes.add({node.id, node.role, progress[i].step, now.name,
-               now.waits_for ? nlohmann::ordered_json(*now.waits_for) : nullptr,
-               now.reason, since,
-               event ? nlohmann::ordered_json(event->sequence) : nullptr,
-               event ? nlohmann::ordered_json(event->kind) : nullptr,
-               event ? nlohmann::ordered_json(time_text(event->time)) : nullptr,
+               json_or_null(now.waits_for), now.reason, since,
+               event ? json_object(event->sequence) : nullptr,
+               event ? json_object(event->kind) : nullptr,
+               event ? json_object(time_text(event->time)) : nullptr,
                fmt::format("{}", fmt::join(node.neighbors, " "))});
   }
   answer result;

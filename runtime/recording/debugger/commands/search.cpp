@@ -17,8 +17,6 @@ namespace caps {
 
 namespace {
 
-using json = nlohmann::ordered_json;
-
 /// Returns the positions of the run snapshots, which are cheap to seek to,
 /// followed by the last event.
 std::vector<int64_t> run_snapshot_positions(recording_file& file) {
@@ -30,14 +28,14 @@ std::vector<int64_t> run_snapshot_positions(recording_file& file) {
   return result;
 }
 
-json values_of(const state_condition& condition) {
-  auto result = json::object();
+json_object values_of(const state_condition& condition) {
+  auto result = json_object::object();
   for (size_t i = 0; i < condition.terms().size(); ++i)
     result[condition.terms()[i].text] = condition.values()[i];
   return result;
 }
 
-std::string text_of(const json& values) {
+std::string text_of(const json_object& values) {
   std::string result;
   for (const auto& [term, value] : values.items())
     result += fmt::format("{}{} = {:.6g}", result.empty() ? "" : ", ", term,
@@ -69,8 +67,8 @@ public:
 
   /// The values of the terms before the event found (null for the first event)
   /// and after it.
-  const json& before() const noexcept { return before_; }
-  const json& after() const noexcept { return after_; }
+  const json_object& before() const noexcept { return before_; }
+  const json_object& after() const noexcept { return after_; }
 
   /// Returns the number of states evaluated.
   int64_t evaluations() const noexcept { return evaluations_; }
@@ -89,7 +87,8 @@ private:
       holds(after);
     else
       condition_.invalidate_all();
-    before_ = after >= file_.first() ? values_of(condition_) : json(nullptr);
+    before_
+      = after >= file_.first() ? values_of(condition_) : json_object(nullptr);
     // Only events that write parameters can change the condition. The first
     // event is always checked, because the condition may hold from the start.
     query rows{file_,
@@ -120,8 +119,8 @@ private:
   recording_file& file_;
   node_states& states_;
   state_condition& condition_;
-  json before_;
-  json after_;
+  json_object before_;
+  json_object after_;
   int64_t evaluations_ = 0;
 };
 

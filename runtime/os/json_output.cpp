@@ -1,13 +1,13 @@
 // Helpers for the JSON that commands write.
 
-#include "runtime/reporting/outputs/json_output.hpp"
+#include "runtime/os/json_output.hpp"
 
 #include "runtime/os/standard_streams.hpp"
 
 namespace caps {
 
 json_object json_number(const std::optional<double>& value) {
-  return value ? json_object(*value) : json_object(nullptr);
+  return json_or_null(value);
 }
 
 std::string json_line(const json_object& object) {

@@ -13,6 +13,12 @@ namespace caps {
 using json_object = nlohmann::ordered_json;
 
 /// Converts `nullopt` to null.
+template <class T>
+json_object json_or_null(const std::optional<T>& value) {
+  return value ? json_object(*value) : json_object(nullptr);
+}
+
+/// Like `json_or_null`, but converts any number to a double.
 json_object json_number(const std::optional<double>& value);
 
 /// Serializes `object` on one line. Invalid UTF-8 becomes U+FFFD.
