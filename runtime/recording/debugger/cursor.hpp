@@ -79,9 +79,6 @@ public:
   int64_t rounds();
   int64_t epochs();
 
-  /// Returns the number of local steps per round in the recorded scenario.
-  int64_t steps_per_round() const noexcept { return steps_per_round_; }
-
   /// Returns the progress of every node at the current position.
   std::vector<node_progress> nodes() { return index_.at(position_); }
 

@@ -171,22 +171,6 @@ public:
     return {ids.begin(), ids.end()};
   }
 
-  std::vector<pending> inbox(node_id id) {
-    std::vector<pending> result;
-    for (const auto& [key, message] : driver_.held().messages) {
-      const auto& [destination, what, source, number] = key;
-      if (destination != id)
-        continue;
-      const auto& origin = message.msg.origin;
-      result.push_back(
-        {std::string{origin.kind}, source, number, origin.stamp.step,
-         static_cast<int64_t>(origin.stamp.version),
-         static_cast<int64_t>(origin.bytes), origin.cause, origin.sent});
-    }
-    std::ranges::stable_sort(result, {}, &pending::cause);
-    return result;
-  }
-
   caf::message content_for(const event_row& next) {
     const auto& held = driver_.held().messages;
     auto found = held.find(key_of(next));
@@ -324,10 +308,6 @@ node_id rerun::nodes() const noexcept {
 
 std::vector<node_id> rerun::spawned() const {
   return impl_->spawned();
-}
-
-std::vector<rerun::pending> rerun::inbox(node_id id) const {
-  return impl_->inbox(id);
 }
 
 caf::message rerun::content_for(const event_row& next) const {

@@ -93,22 +93,6 @@ public:
   /// clients that have had no event; `at` spawns them.
   std::vector<node_id> spawned() const;
 
-  /// A message or timer that a node has not handled yet.
-  struct pending {
-    std::string kind;
-    node_id source = no_node;
-    int64_t message = 0;
-    int64_t step = 0;
-    int64_t version = 0;
-    int64_t bytes = 0;
-    /// Sequence number and time of the sending event.
-    int64_t cause = 0;
-    int64_t sent = 0;
-  };
-
-  /// Returns the pending messages and timers of a node in send order.
-  std::vector<pending> inbox(node_id id) const;
-
   /// Returns the pending message that `next` will deliver; empty if it has
   /// none.
   caf::message content_for(const event_row& next) const;

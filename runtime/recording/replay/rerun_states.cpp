@@ -321,12 +321,6 @@ std::vector<named_tensor> rerun_states::pending_gradient(node_id id) {
   return result;
 }
 
-std::vector<rerun::pending> rerun_states::inbox(int64_t node,
-                                                int64_t position) {
-  auto id = node_at(node, position).id();
-  return rerun_->inbox(id);
-}
-
 void rerun_states::go_to(int64_t position) {
   // Start from the latest of three states that are not past `position`: the
   // current rerun, a snapshot in memory, and a run snapshot in the recording.

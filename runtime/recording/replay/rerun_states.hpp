@@ -81,9 +81,6 @@ public:
   /// parameter, even if the node rejected it. Empty if there is none.
   std::vector<named_tensor> gradient(int64_t node, int64_t position);
 
-  /// Returns the pending messages and timers of a node after event `position`.
-  std::vector<rerun::pending> inbox(int64_t node, int64_t position);
-
 private:
   /// The cached state of a node after an event, valid until the next event that
   /// changes it.

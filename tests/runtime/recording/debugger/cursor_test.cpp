@@ -68,7 +68,6 @@ TEST_CASE_METHOD(fixture, "a cursor moves by steps", "[cursor]") {
 }
 
 TEST_CASE_METHOD(fixture, "a cursor moves by rounds", "[cursor]") {
-  CHECK(place->steps_per_round() == 2);
   CHECK(place->forward(1, stride::round));
   CHECK(place->position() == step_done(1));
   CHECK(place->rounds() == 1);

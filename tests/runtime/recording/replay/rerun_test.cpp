@@ -266,18 +266,14 @@ TEST_CASE("nodes can be inspected after every event", "[rerun]") {
   event_reader rows{file};
   std::map<node_id, int64_t> expected;
   for (event_row event; rows.next(event);) {
-    auto waiting = again.position() > 0 ? again.inbox(event.destination)
-                                        : std::vector<rerun::pending>{};
+    auto was_pending = !again.content_for(event).empty();
     auto found = again.handle(event);
     INFO((found ? found->text() : ""));
     REQUIRE_FALSE(found);
     REQUIRE(again.position() == event.sequence);
     // The message was in the inbox, unless the node sent it to itself.
     if (event.source >= 0 && event.source != event.destination)
-      REQUIRE(std::ranges::any_of(waiting, [&](const rerun::pending& y) {
-        return y.kind == event.kind && y.message == event.message
-               && y.cause == event.cause;
-      }));
+      REQUIRE(was_pending);
     if (event.state)
       expected[event.destination] = *event.state;
     auto& node = again.at(event.destination);
@@ -336,7 +332,6 @@ TEST_CASE("node states are available at every event, forward and backward",
     check(events[i - 1]);
   CHECK(states.find(state_kind::weights, 1, 0)->step == 0);
   CHECK(states.find(state_kind::weights, 1, 1'000'000)->step == 12);
-  CHECK(states.inbox(0, events.back().sequence).empty());
 }
 
 TEST_CASE("inspecting a late event starts from a run snapshot", "[rerun]") {
@@ -352,7 +347,6 @@ TEST_CASE("inspecting a late event starts from a run snapshot", "[rerun]") {
   struct view {
     std::vector<std::vector<double>> weights;
     std::vector<int64_t> sequences;
-    std::vector<size_t> inboxes;
     bool operator==(const view&) const = default;
   };
   auto look = [&](const std::string& change) {
@@ -368,7 +362,6 @@ TEST_CASE("inspecting a late event starts from a run snapshot", "[rerun]") {
       auto found = states.find(state_kind::weights, node, late);
       result.weights.push_back(found->parts.front().values);
       result.sequences.push_back(found->sequence);
-      result.inboxes.push_back(states.inbox(node, late).size());
     }
     return result;
   };
