@@ -131,7 +131,7 @@ std::unique_ptr<rerun> resumed(recording_file& file, const run_plan& plan,
   auto state = before->save();
   before.reset();
   return std::make_unique<rerun>(plan, threads, load_rerun_inputs(file, plan),
-                                 *state);
+                                 state);
 }
 
 /// Returns the run snapshot from which checking resumes after the last gap in

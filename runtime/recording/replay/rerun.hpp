@@ -1,18 +1,24 @@
 #pragma once
 
+#include "actors/clock/virtual_scheduler.hpp"
 #include "actors/node/node.hpp"
+#include "actors/node/state_store.hpp"
 #include "actors/observation/run_snapshot.hpp"
+#include "models/io/safetensors.hpp"
+#include "models/tensor/allocation_route.hpp"
+#include "runtime/engine/execution/virtual_compute.hpp"
 #include "runtime/engine/planning/plan.hpp"
 #include "runtime/recording/format/recording_file.hpp"
-#include "runtime/recording/replay/divergence.hpp"
-#include "runtime/recording/replay/pending_deliveries.hpp"
-#include "runtime/recording/store/rows.hpp"
+#include "runtime/recording/replay/replay_driver.hpp"
+
+#include <caf/actor_system.hpp>
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
-#include <string>
+#include <set>
 #include <vector>
 
 namespace caps {
@@ -36,7 +42,18 @@ public:
 
   /// The state needed to resume a rerun of the same plan after an event. Shares
   /// no memory with the original nodes.
-  class snapshot;
+  struct snapshot {
+    /// The event after which the snapshot was taken.
+    int64_t position = 0;
+    /// The output of `visit_state` of the nodes that have an actor.
+    std::map<node_id, tensor_file> nodes;
+    std::map<in_flight_key, in_flight> waiting;
+    /// Nodes with a pending gradient computation.
+    std::vector<node_id> computing;
+
+    /// Returns the size of the tensors, excluding messages.
+    size_t size_bytes() const;
+  };
 
   /// Resumes from an in-memory snapshot.
   rerun(const run_plan& plan, size_t threads, rerun_inputs inputs,
@@ -66,20 +83,14 @@ public:
 
   /// Returns the sequence number of the last executed event, or 0 before the
   /// first.
-  int64_t position() const noexcept;
+  int64_t position() const noexcept { return driver_.position(); }
 
   /// Waits for pending computations and takes a snapshot.
   /// @pre `is_settled()`
-  std::shared_ptr<const snapshot> save();
+  snapshot save();
 
   /// Whether no view change is in progress.
   bool is_settled();
-
-  /// Returns the size of the tensors in a snapshot, excluding messages.
-  static size_t size_bytes(const snapshot& snapshot);
-
-  /// The event after which a snapshot was taken.
-  static int64_t position(const snapshot& saved);
 
   /// Returns a node for inspecting its parameters, last gradient, optimizer and
   /// step after the last event. The caller must not modify it. With several
@@ -87,7 +98,7 @@ public:
   /// buffers.
   node& at(node_id id);
 
-  node_id nodes() const noexcept;
+  node_id nodes() const noexcept { return nodes_.size(); }
 
   /// Returns the nodes that have an actor, by ascending id. The others are
   /// clients that have had no event; `at` spawns them.
@@ -95,11 +106,25 @@ public:
 
   /// Returns the pending message that `next` will deliver; empty if it has
   /// none.
-  caf::message content_for(const event_row& next) const;
+  caf::message content_for(const event_row& next);
 
 private:
-  class impl;
-  std::unique_ptr<impl> impl_;
+  void restore(node_id id, tensor_file state);
+  caf::actor spawn_node(node_id id, bool is_restarted = false);
+  void respawn_node(node_id id, bool inherits);
+
+  const run_plan& plan_;
+  std::unique_ptr<allocation_route> spill_;
+  virtual_compute compute_;
+  memory_state_store saved_states_;
+  replay_driver driver_;
+  std::shared_ptr<node_environment> environment_;
+  caf::actor_system_config config_;
+  caf::actor_system system_;
+  virtual_scheduler& scheduler_;
+  caf::actor discard_;
+  node_directory nodes_;
+  std::set<node_id> started_;
 };
 
 } // namespace caps

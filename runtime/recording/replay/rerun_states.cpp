@@ -111,8 +111,6 @@ rerun_states::rerun_states(recording_file& file, const run_plan& plan,
   restart(nullptr);
 }
 
-rerun_states::~rerun_states() = default;
-
 std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
                                              int64_t position) {
   auto id = static_cast<node_id>(file_.node(node).id);
@@ -129,21 +127,17 @@ std::optional<node_state> rerun_states::find(state_kind kind, int64_t node,
     cache_initial_state(id);
     found = find_cached(kind, id, position);
   }
-  node_state result;
-  result.node = node;
-  result.sequence = found->sequence;
-  result.step = found->step;
+  auto step = found->step;
   // A node may count a step in a later event than the one that updated it.
   if (kind != state_kind::gradient && found->sequence < position) {
     query later{file_,
                 "SELECT node_step FROM event WHERE sequence BETWEEN ? AND "
                 "? AND destination = ? ORDER BY sequence DESC LIMIT 1"};
     later.bind(found->sequence).bind(position).bind(node);
-    result.step = later.first_integer().value_or(found->step);
+    step = later.first_integer().value_or(found->step);
   }
-  result.exact = true;
-  result.parts = parts(kind, id, *found);
-  return result;
+  return node_state{node, found->sequence, step, /*exact=*/true,
+                    parts(kind, id, *found)};
 }
 
 std::unique_ptr<replayed_gradient> rerun_states::gradient_of(int64_t event) {
@@ -327,8 +321,7 @@ void rerun_states::go_to(int64_t position) {
   auto next = restart_points_.upper_bound(position);
   const restart_point* nearest
     = next == restart_points_.begin() ? nullptr : &std::prev(next)->second;
-  auto nearest_position
-    = nearest == nullptr ? 0 : rerun::position(*nearest->state);
+  auto nearest_position = nearest == nullptr ? 0 : nearest->state.position;
   auto here = rerun_->position();
   auto from
     = here <= position ? std::max(here, nearest_position) : nearest_position;
@@ -343,7 +336,7 @@ void rerun_states::restart(const restart_point* from) {
     adopt_rerun(std::make_unique<rerun>(plan_, options_.threads, inputs_), {});
   else
     adopt_rerun(
-      std::make_unique<rerun>(plan_, options_.threads, inputs_, *from->state),
+      std::make_unique<rerun>(plan_, options_.threads, inputs_, from->state),
       from->newest);
 }
 
@@ -427,13 +420,12 @@ void rerun_states::take_snapshot() {
   } catch (const error&) {
     // The rerun cannot be saved, for example because a pending message has an
     // unregistered type. Continue without snapshots.
-  }
-  takes_snapshots_ = added.state != nullptr;
-  if (!takes_snapshots_)
+    takes_snapshots_ = false;
     return;
+  }
   for (const auto& [id, cache] : caches_)
     added.newest[id] = cache.states.back().sequence;
-  restart_point_bytes_ += rerun::size_bytes(*added.state);
+  restart_point_bytes_ += added.state.size_bytes();
   restart_points_.emplace(rerun_->position(), std::move(added));
   if (restart_point_bytes_ <= options_.snapshot_memory)
     return;
@@ -444,7 +436,7 @@ void rerun_states::take_snapshot() {
   for (auto i = restart_points_.begin(); i != restart_points_.end();
        keep = !keep)
     if (keep)
-      restart_point_bytes_ += rerun::size_bytes(*(i++)->second.state);
+      restart_point_bytes_ += (i++)->second.state.size_bytes();
     else
       i = restart_points_.erase(i);
 }
@@ -453,12 +445,12 @@ void rerun_states::cache_state(node_id id, int64_t sequence,
                                std::vector<named_tensor> gradient) {
   auto& training = rerun_->at(id).training();
   auto& vectors = training.vectors();
-  cached_state entry;
-  entry.sequence = sequence;
-  entry.step = training.step();
-  entry.weights = vectors.weights().read();
-  entry.gradient = std::move(gradient);
-  entry.buffers = vectors.all_buffers();
+  cached_state entry{.sequence = sequence,
+                     .step = training.step(),
+                     .weights = vectors.weights().read(),
+                     .gradient = std::move(gradient),
+                     .buffers = vectors.all_buffers(),
+                     .optimizer = {}};
   state_inspector inspector;
   training.optimizer().visit_state(inspector);
   entry.optimizer = copy_numbers(inspector.fields());

@@ -47,8 +47,6 @@ public:
   /// object.
   rerun_states(recording_file& file, const run_plan& plan, options config);
 
-  ~rerun_states() override;
-
   /// @throws error if the replay diverges from the recording
   std::optional<node_state> find(state_kind kind, int64_t node,
                                  int64_t position) override;
@@ -106,7 +104,7 @@ private:
   /// A run snapshot and, for each node, the last event that changed it before
   /// the snapshot.
   struct restart_point {
-    std::shared_ptr<const rerun::snapshot> state;
+    rerun::snapshot state;
     std::map<node_id, int64_t> newest;
   };
 
