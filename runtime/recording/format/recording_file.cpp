@@ -207,6 +207,10 @@ std::optional<std::string> recording_file::meta(std::string_view key) {
   return row.text(0);
 }
 
+nlohmann::json recording_file::ending() {
+  return nlohmann::json::parse(meta("ended").value_or(""), nullptr, false);
+}
+
 node_roles recording_file::roles() {
   if (auto text = meta(outline_key))
     return run_outline::parse(*text, path_.string()).roles;

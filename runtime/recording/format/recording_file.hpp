@@ -4,6 +4,7 @@
 #include "runtime/recording/format/read_guard.hpp"
 
 #include <SQLiteCpp/Database.h>
+#include <nlohmann/json_fwd.hpp>
 
 #include <cstdint>
 #include <filesystem>
@@ -50,6 +51,10 @@ public:
 
   /// Looks up a key in the `meta` table.
   std::optional<std::string> meta(std::string_view key);
+
+  /// Returns the parsed `meta` value "ended", which says how the run ended. It
+  /// is not an object if the run is in progress or was killed.
+  nlohmann::json ending();
 
   /// What the `epoch` column of the `snapshot` table counts: epochs, steps or
   /// rounds.

@@ -18,14 +18,12 @@ namespace {
 
 template <class T>
 std::string value_text(const T& value) {
-  if constexpr (std::is_same_v<T, std::string>)
-    return value;
-  else if constexpr (std::is_same_v<T, double>)
+  if constexpr (std::is_same_v<T, double>)
     return to_text(value);
   else if constexpr (std::is_same_v<T, std::chrono::nanoseconds>)
     return time_text(value.count());
   else
-    return std::to_string(value);
+    return fmt::to_string(value);
 }
 
 template <class T>
@@ -82,7 +80,7 @@ std::vector<std::string> differences(const event_row& recorded,
 
 std::string event_text(const event_row& event) {
   auto description
-    = event.source >= 0 && event.source != event.destination
+    = is_between_nodes(event)
         ? fmt::format("{} from node {} to node {}", event.kind, event.source,
                       event.destination)
         : fmt::format("{} at node {}", event.kind, event.destination);

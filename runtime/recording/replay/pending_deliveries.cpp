@@ -124,7 +124,6 @@ int64_t pending_deliveries::copies_of(const in_flight_key& key) const {
   return found == inputs_.counts->end() ? 0 : found->second;
 }
 
-/// Buffers a message or timer that a replayed node has just sent.
 void pending_deliveries::take(node_id to, const observed_message& message,
                               std::chrono::nanoseconds delay) {
   auto key = in_flight_key_of(to, message.origin);
@@ -139,7 +138,7 @@ bool pending_deliveries::restore(const due_delivery& delivery) {
     return false;
   auto due = delivery.time - virtual_start;
   if (delivery.what == due_delivery::kind::computation) {
-    computations[delivery.to] = {due.count()};
+    computations[delivery.to] = due.count();
     return true;
   }
   auto key = in_flight_key_of(delivery.to, delivery.msg.origin);
@@ -151,7 +150,6 @@ bool pending_deliveries::restore(const due_delivery& delivery) {
   return true;
 }
 
-/// Discards the timers and the computation of a node that has terminated.
 void pending_deliveries::forget(node_id id) {
   computations.erase(id);
   std::erase_if(messages, [id](const auto& entry) {
@@ -171,11 +169,9 @@ std::string pending_deliveries::deliver(const event_row& event,
     return deliver_control_event(event, inputs_, to, nodes.size());
   auto key = key_of(event);
   if (std::get<in_flight_kind>(key) == in_flight_kind::computation) {
-    auto computing = computations.find(event.destination);
-    if (computing == computations.end())
+    if (computations.erase(event.destination) == 0)
       return "the node has no pending computation";
     caf::anon_send(to, computed_message());
-    computations.erase(computing);
     return {};
   }
   auto held = messages.find(key);

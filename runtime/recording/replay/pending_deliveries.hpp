@@ -50,11 +50,6 @@ in_flight_key key_of(const event_row& event);
 /// event, and a membership message from its recorded payload.
 class pending_deliveries {
 public:
-  struct computation {
-    /// Completion time by the compute model, in nanoseconds since the start.
-    int64_t due = 0;
-  };
-
   explicit pending_deliveries(rerun_inputs inputs)
     : inputs_(std::move(inputs)) {}
 
@@ -76,8 +71,9 @@ public:
   std::string deliver(const event_row& event, node_directory& nodes);
 
   std::map<in_flight_key, in_flight> messages;
-  /// The pending computation of each node.
-  std::map<node_id, computation> computations;
+  /// When the pending computation of each node completes by the compute model,
+  /// in nanoseconds since the start.
+  std::map<node_id, int64_t> computations;
 
 private:
   /// Returns the recorded number of deliveries of a message, or 1 if deliveries

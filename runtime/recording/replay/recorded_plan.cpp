@@ -37,11 +37,30 @@ void adopt_measured_times(recording_file& file,
           times[node.id].begin(), times[node.id].end());
 }
 
+delivery_counts counts_of(recording_file& file) {
+  delivery_counts result;
+  query rows{file, "SELECT source, destination, message, count(*) FROM event "
+                   "WHERE source >= 0 AND source <> destination GROUP BY "
+                   "source, destination, message"};
+  while (rows.next())
+    result[{rows.node(0), rows.node(1), rows.number(2)}] = rows.number(3);
+  return result;
+}
+
+membership_payloads read_membership_payloads(recording_file& file) {
+  membership_payloads result;
+  query rows{file, "SELECT sequence, bytes FROM payload WHERE sequence IN "
+                   "(SELECT sequence FROM event WHERE kind IN ('proposal', "
+                   "'view'))"};
+  while (rows.next())
+    result.emplace(rows.number(0), rows.text(1));
+  return result;
+}
+
 } // namespace
 
 std::vector<scenario_change> changes_of(recording_file& file) {
-  auto text = file.meta("changes");
-  return text ? parse_changes(*text) : std::vector<scenario_change>{};
+  return parse_changes(file.meta("changes").value_or("[]"));
 }
 
 std::shared_ptr<const change_schedule>
@@ -118,30 +137,6 @@ run_plan plan_without_events_of(recording_file& file,
     adopt_measured_times(file, plan.nodes);
   return plan;
 }
-
-namespace {
-
-delivery_counts counts_of(recording_file& file) {
-  delivery_counts result;
-  query rows{file, "SELECT source, destination, message, count(*) FROM event "
-                   "WHERE source >= 0 AND source <> destination GROUP BY "
-                   "source, destination, message"};
-  while (rows.next())
-    result[{rows.node(0), rows.node(1), rows.number(2)}] = rows.number(3);
-  return result;
-}
-
-membership_payloads read_membership_payloads(recording_file& file) {
-  membership_payloads result;
-  query rows{file, "SELECT sequence, bytes FROM payload WHERE sequence IN "
-                   "(SELECT sequence FROM event WHERE kind IN ('proposal', "
-                   "'view'))"};
-  while (rows.next())
-    result.emplace(rows.number(0), rows.text(1));
-  return result;
-}
-
-} // namespace
 
 run_plan checked_plan_of(recording_file& file, const components& registry,
                          setup_phase& setup) {

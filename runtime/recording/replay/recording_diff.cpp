@@ -47,19 +47,6 @@ std::map<int64_t, double> curve_of(recording_file& file,
   return result;
 }
 
-void add_curve(recording_diff& to, recording_file& a, recording_file& b,
-               const std::string& name) {
-  std::map<int64_t, metric_pair> pairs;
-  for (auto [position, value] : curve_of(a, name))
-    pairs[position].a = value;
-  for (auto [position, value] : curve_of(b, name))
-    pairs[position].b = value;
-  for (auto& [position, pair] : pairs) {
-    pair.position = position;
-    to.metrics[name].push_back(pair);
-  }
-}
-
 std::string number(const std::optional<double>& value) {
   return value ? fmt::format("{:.6g}", *value) : "-";
 }
@@ -104,8 +91,12 @@ recording_diff diff(recording_file& a, recording_file& b) {
   result.unit = a.report_unit();
   if (b.report_unit() == result.unit
       && a.meta("interval") == b.meta("interval"))
-    for (const auto& name : compared_curves(a, b))
-      add_curve(result, a, b, name);
+    for (const auto& name : compared_curves(a, b)) {
+      for (auto [position, value] : curve_of(a, name))
+        result.metrics[name][position].a = value;
+      for (auto [position, value] : curve_of(b, name))
+        result.metrics[name][position].b = value;
+    }
   return result;
 }
 
@@ -130,11 +121,11 @@ std::string recording_diff::text() const {
   for (const auto& [name, pairs] : metrics) {
     result += fmt::format("\n{:>20}  {:>12}  {:>12}  {:>12}\n", name, "first",
                           "second", "difference");
-    for (const auto& pair : pairs)
-      result += fmt::format(
-        "{:>20}  {:>12}  {:>12}  {:>12}\n",
-        fmt::format("{} {}", unit_name(unit), pair.position), number(pair.a),
-        number(pair.b), pair.a && pair.b ? number(*pair.b - *pair.a) : "-");
+    for (const auto& [position, pair] : pairs)
+      result += fmt::format("{:>20}  {:>12}  {:>12}  {:>12}\n",
+                            fmt::format("{} {}", unit_name(unit), position),
+                            number(pair.a), number(pair.b),
+                            pair.a && pair.b ? number(*pair.b - *pair.a) : "-");
   }
   return result;
 }
@@ -144,14 +135,14 @@ std::string recording_diff::json() const {
                                 {"first", to_json(a)},
                                 {"second", to_json(b)},
                                 {"differences", differences}};
-  auto& kernels_json = result["arithmetic"] = nullptr;
-  if (kernels)
-    for (const auto* used : {&kernels->first, &kernels->second})
-      kernels_json.push_back(used->text());
+  result["arithmetic"]
+    = kernels
+        ? json_object::array({kernels->first.text(), kernels->second.text()})
+        : nullptr;
   auto& curves_json = result["metrics"] = nlohmann::ordered_json::object();
   for (const auto& [name, pairs] : metrics)
-    for (const auto& pair : pairs)
-      curves_json[name].push_back({{position_key(unit), pair.position},
+    for (const auto& [position, pair] : pairs)
+      curves_json[name].push_back({{position_key(unit), position},
                                    {"first", json_or_null(pair.a)},
                                    {"second", json_or_null(pair.b)}});
   return result.dump(2) + "\n";

@@ -16,8 +16,6 @@ namespace caps {
 /// The values of a metric in two runs at an evaluation, averaged over the
 /// nodes.
 struct metric_pair {
-  /// Numbers the evaluation, in `recording_diff::unit`.
-  int64_t position = 0;
   std::optional<double> a;
   std::optional<double> b;
 };
@@ -36,8 +34,9 @@ struct recording_diff {
   /// The numerical backends of the two runs, if both are recorded and they
   /// differ.
   std::optional<std::pair<cpu_kernels, cpu_kernels>> kernels;
-  /// Keyed by metric name; empty if the runs use different progress units.
-  std::map<std::string, std::vector<metric_pair>> metrics;
+  /// Keyed by metric name, then by the number of the evaluation in `unit`.
+  /// Empty if the runs use different progress units.
+  std::map<std::string, std::map<int64_t, metric_pair>> metrics;
   progress_unit unit = progress_unit::epoch;
 
   bool same_events() const noexcept { return !a && !b; }

@@ -46,9 +46,8 @@ public:
     query rows{file_, "SELECT id FROM snapshot WHERE node = ? AND sequence >= "
                       "? AND kind = 'parameters' ORDER BY id LIMIT 1"};
     rows.bind(int64_t{event.destination}).bind(event.sequence);
-    if (!rows.next())
-      return;
-    recorded_ = read_snapshot(file_, rows.number(0));
+    if (rows.next())
+      recorded_ = read_snapshot(file_, rows.number(0));
   }
 
   /// Whether the snapshot to compare with was taken at this event.
@@ -147,15 +146,10 @@ std::optional<run_snapshot> snapshot_at_last_gap(recording_file& file) {
                 : run_snapshot_before(file, file.last() + 1, *gap);
 }
 
-/// Returns "ended" from the metadata; not an object if it is absent.
-nlohmann::json recorded_end(recording_file& file) {
-  return nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
-}
-
 /// Returns why a recording stops before the planned end of its run; empty if it
 /// does not, or if the scenario or the user ended the run.
 std::string early_end_of(recording_file& file) {
-  auto end = recorded_end(file);
+  auto end = file.ending();
   if (!end.is_object())
     return "the recording ends early: the run is in progress, was killed, or "
            "could not write it";
@@ -170,9 +164,8 @@ std::string early_end_of(recording_file& file) {
 /// in a replay, such as a lost Python executor or a lack of memory.
 std::set<int64_t> failed_events_of(recording_file& file) {
   std::set<int64_t> result;
-  if (auto end = recorded_end(file); end.is_object()
-                                     && end["status"] != "failed"
-                                     && end["status"] != "interrupted")
+  if (auto end = file.ending(); end.is_object() && end["status"] != "failed"
+                                && end["status"] != "interrupted")
     return result;
   query rows{file, "SELECT sequence FROM note JOIN event USING (sequence, "
                    "time) WHERE destination = node AND note.kind = 'failure' "

@@ -129,7 +129,7 @@ compute_service::completion replay_driver::begin(caf::scheduled_actor* self,
   // matters only if it is still pending at `release`.
   auto started = expected_ ? expected_->time : 0;
   held_->computations[dynamic_cast<node&>(*self).id()]
-    = {started + (step_cost.step_time + step_cost.delay).count()};
+    = started + (step_cost.step_time + step_cost.delay).count();
   return {};
 }
 

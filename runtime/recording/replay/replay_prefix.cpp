@@ -74,9 +74,8 @@ void replay_prefix::schedule_pending(const actor_handles& actors,
     for (auto i = message.deliveries_left; i > 0; --i)
       deliver(key, message.msg.origin.sent + message.delay.count(),
               caf::make_message(message.msg));
-  for (const auto& [id, computation] : pending.computations)
-    deliver({id, in_flight_kind::computation, id, 0}, computation.due,
-            computed_message());
+  for (const auto& [id, due] : pending.computations)
+    deliver({id, in_flight_kind::computation, id, 0}, due, computed_message());
 }
 
 std::map<in_flight_key, replay_prefix::times> replay_prefix::recorded_times() {

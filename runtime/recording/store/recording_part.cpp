@@ -156,8 +156,7 @@ bool part_exists(const std::filesystem::path& file) {
 }
 
 bool ends_in_crash(recording_file& file) {
-  return nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false)
-    .contains("crashed");
+  return file.ending().contains("crashed");
 }
 
 } // namespace caps

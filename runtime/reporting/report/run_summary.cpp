@@ -91,8 +91,7 @@ read_run_summary(const std::filesystem::path& folder) {
 }
 
 std::optional<run_end> read_run_end(recording_file& file) {
-  auto object
-    = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
+  auto object = file.ending();
   if (!object.is_object())
     return std::nullopt;
   try {

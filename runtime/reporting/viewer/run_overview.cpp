@@ -112,8 +112,7 @@ int64_t end_of(recording_file& file, const event_index& events) {
 }
 
 json facts_of(recording_file& file, const event_index& events) {
-  auto ended
-    = nlohmann::json::parse(file.meta("ended").value_or(""), nullptr, false);
+  auto ended = file.ending();
   return {{"name", file.meta("scenario_name")
                      .value_or(file.path().parent_path().filename().string())},
           {"file", file.path().string()},

@@ -315,8 +315,7 @@ std::string hint_at_open_waits(session& debugger, const current_activity& now) {
   if (!now.since || debugger.is_exact())
     return {};
   auto has_ended_well = [&] {
-    auto ended = nlohmann::json::parse(
-      debugger.file().meta("ended").value_or(""), nullptr, false);
+    auto ended = debugger.file().ending();
     return ended.is_object() && ended["status"] == "ok";
   };
   if (now.name == "timer" || (now.name == "idle" && !has_ended_well()))

@@ -310,10 +310,10 @@ TEST_CASE("diff reports the first divergent event and the learning curves",
   CHECK(difference.equal >= b.outcome.events - 6);
   REQUIRE_FALSE(difference.same_events());
   REQUIRE(difference.metrics.at("train_loss").size() == 4);
-  const auto& last = difference.metrics.at("train_loss").back();
+  const auto& last = difference.metrics.at("train_loss").rbegin()->second;
   CHECK(last.a);
   CHECK_FALSE(last.b);
-  const auto& first = difference.metrics.at("train_loss").front();
+  const auto& first = difference.metrics.at("train_loss").begin()->second;
   CHECK(first.a == first.b);
   CHECK_THAT(difference.text(), contains("epoch 4"));
   CHECK_THAT(difference.json(), contains("\"equal_events\""));
