@@ -84,7 +84,7 @@ std::map<int64_t, int64_t> first_absences(recording_file& file) {
   query views{file, "SELECT sequence, substr(text, instr(text, 'nodes') + 5) "
                     "FROM note WHERE node = -1 AND text LIKE 'view %'"};
   while (views.next()) {
-    std::istringstream ids{std::string{views.text(1)}};
+    std::istringstream ids{views.text(1)};
     std::set<int64_t> live(std::istream_iterator<int64_t>{ids},
                            std::istream_iterator<int64_t>{});
     for (const auto& node : file.nodes())
@@ -110,8 +110,6 @@ cursor::cursor(recording_file& file)
     steps_per_round_(steps_per_round_of(file)),
     is_federated_(file.unit() == progress_unit::round) {}
 
-/// Whether the node's steps count toward the run's steps and rounds: the
-/// server's in a federated run, and otherwise those of the training nodes.
 bool cursor::marks_progress(const recorded_node& node) const {
   return (node.role == "parameter_server") == is_federated_;
 }
@@ -121,36 +119,19 @@ int64_t cursor::time() {
   return event ? event->time : 0;
 }
 
-bool cursor::forward(int64_t n, stride unit) {
+bool cursor::move(int64_t n, stride unit) {
   switch (unit) {
     case stride::event: {
-      auto is_in_range = n <= end() - position_;
-      position_ = is_in_range ? position_ + n : end();
-      return is_in_range;
+      auto distance = std::clamp(n, start() - position_, end() - position_);
+      position_ += distance;
+      return distance == n;
     }
     case stride::step:
-      return forward_steps(n);
+      return n > 0 ? forward_steps(n) : back_steps(-n);
     case stride::round:
       return move_rounds(n);
     case stride::epoch:
       return move_epochs(n);
-  }
-  return false;
-}
-
-bool cursor::back(int64_t n, stride unit) {
-  switch (unit) {
-    case stride::event: {
-      auto is_in_range = n <= position_ - start();
-      position_ = is_in_range ? position_ - n : start();
-      return is_in_range;
-    }
-    case stride::step:
-      return back_steps(n);
-    case stride::round:
-      return move_rounds(-n);
-    case stride::epoch:
-      return move_epochs(-n);
   }
   return false;
 }
@@ -215,27 +196,18 @@ void cursor::to(int64_t n, stride unit) {
 }
 
 bool cursor::until(const event_query& filter) {
-  auto row
-    = filter.ask("sequence", "AND sequence > ? ORDER BY sequence LIMIT 1");
-  row.bind(position_);
-  if (!row.next())
-    return false;
-  position_ = row.integer(0).value_or(position_);
-  return true;
+  return move_to_match(filter, "AND sequence > ? ORDER BY sequence LIMIT 1");
 }
 
 bool cursor::until_back(const event_query& filter) {
-  auto row
-    = filter.ask("sequence", "AND sequence < ? ORDER BY sequence DESC LIMIT 1");
-  row.bind(position_);
-  if (!row.next())
-    return false;
-  position_ = row.integer(0).value_or(position_);
-  return true;
+  return move_to_match(filter,
+                       "AND sequence < ? ORDER BY sequence DESC LIMIT 1");
 }
 
-int64_t cursor::rounds() {
-  return rounds_at(position_);
+bool cursor::move_to_match(const event_query& filter, std::string_view order) {
+  auto found = filter.ask("sequence", order).bind(position_).first_integer();
+  position_ = found.value_or(position_);
+  return found.has_value();
 }
 
 int64_t cursor::rounds_at(int64_t position) {
@@ -252,7 +224,7 @@ int64_t cursor::epochs() {
 
 bool cursor::forward_steps(int64_t n) {
   auto left = n;
-  index_.steps_between(position_, end(), [&](int64_t sequence, size_t) {
+  index_.steps_between(position_, end(), [&](int64_t sequence) {
     position_ = sequence;
     return --left > 0;
   });
@@ -267,7 +239,7 @@ bool cursor::back_steps(int64_t n) {
   while (high > start()) {
     auto low = std::max(start(), high - index_.spacing());
     std::vector<int64_t> found;
-    index_.steps_between(low, high, [&](int64_t sequence, size_t) {
+    index_.steps_between(low, high, [&](int64_t sequence) {
       found.push_back(sequence);
       return true;
     });

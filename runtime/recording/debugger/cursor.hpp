@@ -46,8 +46,8 @@ public:
   int64_t time();
 
   /// Moves by `n` > 0 strides.
-  bool forward(int64_t n, stride unit);
-  bool back(int64_t n, stride unit);
+  bool forward(int64_t n, stride unit) { return move(n, unit); }
+  bool back(int64_t n, stride unit) { return move(-n, unit); }
 
   void to_start() { position_ = start(); }
   void to_end() { position_ = end(); }
@@ -76,7 +76,7 @@ public:
 
   /// The numbers of rounds and epochs that the training nodes have finished. A
   /// node no longer counts for rounds once it has been absent.
-  int64_t rounds();
+  int64_t rounds() { return rounds_at(position_); }
   int64_t epochs();
 
   /// Returns the progress of every node at the current position.
@@ -88,6 +88,9 @@ private:
     int64_t sequence = 0;
   };
 
+  /// Moves back if `n` is negative.
+  bool move(int64_t n, stride unit);
+  bool move_to_match(const event_query& filter, std::string_view order);
   bool forward_steps(int64_t n);
   bool back_steps(int64_t n);
   /// Whether the node's steps count toward the run's steps and rounds: those of

@@ -60,12 +60,6 @@ std::string columns_for(recording_file& file,
     event_columns);
 }
 
-std::string narrow_rows(const std::string& columns) {
-  return fmt::format("FROM (SELECT {}, destination AS node, time / 1e9 AS "
-                     "seconds FROM event) AS event",
-                     columns);
-}
-
 /// Parenthesizes user-supplied SQL. The newline ends any comment that escaped
 /// validation.
 std::string enclosed(const std::string& text) {
@@ -91,7 +85,9 @@ private:
 
 event_query::event_query(recording_file& file, parts clauses)
   : file_(file), clauses_(std::move(clauses)),
-    rows_(narrow_rows(columns_for(file, clauses_))) {
+    rows_(fmt::format("FROM (SELECT {}, destination AS node, time / 1e9 AS "
+                      "seconds FROM event) AS event",
+                      columns_for(file, clauses_))) {
   for (const auto* text :
        {&clauses_.condition, &clauses_.expressions, &clauses_.groups})
     check_sql_text(*text);
@@ -109,8 +105,6 @@ query event_query::ask(std::string_view columns, std::string_view tail) const {
                              enclosed(clauses_.condition), tail)};
 }
 
-/// Lists the values that the condition's columns take in the recording, as a
-/// hint after a search has found nothing.
 std::string event_query::describe_columns() const {
   std::string result;
   for (const auto& name : event_query_columns(file_)) {
@@ -143,8 +137,7 @@ void event_query::compile(std::string_view columns, std::string_view tail) {
     ask(columns, tail);
     return;
   } catch (const input_error& e) {
-    if (std::string_view{e.what()}.find("no such column")
-        == std::string_view::npos)
+    if (!std::string_view{e.what()}.contains("no such column"))
       throw input_error(error_with_hint(e.what()));
   }
   rows_ = wide_rows();
@@ -162,8 +155,7 @@ void event_query::detect_aggregates() {
     for (auto expression : sql_expressions(clauses_.expressions))
       ask("1", fmt::format("AND coalesce(NULL, {}\n)", expression));
   } catch (const input_error& e) {
-    is_aggregate_ = std::string_view{e.what()}.find("misuse of aggregate")
-                    != std::string_view::npos;
+    is_aggregate_ = std::string_view{e.what()}.contains("misuse of aggregate");
     if (!is_aggregate_)
       throw input_error(error_with_hint(e.what()));
   }

@@ -24,9 +24,9 @@ public:
     std::string condition;
     /// Comma-separated expressions with optional AS aliases; empty for a pure
     /// filter.
-    std::string expressions;
+    std::string expressions{};
     /// The GROUP BY expressions; empty for no grouping.
-    std::string groups;
+    std::string groups{};
   };
 
   /// Validates the query.

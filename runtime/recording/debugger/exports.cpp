@@ -208,7 +208,7 @@ int64_t export_metrics(recording_file& recording,
 
 int64_t export_events(recording_file& recording, const std::string& condition,
                       const std::filesystem::path& file) {
-  event_query filter{recording, {condition, {}, {}}};
+  event_query filter{recording, {condition}};
   auto rows = filter.ask(event_columns, "ORDER BY sequence");
   export_file out{file};
   int64_t count = 0;

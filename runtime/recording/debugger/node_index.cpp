@@ -41,7 +41,7 @@ void node_index::walk(state& nodes, int64_t from, int64_t to, F f) {
     auto& node = nodes[found->second];
     auto before = node.step;
     node = {rows.number(0), rows.number(2)};
-    if (!f(node.sequence, found->second, before, node.step))
+    if (!f(node.sequence, node.step > before))
       return;
   }
 }
@@ -74,15 +74,13 @@ std::vector<node_progress> node_index::at(int64_t position) {
 
 void node_index::steps_between(
   int64_t from, int64_t to,
-  const std::function<bool(int64_t sequence, size_t node)>& report) {
+  const std::function<bool(int64_t sequence)>& report) {
   auto nodes = at(from);
-  walk(nodes, from, to,
-       [&](int64_t sequence, size_t node, int64_t before, int64_t step) {
-         return step <= before || report(sequence, node);
-       });
+  walk(nodes, from, to, [&](int64_t sequence, bool completes_step) {
+    return !completes_step || report(sequence);
+  });
 }
 
-/// Once `reached` is true, it must stay true.
 std::optional<int64_t> node_index::first_where(
   const std::function<bool(const std::vector<node_progress>&)>& reached) {
   read_up_to(file_.last());

@@ -34,9 +34,8 @@ public:
 
   /// Calls `report` in order for each event in (`from`, `to`] that completed a
   /// step. Stops when it returns false.
-  void steps_between(
-    int64_t from, int64_t to,
-    const std::function<bool(int64_t sequence, size_t node)>& report);
+  void steps_between(int64_t from, int64_t to,
+                     const std::function<bool(int64_t sequence)>& report);
 
   /// Returns the first position at which `reached` is true, or `nullopt` if
   /// there is none. Once true, the predicate must stay true.
@@ -52,8 +51,8 @@ private:
   void read_up_to(int64_t position);
   size_t block_of(int64_t position) const;
 
-  /// Updates `nodes` and calls `f(sequence, node, previous_step, step)` for
-  /// each event in (`from`, `to`] until it returns false.
+  /// Updates `nodes` and calls `f(sequence, completes_step)` for each event in
+  /// (`from`, `to`] until it returns false.
   template <class F>
   void walk(state& nodes, int64_t from, int64_t to, F f);
 

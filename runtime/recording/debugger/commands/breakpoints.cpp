@@ -36,8 +36,7 @@ answer run_to_breakpoint(session& debugger, words& in, bool forward) {
   // Search for each breakpoint from the same position, and keep the nearest
   // hit.
   for (const auto& [number, condition] : debugger.breakpoints()) {
-    event_query filter{debugger.file(),
-                       {condition, /*expressions=*/{}, /*groups=*/{}}};
+    event_query filter{debugger.file(), {condition}};
     place.to_position(from);
     if (!(forward ? place.until(filter) : place.until_back(filter)))
       continue;
@@ -63,8 +62,7 @@ answer break_command(session& debugger, words& in) {
   if (in.done())
     return list_breakpoints(debugger);
   // Compile the condition now, so that an invalid one is rejected at once.
-  event_query valid{debugger.file(),
-                    {in.rest(), /*expressions=*/{}, /*groups=*/{}}};
+  event_query valid{debugger.file(), {in.rest()}};
   const auto& condition = valid.clauses().condition;
   auto& all = debugger.breakpoints();
   auto number = all.empty() ? 1 : all.rbegin()->first + 1;

@@ -173,7 +173,7 @@ answer messages_command(session& debugger, words& in) {
   } else if (in.accept("last")) {
     count = in.accept_number().value_or(count);
   }
-  event_query filter{debugger.file(), {in.rest(), {}, {}}};
+  event_query filter{debugger.file(), {in.rest()}};
   // The query returns the nearest events first, so that LIMIT keeps those.
   auto rows = filter.ask(
     event_columns, back ? "AND sequence <= ? ORDER BY sequence DESC LIMIT ?"

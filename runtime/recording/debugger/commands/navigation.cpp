@@ -41,29 +41,23 @@ std::string details(const event_row& event) {
   return text + "\n";
 }
 
-/// How far `step` and `back` move: `n` units.
-struct distance {
-  int64_t n = 1;
-  stride unit = stride::event;
-};
-
-distance read_distance(words& in) {
-  distance result;
-  auto count = in.accept_number();
-  result.n = count.value_or(1);
-  if (result.n == 0)
+/// Executes `step` or `back`.
+/// @param limit the note to show if the recording is too short
+answer move_by_strides(session& debugger, words& in,
+                       bool (cursor::*move)(int64_t, stride),
+                       const char* limit) {
+  expect_events(debugger);
+  auto count = in.accept_number().value_or(1);
+  if (count == 0)
     throw input_error("the count must be at least 1");
-  if (!in.done()) {
-    auto word = in.word("unit");
-    auto unit = stride_of(word);
-    if (!unit)
-      throw input_error(fmt::format("'{}' is neither a number nor event, step, "
-                                    "round or epoch",
-                                    word));
-    result.unit = *unit;
-  }
+  auto word = in.done() ? "event" : in.word("unit");
+  auto unit = stride_of(word);
+  if (!unit)
+    throw input_error(fmt::format(
+      "'{}' is neither a number nor event, step, round or epoch", word));
   in.finish();
-  return result;
+  auto has_arrived = (debugger.place().*move)(count, *unit);
+  return describe_position(debugger, has_arrived ? "" : limit);
 }
 
 answer until(session& debugger, words& in,
@@ -72,7 +66,7 @@ answer until(session& debugger, words& in,
   if (in.done())
     throw input_error(
       "expected a condition, such as kind = 'gradient' and staleness > 4");
-  event_query filter{debugger.file(), {in.rest(), {}, {}}};
+  event_query filter{debugger.file(), {in.rest()}};
   auto met = (debugger.place().*move)(filter);
   auto result = describe_position(debugger);
   if (!met) {
@@ -115,19 +109,13 @@ answer describe_position(session& debugger, const std::string& note) {
 }
 
 answer step_command(session& debugger, words& in) {
-  expect_events(debugger);
-  auto [count, unit] = read_distance(in);
-  return debugger.place().forward(count, unit)
-           ? describe_position(debugger)
-           : describe_position(debugger, "the recording ends here");
+  return move_by_strides(debugger, in, &cursor::forward,
+                         "the recording ends here");
 }
 
 answer back_command(session& debugger, words& in) {
-  expect_events(debugger);
-  auto [count, unit] = read_distance(in);
-  return debugger.place().back(count, unit)
-           ? describe_position(debugger)
-           : describe_position(debugger, "the recording begins here");
+  return move_by_strides(debugger, in, &cursor::back,
+                         "the recording begins here");
 }
 
 answer goto_command(session& debugger, words& in) {
