@@ -76,7 +76,6 @@ caps_sources(recording GROUP debugger
   debugger/commands/node_lookup.cpp
   debugger/commands/nodes.cpp
   debugger/commands/search.cpp
-  debugger/commands/views.cpp
   debugger/cursor.cpp
   debugger/event_query.cpp
   debugger/exports.cpp

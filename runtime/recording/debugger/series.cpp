@@ -16,15 +16,15 @@
 #include <array>
 #include <cmath>
 #include <map>
+#include <optional>
 #include <utility>
 
 namespace caps {
 
 namespace {
 
-constexpr std::array axes{std::pair{"time", plot_axis::time},
-                          std::pair{"step", plot_axis::step},
-                          std::pair{"epoch", plot_axis::epoch}};
+/// In the order of `plot_axis`.
+constexpr std::array<std::string_view, 3> axis_names{"time", "step", "epoch"};
 
 /// Numeric event columns. NULL values produce no point. "waited" is not stored,
 /// but computed from the timeline.
@@ -74,10 +74,6 @@ private:
   size_t open_count_ = 0;
 };
 
-bool holds(const auto& names, const std::string& name) {
-  return std::ranges::contains(names, name);
-}
-
 /// Calls `add(node, x, y)` for each value of a metric.
 void read_metric_points(recording_file& file, const std::string& name,
                         plot_axis axis, const auto& add) {
@@ -126,23 +122,23 @@ std::vector<series> collect_series(const std::vector<int64_t>& nodes,
 
 } // namespace
 
-std::optional<plot_axis> plot_axis_of(std::string_view text) {
-  auto found = std::ranges::find(axes, text, [](auto x) { return x.first; });
-  if (found == axes.end())
-    return std::nullopt;
-  return found->second;
+plot_axis parse_plot_axis(std::string_view text) {
+  auto found = std::ranges::find(axis_names, text);
+  if (found == axis_names.end())
+    throw input_error(
+      fmt::format("unknown axis '{}': expected time, step or epoch", text));
+  return static_cast<plot_axis>(found - axis_names.begin());
 }
 
 std::string_view label_of(plot_axis axis) {
-  if (axis == plot_axis::time)
-    return "time (s)";
-  return std::ranges::find(axes, axis, [](auto x) { return x.second; })->first;
+  return axis == plot_axis::time ? "time (s)"
+                                 : axis_names[std::to_underlying(axis)];
 }
 
 std::vector<std::string> series_names(const recording_file& file) {
   auto result = file.metrics();
   for (auto name : plottable_event_columns)
-    if (!holds(result, name))
+    if (!std::ranges::contains(result, name))
       result.emplace_back(name);
   return result;
 }
@@ -169,7 +165,7 @@ std::vector<series> read_series(recording_file& file, const std::string& name,
                                 plot_axis axis,
                                 const std::vector<int64_t>& nodes) {
   auto valid_names = series_names(file);
-  if (!holds(valid_names, name))
+  if (!std::ranges::contains(valid_names, name))
     throw input_error(fmt::format("unknown metric '{}'{}; known: {}", name,
                                   suggestion_for(name, valid_names),
                                   join(abbreviate_metrics(valid_names))));
@@ -178,7 +174,7 @@ std::vector<series> read_series(recording_file& file, const std::string& name,
       fmt::format("this run counts {} instead of epochs; use --x step",
                   unit_plural(file.report_unit())));
   return collect_series(nodes, [&](const auto& add) {
-    if (holds(file.metrics(), name))
+    if (std::ranges::contains(file.metrics(), name))
       read_metric_points(file, name, axis, add);
     else
       read_event_points(file, name, axis, add);

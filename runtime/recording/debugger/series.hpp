@@ -4,7 +4,6 @@
 #include "runtime/recording/format/recording_file.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,8 +13,9 @@ namespace caps {
 /// The quantity on the x-axis of a plot.
 enum class plot_axis : uint8_t { time, step, epoch };
 
-/// Parses "time", "step" or "epoch". Returns `nullopt` for other text.
-std::optional<plot_axis> plot_axis_of(std::string_view text);
+/// Parses "time", "step" or "epoch".
+/// @throws input_error for other text
+plot_axis parse_plot_axis(std::string_view text);
 
 /// Returns the axis label: "time (s)", "step" or "epoch".
 std::string_view label_of(plot_axis axis);

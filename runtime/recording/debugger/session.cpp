@@ -20,13 +20,9 @@ namespace caps {
 namespace {
 
 const replay_command& command_of(std::string_view name) {
-  std::vector<std::string> names;
-  for (const auto& command : replay_commands()) {
-    if (command.name == name)
-      return command;
-    names.emplace_back(command.name);
-  }
-  auto close = nearest(name, names);
+  if (auto command = find_command(name))
+    return *command;
+  auto close = nearest(name, command_names());
   throw input_error(
     fmt::format("unknown command '{}'{}", name,
                 close.empty() ? "; 'help' lists all commands"
@@ -84,16 +80,14 @@ std::vector<std::string> session::completions(std::string_view line) const {
   auto word = line.substr(begin);
   std::vector<std::string> all;
   if (words before{line.substr(0, begin)}; before.done()) {
-    for (const auto& command : replay_commands())
-      all.emplace_back(command.name);
+    all = command_names();
   } else {
     auto name = before.word("command");
     // The value of `fork --at` is a position, as for `goto`.
     if (trimmed(line.substr(0, begin)).ends_with(" --at"))
       name = "goto";
-    for (const auto& command : replay_commands())
-      if (command.name == name && command.completions != nullptr)
-        all = command.completions(*this);
+    if (auto command = find_command(name); command && command->completions)
+      all = command->completions(*this);
   }
   std::erase_if(all,
                 [&](const std::string& x) { return !x.starts_with(word); });

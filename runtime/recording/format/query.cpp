@@ -93,10 +93,6 @@ bool query::is_null(int column) {
   return sqlite3_column_type(statement_.get(), column) == SQLITE_NULL;
 }
 
-bool query::is_integer(int column) {
-  return sqlite3_column_type(statement_.get(), column) == SQLITE_INTEGER;
-}
-
 bool query::is_real(int column) {
   return sqlite3_column_type(statement_.get(), column) == SQLITE_FLOAT;
 }

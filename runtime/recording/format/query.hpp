@@ -47,7 +47,6 @@ public:
   node_id node(int column);
 
   bool is_null(int column);
-  bool is_integer(int column);
   bool is_real(int column);
   /// Whether the column holds text or a blob.
   bool is_text(int column);

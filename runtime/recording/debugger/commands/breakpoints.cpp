@@ -17,11 +17,9 @@ answer list_breakpoints(session& debugger) {
   table all{{"breakpoint", "condition"}};
   for (const auto& [number, condition] : debugger.breakpoints())
     all.add({number, condition});
-  answer result;
-  result.text
-    = all.empty() ? "no breakpoints; 'break CONDITION' sets one\n" : all.text();
-  result.json["breakpoints"] = all.json();
-  return result;
+  return {all.empty() ? "no breakpoints; 'break CONDITION' sets one\n"
+                      : all.text(),
+          {{"breakpoints", all.json()}}};
 }
 
 /// Moves to the nearest event that matches any breakpoint, or else to the end
@@ -67,10 +65,8 @@ answer break_command(session& debugger, words& in) {
   auto& all = debugger.breakpoints();
   auto number = all.empty() ? 1 : all.rbegin()->first + 1;
   all[number] = condition;
-  answer result;
-  result.text = fmt::format("breakpoint {}: {}\n", number, condition);
-  result.json["breakpoint"] = number;
-  return result;
+  return {fmt::format("breakpoint {}: {}\n", number, condition),
+          {{"breakpoint", number}}};
 }
 
 answer delete_command(session& debugger, words& in) {

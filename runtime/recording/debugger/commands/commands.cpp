@@ -77,9 +77,8 @@ completion_list complete_switch(const session&) {
 }
 
 completion_list complete_help(const session&) {
-  completion_list result{"conditions"};
-  for (const auto& command : replay_commands())
-    result.emplace_back(command.name);
+  auto result = command_names();
+  result.emplace_back("conditions");
   return result;
 }
 
@@ -330,20 +329,25 @@ std::string metrics_help(const recording_file& file) {
   return text;
 }
 
-answer explain(const replay_command& command) {
-  answer result;
-  result.text = fmt::format("{}\n  {}\n", command.usage, command.summary);
+std::string command_help(const replay_command& command) {
+  auto result = fmt::format("{}\n  {}\n", command.usage, command.summary);
   if (!command.details.empty())
-    result.text += fmt::format("\n{}\n", command.details);
-  result.json["topic"] = command.name;
-  result.json["text"] = result.text;
+    result += fmt::format("\n{}\n", command.details);
   return result;
 }
 
 } // namespace
 
-std::span<const replay_command> replay_commands() {
-  return commands;
+const replay_command* find_command(std::string_view name) {
+  auto found = std::ranges::find(commands, name, &replay_command::name);
+  return found != commands.end() ? &*found : nullptr;
+}
+
+std::vector<std::string> command_names() {
+  std::vector<std::string> result;
+  for (const auto& command : commands)
+    result.emplace_back(command.name);
+  return result;
 }
 
 answer help_command(session& debugger, words& in) {
@@ -368,28 +372,20 @@ answer help_command(session& debugger, words& in) {
   }
   auto topic = in.word("command");
   in.finish();
-  if (topic == "conditions") {
-    result.text = conditions_help;
-    result.text += metrics_help(debugger.file());
-    result.json["topic"] = topic;
-    result.json["text"] = result.text;
-    return result;
-  }
-  std::vector<std::string> names;
-  for (const auto& command : commands) {
-    if (command.name == topic)
-      return explain(command);
-    names.emplace_back(command.name);
-  }
-  throw input_error(
-    fmt::format("unknown command '{}'{}", topic, suggestion_for(topic, names)));
+  if (topic == "conditions")
+    result.text = std::string{conditions_help} + metrics_help(debugger.file());
+  else if (auto command = find_command(topic))
+    result.text = command_help(*command);
+  else
+    throw input_error(fmt::format("unknown command '{}'{}", topic,
+                                  suggestion_for(topic, command_names())));
+  result.json = {{"topic", topic}, {"text", result.text}};
+  return result;
 }
 
 answer quit_command(session&, words& in) {
   in.finish();
-  answer result;
-  result.quit = true;
-  return result;
+  return {.text = "", .quit = true};
 }
 
 } // namespace caps

@@ -3,7 +3,6 @@
 #include "runtime/recording/debugger/session.hpp"
 #include "runtime/recording/debugger/words.hpp"
 
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,8 +25,11 @@ struct replay_command {
   std::vector<std::string> (*completions)(const session&);
 };
 
-/// All commands, in the order in which `help` lists them.
-std::span<const replay_command> replay_commands();
+/// Returns null if there is no such command.
+const replay_command* find_command(std::string_view name);
+
+/// In the order in which `help` lists them.
+std::vector<std::string> command_names();
 
 // -- navigation ---------------------------------------------------------------
 
@@ -59,13 +61,13 @@ answer nodes_command(session& debugger, words& in);
 answer show_command(session& debugger, words& in);
 answer diff_command(session& debugger, words& in);
 answer when_command(session& debugger, words& in);
-answer views_command(session& debugger, words& in);
 answer exact_command(session& debugger, words& in);
 
 // -- events and metrics -------------------------------------------------------
 
 answer messages_command(session& debugger, words& in);
 answer why_command(session& debugger, words& in);
+answer views_command(session& debugger, words& in);
 answer print_command(session& debugger, words& in);
 answer plot_command(session& debugger, words& in);
 answer export_command(session& debugger, words& in);

@@ -1,4 +1,5 @@
-// The `messages`, `why` and `print` commands, which list and query events.
+// The `messages`, `why`, `print` and `views` commands, which list and query
+// events.
 
 #include "runtime/recording/debugger/commands/commands.hpp"
 
@@ -11,6 +12,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace caps {
 
@@ -22,24 +24,29 @@ constexpr int64_t causes_shown = 30;
 /// Row limit of `print`; larger results should be exported.
 constexpr size_t printed_rows_max = 1000;
 
-table event_table() {
-  return table{{"event", "time", "kind", "from", "to", "step", "staleness",
-                "bytes", "cause"}};
-}
-
-void add_event(table& to, const event_row& event) {
-  to.add({event.sequence, time_text(event.time), event.kind, sender_json(event),
-          event.destination, event.step, json_or_null(event.staleness),
-          event.bytes, json_or_null(event.cause)});
+/// Returns events as a table and, with all their fields, as a JSON array.
+std::pair<std::string, json_object>
+list_events(const std::vector<event_row>& events) {
+  table shown{{"event", "time", "kind", "from", "to", "step", "staleness",
+               "bytes", "cause"}};
+  auto json = json_object::array();
+  for (const auto& event : events) {
+    shown.add({event.sequence, time_text(event.time), event.kind,
+               sender_json(event), event.destination, event.step,
+               json_or_null(event.staleness), event.bytes,
+               json_or_null(event.cause)});
+    json.push_back(to_json(event));
+  }
+  return {shown.text(), std::move(json)};
 }
 
 json_object value_of(query& row, int column) {
   if (row.is_null(column))
     return nullptr;
-  if (row.is_integer(column))
-    return *row.integer(column);
-  if (row.is_real(column))
-    return *row.real(column);
+  if (auto integer = row.integer(column))
+    return *integer;
+  if (auto real = row.real(column))
+    return *real;
   return row.text(column);
 }
 
@@ -166,13 +173,9 @@ private:
 
 answer messages_command(session& debugger, words& in) {
   auto count = messages_shown;
-  auto back = true;
-  if (in.accept("next")) {
-    back = false;
+  auto back = !in.accept("next");
+  if (!back || in.accept("last"))
     count = in.accept_number().value_or(count);
-  } else if (in.accept("last")) {
-    count = in.accept_number().value_or(count);
-  }
   event_query filter{debugger.file(), {in.rest()}};
   // The query returns the nearest events first, so that LIMIT keeps those.
   auto rows = filter.ask(
@@ -184,20 +187,11 @@ answer messages_command(session& debugger, words& in) {
     found.push_back(event_of(rows));
   if (back)
     std::ranges::reverse(found);
-  auto shown = event_table();
-  auto json = json_object::array();
-  for (const auto& event : found) {
-    add_event(shown, event);
-    json.push_back(to_json(event));
-  }
-  answer result;
-  result.text = found.empty()
-                  ? fmt::format("no matching events {} this position\n",
-                                back ? "up to" : "after")
-                  : shown.text();
-  result.json["position"] = debugger.place().position();
-  result.json["events"] = std::move(json);
-  return result;
+  auto [text, json] = list_events(found);
+  if (found.empty())
+    text = fmt::format("no matching events {} this position\n",
+                       back ? "up to" : "after");
+  return {text, {{"position", debugger.place().position()}, {"events", json}}};
 }
 
 answer why_command(session& debugger, words& in) {
@@ -237,17 +231,12 @@ answer why_command(session& debugger, words& in) {
   answer result;
   result.json["event"] = sequence;
   result.json["length"] = length;
-  auto json = json_object::array();
-  auto shown = event_table();
-  for (const auto& cause : chain) {
-    add_event(shown, cause);
-    json.push_back(to_json(cause));
-  }
+  auto [text, json] = list_events(chain);
   auto listed = count ? chain : summary.events();
   if (count && length > shown_max)
     result.text = fmt::format("... {} earlier causes ('why {} {}' shows all)\n",
                               length - shown_max, sequence, length);
-  result.text += count ? shown.text() : summary.text();
+  result.text += count ? text : summary.text();
   if (!count && length > std::ssize(listed))
     result.text += fmt::format(
       "a row shows the latest of its causes; 'why {} {}' lists each\n",
@@ -262,6 +251,26 @@ answer why_command(session& debugger, words& in) {
   }
   result.json["chain"] = std::move(json);
   return result;
+}
+
+/// A view is a numbered list of the live nodes, and each change of membership
+/// starts a new one. The recording logs views as notes of node -1, which stands
+/// for the whole run.
+answer views_command(session& debugger, words&) {
+  table views{{"event", "time", "view"}};
+  query rows{debugger.file(),
+             "SELECT sequence, time, text FROM note WHERE node = -1 AND "
+             "text LIKE 'view %' ORDER BY id"};
+  std::string current = "the initial view";
+  while (rows.next()) {
+    if (rows.number(0) <= debugger.place().position())
+      current = rows.text(2);
+    views.add({rows.number(0), time_text(rows.number(1)), rows.text(2)});
+  }
+  auto text = views.empty()
+                ? "no membership changes: the run has only the initial view\n"
+                : views.text() + "current: " + current + "\n";
+  return {text, {{"views", views.json()}}};
 }
 
 answer print_command(session& debugger, words& in) {
@@ -309,16 +318,14 @@ answer print_command(session& debugger, words& in) {
   result.json["rows"] = rows.json();
   result.json["count"] = count;
   // Explain any column without values, which would otherwise show only dashes.
-  auto empty = std::ranges::find(has_value, false);
-  if (count > 0 && empty != has_value.end()) {
+  if (count > 0 && std::ranges::contains(has_value, false)) {
     auto reason
       = why_empty(filter.ask("count(*)", "").first_integer().value_or(0));
-    for (; empty != has_value.end();
-         empty = std::find(empty + 1, has_value.end(), false)) {
-      const auto& name = names[static_cast<size_t>(empty - has_value.begin())];
-      result.text += fmt::format("{}: {}\n", name, reason);
-      result.json["empty"][name] = reason;
-    }
+    for (size_t i = 0; i < names.size(); ++i)
+      if (!has_value[i]) {
+        result.text += fmt::format("{}: {}\n", names[i], reason);
+        result.json["empty"][names[i]] = reason;
+      }
   }
   return result;
 }

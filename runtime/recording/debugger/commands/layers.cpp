@@ -43,19 +43,6 @@ difference difference_of(const std::vector<double>& left,
   return result;
 }
 
-/// Selects the events up to the current position that replaced a node's
-/// parameters, newest first.
-query writes_to(session& debugger, int64_t node) {
-  query rows{
-    debugger.file(),
-    fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
-                "destination = ? AND state IS NOT NULL ORDER BY sequence "
-                "DESC",
-                event_columns)};
-  rows.bind(debugger.place().position()).bind(node);
-  return rows;
-}
-
 /// Finds the last change of one layer. Events record only that some parameter
 /// changed, so this walks backward and compares successive states.
 answer when_layer(session& debugger, int64_t node, const std::string& layer) {
@@ -139,8 +126,7 @@ answer diff_command(session& debugger, words& in) {
   table layers{{"name", "elements", "differing", "max difference", "distance",
                 "relative"}};
   double squares = 0, norms = 0;
-  for (size_t i = 0; i < first_state.parts.size(); ++i) {
-    const auto& first = first_state.parts[i];
+  for (const auto& first : first_state.parts) {
     const auto& second = part_of(second_state, first.name);
     if (first.values.size() != second.values.size())
       throw input_error(fmt::format("{} has {} elements at node {}, {} at node "
@@ -176,18 +162,20 @@ answer when_command(session& debugger, words& in) {
   }
   if (!in.done())
     return when_layer(debugger, node.id, in.word("layer"));
-  auto rows = writes_to(debugger, node.id);
-  if (!rows.next())
+  query rows{debugger.file(),
+             fmt::format("SELECT {} FROM event WHERE sequence <= ? AND "
+                         "destination = ? AND state IS NOT NULL ORDER BY "
+                         "sequence DESC",
+                         event_columns)};
+  if (!rows.bind(debugger.place().position()).bind(node.id).next())
     throw input_error(fmt::format(
       "the parameters of node {} have not been written up to this position",
       node.id));
   auto event = event_of(rows);
-  answer result;
-  result.text = to_text(event)
-                + fmt::format("\n  new parameter digest {}, step {}\n",
-                              digest_text(*event.state), event.node_step);
-  result.json["event"] = to_json(event);
-  return result;
+  return {fmt::format("{}\n  new parameter digest {}, step {}\n",
+                      to_text(event), digest_text(*event.state),
+                      event.node_step),
+          {{"event", to_json(event)}}};
 }
 
 } // namespace caps

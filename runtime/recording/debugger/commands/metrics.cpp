@@ -89,12 +89,7 @@ answer plot_command(session& debugger, words& in) {
                                     is_state ? "state " : "", name, word));
       format = word.substr(2);
     } else if (word == "--x") {
-      auto text = in.word("axis");
-      auto found = plot_axis_of(text);
-      if (!found)
-        throw input_error(
-          fmt::format("unknown axis '{}': expected time, step or epoch", text));
-      axis = *found;
+      axis = parse_plot_axis(in.word("axis"));
     } else {
       read_nodes(debugger, word, nodes);
     }
@@ -176,13 +171,10 @@ answer export_command(session& debugger, words& in) {
     count = export_metrics(debugger.file(), file);
   else if (export_type == "trace")
     count = export_trace(debugger.file(), file);
-  answer result;
-  result.text = fmt::format("wrote {} {} to {}\n", count,
-                            export_type == "metrics" ? "values" : "events",
-                            file.string());
-  result.json["file"] = file.string();
-  result.json["count"] = count;
-  return result;
+  return {fmt::format("wrote {} {} to {}\n", count,
+                      export_type == "metrics" ? "values" : "events",
+                      file.string()),
+          {{"file", file.string()}, {"count", count}}};
 }
 
 } // namespace caps

@@ -142,15 +142,14 @@ answer where_command(session& debugger, words&) {
     and_epochs = fmt::format(" and {} epoch{}", epochs, epochs == 1 ? "" : "s");
   }
   auto done = place.position() - place.start();
+  auto events = debugger.file().events();
+  auto percent = events == 0 ? 0.0
+                             : 100.0 * static_cast<double>(done)
+                                 / static_cast<double>(events);
   result.text += fmt::format(
     "  {} of {} events ({:.1f} %), {} round{}{} finished by all nodes\n", done,
-    debugger.file().events(),
-    debugger.file().events() == 0
-      ? 0.0
-      : 100.0 * static_cast<double>(done)
-          / static_cast<double>(debugger.file().events()),
-    rounds, rounds == 1 ? "" : "s", and_epochs);
-  result.json["events"] = debugger.file().events();
+    events, percent, rounds, rounds == 1 ? "" : "s", and_epochs);
+  result.json["events"] = events;
   result.json["time"] = place.time();
   result.json["rounds"] = rounds;
   if (!and_epochs.empty())
@@ -182,13 +181,9 @@ answer mark_command(session& debugger, words& in) {
       fmt::format("invalid mark name '{}': it must begin with a letter and "
                   "must not be start, end, event, step, round or epoch",
                   name));
-  debugger.marks()[name] = debugger.place().position();
-  answer result;
-  result.text
-    = fmt::format("'{}' marks event #{}\n", name, debugger.place().position());
-  result.json["name"] = name;
-  result.json["position"] = debugger.place().position();
-  return result;
+  auto position = debugger.marks()[name] = debugger.place().position();
+  return {fmt::format("'{}' marks event #{}\n", name, position),
+          {{"name", name}, {"position", position}}};
 }
 
 answer marks_command(session& debugger, words&) {
@@ -197,11 +192,8 @@ answer marks_command(session& debugger, words&) {
     auto event = find_event(debugger.file(), position);
     marks.add({name, position, time_text(event ? event->time : 0)});
   }
-  answer result;
-  result.text
-    = marks.empty() ? "no marks; 'mark NAME' sets one\n" : marks.text();
-  result.json["marks"] = marks.json();
-  return result;
+  return {marks.empty() ? "no marks; 'mark NAME' sets one\n" : marks.text(),
+          {{"marks", marks.json()}}};
 }
 
 } // namespace caps

@@ -19,6 +19,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <span>
 #include <sstream>
 #include <utility>
 
@@ -54,9 +55,7 @@ answer show_layer(const node_state& state, const std::string& name,
   const auto& part = part_of(state, name);
   auto stats = statistics_of(part.values);
   auto shown = std::min(values_shown, part.values.size());
-  std::vector<double> first(part.values.begin(),
-                            part.values.begin()
-                              + static_cast<std::ptrdiff_t>(shown));
+  auto first = std::span{part.values}.first(shown);
   answer result;
   result.text = fmt::format(
     "{} {} of node {} ({})\n  norm {:.6g}, mean {:.6g}, from {:.6g} to {:.6g}\n"
@@ -232,10 +231,8 @@ answer show_options(session& debugger, int64_t node) {
   std::ostringstream text, json;
   text << toml::toml_formatter{chosen} << '\n';
   json << toml::json_formatter{chosen};
-  answer result;
-  result.text = text.str();
-  result.json = {{"node", node}, {"options", json_object::parse(json.str())}};
-  return result;
+  return {text.str(),
+          {{"node", node}, {"options", json_object::parse(json.str())}}};
 }
 
 /// A node's activity at the current position.
@@ -380,11 +377,8 @@ answer nodes_command(session& debugger, words&) {
                event ? json_object(time_text(event->time)) : nullptr,
                fmt::format("{}", fmt::join(node.neighbors, " "))});
   }
-  answer result;
-  result.text = shown.text() + hint;
-  result.json["position"] = debugger.place().position();
-  result.json["nodes"] = nodes.json();
-  return result;
+  return {shown.text() + hint,
+          {{"position", debugger.place().position()}, {"nodes", nodes.json()}}};
 }
 
 answer show_command(session& debugger, words& in) {
@@ -412,16 +406,13 @@ answer show_command(session& debugger, words& in) {
 
 answer exact_command(session& debugger, words& in) {
   auto on = !in.accept("off");
-  if (on && !in.done())
+  if (on)
     in.accept("on");
   in.finish();
   debugger.exact(on);
-  answer result;
-  result.text
-    = on ? "exact mode on: states are recomputed for the current event\n"
-         : "exact mode off: states come from the latest snapshot\n";
-  result.json["exact"] = on;
-  return result;
+  return {on ? "exact mode on: states are recomputed for the current event\n"
+             : "exact mode off: states come from the latest snapshot\n",
+          {{"exact", on}}};
 }
 
 } // namespace caps

@@ -351,10 +351,10 @@ TEST_CASE_METHOD(fixture, "a rejected command changes nothing", "[session]") {
 
 TEST_CASE_METHOD(fixture, "every command has help", "[session]") {
   auto all = text("help");
-  for (const auto& command : replay_commands()) {
-    CHECK_THAT(all, contains(std::string{command.name}));
-    CHECK_THAT(text(fmt::format("help {}", command.name)),
-               contains(std::string{command.usage}));
+  for (const auto& name : command_names()) {
+    CHECK_THAT(all, contains(name));
+    CHECK_THAT(text("help " + name),
+               contains(std::string{find_command(name)->usage}));
   }
   CHECK_THAT(text("help conditions"), contains("recording: test_loss"));
   CHECK_THAT(refusal("help stpe"), contains("did you mean 'step'?"));
