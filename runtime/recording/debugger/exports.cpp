@@ -3,6 +3,7 @@
 
 #include "runtime/recording/debugger/exports.hpp"
 
+#include "messages/base/atomic_file.hpp"
 #include "messages/base/csv_text.hpp"
 #include "messages/base/options.hpp"
 #include "runtime/os/json_output.hpp"
@@ -35,6 +36,33 @@ constexpr int64_t event_width = 1000;
 double microseconds(int64_t nanoseconds) {
   return static_cast<double>(nanoseconds) / 1000;
 }
+
+/// A buffered text file that is created atomically.
+class export_file {
+public:
+  explicit export_file(const std::filesystem::path& path) : file_(path) {}
+
+  void write(std::string_view text) {
+    buffer_ += text;
+    if (buffer_.size() >= export_buffer_bytes)
+      flush();
+  }
+
+  /// Flushes the buffer and moves the file to its final path.
+  void commit() {
+    flush();
+    file_.commit();
+  }
+
+private:
+  void flush() {
+    file_.write(std::as_bytes(std::span{buffer_}));
+    buffer_.clear();
+  }
+
+  atomic_file file_;
+  std::string buffer_;
+};
 
 /// Writes the trace events of a recording.
 class trace_writer {
@@ -171,22 +199,6 @@ void add_counters(trace_writer& out, recording_file& recording) {
 }
 
 } // namespace
-
-void export_file::write(std::string_view text) {
-  buffer_ += text;
-  if (buffer_.size() >= export_buffer_bytes)
-    flush();
-}
-
-void export_file::flush() {
-  file_.write(std::as_bytes(std::span{buffer_}));
-  buffer_.clear();
-}
-
-void export_file::commit() {
-  flush();
-  file_.commit();
-}
 
 int64_t export_metrics(recording_file& recording,
                        const std::filesystem::path& file) {

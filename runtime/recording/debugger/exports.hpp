@@ -1,33 +1,14 @@
 #pragma once
 
-#include "messages/base/atomic_file.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 
 #include <cstdint>
 #include <filesystem>
 #include <string>
-#include <string_view>
 
 // The file formats of the replay debugger's `export` command.
 
 namespace caps {
-
-/// A buffered text file that is created atomically.
-class export_file {
-public:
-  explicit export_file(const std::filesystem::path& path) : file_(path) {}
-
-  void write(std::string_view text);
-
-  /// Flushes the buffer and moves the file to its final path.
-  void commit();
-
-private:
-  void flush();
-
-  atomic_file file_;
-  std::string buffer_;
-};
 
 /// Writes all metrics as CSV with the columns sequence, time (nanoseconds),
 /// node, epoch, step, name and value; returns their number.

@@ -18,6 +18,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cwchar>
+#include <filesystem>
 
 namespace caps {
 
@@ -53,6 +54,7 @@ void print_columns(const std::vector<std::string>& words) {
 
 struct line_editor::state {
   completer complete;
+  /// Empty if there is no home directory.
   std::filesystem::path history_path;
   std::string prompt;
   EditLine* editor = nullptr;
@@ -119,13 +121,15 @@ struct line_editor::state {
   }
 };
 
-line_editor::line_editor(completer complete, std::filesystem::path history)
+line_editor::line_editor(completer complete)
   : state_(std::make_unique<state>()) {
   // libedit decodes multibyte characters by the user's locale.
   std::setlocale(LC_CTYPE, "");
   auto& self = *state_;
   self.complete = std::move(complete);
-  self.history_path = std::move(history);
+  if (auto folder = state_folder(); !folder.empty())
+    self.history_path
+      = folder.replace_filename("caps_runtime") / "replay_history";
   self.editor = el_init("caps_runtime", stdin, stdout, stderr);
   self.history = history_init();
   el_set(self.editor, EL_CLIENTDATA, &self);
@@ -182,12 +186,6 @@ line_editor::outcome line_editor::read(const std::string& prompt,
   if (remembers && line.find_first_not_of(" \t") != std::string::npos)
     ::history(self.history, &self.event, H_ENTER, line.c_str());
   return outcome::line;
-}
-
-std::filesystem::path history_file(std::string_view name) {
-  auto folder = state_folder();
-  return folder.empty() ? folder
-                        : folder.replace_filename("caps_runtime") / name;
 }
 
 } // namespace caps

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
@@ -28,9 +27,9 @@ public:
     end,
   };
 
-  /// @param history the file that persists the history across sessions; empty
-  ///   disables persistence
-  line_editor(completer complete, std::filesystem::path history);
+  /// Keeps the history across sessions, in a file under XDG_STATE_HOME or
+  /// ~/.local/state.
+  explicit line_editor(completer complete);
 
   ~line_editor();
 
@@ -47,9 +46,5 @@ private:
 
   std::unique_ptr<state> state_;
 };
-
-/// Returns the path of a history file under XDG_STATE_HOME or ~/.local/state.
-/// Empty if there is no home directory.
-std::filesystem::path history_file(std::string_view name);
 
 } // namespace caps

@@ -146,9 +146,8 @@ void run_prompt(session& debugger, replay_output_format format) {
   if (format == replay_output_format::text)
     print_replay_banner(debugger);
   line_editor editor{[&](std::string_view line) {
-                       return current_session(debugger).completions(line);
-                     },
-                     history_file("replay_history")};
+    return current_session(debugger).completions(line);
+  }};
   auto ask_user = [&](const std::string& question) {
     return ask_yes_or_no(editor, question);
   };

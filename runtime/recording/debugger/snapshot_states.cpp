@@ -51,10 +51,6 @@ std::vector<double> widened(const recording_file& file,
 } // namespace
 
 snapshot_states::snapshot_states(recording_file& file) : file_(file) {
-  read_layout();
-}
-
-void snapshot_states::read_layout() {
   auto refuse = [&] {
     return data_error(fmt::format(
       "{}: corrupt: cannot parse the parameter layout", file_.path().string()));
@@ -96,32 +92,21 @@ std::optional<node_state> snapshot_states::find(state_kind kind, int64_t node,
     return std::nullopt;
   auto row = read_snapshot(file_, latest.number(0));
   auto values = widened(file_, row);
-  node_state result;
-  result.node = node;
-  result.sequence = row.sequence;
-  result.step = row.step;
   // The snapshot is still current if no event has replaced the parameters
   // since.
-  auto write = last_write(node, position);
-  result.exact = !write || *write <= row.sequence;
+  query writes{file_, "SELECT sequence FROM event WHERE sequence <= ? AND "
+                      "destination = ? AND state IS NOT NULL ORDER BY sequence "
+                      "DESC LIMIT 1"};
+  auto write = writes.bind(position).bind(node).first_integer();
+  auto is_exact = !write || *write <= row.sequence;
   auto weights = kind == state_kind::weights;
-  cut(values, weights ? parameters_ : buffers_,
-      weights ? first_element(node) : 0, result);
-  return result;
-}
-
-/// The last event that replaced the parameters of a node.
-std::optional<int64_t> snapshot_states::last_write(int64_t node,
-                                                   int64_t position) {
-  query row{file_,
-            "SELECT sequence FROM event WHERE sequence <= ? AND "
-            "destination = ? AND state IS NOT NULL ORDER BY sequence DESC "
-            "LIMIT 1"};
-  return row.bind(position).bind(node).first_integer();
+  return node_state{node, row.sequence, row.step, is_exact,
+                    weights ? cut(values, parameters_, first_element(node))
+                            : cut(values, buffers_, 0)};
 }
 
 /// Returns the node's offset in the parameter vector, which is split across
-/// the parameter servers in id order.
+/// the parameter servers in id order; 0 for other nodes.
 int64_t snapshot_states::first_element(int64_t node) {
   if (file_.node(node).role != "parameter_server")
     return 0;
@@ -141,17 +126,18 @@ int64_t snapshot_states::first_element(int64_t node) {
 
 /// Splits a vector that starts at offset `first` of the layout into named
 /// tensors. Elements beyond the layout are named "(rest)".
-void snapshot_states::cut(const std::vector<double>& values,
-                          const std::vector<entry>& layout, int64_t first,
-                          node_state& to) const {
+std::vector<state_tensor>
+snapshot_states::cut(const std::vector<double>& values,
+                     const std::vector<entry>& layout, int64_t first) {
+  std::vector<state_tensor> result;
   auto end = first + static_cast<int64_t>(values.size());
   int64_t done = first;
   auto take = [&](std::string name, std::vector<int64_t> shape, int64_t from,
                   int64_t until) {
     auto begin = values.begin() + (from - first);
     if (!name.empty()) // not the encoded attributes of a Python model
-      to.parts.push_back({std::move(name), std::move(shape),
-                          std::vector<double>(begin, begin + (until - from))});
+      result.push_back({std::move(name), std::move(shape),
+                        std::vector<double>(begin, begin + (until - from))});
     done = until;
   };
   for (const auto& tensor : layout) {
@@ -166,6 +152,7 @@ void snapshot_states::cut(const std::vector<double>& values,
   }
   if (done < end)
     take("(rest)", {end - done}, done, end);
+  return result;
 }
 
 } // namespace caps

@@ -3,7 +3,6 @@
 #include "runtime/recording/format/node_states.hpp"
 #include "runtime/recording/format/recording_file.hpp"
 
-#include <map>
 #include <optional>
 
 namespace caps {
@@ -28,13 +27,10 @@ private:
     int64_t numel = 0;
   };
 
-  void read_layout();
-  std::optional<int64_t> last_write(int64_t node, int64_t position);
-  /// Returns where a parameter server's slice begins; 0 for other nodes.
   int64_t first_element(int64_t node);
-  /// Splits `values`, which begin at element `first` of `layout`, into tensors.
-  void cut(const std::vector<double>& values, const std::vector<entry>& layout,
-           int64_t first, node_state& to) const;
+  static std::vector<state_tensor> cut(const std::vector<double>& values,
+                                       const std::vector<entry>& layout,
+                                       int64_t first);
 
   recording_file& file_;
   std::vector<entry> parameters_;

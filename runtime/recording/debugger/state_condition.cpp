@@ -5,6 +5,7 @@
 #include "runtime/recording/debugger/state_condition.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/parse_number.hpp"
 #include "runtime/recording/debugger/commands/node_lookup.hpp"
 #include "runtime/recording/debugger/event_query.hpp"
 #include "runtime/recording/debugger/sql_text.hpp"
@@ -15,7 +16,6 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <cmath>
 #include <functional>
 #include <limits>
@@ -26,19 +26,17 @@ namespace caps {
 
 namespace {
 
-constexpr std::array measures{
-  std::pair{std::string_view{"norm"}, state_measure::norm},
-  std::pair{std::string_view{"largest"}, state_measure::largest},
-  std::pair{std::string_view{"nan"}, state_measure::nan},
-  std::pair{std::string_view{"distance"}, state_measure::distance}};
+/// In the order of `state_measure`.
+constexpr std::array<std::string_view, 4> measure_names{"norm", "largest",
+                                                        "nan", "distance"};
 
 bool in_name(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 
-/// The function name, arguments and character range of a term.
+/// The function, arguments and character range of a term.
 struct found_term {
-  std::string_view name;
+  state_measure measure;
   std::string_view arguments;
   size_t begin = 0;
   size_t end = 0;
@@ -59,14 +57,14 @@ std::optional<found_term> next_term(std::string_view text, size_t at) {
     auto end = at;
     while (end < text.size() && in_name(text[end]))
       ++end;
-    auto name = text.substr(at, end - at);
+    auto name = std::ranges::find(measure_names, text.substr(at, end - at));
     auto open = text.find_first_not_of(' ', end);
-    auto is_known = std::ranges::any_of(
-      measures, [&](const auto& x) { return x.first == name; });
-    if (is_known && open != std::string_view::npos && text[open] == '(') {
+    if (name != measure_names.end() && open != std::string_view::npos
+        && text[open] == '(') {
       auto close = text.find(')', open);
-      return found_term{name, text.substr(open + 1, close - open - 1), at,
-                        close + 1};
+      return found_term{
+        static_cast<state_measure>(name - measure_names.begin()),
+        text.substr(open + 1, close - open - 1), at, close + 1};
     }
     at = end;
   }
@@ -119,7 +117,7 @@ state_condition::state_condition(recording_file& file, std::string text)
   size_t at = 0;
   while (auto found = next_term(text_, at)) {
     between_.push_back(text_.substr(at, found->begin - at));
-    terms_.push_back(term_of(found->name, found->arguments));
+    terms_.push_back(term_of(found->measure, found->arguments));
     terms_.back().text = text_.substr(found->begin, found->end - found->begin);
     at = found->end;
   }
@@ -140,44 +138,33 @@ state_condition::state_condition(recording_file& file, std::string text)
   }
 }
 
-state_term state_condition::term_of(std::string_view name,
+state_term state_condition::term_of(state_measure measure,
                                     std::string_view arguments) const {
   state_term result;
-  for (const auto& [known, measure] : measures)
-    if (known == name)
-      result.measure = measure;
+  result.measure = measure;
   if (auto comma = arguments.find(',');
-      comma != std::string_view::npos
-      && result.measure == state_measure::distance) {
+      comma != std::string_view::npos && measure == state_measure::distance) {
     result.other = node_of(trimmed(arguments.substr(0, comma)));
     arguments.remove_prefix(comma + 1);
   }
-  parse_target(trimmed(arguments), result);
+  auto dot = arguments.find('.');
+  auto selector = trimmed(arguments.substr(0, dot));
+  if (dot != std::string_view::npos)
+    result.layer = trimmed(arguments.substr(dot + 1));
+  result.nodes = selector == "any" ? training_ : std::vector{node_of(selector)};
+  if (result.nodes.empty())
+    throw input_error("this recording has no training nodes");
   return result;
 }
 
-void state_condition::parse_target(std::string_view text,
-                                   state_term& to) const {
-  auto dot = text.find('.');
-  auto selector = trimmed(text.substr(0, dot));
-  if (dot != std::string_view::npos)
-    to.layer = trimmed(text.substr(dot + 1));
-  to.nodes = selector == "any" ? training_ : std::vector{node_of(selector)};
-  if (to.nodes.empty())
-    throw input_error("this recording has no training nodes");
-}
-
 int64_t state_condition::node_of(std::string_view text) const {
-  int64_t id = 0;
-  auto [end, problem]
-    = std::from_chars(text.data(), text.data() + text.size(), id);
-  if (text.empty() || problem != std::errc{}
-      || end != text.data() + text.size())
+  auto id = parse_number<int64_t>(text);
+  if (!id)
     throw input_error(fmt::format(
       "invalid node '{}': expected a node id or 'any', optionally followed by "
       "a dot and a layer name, as in nan(any.conv1.weight)",
       text));
-  return file_.node(id).id;
+  return file_.node(*id).id;
 }
 
 std::string state_condition::with_values() const {
@@ -190,9 +177,9 @@ std::string state_condition::with_values() const {
 bool state_condition::depends_on(int64_t node) const {
   return std::ranges::any_of(terms_, [&](const state_term& term) {
     auto mean = term.measure == state_measure::distance && term.other < 0
-                && std::ranges::count(training_, node) > 0;
+                && std::ranges::contains(training_, node);
     return mean || term.other == node
-           || std::ranges::count(term.nodes, node) > 0;
+           || std::ranges::contains(term.nodes, node);
   });
 }
 

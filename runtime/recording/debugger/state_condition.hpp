@@ -63,8 +63,7 @@ public:
 
 private:
   std::string with_values() const;
-  state_term term_of(std::string_view name, std::string_view arguments) const;
-  void parse_target(std::string_view text, state_term& to) const;
+  state_term term_of(state_measure measure, std::string_view arguments) const;
   int64_t node_of(std::string_view text) const;
   double value_of(const state_term& term, node_states& states, int64_t event);
   const std::vector<double>& vector_of(int64_t node, const std::string& layer,

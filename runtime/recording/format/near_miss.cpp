@@ -12,8 +12,7 @@ std::string near_miss(std::string_view word,
   if (!result.empty())
     return result;
   for (const auto& name : names)
-    if (name.find(word) != name.npos
-        && (result.empty() || name.size() < result.size()))
+    if (name.contains(word) && (result.empty() || name.size() < result.size()))
       result = name;
   return result;
 }

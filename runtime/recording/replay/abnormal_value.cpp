@@ -64,10 +64,9 @@ std::map<int64_t, std::string> discarded_results(recording_file& file) {
   std::map<int64_t, std::string> result;
   for (query notes{file, "SELECT sequence, text FROM note"}; notes.next();) {
     auto event = notes.number(0);
-    if (auto text = notes.text(1);
-        text.find(": its training loss is ") != text.npos)
+    if (auto text = notes.text(1); text.contains(": its training loss is "))
       result[event] = "the training loss is not finite";
-    else if (text.find(": its gradient is not finite") != text.npos)
+    else if (text.contains(": its gradient is not finite"))
       result[event] = "the gradient is not finite";
   }
   return result;
