@@ -57,7 +57,6 @@ caps_sources(reporting GROUP viewer
   viewer/curves.cpp
   viewer/derived_metrics.cpp
   viewer/embedded_assets.cpp
-  viewer/forked_run.cpp
   viewer/http_auth.cpp
   viewer/layer_statistics.cpp
   viewer/live_recording.cpp
@@ -65,7 +64,6 @@ caps_sources(reporting GROUP viewer
   viewer/predictions.cpp
   viewer/run_overview.cpp
   viewer/run_panels.cpp
-  viewer/tour.cpp
   viewer/viewer_api.cpp
   viewer/viewed_run.cpp
   viewer/viewer.cpp

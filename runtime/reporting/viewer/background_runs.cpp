@@ -9,6 +9,7 @@
 #include "messages/base/files.hpp"
 #include "messages/base/line_wrap.hpp"
 #include "runtime/recording/format/recording_file.hpp"
+#include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
 
@@ -28,6 +29,40 @@ namespace fs = std::filesystem;
 /// Time for an interrupted run to save its results.
 constexpr auto grace = std::chrono::seconds{20};
 constexpr auto run_poll_interval = std::chrono::milliseconds{20};
+
+/// Keep in sync with runtime/reporting/viewer/ui/src/tour.tsx, which describes
+/// node 2 as the straggler and names the nodes that wait for it.
+constexpr auto tour_scenario = R"(name = "tour"
+[nodes]
+count = 4
+[topology]
+kind = "ring"
+[data]
+name = "synthetic"
+train = 2000
+test = 400
+height = 12
+width = 12
+[model]
+name = "mlp"
+hidden = [16]
+[training]
+epochs = 3
+batch_size = 25
+[optimizer]
+lr = 0.05
+[protocol]
+name = "dsgd"
+[compute]
+step_time = "10ms"
+step_time_std = "1ms"
+[[node]]
+id = 2
+step_time = "30ms"
+[link]
+latency = "3ms"
+jitter = "1ms"
+)";
 
 /// Whether a newly created recording can be opened yet.
 bool is_readable(const fs::path& recording) {
@@ -56,9 +91,37 @@ background_runs::~background_runs() {
     run.finish(grace);
 }
 
+fs::path background_runs::begin_fork(const fs::path& recording, int64_t after,
+                                     const std::vector<std::string>& settings,
+                                     const std::vector<std::string>& plugins) {
+  auto name = recording_file{recording}.meta("scenario_name").value_or("run");
+  auto out = default_output_directory(name + "-fork");
+  std::vector<std::string> arguments{"fork",  recording.string(),
+                                     "--at",  std::to_string(after),
+                                     "--out", out.string()};
+  arguments.insert(arguments.end(), plugins.begin(), plugins.end());
+  for (const auto& setting : settings)
+    arguments.push_back("--set=" + setting);
+  begin(std::move(arguments), out / "run.caps");
+  return out / "run.caps";
+}
+
+fs::path background_runs::record_tour() {
+  auto file = folder_.path() / "tour.toml";
+  auto out = folder_.path() / "tour";
+  auto recording = out / "run.caps";
+  if (fs::exists(recording))
+    return recording;
+  write_file(file, tour_scenario);
+  begin({"--scenario", file.string(), "--out", out.string(), "--force",
+         "--quiet", "--threads", "1"},
+        recording, /*until_end=*/true);
+  return recording;
+}
+
 void background_runs::begin(std::vector<std::string> arguments,
                             const fs::path& recording, bool until_end) {
-  auto log = folder() / fmt::format("run-{}.txt", runs_.size());
+  auto log = folder_.path() / fmt::format("run-{}.txt", runs_.size());
   auto output = ::open(log.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (output < 0)
     throw error(

@@ -16,9 +16,7 @@
 #include "runtime/reporting/outputs/output_directory.hpp"
 #include "runtime/reporting/viewer/background_runs.hpp"
 #include "runtime/reporting/viewer/cluster_status_recorder.hpp"
-#include "runtime/reporting/viewer/forked_run.hpp"
 #include "runtime/reporting/viewer/predictions.hpp"
-#include "runtime/reporting/viewer/tour.hpp"
 #include "runtime/reporting/viewer/web_server.hpp"
 
 #include <fmt/format.h>
@@ -148,7 +146,7 @@ exit_code serve_viewer(const viewer_options& options,
     api_options.recordings.push_back(locator.find(run));
   api_options.written_here = locator.own();
   if (api_options.recordings.empty())
-    api_options.recordings.push_back(record_tour(runs));
+    api_options.recordings.push_back(runs.record_tour());
   if (!options.time_limit.empty())
     api_options.time_limit = parse_duration(options.time_limit);
   // Supply the features that need the training runtime; see `viewer_hooks`.
@@ -166,15 +164,11 @@ exit_code serve_viewer(const viewer_options& options,
   };
   api_options.helpers.fork = [&](const fs::path& recording, int64_t after,
                                  const std::vector<std::string>& settings) {
-    return begin_fork(runs, recording, after, settings,
-                      plugin_arguments(options));
+    return runs.begin_fork(recording, after, settings,
+                           plugin_arguments(options));
   };
-  api_options.helpers.tour = [&] { return record_tour(runs); };
-  api_options.helpers.predict
-    = [&](recording_file& file, const node_state& weights,
-          const node_state* buffers) {
-        return predictor.of(file, weights, buffers);
-      };
+  api_options.helpers.tour = [&] { return runs.record_tour(); };
+  api_options.helpers.predict = std::bind_front(&predictions::of, &predictor);
   // The page reads its initial event from the URL; see ui/src/url_state.ts.
   std::string url_state;
   if (!options.at.empty()) {

@@ -13,7 +13,7 @@ interface Step {
   onEnter?: (page: { store: Store; cursor: Cursor; player: Player }) => unknown;
 }
 
-// The steps describe the run of runtime/reporting/viewer/tour.cpp: a ring of
+// The steps describe the demo run in ../../background_runs.cpp: a ring of
 // four peers in which node 2 is three times slower.
 const steps: Step[] = [
   {
