@@ -55,7 +55,6 @@ caps_sources(reporting GROUP viewer
   viewer/background_runs.cpp
   viewer/cluster_status_recorder.cpp
   viewer/curves.cpp
-  viewer/derived_metrics.cpp
   viewer/embedded_assets.cpp
   viewer/http_auth.cpp
   viewer/layer_statistics.cpp

@@ -7,10 +7,11 @@
 #include "messages/base/errors.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/recording/debugger/series.hpp"
+#include "runtime/recording/debugger/snapshot_states.hpp"
 #include "runtime/recording/format/metric_reader.hpp"
 #include "runtime/recording/format/query.hpp"
 #include "runtime/recording/format/recorded_rows.hpp"
-#include "runtime/reporting/viewer/derived_metrics.hpp"
+#include "runtime/reporting/viewer/layer_statistics.hpp"
 
 #include <fmt/format.h>
 
@@ -27,6 +28,9 @@ namespace {
 
 /// Maximum number of series in the cache.
 constexpr size_t cached_series_max = 8;
+
+/// Maximum number of parameter values to read for one curve.
+constexpr size_t parameters_read_max = 20'000'000;
 
 constexpr auto digits = "0123456789";
 
@@ -126,6 +130,88 @@ std::vector<metric_point> read_state_curve(const state_curve& curve,
   return result;
 }
 
+/// Computes "waited": the duration in seconds of each wait, at the time it
+/// ended.
+std::vector<metric_point> waiting_times(const event_index& events,
+                                        const std::vector<node_spans>& spans) {
+  std::vector<metric_point> result;
+  for (size_t i = 0; i < spans.size(); ++i) {
+    for (const auto& wait : spans[i].all())
+      if (wait.activity == node_activity::waiting)
+        result.push_back(
+          {wait.end, events.number_of(wait.last), static_cast<uint32_t>(i),
+           static_cast<float>(1e-9
+                              * static_cast<double>(wait.end - wait.begin))});
+  }
+  std::ranges::sort(result, {}, &metric_point::sequence);
+  return result;
+}
+
+/// Returns, for each position (such as an epoch) with parameter snapshots, the
+/// event of its last snapshot.
+std::vector<int64_t> last_events_by_position(recording_file& file) {
+  query rows{file, "SELECT max(sequence) FROM snapshot WHERE kind = "
+                   "'parameters' AND epoch > 0 GROUP BY epoch ORDER BY 1"};
+  return rows.numbers();
+}
+
+double distance(const node_state& state, const node_state& other) {
+  double squares = 0;
+  for (size_t i = 0; i < state.parts.size(); ++i)
+    for (size_t k = 0; k < state.parts[i].values.size(); ++k) {
+      auto apart = state.parts[i].values[k] - other.parts[i].values[k];
+      squares += apart * apart;
+    }
+  return std::sqrt(squares);
+}
+
+size_t size_of(const node_state& state) {
+  size_t result = 0;
+  for (const auto& part : state.parts)
+    result += part.values.size();
+  return result;
+}
+
+/// Computes "mean_distance": the L2 distance of each peer's parameters from the
+/// mean, at each epoch, step or round with snapshots. Subsamples these if there
+/// is too much to read.
+std::vector<metric_point> distances_to_mean(recording_file& file,
+                                            const event_index& events) {
+  if (!file.roles().owners.empty()) // no peer has a whole model
+    return {};
+  std::vector<int64_t> peers;
+  std::vector<uint32_t> peer_indices;
+  for (size_t i = 0; i < file.nodes().size(); ++i)
+    if (file.nodes()[i].role == "peer") {
+      peers.push_back(file.nodes()[i].id);
+      peer_indices.push_back(static_cast<uint32_t>(i));
+    }
+  std::vector<metric_point> result;
+  auto ends = last_events_by_position(file);
+  snapshot_states states{file};
+  size_t stride = 1;
+  for (size_t i = 0; i < ends.size(); i += stride) {
+    auto place = events.place_of(ends[i]);
+    if (peers.size() < 2 || place == indexed_event::no_event)
+      break;
+    try {
+      auto mean = mean_of(states, peers, ends[i]);
+      // The model's size is known now, so skip positions to stay within the
+      // budget.
+      stride = std::max(stride, ends.size() * peers.size() * size_of(mean)
+                                  / parameters_read_max);
+      for (size_t k = 0; k < peers.size(); ++k)
+        result.push_back(
+          {events[place].time, ends[i], peer_indices[k],
+           static_cast<float>(distance(
+             *states.find(state_kind::weights, peers[k], ends[i]), mean))});
+    } catch (const input_error&) {
+      // A peer has no parameters at this event.
+    }
+  }
+  return result;
+}
+
 bool joins_late(recording_file& file, const event_index& events, size_t node) {
   const auto& own = events.of_node(node);
   if (own.empty())
@@ -160,7 +246,6 @@ void curves::use_history(std::shared_ptr<const state_history> history) {
   history_ = std::move(history);
 }
 
-/// Call when more of the recording has been loaded.
 void curves::follow() {
   cache_.clear();
   aggregates_.clear();
@@ -177,7 +262,7 @@ std::vector<std::string> curves::names() const {
   auto result = series_names(file_);
   const auto& metrics = file_.metrics();
   std::erase_if(result, [&](const std::string& name) {
-    if (std::ranges::count(absent_fields_, name) > 0
+    if (std::ranges::contains(absent_fields_, name)
         && !std::ranges::contains(metrics, name))
       return true;
     if (parse_metric_column(name))
@@ -199,8 +284,7 @@ const std::vector<metric_point>& curves::values_of(const std::string& name) {
     return found->second;
   if (cache_.size() == cached_series_max)
     cache_.clear();
-  const auto& metrics = file_.metrics();
-  if (std::ranges::contains(metrics, name))
+  if (std::ranges::contains(file_.metrics(), name))
     return cache_[name] = read_metric(file_, name);
   if (history_ && name.starts_with(state_series_prefix))
     return cache_[name] = read_state_curve(
@@ -209,8 +293,7 @@ const std::vector<metric_point>& curves::values_of(const std::string& name) {
     return cache_[name] = waiting_times(events_, spans_);
   if (name == mean_distance)
     return cache_[name] = distances_to_mean(file_, events_);
-  auto names = series_names(file_);
-  if (!std::ranges::contains(names, name))
+  if (!std::ranges::contains(series_names(file_), name))
     throw input_error(fmt::format("unknown metric '{}'", name));
   return cache_[name] = read_events(file_, events_, name);
 }

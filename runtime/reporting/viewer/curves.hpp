@@ -5,7 +5,6 @@
 #include "runtime/recording/format/recording_file.hpp"
 #include "runtime/recording/format/timeline/event_index.hpp"
 #include "runtime/recording/format/timeline/spans.hpp"
-#include "runtime/reporting/viewer/metric_point.hpp"
 
 #include <cstdint>
 #include <map>
@@ -17,6 +16,20 @@
 // `run_panels` converts the results to JSON.
 
 namespace caps {
+
+/// One data point of a chart in the viewer. The viewer derives these points
+/// from a recording and keeps them in memory; a run never writes them.
+struct metric_point {
+  /// Simulated or elapsed time in nanoseconds.
+  int64_t time = 0;
+  /// Sequence number of the last event that started before the measurement.
+  int64_t sequence = 0;
+  /// Node index; equal to the node count for a run-level metric.
+  uint32_t node = 0;
+  /// Infinity stands for any non-finite value, as after a divergence. NaN
+  /// cannot, because it means "no value" in the viewer's data.
+  float value = 0;
+};
 
 /// The time series of all nodes on a shared time axis.
 struct curve_bundle {
@@ -31,7 +44,7 @@ struct curve_bundle {
 };
 
 /// Provides a run's time series to the viewer: recorded metrics, event fields
-/// (loss, norm, staleness, bytes) and derived metrics (`derived_metrics.hpp`).
+/// (loss, norm, staleness, bytes) and the derived "waited" and "mean_distance".
 class curves {
 public:
   /// All arguments must outlive this object.
