@@ -12,7 +12,9 @@
 
 #include <chrono>
 #include <cmath>
+#include <condition_variable>
 #include <map>
+#include <mutex>
 #include <set>
 #include <utility>
 
@@ -51,35 +53,21 @@ recording_metadata facts_of(const nlohmann::json& status) {
 cluster_status_recorder::cluster_status_recorder(
   status_query ask, const std::filesystem::path& recording)
   : query_status_(std::move(ask)),
-    writer_(recording, facts_of(query_status_())) {
-  thread_ = std::thread{[this] { work(); }};
-}
+    writer_(recording, facts_of(query_status_())),
+    thread_([this](const std::stop_token& stop) { work(stop); }) {}
 
-cluster_status_recorder::~cluster_status_recorder() {
-  {
-    std::lock_guard lock{mutex_};
-    stopping_ = true;
-  }
-  stop_requested_.notify_all();
-  thread_.join();
-}
-
-void cluster_status_recorder::work() {
+void cluster_status_recorder::work(const std::stop_token& stop) {
   // Poll until the run ends or the head stops answering. In both cases, finish
   // the recording, so that the viewer no longer treats it as live.
   std::string ending = "the run has ended";
   auto code = exit_code::success;
   try {
-    std::unique_lock lock{mutex_};
-    while (!stopping_) {
-      lock.unlock();
-      auto is_live = write(query_status_());
-      lock.lock();
-      if (!is_live)
-        break;
-      stop_requested_.wait_for(lock, status_poll_interval,
-                               [this] { return stopping_; });
-    }
+    std::mutex mutex;
+    std::unique_lock lock{mutex};
+    std::condition_variable_any stop_requested;
+    while (!stop.stop_requested() && write(query_status_()))
+      stop_requested.wait_for(lock, stop, status_poll_interval,
+                              [] { return false; });
   } catch (const std::exception& e) {
     ending = fmt::format("lost contact with the head: {}", e.what());
     code = exit_code::lost;

@@ -4,10 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include <condition_variable>
 #include <filesystem>
 #include <functional>
-#include <mutex>
+#include <stop_token>
 #include <thread>
 
 namespace caps {
@@ -24,22 +23,18 @@ public:
   /// Queries the head once before returning and propagates any error.
   cluster_status_recorder(status_query ask,
                           const std::filesystem::path& recording);
-  ~cluster_status_recorder();
 
   cluster_status_recorder(const cluster_status_recorder&) = delete;
   cluster_status_recorder& operator=(const cluster_status_recorder&) = delete;
 
 private:
-  void work();
+  void work(const std::stop_token& stop);
   /// Records one status and returns whether the run is still in progress.
   bool write(const nlohmann::json& status);
 
   status_query query_status_;
   recording_writer writer_;
-  std::mutex mutex_;
-  std::condition_variable stop_requested_;
-  bool stopping_ = false;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 } // namespace caps

@@ -36,10 +36,8 @@ std::optional<int> part_index_of(const std::string& name) {
 }
 
 bool has_write_ahead_log(const fs::path& recording) {
-  auto log = recording;
-  log += "-wal";
   std::error_code missing;
-  auto size = fs::file_size(log, missing);
+  auto size = fs::file_size(recording.string() + "-wal", missing);
   return !missing && size > 0;
 }
 

@@ -12,6 +12,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <ranges>
 #include <unordered_map>
 
 namespace caps {
@@ -92,9 +93,7 @@ json edges_json(const recording_file& file, const event_index& events) {
   auto all = json::array();
   if (sums.size() > edges_max)
     return all;
-  std::vector<uint64_t> keys;
-  for (const auto& [edge, sum] : sums)
-    keys.push_back(edge);
+  auto keys = std::ranges::to<std::vector>(std::views::keys(sums));
   std::ranges::sort(keys);
   for (auto edge : keys) {
     const auto& sum = sums[edge];

@@ -99,7 +99,6 @@ bool run_panels::read(std::chrono::nanoseconds time) {
   return more;
 }
 
-/// Returns the typical time of a step: the median time of a computation.
 int64_t run_panels::pace() const {
   std::vector<int64_t> lengths;
   for (const auto& node : spans_)
@@ -115,7 +114,6 @@ int64_t run_panels::pace() const {
   return *half;
 }
 
-/// Returns the time at which the first few steps or rounds have ended.
 int64_t run_panels::opening() const {
   if (nodes_ == 0)
     return 0;

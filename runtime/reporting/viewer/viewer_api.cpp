@@ -161,7 +161,8 @@ json recordings_endpoint(viewer_api& api, const fields&) {
 }
 
 /// Returns the properties that change while a recording loads or grows.
-json growth_of(viewed_run& run) {
+json growth_endpoint(viewer_api& api, const fields& in) {
+  auto& run = run_of(api, in);
   auto& panels = run.panels();
   const auto& events = panels.events();
   // "edition" grows whenever the file is replaced. "pace" is the typical step
@@ -177,13 +178,9 @@ json growth_of(viewed_run& run) {
           {"metrics", panels.numbers().names()}};
 }
 
-json growth_endpoint(viewer_api& api, const fields& in) {
-  return growth_of(run_of(api, in));
-}
-
 json run_endpoint(viewer_api& api, const fields& in) {
   auto& run = run_of(api, in);
-  auto growth = growth_of(run);
+  auto growth = growth_endpoint(api, in);
   auto result = facts_of(run.file(), run.panels().events());
   result.update(growth);
   return result;
@@ -335,9 +332,7 @@ json predictions_endpoint(viewer_api& api, const fields& in) {
 json fork_endpoint(viewer_api& api, const fields& in) {
   if (!api.helpers().fork)
     throw input_error("forking is available only in `caps_runtime viewer`");
-  auto number
-    = in.number_or("recording", 0, 0, static_cast<int64_t>(api.size()) - 1);
-  auto path = api.run(static_cast<size_t>(number)).path();
+  auto path = run_of(api, in).path();
   return {{"recording",
            api.add(api.helpers().fork(path, in.number("event", 1, number_max),
                                       in.texts("settings")))}};
