@@ -46,7 +46,6 @@ caps_sources(reporting GROUP report
   report/run_graph.cpp
   report/run_reader.cpp
   report/run_summary.cpp
-  report/snapshot_vector.cpp
   report/tensorboard_export.cpp)
 
 caps_sources(reporting GROUP viewer

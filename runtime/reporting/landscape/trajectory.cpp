@@ -9,8 +9,8 @@
 #include "models/rules/distance.hpp"
 #include "models/training/model_parts.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/report/final_models.hpp"
 #include "runtime/reporting/report/run_summary.hpp"
-#include "runtime/reporting/report/snapshot_vector.hpp"
 
 #include <ATen/ops/cat.h>
 #include <fmt/format.h>

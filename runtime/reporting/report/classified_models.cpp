@@ -58,7 +58,7 @@ count_predictions(const run_plan& plan, const std::vector<final_model>& models,
 std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
                                        const std::vector<final_model>& models,
-                                       const classification_settings& options) {
+                                       bool each_node, size_t threads) {
   const auto& samples = plan.result.test.common;
   if (samples.indices.empty() || samples.data->shape().classes == 0)
     return {};
@@ -67,19 +67,18 @@ std::vector<classified_model> classify(const run_plan& plan,
   std::vector<classified_model> result;
   auto are_personal = plan.result.are_personal;
   auto mean = are_personal ? std::nullopt : mean_model(plan, run, models);
-  auto counts_nodes = options.nodes || !mean;
+  auto counts_nodes = each_node || !mean;
   auto classes = samples.data->shape().classes;
   check_confusion_size(classes, 1 + (counts_nodes ? std::ssize(models) : 0));
   confusion_matrix none{classes};
   if (are_personal)
     result.push_back({std::nullopt, "all personal models", none});
   else if (mean)
-    result.push_back(
-      {std::nullopt, "mean of all parameters",
-       count_predictions(plan, {*mean}, none, options.threads).front()});
-  auto lists_nodes = options.nodes || result.empty();
+    result.push_back({std::nullopt, "mean of all parameters",
+                      count_predictions(plan, {*mean}, none, threads).front()});
+  auto lists_nodes = each_node || result.empty();
   if (counts_nodes) {
-    auto counts = count_predictions(plan, models, none, options.threads);
+    auto counts = count_predictions(plan, models, none, threads);
     for (size_t i = 0; i < models.size(); ++i) {
       auto node = models[i].node;
       if (are_personal && !std::ranges::binary_search(run.excluded_nodes, node))

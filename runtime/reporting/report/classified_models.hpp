@@ -25,20 +25,14 @@ struct classified_model {
   std::vector<std::string> class_names{};
 };
 
-/// Selects the models that `classify` evaluates.
-struct classification_settings {
-  /// Evaluate each node's model in addition to the averaged model.
-  bool nodes = true;
-  size_t threads = 1;
-};
-
 /// Computes confusion matrices on the run's test samples. Uses the run's
 /// evaluation batches, so that the same kernels reproduce its accuracy. With
 /// several models, the averaged model comes first, or the sum of the counts if
 /// they are personal. Empty for regression or without test samples.
+/// @param each_node evaluate each node's model in addition to the averaged one
 std::vector<classified_model> classify(const run_plan& plan,
                                        const finished_run& run,
                                        const std::vector<final_model>& models,
-                                       const classification_settings& options);
+                                       bool each_node, size_t threads);
 
 } // namespace caps

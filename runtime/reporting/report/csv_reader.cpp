@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <ranges>
 #include <utility>
 
 namespace caps {
@@ -18,8 +19,7 @@ namespace {
 
 /// An unterminated last line is still being written, or was when the run died.
 std::string_view terminated_lines(std::string_view text) {
-  auto last = text.rfind('\n');
-  return text.substr(0, last == std::string_view::npos ? 0 : last + 1);
+  return text.substr(0, text.rfind('\n') + 1); // empty without a newline
 }
 
 } // namespace
@@ -39,10 +39,7 @@ csv_reader::csv_reader(std::filesystem::path file,
 }
 
 std::vector<std::string> csv_reader::columns() const {
-  std::vector<std::string> result;
-  for (const auto& [name, index] : columns_)
-    result.push_back(name);
-  return result;
+  return std::ranges::to<std::vector>(std::views::keys(columns_));
 }
 
 bool csv_reader::next() {

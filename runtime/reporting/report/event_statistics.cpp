@@ -6,11 +6,13 @@
 #include "runtime/reporting/report/event_statistics.hpp"
 
 #include "runtime/recording/format/query.hpp"
+#include "runtime/reporting/report/metrics_json.hpp"
 
 #include <algorithm>
 #include <cmath>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace caps {
 
@@ -75,7 +77,7 @@ std::map<int64_t, int64_t> staleness_counts(const finished_run& run,
   return result;
 }
 
-std::vector<staleness_interval> staleness_by_time(recording_file& file) {
+json_object staleness_by_time(recording_file& file) {
   query last{file, "SELECT max(time) FROM event"};
   auto end = last.first_integer().value_or(0);
   auto width = std::max<int64_t>(1, end / staleness_time_bins + 1);
@@ -83,16 +85,20 @@ std::vector<staleness_interval> staleness_by_time(recording_file& file) {
                    "max(staleness) FROM event WHERE staleness IS NOT NULL AND "
                    "source >= 0 GROUP BY time / ? ORDER BY 1"};
   bins.bind(width);
-  std::vector<staleness_interval> result;
-  while (bins.next())
-    result.push_back({in_seconds(bins.number(0)), bins.real(1).value_or(0),
-                      bins.real(2).value_or(0), bins.real(3).value_or(0)});
-  if (std::ranges::all_of(result, [](const auto& x) { return x.max == 0; }))
-    result.clear();
-  return result;
+  auto result = json_object::array();
+  auto is_any_stale = false;
+  while (bins.next()) {
+    auto max = bins.real(3).value_or(0);
+    is_any_stale = is_any_stale || max != 0;
+    result.push_back({{"time", in_seconds(bins.number(0))},
+                      {"mean", bins.real(1).value_or(0)},
+                      {"min", bins.real(2).value_or(0)},
+                      {"max", max}});
+  }
+  return is_any_stale ? result : json_object::array();
 }
 
-std::vector<step_loss> step_losses(recording_file& file) {
+json_object step_losses(recording_file& file) {
   // Skip non-finite losses. Also skip a loss of 0 with a nonzero gradient,
   // which is what a node records if it does not report its loss.
   constexpr auto rows = " FROM event WHERE kind = 'gradient_ready' AND "
@@ -103,18 +109,17 @@ std::vector<step_loss> step_losses(recording_file& file) {
                            "avg(loss)"}
                  + rows + " GROUP BY destination, step / ? ORDER BY 1, 2"};
   losses.bind(count.first_integer().value_or(0) / step_losses_max + 1);
-  std::vector<step_loss> result;
+  auto result = json_object::array();
   while (losses.next())
-    result.push_back({losses.number(0), losses.number(1),
-                      in_seconds(losses.number(2)),
-                      losses.real(3).value_or(0)});
+    result.push_back(json_object::array(
+      {losses.number(0), losses.number(1), in_seconds(losses.number(2)),
+       json_real(losses.real(3).value_or(0))}));
   return result;
 }
 
-/// Returns each training node's total idle time up to each evaluation. The
-/// column `sent` of a `gradient_ready` event is the start of the computation.
-std::vector<idle_time> idle_times(recording_file& file,
-                                  const finished_run& run) {
+/// The column `sent` of a `gradient_ready` event is the start of the
+/// computation.
+json_object idle_times(recording_file& file, const finished_run& run) {
   // Assign each computation to the evaluation interval in which it ended.
   std::map<node_id, std::vector<interval_end>> ends;
   for (const auto& row : run.rows)
@@ -158,15 +163,17 @@ std::vector<idle_time> idle_times(recording_file& file,
     }
   }
   // A node was idle for all the time in which it did not compute.
-  std::vector<idle_time> result;
+  auto result = json_object::array();
   if (!any)
     return result;
   for (const auto& [node, intervals] : ends) {
     int64_t sum = 0;
     for (const auto& interval : intervals) {
       sum += interval.computed;
-      result.push_back({node, interval.position,
-                        in_seconds(std::max<int64_t>(0, interval.time - sum))});
+      result.push_back(
+        {{"node", node},
+         {"position", interval.position},
+         {"value", in_seconds(std::max<int64_t>(0, interval.time - sum))}});
     }
   }
   return result;

@@ -10,14 +10,16 @@
 #include "models/training/model_parts.hpp"
 #include "runtime/engine/planning/data_metadata.hpp"
 #include "runtime/recording/format/query.hpp"
+#include "runtime/recording/format/stored_snapshot.hpp"
 #include "runtime/reporting/outputs/checkpoint_files.hpp"
-#include "runtime/reporting/report/snapshot_vector.hpp"
 
 #include <ATen/ops/cat.h>
+#include <ATen/ops/empty.h>
 #include <ATen/ops/zeros.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 namespace caps {
@@ -131,6 +133,24 @@ std::vector<final_model> joined_model(const run_plan& plan,
 }
 
 } // namespace
+
+at::Tensor read_vector(recording_file& file, int64_t id) {
+  auto snapshot = read_snapshot(file, id);
+  auto type = snapshot.content == "float64" ? at::kDouble : at::kFloat;
+  auto width = snapshot.content == "float64" ? sizeof(double) : sizeof(float);
+  if ((snapshot.content != "float32" && snapshot.content != "float64")
+      || snapshot.bytes.size() % width != 0)
+    throw data_error(fmt::format("{}: corrupt recording: the snapshot of node "
+                                 "{} has {} bytes of type '{}'",
+                                 file.path().string(), snapshot.node,
+                                 snapshot.bytes.size(), snapshot.content));
+  auto result = at::empty({static_cast<int64_t>(snapshot.bytes.size() / width)},
+                          at::device(at::kCPU).dtype(type));
+  if (!snapshot.bytes.empty())
+    std::memcpy(result.data_ptr(), snapshot.bytes.data(),
+                snapshot.bytes.size());
+  return result;
+}
 
 std::vector<final_model> read_final_models(const run_plan& plan,
                                            const run_reader& reader) {

@@ -202,7 +202,6 @@ json_object roles_json(const node_roles& roles) {
 
 } // namespace
 
-/// JSON has no NaN or infinity, so these become {"$real": "nan"} and the like.
 json_object json_real(const std::optional<double>& value) {
   if (!value || std::isfinite(*value))
     return json_number(value);

@@ -42,27 +42,16 @@ json_object event_statistics_json(const finished_run& run,
   auto losses = json_object::array();
   time_breakdown times;
   if (file != nullptr) {
-    for (const auto& point : step_losses(*file))
-      losses.push_back(json_object::array(
-        {point.node, point.step, point.time, json_real(point.loss)}));
-    for (const auto& interval : staleness_by_time(*file))
-      staleness.push_back({{"time", interval.time},
-                           {"mean", interval.mean},
-                           {"min", interval.min},
-                           {"max", interval.max}});
-    for (const auto& entry : idle_times(*file, run))
-      idle.push_back({{"node", entry.node},
-                      {"position", entry.position},
-                      {"value", entry.seconds}});
+    losses = step_losses(*file);
+    staleness = staleness_by_time(*file);
+    idle = idle_times(*file, run);
     times = read_time_breakdown(*file);
   }
   for (const auto& link : times.links)
     capacities.push_back(bandwidth_text(link.capacity));
-  auto counts = json_object::array();
-  for (auto [updates, messages] : staleness_counts(run, file))
-    counts.push_back(json_object::array({updates, messages}));
+  // nlohmann writes a map with integer keys as an array of pairs.
   return {{"step_losses", std::move(losses)},
-          {"staleness_counts", std::move(counts)},
+          {"staleness_counts", staleness_counts(run, file)},
           {"staleness_by_time", std::move(staleness)},
           {"idle_times", std::move(idle)},
           {"time_breakdown", breakdown_json(times)},
@@ -261,7 +250,7 @@ private:
       if (models.empty())
         throw input_error("the run saved no final parameters");
       progress_.begin("classifying the test samples");
-      return classify(plan, run, models, {each_node, options_.thread_count()});
+      return classify(plan, run, models, each_node, options_.thread_count());
     } catch (const error& e) {
       remark("Classification metrics", e);
       return {};

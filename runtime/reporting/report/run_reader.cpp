@@ -231,9 +231,8 @@ finished_run read_run_folder(const fs::path& folder) {
   // The header of metrics.csv reveals the unit of the evaluations.
   for (auto unit :
        {progress_unit::step, progress_unit::round, progress_unit::interval})
-    if (std::ranges::count(csv_reader{metrics, {}}.columns(),
-                           position_key(unit))
-        > 0)
+    if (std::ranges::contains(csv_reader{metrics, {}}.columns(),
+                              position_key(unit)))
       result.unit = unit;
   auto outline = needed(outline_file);
   result.outline = run_outline::parse(text_of_file(outline), outline.string());

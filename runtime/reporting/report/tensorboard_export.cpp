@@ -80,13 +80,11 @@ std::string folder_name_of(const finished_run& run) {
 /// Describes a run for its event files. `target_note` tells which values are
 /// scaled up to a larger, simulated model.
 tensorboard_run_info event_run_of(const finished_run& run) {
-  tensorboard_run_info result;
-  result.settings = hyperparameters_of(run.scenario, run.source.string());
-  result.roles = run.outline.roles;
-  result.target_note = run.outline.target_note;
-  result.unit = run.unit;
-  result.started = start_of(run);
-  return result;
+  return {.settings = hyperparameters_of(run.scenario, run.source.string()),
+          .roles = run.outline.roles,
+          .started = start_of(run),
+          .unit = run.unit,
+          .target_note = run.outline.target_note};
 }
 
 /// Regroups protocol metrics into one event per node and evaluation.

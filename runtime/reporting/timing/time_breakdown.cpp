@@ -5,11 +5,11 @@
 #include "runtime/reporting/timing/time_breakdown.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/registry.hpp"
 #include "runtime/engine/planning/run_outline.hpp"
 #include "runtime/reporting/outputs/console.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -56,6 +56,34 @@ std::string mean_time_text(const time_breakdown& breakdown) {
     "On average, a {} trains for {}{}{}.{}", breakdown.training_role,
     clock_text(mean_time(breakdown).total()), shares.empty() ? "" : ": ",
     shares, causes.empty() ? "" : " It waits for " + causes + ".");
+}
+
+/// Returns the rows of a chart: the mean of the training nodes, then all
+/// nodes, or for a large run the servers and the busiest and most idle nodes.
+std::vector<node_time> overview_of(const time_breakdown& breakdown) {
+  if (breakdown.nodes.empty())
+    return {};
+  std::vector<node_time> result{mean_time(breakdown)};
+  if (breakdown.nodes.size() <= 3 * overview_group_max) {
+    result.insert(result.end(), breakdown.nodes.begin(), breakdown.nodes.end());
+    return result;
+  }
+  // A large run shows three groups: the first servers and sites, the busiest
+  // training nodes, and the most idle ones.
+  std::vector<node_time> others;
+  for (const auto& node : breakdown.nodes)
+    if (!node.is_server)
+      others.push_back(node);
+    else if (result.size() <= overview_group_max)
+      result.push_back(node);
+  std::ranges::stable_sort(others, std::greater{}, [](const node_time& node) {
+    auto idle = node.total() - node.compute;
+    return node.compute - idle;
+  });
+  for (size_t i = 0; i < others.size(); ++i)
+    if (i < overview_group_max || i + overview_group_max >= others.size())
+      result.push_back(others[i]);
+  return result;
 }
 
 nlohmann::ordered_json times_json(const std::vector<node_time>& nodes) {
@@ -132,7 +160,7 @@ std::string time_shares_text(const time_breakdown& breakdown) {
     if (auto fraction = fraction_of(mean, part.seconds);
         fraction > shown_fraction_min)
       parts.push_back(fmt::format("{} {}", percent_text(fraction), part.name));
-  return fmt::format("{}", fmt::join(parts, ", "));
+  return join(parts);
 }
 
 std::string awaited_text(const time_breakdown& breakdown) {
@@ -159,33 +187,7 @@ std::string awaited_text(const time_breakdown& breakdown) {
         ? "timeouts and timers"
         : breakdown.nodes[static_cast<size_t>(cause)].name,
       percent_text(fraction), parts.empty() ? " of the waiting time" : ""));
-  return fmt::format("{}", fmt::join(parts, ", "));
-}
-
-std::vector<node_time> overview_of(const time_breakdown& breakdown) {
-  if (breakdown.nodes.empty())
-    return {};
-  std::vector<node_time> result{mean_time(breakdown)};
-  if (breakdown.nodes.size() <= 3 * overview_group_max) {
-    result.insert(result.end(), breakdown.nodes.begin(), breakdown.nodes.end());
-    return result;
-  }
-  // A large run shows three groups: the first servers and sites, the busiest
-  // training nodes, and the most idle ones.
-  std::vector<node_time> others;
-  for (const auto& node : breakdown.nodes)
-    if (!node.is_server)
-      others.push_back(node);
-    else if (result.size() <= overview_group_max)
-      result.push_back(node);
-  std::ranges::stable_sort(others, std::greater{}, [](const node_time& node) {
-    auto idle = node.total() - node.compute;
-    return node.compute - idle;
-  });
-  for (size_t i = 0; i < others.size(); ++i)
-    if (i < overview_group_max || i + overview_group_max >= others.size())
-      result.push_back(others[i]);
-  return result;
+  return join(parts);
 }
 
 nlohmann::ordered_json breakdown_json(const time_breakdown& breakdown) {

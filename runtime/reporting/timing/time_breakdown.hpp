@@ -41,10 +41,6 @@ std::string time_shares_text(const time_breakdown& breakdown);
 /// of the waiting time)"; empty if they hardly wait, or no cause stands out.
 std::string awaited_text(const time_breakdown& breakdown);
 
-/// Returns the rows of a chart: the mean of the training nodes, then all
-/// nodes, or for a large run the servers and the busiest and most idle nodes.
-std::vector<node_time> overview_of(const time_breakdown& breakdown);
-
 /// See runtime/docs/how_to/reports.md for the fields.
 nlohmann::ordered_json breakdown_json(const time_breakdown& breakdown);
 
