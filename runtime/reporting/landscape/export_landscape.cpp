@@ -5,6 +5,7 @@
 
 #include "runtime/reporting/landscape/export_landscape.hpp"
 
+#include "messages/base/parse_number.hpp"
 #include "runtime/os/interrupt.hpp"
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/python_command.hpp"
@@ -22,10 +23,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <cstdio>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 #include <unistd.h>
@@ -48,26 +49,19 @@ fs::path landscape_folder(const landscape_options& options) {
                           "landscape");
 }
 
-[[noreturn]] void throw_invalid_range(const std::string& text) {
-  throw input_error(fmt::format("--range {}: expected MIN:MAX for both "
-                                "directions, or MIN:MAX,MIN:MAX",
-                                text));
-}
-
 /// Parses one "MIN:MAX" of `--range`. `text` is the whole argument, for errors.
 std::array<double, 2> parse_axis_range(const std::string& side,
                                        const std::string& text) {
-  std::array<double, 2> result{};
-  auto end = side.data() + side.size();
-  auto first = std::from_chars(side.data(), end, result[0]);
-  if (first.ec != std::errc{} || first.ptr == end || *first.ptr != ':')
-    throw_invalid_range(text);
-  auto second = std::from_chars(first.ptr + 1, end, result[1]);
+  auto colon = side.find(':');
+  auto min = parse_number<double>(side.substr(0, colon));
+  auto max = colon != side.npos ? parse_number<double>(side.substr(colon + 1))
+                                : std::nullopt;
   // The negated comparison also rejects NaN.
-  if (second.ptr != end || second.ec != std::errc{} || !(result[1] > result[0])
-      || !std::isfinite(result[1] - result[0]))
-    throw_invalid_range(text);
-  return result;
+  if (!min || !max || !(*max > *min) || !std::isfinite(*max - *min))
+    throw input_error(fmt::format("--range {}: expected MIN:MAX for both "
+                                  "directions, or MIN:MAX,MIN:MAX",
+                                  text));
+  return {*min, *max};
 }
 
 std::optional<landscape_range> range_of(const std::string& text) {
@@ -84,9 +78,8 @@ std::optional<landscape_range> range_of(const std::string& text) {
 trajectory_choice parse_trajectory_choice(const std::string& text) {
   if (text == "mean" || text == "nodes")
     return {text == "nodes", std::nullopt};
-  node_id node = no_node;
-  auto end = text.data() + text.size();
-  if (std::from_chars(text.data(), end, node).ptr != end || node < 0)
+  auto node = parse_number<node_id>(text);
+  if (!node || *node < 0)
     throw input_error(
       fmt::format("--trajectory {}: expected mean, nodes or a node ID", text));
   return {false, node};
@@ -134,14 +127,15 @@ private:
 
 /// Writes the trajectories, has the Python package draw the figures, and
 /// returns the names of all output files.
-std::vector<std::string> write_results(const landscape_plan& plan,
+std::vector<std::string> write_results(const landscape_inputs& inputs,
+                                       const landscape_plan& plan,
                                        const fs::path& folder, bool png) {
   std::vector<std::string> names{"grid.csv", "landscape.json"};
-  if (plan.trajectories.empty()) {
+  if (inputs.trajectories.empty()) {
     fs::remove(folder / "trajectory.csv");
   } else {
     names.emplace_back("trajectory.csv");
-    write_file(folder / names.back(), trajectory_csv(plan));
+    write_file(folder / names.back(), trajectory_csv(inputs, plan));
   }
   std::vector<std::string> figures{"contour.svg", "surface.svg"};
   if (png)
@@ -167,80 +161,75 @@ std::string axis_text(const landscape_plan& plan, size_t axis) {
            : fmt::format("{} random direction", number);
 }
 
+/// What the command prints about a complete landscape.
 struct landscape_summary {
+  const landscape_options& options;
+  const landscape_inputs& inputs;
   const landscape_plan& plan;
   const landscape_outcome& outcome;
   double seconds;
+  fs::path folder;
+  std::vector<std::string> files;
 };
 
-std::pair<double, double> extremes_of(const loss_grid& grid) {
+std::pair<double, double> extremes_of(const std::vector<evaluation>& grid) {
   std::pair result{std::numeric_limits<double>::infinity(),
                    -std::numeric_limits<double>::infinity()};
-  for (const auto& value : grid.values)
+  for (const auto& value : grid)
     if (std::isfinite(value.loss))
       result = {std::min(result.first, value.loss),
                 std::max(result.second, value.loss)};
   return result;
 }
 
-void print_landscape_json(const landscape_options& options,
-                          const landscape_summary& summary,
-                          const fs::path& folder,
-                          const std::vector<std::string>& files) {
-  auto [lowest, highest] = extremes_of(*summary.outcome.grid);
-  auto finite = [](double y) {
-    return std::isfinite(y) ? json_object(y) : json_object(nullptr);
-  };
+void print_landscape_json(const landscape_summary& summary) {
+  const auto& [options, inputs, plan, outcome, seconds, folder, files]
+    = summary;
+  auto [lowest, highest] = extremes_of(outcome.grid);
   auto tracks = json_object::array();
-  for (const auto& track : summary.plan.trajectories)
+  for (const auto& track : inputs.trajectories)
     tracks.push_back({{"name", track.name}, {"points", track.points.size()}});
-  json_object result{
-    {"landscape", folder.string()},
-    {"directions", options.directions},
-    {"explained", json_or_null(summary.plan.explained)},
-    {"samples_of", options.split},
-    {"samples", summary.plan.indices.size()},
-    {"grid", summary.plan.settings.grid},
-    {"alpha", {summary.plan.alpha.min, summary.plan.alpha.max}},
-    {"beta", {summary.plan.beta.min, summary.plan.beta.max}},
-    {"loss_at_center", finite(summary.outcome.center.loss)},
-    {"accuracy_at_center", json_number(summary.outcome.center.accuracy)},
-    {"loss_min", finite(lowest)},
-    {"loss_max", finite(highest)},
-    {"rows_before", summary.outcome.rows_before},
-    {"rows_computed", summary.outcome.rows_computed},
-    {"wall_seconds", summary.seconds},
-    {"trajectories", tracks},
-    {"files", files}};
-  print_json(result);
+  // JSON has null for a loss that is not finite.
+  print_json({{"landscape", folder.string()},
+              {"directions", options.directions},
+              {"explained", json_or_null(plan.explained)},
+              {"samples_of", options.split},
+              {"samples", plan.indices.size()},
+              {"grid", plan.settings.grid},
+              {"alpha", {plan.alpha.min, plan.alpha.max}},
+              {"beta", {plan.beta.min, plan.beta.max}},
+              {"loss_at_center", outcome.center.loss},
+              {"accuracy_at_center", json_number(outcome.center.accuracy)},
+              {"loss_min", lowest},
+              {"loss_max", highest},
+              {"rows_before", outcome.rows_before},
+              {"rows_computed", outcome.rows_computed},
+              {"wall_seconds", seconds},
+              {"trajectories", tracks},
+              {"files", files}});
 }
 
-void print_landscape_summary(const landscape_options& options,
-                             const landscape_summary& summary,
-                             const fs::path& folder,
-                             const std::vector<std::string>& files) {
-  if (options.json) {
-    print_landscape_json(options, summary, folder, files);
-    return;
-  }
-  const auto& plan = summary.plan;
-  auto [lowest, highest] = extremes_of(*summary.outcome.grid);
+void print_landscape_text(const landscape_summary& summary) {
+  const auto& [options, inputs, plan, outcome, seconds, folder, files]
+    = summary;
+  auto [lowest, highest] = extremes_of(outcome.grid);
   print("{}: {} x {} points, {} {} samples, {}; loss {:.4g} at the center, "
         "{:.4g} to {:.4g}\n",
         folder.string(), plan.settings.grid, plan.settings.grid,
         plan.indices.size(), options.split,
-        summary.outcome.rows_before > 0
-          ? fmt::format("{} of {} rows in {}", summary.outcome.rows_computed,
-                        plan.beta.points, human_seconds(summary.seconds))
-          : human_seconds(summary.seconds),
-        summary.outcome.center.loss, lowest, highest);
+        outcome.rows_before > 0
+          ? fmt::format("{} of {} rows in {}", outcome.rows_computed,
+                        plan.beta.points, human_seconds(seconds))
+          : human_seconds(seconds),
+        outcome.center.loss, lowest, highest);
   for (size_t i : {0u, 1u})
     print("{}: {:.4g} to {:.4g}, {}\n", i == 0 ? "alpha" : "beta",
           i == 0 ? plan.alpha.min : plan.beta.min,
           i == 0 ? plan.alpha.max : plan.beta.max, axis_text(plan, i));
-  for (const auto& track : plan.trajectories)
+  for (const auto& [track, projected] :
+       std::views::zip(inputs.trajectories, plan.projections))
     print("{}: {} points, final distance to the plane {:.4g}\n", track.name,
-          track.points.size(), track.points.back().distance);
+          projected.size(), projected.back().distance);
   print_text(fmt::format("{}\n", fmt::join(files, ", ")));
   flush_standard_output();
 }
@@ -250,27 +239,21 @@ void print_landscape_summary(const landscape_options& options,
 exit_code export_landscape(const landscape_options& options,
                            const components& registry) {
   auto folder = landscape_folder(options);
-  landscape_settings settings;
-  settings.directions = options.directions == "random"
-                          ? landscape_directions::random
-                          : landscape_directions::principal;
-  settings.grid = options.grid;
-  settings.samples = options.samples;
-  settings.seed = static_cast<uint64_t>(options.seed);
-  settings.range = range_of(options.range);
-  settings.threads = options.thread_count();
-  landscape_input_settings input_settings;
-  input_settings.whose = parse_trajectory_choice(options.trajectory);
-  input_settings.samples = options.split == "test" ? landscape_samples::test
-                                                   : landscape_samples::train;
+  landscape_settings settings{.is_random = options.directions == "random",
+                              .grid = options.grid,
+                              .samples = options.samples,
+                              .seed = static_cast<uint64_t>(options.seed),
+                              .range = range_of(options.range),
+                              .threads = options.thread_count()};
+  auto whose = parse_trajectory_choice(options.trajectory);
   // Compute with the run's CPU kernels, because other kernels round
   // differently.
   select_kernels_for_run(options.input_runs.front());
   const auto& interrupted = watch_interrupts(!options.json);
   setup_phase setup{{&interrupted, !options.json}};
-  input_settings.setup = &setup;
-  auto inputs
-    = read_landscape_inputs(options.input_runs, registry, input_settings);
+  auto inputs = read_landscape_inputs(
+    options.input_runs, registry,
+    {.whose = whose, .uses_test_set = options.split == "test", .setup = setup});
   setup.begin("finding the directions");
   auto plan = plan_landscape(inputs, settings);
   setup.end();
@@ -285,7 +268,7 @@ exit_code export_landscape(const landscape_options& options,
       {folder, options.force, &interrupted,
        [&](int64_t rows, int64_t total) { progress.show(rows, total); }});
   }
-  if (!outcome.grid)
+  if (outcome.grid.empty())
     throw error(
       fmt::format(
         "interrupted: {} of {} rows saved in {}; repeat the command to resume",
@@ -293,8 +276,17 @@ exit_code export_landscape(const landscape_options& options,
         (folder / "grid.csv").string()),
       exit_code::interrupted);
   auto seconds = time.seconds();
-  auto files = write_results(plan, folder, options.png);
-  print_landscape_summary(options, {plan, outcome, seconds}, folder, files);
+  landscape_summary summary{options,
+                            inputs,
+                            plan,
+                            outcome,
+                            seconds,
+                            folder,
+                            write_results(inputs, plan, folder, options.png)};
+  if (options.json)
+    print_landscape_json(summary);
+  else
+    print_landscape_text(summary);
   return exit_code::success;
 }
 

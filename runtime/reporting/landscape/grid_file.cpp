@@ -117,11 +117,11 @@ void grid_file::add(int64_t row, std::vector<evaluation> values) {
   file_->append(lines_of(row));
 }
 
-loss_grid grid_file::finish() {
+std::vector<evaluation> grid_file::finish() {
   assert(rows() == beta_.points);
-  loss_grid result{alpha_, beta_, {}};
+  std::vector<evaluation> result;
   for (const auto& [row, values] : rows_)
-    result.values.insert(result.values.end(), values.begin(), values.end());
+    result.insert(result.end(), values.begin(), values.end());
   file_->replace(text());
   return result;
 }

@@ -1,9 +1,10 @@
 #pragma once
 
-#include "runtime/reporting/landscape/loss_grid.hpp"
+#include "models/training/evaluation.hpp"
+#include "runtime/os/directory_lock.hpp"
 #include "runtime/reporting/outputs/append_only_file.hpp"
 
-#include "runtime/os/directory_lock.hpp"
+#include <cmath>
 #include <cstdint>
 #include <filesystem>
 #include <map>
@@ -12,6 +13,22 @@
 #include <vector>
 
 namespace caps {
+
+/// Evenly spaced grid coordinates from `min` to `max`, inclusive.
+struct grid_axis {
+  double min = -1;
+  double max = 1;
+  int64_t points = 2;
+
+  double at(int64_t i) const {
+    auto last = points - 1;
+    auto x
+      = (min * static_cast<double>(last - i) + max * static_cast<double>(i))
+        / static_cast<double>(last);
+    // Snap rounding errors at the origin to exactly 0.
+    return std::abs(x) < 1e-9 * (max - min) ? 0 : x;
+  }
+};
 
 /// Returns the names of all output files of a landscape.
 std::vector<std::string> landscape_file_names();
@@ -37,9 +54,9 @@ public:
   /// @throws error if the write fails
   void add(int64_t row, std::vector<evaluation> values);
 
-  /// Rewrites the file in row order and returns the grid.
+  /// Rewrites the file in row order and returns the values of all rows.
   /// @pre all rows have been added
-  loss_grid finish();
+  std::vector<evaluation> finish();
 
 private:
   void read();

@@ -10,7 +10,6 @@
 #include "models/kernels/digest.hpp"
 #include "models/training/landscape/plane_losses.hpp"
 #include "runtime/os/jobs.hpp"
-#include "runtime/reporting/landscape/grid_file.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <fmt/format.h>
@@ -19,6 +18,7 @@
 #include <algorithm>
 #include <cmath>
 #include <mutex>
+#include <ranges>
 #include <utility>
 
 namespace caps {
@@ -44,7 +44,7 @@ std::vector<int64_t> drawn_samples(std::vector<int64_t> all, int64_t wanted,
 
 void find_directions(const landscape_inputs& inputs, landscape_plan& plan) {
   plan.plane.origin = inputs.origin;
-  if (plan.settings.directions == landscape_directions::random) {
+  if (plan.settings.is_random) {
     random_stream stream{plan.settings.seed, no_node, "landscape directions"};
     const auto& layout = inputs.model->layout();
     plan.plane.first = random_direction(layout, inputs.origin, stream);
@@ -68,19 +68,6 @@ void find_directions(const landscape_inputs& inputs, landscape_plan& plan) {
   plan.explained = found.explained;
 }
 
-void project_trajectories(const landscape_inputs& inputs,
-                          landscape_plan& plan) {
-  for (const auto& track : inputs.trajectories) {
-    projected_trajectory projected{track.name, {}, {}, {}, track.unit};
-    for (const auto& point : track.points) {
-      projected.positions.push_back(point.position);
-      projected.steps.push_back(point.step);
-      projected.points.push_back(project(plan.plane, point.weights));
-    }
-    plan.trajectories.push_back(std::move(projected));
-  }
-}
-
 /// Returns an axis that covers [low, high] with a margin and has a grid point
 /// at the origin.
 grid_axis axis_around(double low, double high, int64_t points) {
@@ -101,11 +88,11 @@ void choose_range(landscape_plan& plan) {
   }
   // Random directions are scaled to the filter norms, so [-1, 1] is the natural
   // range.
-  auto is_random = plan.settings.directions == landscape_directions::random;
+  auto is_random = plan.settings.is_random;
   auto choose = [&](double plane_point::* which) {
     double low = 0, high = 0;
-    for (const auto& track : plan.trajectories)
-      for (const auto& point : track.points) {
+    for (const auto& track : plan.projections)
+      for (const auto& point : track) {
         low = std::min(low, point.*which);
         high = std::max(high, point.*which);
       }
@@ -124,9 +111,7 @@ std::string describe(const landscape_inputs& inputs,
   const auto& options = plan.settings;
   nlohmann::ordered_json result{
     {"about", inputs.title},
-    {"directions", options.directions == landscape_directions::random
-                     ? "random"
-                     : "principal"},
+    {"directions", options.is_random ? "random" : "principal"},
     {"seed", options.seed},
     {"grid", options.grid},
     {"alpha", {plan.alpha.min, plan.alpha.max}},
@@ -148,54 +133,37 @@ std::string describe(const landscape_inputs& inputs,
 }
 
 /// Computes the missing rows, with one job per grid point.
-class row_computer {
-public:
-  row_computer(const plane_losses& losses, const landscape_plan& plan,
-               const data_shape& shape, grid_file& to,
-               const landscape_run& options)
-    : losses_(losses), plan_(plan), shape_(shape), to_(to), options_(options) {
-    for (int64_t row = 0; row < plan.beta.points; ++row)
-      if (!to.has(row))
-        rows_.push_back({row, plan.alpha.points, {}});
-    for (auto& pending : rows_)
-      pending.values.resize(static_cast<size_t>(plan.alpha.points));
-  }
-
-  void compute() {
-    auto width = static_cast<size_t>(plan_.alpha.points);
-    run_jobs(rows_.size() * width, plan_.settings.threads, options_.interrupted,
-             [&](size_t i) { compute(rows_[i / width], i % width); });
-  }
-
-private:
+void compute_rows(const plane_losses& losses, const landscape_plan& plan,
+                  const data_shape& shape, grid_file& to,
+                  const landscape_run& options) {
   struct pending_row {
     int64_t row;
     /// The number of points that are still missing. The job that computes the
     /// last one saves the row.
-    int64_t left;
+    size_t left;
     std::vector<evaluation> values;
   };
-
-  void compute(pending_row& pending, size_t column) {
-    auto sum = losses_.at(plan_.alpha.at(static_cast<int64_t>(column)),
-                          plan_.beta.at(pending.row));
-    std::lock_guard guard{mutex_};
-    pending.values[column] = to_evaluation(sum, shape_);
+  auto width = static_cast<size_t>(plan.alpha.points);
+  std::vector<pending_row> rows;
+  for (int64_t row = 0; row < plan.beta.points; ++row)
+    if (!to.has(row))
+      rows.push_back({row, width, std::vector<evaluation>(width)});
+  std::mutex mutex;
+  auto compute_point = [&](size_t i) {
+    auto& pending = rows[i / width];
+    auto column = i % width;
+    auto sum = losses.at(plan.alpha.at(static_cast<int64_t>(column)),
+                         plan.beta.at(pending.row));
+    std::lock_guard guard{mutex};
+    pending.values[column] = to_evaluation(sum, shape);
     if (--pending.left > 0)
       return;
-    to_.add(pending.row, std::move(pending.values));
-    if (options_.progress)
-      options_.progress(to_.rows(), plan_.beta.points);
-  }
-
-  const plane_losses& losses_;
-  const landscape_plan& plan_;
-  data_shape shape_;
-  grid_file& to_;
-  const landscape_run& options_;
-  std::vector<pending_row> rows_;
-  std::mutex mutex_;
-};
+    to.add(pending.row, std::move(pending.values));
+    options.progress(to.rows(), plan.beta.points);
+  };
+  run_jobs(rows.size() * width, plan.settings.threads, options.interrupted,
+           compute_point);
+}
 
 } // namespace
 
@@ -203,9 +171,12 @@ landscape_plan plan_landscape(const landscape_inputs& inputs,
                               const landscape_settings& settings) {
   landscape_plan result;
   result.settings = settings;
-  result.title = inputs.title;
   find_directions(inputs, result);
-  project_trajectories(inputs, result);
+  for (const auto& track : inputs.trajectories) {
+    auto& projected = result.projections.emplace_back();
+    for (const auto& point : track.points)
+      projected.push_back(project(result.plane, point.weights));
+  }
   choose_range(result);
   result.indices
     = drawn_samples(inputs.indices, settings.samples, settings.seed);
@@ -229,24 +200,23 @@ landscape_outcome compute_landscape(const landscape_inputs& inputs,
   result.rows_before = file.rows();
   auto shape = inputs.data->shape();
   result.center = to_evaluation(losses.at(0, 0), shape);
-  row_computer{losses, plan, shape, file, options}.compute();
+  compute_rows(losses, plan, shape, file, options);
   result.rows_computed = file.rows() - result.rows_before;
   if (file.rows() == plan.beta.points)
     result.grid = file.finish();
   return result;
 }
 
-std::string trajectory_csv(const landscape_plan& plan) {
+std::string trajectory_csv(const landscape_inputs& inputs,
+                           const landscape_plan& plan) {
   auto result = fmt::format("trajectory,{},step,alpha,beta,distance\n",
-                            position_key(plan.trajectories.front().unit));
-  for (const auto& track : plan.trajectories)
-    for (size_t i = 0; i < track.points.size(); ++i) {
-      const auto& point = track.points[i];
-      result
-        += fmt::format("{},{},{},{},{},{}\n", csv_text(track.name),
-                       track.positions[i], track.steps[i], to_text(point.a),
-                       to_text(point.b), to_text(point.distance));
-    }
+                            position_key(inputs.trajectories.front().unit));
+  for (const auto& [track, projected] :
+       std::views::zip(inputs.trajectories, plan.projections))
+    for (const auto& [point, place] : std::views::zip(track.points, projected))
+      result += fmt::format("{},{},{},{},{},{}\n", csv_text(track.name),
+                            point.position, point.step, to_text(place.a),
+                            to_text(place.b), to_text(place.distance));
   return result;
 }
 

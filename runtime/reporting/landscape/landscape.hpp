@@ -4,8 +4,8 @@
 #pragma once
 
 #include "models/training/landscape/directions.hpp"
+#include "runtime/reporting/landscape/grid_file.hpp"
 #include "runtime/reporting/landscape/landscape_inputs.hpp"
-#include "runtime/reporting/landscape/loss_grid.hpp"
 
 #include <array>
 #include <atomic>
@@ -26,14 +26,6 @@ namespace caps {
 // run given to the `landscape` command. `plan_landscape` chooses the plane and
 // the grid, and `compute_landscape` evaluates the loss.
 
-/// The directions that span the plane of a loss landscape.
-enum class landscape_directions : uint8_t {
-  /// Two filter-normalized random directions.
-  random,
-  /// The first two principal components of the trajectories.
-  principal,
-};
-
 /// The minimum and maximum along each direction.
 struct landscape_range {
   std::array<double, 2> alpha{-1, 1};
@@ -41,7 +33,9 @@ struct landscape_range {
 };
 
 struct landscape_settings {
-  landscape_directions directions = landscape_directions::principal;
+  /// Whether the plane is spanned by two filter-normalized random directions,
+  /// instead of the first two principal components of the trajectories.
+  bool is_random = false;
   /// Points along each direction, at least 3.
   int64_t grid = 51;
   /// Number of randomly chosen samples; 0 for all.
@@ -53,24 +47,16 @@ struct landscape_settings {
   size_t threads = 1;
 };
 
-/// A trajectory projected orthogonally onto the plane.
-struct projected_trajectory {
-  std::string name;
-  std::vector<int64_t> positions;
-  std::vector<int64_t> steps;
-  std::vector<plane_point> points;
-  progress_unit unit = progress_unit::epoch;
-};
-
 /// The plane, grid and samples on which to compute a loss landscape.
 struct landscape_plan {
   landscape_settings settings;
-  std::string title;
   parameter_plane plane;
   /// Fraction of the trajectories' variance that each principal direction
   /// explains.
   std::optional<std::array<double, 2>> explained;
-  std::vector<projected_trajectory> trajectories;
+  /// The points of each of `landscape_inputs::trajectories`, projected
+  /// orthogonally onto the plane.
+  std::vector<std::vector<plane_point>> projections;
   grid_axis alpha;
   grid_axis beta;
   /// Indices of the chosen samples.
@@ -87,8 +73,8 @@ landscape_plan plan_landscape(const landscape_inputs& inputs,
 
 /// The result of `compute_landscape`.
 struct landscape_outcome {
-  /// `nullopt` if the computation was interrupted.
-  std::optional<loss_grid> grid;
+  /// The values at all points; empty if the computation was interrupted.
+  std::vector<evaluation> grid;
   /// Loss and accuracy at the origin.
   evaluation center;
   /// The rows of the grid that an earlier invocation saved, and the new ones.
@@ -116,6 +102,7 @@ landscape_outcome compute_landscape(const landscape_inputs& inputs,
 
 /// Returns trajectory.csv, with one row per point of every trajectory.
 /// @pre there is a trajectory
-std::string trajectory_csv(const landscape_plan& plan);
+std::string trajectory_csv(const landscape_inputs& inputs,
+                           const landscape_plan& plan);
 
 } // namespace caps

@@ -55,7 +55,7 @@ public:
     : registry_(registry), options_(options) {}
 
   landscape_inputs read(std::span<const fs::path> paths) {
-    begin("reading the runs");
+    options_.setup.begin("reading the runs");
     std::vector<run_reader> sources;
     std::vector<finished_run> runs;
     for (const auto& path : paths)
@@ -63,25 +63,20 @@ public:
     auto names = names_of(runs);
     for (size_t i = 0; i < sources.size(); ++i) {
       auto& reader = sources[i];
-      auto plan = reader.rebuild_plan(registry_, options_.setup);
+      auto plan = reader.rebuild_plan(registry_, &options_.setup);
       plan.facts.require_model("a loss landscape");
       if (!plan.facts.has_weights)
         throw input_error(
           fmt::format("{}: has no loss landscape, because target.timing_only "
                       "trains no model",
                       names[i]));
-      begin("reading the parameters");
+      options_.setup.begin("reading the parameters");
       add(reader, names[i], sources.size(), plan);
     }
     return std::move(result_);
   }
 
 private:
-  void begin(std::string_view description) const {
-    if (options_.setup != nullptr)
-      options_.setup->begin(description);
-  }
-
   void add(const run_reader& reader, const std::string& name, size_t runs,
            const run_plan& plan) {
     auto is_first = result_.model == nullptr;
@@ -134,7 +129,7 @@ private:
     result_.title = reader.run().name;
     result_.model = plan.model;
     result_.batch_size = plan.scenario.evaluation_batch_size;
-    if (options_.samples == landscape_samples::test) {
+    if (options_.uses_test_set) {
       auto test = plan.result.test.common;
       result_.data = test.data;
       result_.indices = std::move(test.indices);

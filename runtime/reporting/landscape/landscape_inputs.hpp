@@ -18,15 +18,13 @@
 
 namespace caps {
 
-/// The dataset split on which the loss is computed.
-enum class landscape_samples : uint8_t { train, test };
-
 struct landscape_input_settings {
   /// Selects the models whose paths through training are drawn.
   trajectory_choice whose;
-  landscape_samples samples = landscape_samples::train;
-  /// Receives progress; may be null.
-  setup_phase* setup = nullptr;
+  /// Whether the loss is computed on the test set instead of the training set.
+  bool uses_test_set = false;
+  /// Receives progress.
+  setup_phase& setup;
 };
 
 /// The inputs of a loss landscape: model, samples, final parameters and

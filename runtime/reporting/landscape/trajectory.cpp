@@ -100,7 +100,7 @@ public:
     auto nodes = plan_.training.times.has_duration() ? included_nodes()
                                                      : surviving_nodes();
     if (find_lost_part(plan_.describe_model().parts, [&](auto id) {
-          return std::ranges::count(nodes, id) > 0;
+          return std::ranges::contains(nodes, id);
         }))
       return {};
     if (!whose.each)
@@ -139,7 +139,7 @@ private:
     auto end = read_run_end(file_);
     std::vector<node_id> result;
     for (const auto& [node, own] : snapshots_)
-      if (!end || std::ranges::count(end->excluded_nodes, node) == 0)
+      if (!end || !std::ranges::contains(end->excluded_nodes, node))
         result.push_back(node);
     return result;
   }
@@ -167,7 +167,7 @@ private:
     if (nodes.empty() || !snapshots_.contains(nodes.front()))
       return result;
     for (const auto& [when, unused] : snapshots_.at(nodes.front()))
-      if (std::ranges::all_of(nodes, [&, when = when](node_id node) {
+      if (std::ranges::all_of(nodes, [&](node_id node) {
             auto own = snapshots_.find(node);
             return own != snapshots_.end() && own->second.contains(when);
           }))

@@ -3,7 +3,7 @@
 
 #include "tests/support/catch.hpp"
 
-#include "runtime/reporting/landscape/loss_grid.hpp"
+#include "runtime/reporting/landscape/grid_file.hpp"
 #include "tests/runtime/support/report.hpp"
 
 #include <csignal>
