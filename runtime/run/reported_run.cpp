@@ -599,7 +599,7 @@ void report_abnormal_value(const run_plan& plan, const run_settings& settings,
                        "--record events.\n");
   } else if (auto value
              = first_abnormal_value(plan, settings, recording, end)) {
-    outcome.set_abnormal_value(value->json(recording));
+    outcome.add_field("first_abnormal_value", value->json(recording));
     auto text = value->text(recording);
     log.info("{}", text.substr(0, text.size() - 1));
     if (has_diverged)
@@ -767,7 +767,7 @@ exit_code run_and_report(const run_plan& plan, const run_settings& settings,
   if (clients != nullptr && end.code == exit_code::success) {
     clients->evaluate(settings.threads);
     write_file(out / "clients.csv", clients->csv());
-    outcome.set_clients(*clients);
+    outcome.add_field("clients", clients->json());
     if (terminal != nullptr)
       terminal->print(clients->text());
   }

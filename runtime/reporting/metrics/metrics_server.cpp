@@ -9,7 +9,6 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 
-#include <concepts>
 #include <functional>
 #include <optional>
 #include <string>
@@ -23,15 +22,6 @@ namespace {
 
 using prometheus::MetricType;
 using metric_families = std::vector<prometheus::MetricFamily>;
-
-std::optional<double> number_of(const std::optional<double>& x) {
-  return x;
-}
-
-template <std::integral T>
-std::optional<double> number_of(T x) {
-  return static_cast<double>(x);
-}
 
 void add_series(prometheus::MetricFamily& family, double value,
                 std::vector<prometheus::ClientMetric::Label> labels) {
@@ -57,8 +47,9 @@ void add_metric(metric_families& out, const live_status& status,
                 Getter field) {
   out.push_back({name, help, type, {}});
   for (size_t i = 0; i < status.nodes.size(); ++i)
-    if (auto value = number_of(std::invoke(field, status.nodes[i])))
-      add_series(out.back(), *value, {{"node", std::to_string(i)}});
+    if (std::optional value{std::invoke(field, status.nodes[i])})
+      add_series(out.back(), static_cast<double>(*value),
+                 {{"node", std::to_string(i)}});
 }
 
 /// Appends a gauge with one series per node and metric name.

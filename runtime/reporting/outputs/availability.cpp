@@ -48,9 +48,9 @@ void availability::add_row(const metrics_row& row) {
 }
 
 void availability::add_metrics(const node_metrics& metrics) {
+  if (metrics.stamp.source >= nodes_)
+    return;
   for (const auto& metric : metrics.values) {
-    if (metrics.stamp.source >= nodes_)
-      continue;
     if (metric.name == "stall_seconds")
       longest_stall_ = std::max(longest_stall_, metric.value);
     if (metric.name == "state_transfer_seconds")

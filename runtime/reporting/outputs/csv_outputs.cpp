@@ -44,8 +44,6 @@ void add_edges_csv(observers& all, const std::filesystem::path& file,
 }
 
 /// The contraction is the ratio of two successive consensus distances.
-/// `predicted` is that ratio according to the spectral gap of the mixing
-/// matrix.
 void add_rounds_csv(observers& all, const std::filesystem::path& file,
                     std::optional<double> predicted) {
   auto out = std::make_shared<csv_file>(

@@ -260,8 +260,7 @@ void output_directory::trim() noexcept {
 }
 
 void output_directory::write_manifest() const {
-  write_file(folder_ / manifest_name,
-             fmt::format("{}\n", fmt::join(claimed_, "\n")));
+  write_results_manifest(folder_, {claimed_.begin(), claimed_.end()});
 }
 
 void output_directory::restore() noexcept {

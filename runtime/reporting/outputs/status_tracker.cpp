@@ -49,8 +49,6 @@ void status_tracker::warn(std::string text) {
   record(event_severity::warning, std::move(text));
 }
 
-/// Warns at the end if the run's clock has not reached `seconds`, such as the
-/// time of a scheduled fault. Only the earliest such warning is reported.
 void status_tracker::warn_unless_reached(double seconds, std::string text) {
   timed_warnings_.emplace(seconds, std::move(text));
 }

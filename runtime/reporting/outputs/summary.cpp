@@ -9,7 +9,6 @@
 #include "runtime/os/json_output.hpp"
 #include "runtime/os/this_process.hpp"
 #include "runtime/os/version.hpp"
-#include "runtime/reporting/outputs/client_report.hpp"
 #include "runtime/reporting/outputs/output_directory.hpp"
 
 #include <nlohmann/json.hpp>
@@ -126,9 +125,8 @@ void add_throughput(json_object& out, const throughput::results& measured) {
   out["step_time_source"] = measured.step_time_source;
   out["compute_utilization"] = json_number(measured.compute_utilization);
   out["tokens_per_second"] = json_number(measured.tokens_per_second);
-  out["bytes_between_sites"] = measured.bytes_between_sites
-                                 ? count_json(*measured.bytes_between_sites)
-                                 : json_object(nullptr);
+  out["bytes_between_sites"]
+    = json_or_null(measured.bytes_between_sites.transform(count_json));
 }
 
 /// Serializes each node's latest metrics, nested by subject and histogram
@@ -281,15 +279,9 @@ void summary::set_merged_recording(const recording_outcome& outcome) {
   write(out);
 }
 
-void summary::set_clients(const client_report& clients) {
+void summary::add_field(const std::string& key, const json_object& value) {
   auto out = json_object::parse(json_);
-  out["clients"] = clients.json();
-  write(out);
-}
-
-void summary::set_abnormal_value(const json_object& value) {
-  auto out = json_object::parse(json_);
-  out["first_abnormal_value"] = value;
+  out[key] = value;
   write(out);
 }
 

@@ -18,7 +18,6 @@
 
 namespace caps {
 
-class client_report;
 class privacy_report;
 class throughput;
 
@@ -50,11 +49,8 @@ public:
   /// Updates the finished summary after the recording parts were merged.
   void set_merged_recording(const recording_outcome& outcome);
 
-  /// Adds the per-client results to the finished summary.
-  void set_clients(const client_report& clients);
-
-  /// Adds the first abnormal value of the run to the finished summary.
-  void set_abnormal_value(const json_object& value);
+  /// Adds a field, such as the per-client results, to the finished summary.
+  void add_field(const std::string& key, const json_object& value);
 
   void notify(const run_event& event) override;
 

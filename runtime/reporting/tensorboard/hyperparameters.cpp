@@ -5,6 +5,7 @@
 
 #include "messages/base/errors.hpp"
 #include "messages/base/options.hpp"
+#include "runtime/reporting/outputs/metric_format.hpp"
 #include "runtime/reporting/tensorboard/hyperparameters.pb.h"
 #include "runtime/reporting/tensorboard/row_scalars.hpp"
 #include "runtime/scenario/toml_file.hpp"
@@ -108,12 +109,22 @@ plugin_value experiment_value(std::span<const hyperparameters> sessions,
     column.set_name(name);
     column.set_type(type);
   }
-  for (const auto& outcome : outcome_tags(test_metrics)) {
+  auto add_result = [&](const column_declaration& source,
+                        const std::string& metric, const std::string& title) {
     auto& column = *experiment.add_metrics();
     column.mutable_name()->set_folder(mean_folder);
-    column.mutable_name()->set_tag(outcome.tag);
-    column.set_shown_as(outcome.name);
+    column.mutable_name()->set_tag(
+      tag_of_column(metric_column{source, metric}));
+    column.set_shown_as(title);
+  };
+  for (const auto& name : test_metrics) {
+    auto title = "test " + metric_format{name}.label;
+    add_result(csv_columns::test, name, title);
+    add_result(csv_columns::mean_model, name, title + " of the mean model");
   }
+  add_result(csv_columns::train, loss_metric, "training loss");
+  add_result(csv_columns::consensus_distance, "", "consensus distance");
+  add_result(csv_columns::bytes_sent, "", "bytes sent per node");
   return hparams_value("experiment", data);
 }
 

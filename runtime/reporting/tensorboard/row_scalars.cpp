@@ -10,12 +10,6 @@ namespace caps {
 
 namespace {
 
-/// Returns a tag such as "accuracy/test"; empty if the column is not drawn.
-std::string tag_of_column(const metric_column& column) {
-  return metric_format{column.metric}.label
-         + std::string{column.declaration->chart.tag};
-}
-
 void add_scalar(const metric_column& column, double value,
                 std::vector<tagged_scalar>& to) {
   if (auto tag = tag_of_column(column); !tag.empty())
@@ -24,21 +18,9 @@ void add_scalar(const metric_column& column, double value,
 
 } // namespace
 
-std::vector<outcome_tag> outcome_tags(const metric_names& names) {
-  std::vector<outcome_tag> result;
-  auto add = [&](const column_declaration& column, const std::string& metric,
-                 const std::string& title) {
-    result.push_back({tag_of_column(metric_column{column, metric}), title});
-  };
-  for (const auto& name : names) {
-    auto title = "test " + metric_format{name}.label;
-    add(csv_columns::test, name, title);
-    add(csv_columns::mean_model, name, title + " of the mean model");
-  }
-  add(csv_columns::train, loss_metric, "training loss");
-  add(csv_columns::consensus_distance, "", "consensus distance");
-  add(csv_columns::bytes_sent, "", "bytes sent per node");
-  return result;
+std::string tag_of_column(const metric_column& column) {
+  return metric_format{column.metric}.label
+         + std::string{column.declaration->chart.tag};
 }
 
 std::vector<tagged_scalar> scalars_of(const metrics_row& row,

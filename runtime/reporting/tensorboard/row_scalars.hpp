@@ -13,14 +13,8 @@ namespace caps {
 /// TensorBoard subdirectory for metrics aggregated over all nodes.
 inline constexpr auto mean_folder = "mean";
 
-/// A result column of the HParams table: an aggregate tag and its display name.
-struct outcome_tag {
-  std::string tag;
-  std::string name;
-};
-
-/// Returns the result columns for runs with the given test metrics.
-std::vector<outcome_tag> outcome_tags(const metric_names& names);
+/// Returns a tag such as "accuracy/test"; empty if the column is not drawn.
+std::string tag_of_column(const metric_column& column);
 
 /// Returns the per-node values of a metrics row as scalars, omitting unset
 /// ones.

@@ -142,15 +142,13 @@ void tensorboard_session::add_staleness(
 void tensorboard_session::expect_node(node_id node) {
   if (!expected_nodes_.insert(node).second)
     return;
-  auto last = ended_.find(node);
-  ++expected_by_position_[last == ended_.end() ? 0 : last->second];
+  ++expected_by_position_[ended_[node]];
 }
 
 void tensorboard_session::lose(node_id node) {
   if (expected_nodes_.erase(node) == 0)
     return;
-  auto last = ended_.find(node);
-  auto at = expected_by_position_.find(last == ended_.end() ? 0 : last->second);
+  auto at = expected_by_position_.find(ended_[node]);
   if (--at->second == 0)
     expected_by_position_.erase(at);
 }
