@@ -118,7 +118,6 @@ int64_t last_before_failure(recording_file& file,
   return first ? std::min(last, *first - 1) : last;
 }
 
-/// A merge inserts a "gap" event where the events of one process are missing.
 std::optional<int64_t> last_gap(recording_file& file) {
   query rows{file, "SELECT max(sequence) FROM event WHERE kind = 'gap'"};
   return rows.first_integer();

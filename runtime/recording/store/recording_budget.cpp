@@ -22,8 +22,6 @@ size_t recording_budget::snapshot_bytes_max() const noexcept {
   return std::clamp(bytes_ / 4, size_t{64} << 20, row_bytes_max);
 }
 
-/// Once this returns false, the recorder keeps only the latest run snapshot, in
-/// a file next to the recording.
 bool recording_budget::admit_run_snapshots(size_t bytes) {
   run_snapshot_bytes_ += bytes;
   if (run_snapshot_bytes_ > bytes_ / 4 || bytes > row_bytes_max)

@@ -87,7 +87,6 @@ recording_writer::recording_writer(std::filesystem::path file,
   });
 }
 
-/// Reopens an existing recording to append to it, as after a killed process.
 recording_writer::recording_writer(std::filesystem::path file)
   : file_(std::move(file)), uses_wal_(true) {
   for (auto ending : {"", "-wal", "-shm"})

@@ -50,8 +50,6 @@ event_index::event_index(recording_file& file) : first_(file.first()) {
     positions_[file.nodes()[i].id] = static_cast<int32_t>(i);
 }
 
-/// Loads further events for at most `time` of wall-clock time. Returns whether
-/// some are left. A corrupt event ends the index instead of throwing.
 bool event_index::read(recording_file& file, std::chrono::nanoseconds time) {
   if (!problem_.empty())
     return false;
@@ -184,9 +182,6 @@ uint32_t event_index::starter_of(const indexed_event& computation) const {
   return continues ? start.cause : computation.cause;
 }
 
-/// Follows the causes of a timer back to the first event that is not a timer,
-/// but not as far as the event `since`. A node that a timer wakes after a
-/// message has really waited for that message.
 uint32_t event_index::trigger_of(uint32_t event, uint32_t since) const {
   while (kinds_[events_[event].kind] == event_kind::timer
          && events_[event].cause != indexed_event::no_event

@@ -38,7 +38,6 @@ round_index::round_index(recording_file& file, const event_index& events)
         aggregators_.emplace(i, aggregator_by_id[id]);
 }
 
-/// Indexes the events that have been loaded since the last call.
 void round_index::follow() {
   for (; server_ && seen_ < events_.size(); ++seen_)
     add(seen_);

@@ -19,8 +19,6 @@ run_timeline::run_timeline(recording_file& file)
 }
 
 bool run_timeline::read(std::chrono::nanoseconds time) {
-  // Load events for about `time` of wall-clock time, then extend the rounds and
-  // spans over the new events.
   auto more = events_.read(file_, time);
   rounds_.follow();
   for (auto& spans_of_node : spans_)

@@ -100,7 +100,6 @@ void node_spans::add_event(uint32_t event) {
   }
 }
 
-/// Extends the spans by the events that were loaded since the last call.
 void node_spans::follow() {
   // Only later events reveal where an aggregator's waits ended.
   if (rounds_->is_aggregator(node_))
@@ -146,9 +145,6 @@ first_after(const std::vector<timeline_span>& all, int64_t time) {
   return std::ranges::upper_bound(all, time, {}, &timeline_span::end);
 }
 
-/// Returns one character for each of `columns` equal time bins: '!' for mostly
-/// down, '-' for mostly idle, or else 'A' (only waiting) to 'Z' (only
-/// computing).
 std::string summarize_spans(const std::vector<timeline_span>& all, int64_t from,
                             int64_t to, size_t columns) {
   std::string result;
