@@ -195,8 +195,6 @@ exit_code command_line::execute() const {
   return actions_.at(selected.empty() ? &app_ : selected.front())();
 }
 
-/// Loads the plugins, and sets the policy that decides whether code named by a
-/// scenario may run.
 components command_line::load_components(const common_options& options) {
   auto result = built_in_components();
   for (const auto& file : options.plugins)

@@ -8,8 +8,6 @@
 
 namespace caps {
 
-/// Falls back to the installed example of that name, so that
-/// `scenarios/ring3.toml` works without a clone.
 std::string local_or_installed(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code unknown;
@@ -76,8 +74,6 @@ void add_plugin_option(CLI::App& app, common_options& options) {
     ->allow_extra_args(false);
 }
 
-/// For commands that may open somebody else's scenario or run: without
-/// `--trust`, they ask before running the code that it names.
 void add_consent_options(CLI::App& app, common_options& options) {
   add_plugin_option(app, options);
   options.asks_before_code = true;

@@ -228,7 +228,6 @@ cpu_kernels current_cpu_kernels() {
   return result;
 }
 
-/// AVX2 kernels run on nearly every x86-64 machine, with identical results.
 cpu_kernels portable_cpu_kernels() {
   auto own = current_cpu_kernels();
   return {own.openblas.empty() ? "" : "Haswell", "avx2",

@@ -10,8 +10,6 @@
 
 namespace caps {
 
-/// Shortens the initial timeouts for a forked process, which has nothing to
-/// load.
 void failure_detector::expect_fast_start() {
   if (fixed_)
     return;

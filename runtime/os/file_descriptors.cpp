@@ -82,8 +82,6 @@ pipe_ends make_pipe(std::string_view purpose) {
   return {unique_fd{ends[0]}, unique_fd{ends[1]}};
 }
 
-/// Returns the number up to which a new child process must close descriptors in
-/// order to inherit none.
 int descriptor_bound() {
   // Covers what other threads open until the child starts, because they get the
   // lowest free numbers.

@@ -700,8 +700,6 @@ void check_host_memory(const run_plan& plan, std::span<const node_id> nodes) {
                 state, nodes.empty() ? plan.nodes.size() : nodes.size(), 1);
 }
 
-/// For commands that re-execute a run, such as `replay`. A real-clock run is
-/// never refused, because its nodes may have been spread over several hosts.
 void check_simulation_memory(const run_plan& plan) {
   if (plan.scenario.clock == "virtual")
     check_host_memory(plan, {});

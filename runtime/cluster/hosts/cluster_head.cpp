@@ -235,8 +235,6 @@ void check_placement(const run_plan& plan, const hosts_file& hosts) {
                       "per pair; remove this key, or simulate the run");
 }
 
-/// Tells hosts to retry while the head loads the scenario. They thus wait for a
-/// slow head, but not for one that has failed.
 std::unique_ptr<tls_listener> postpone_hosts(const hosts_file& hosts) {
   tls_listener::settings settings;
   settings.tls

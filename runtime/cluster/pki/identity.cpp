@@ -256,8 +256,6 @@ void store_certificate(const fs::path& folder,
   write_file(folder / "host.pem", to_pem(certificate.get()));
 }
 
-/// Needs no token, because it reads the CA key from `cluster`, as the hosts of
-/// a scheduler job can.
 void create_host_identity(const fs::path& cluster, const std::string& host_name,
                           const fs::path& folder) {
   check_host_name(host_name);

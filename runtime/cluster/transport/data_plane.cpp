@@ -276,8 +276,6 @@ data_plane::route_sender(size_t process) const {
   };
 }
 
-/// Receives the connections to restarted processes, which arrive on `socket` as
-/// file descriptors.
 void data_plane::take_streams_from(int socket) {
   boost::asio::post(io_, [this, socket] {
     streams_.emplace(io_, socket);

@@ -1,8 +1,7 @@
 // Collects traffic and latency statistics for each node-to-node edge between
 // processes, on the real transport. Node processes report them to the head, for
 // edges.csv and the live status. `take` counts a message into a link's send
-// queue, and `leave` out of it. `replace` counts one that was dropped for a
-// newer one.
+// queue, and `leave` out of it.
 
 #include "runtime/cluster/transport/link_meter.hpp"
 

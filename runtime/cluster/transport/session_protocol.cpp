@@ -33,7 +33,6 @@ std::array<iovec, 2> segment_buffers(segment_header& header,
 
 } // namespace
 
-/// Prepares to send all unacknowledged segments again, on a new connection.
 void session_protocol::rewind() {
   state_of(session_route::direct) = {.next_to_transmit = acknowledged_};
 }

@@ -217,7 +217,6 @@ std::optional<uint32_t> slot_writer::write(const payload_segment& segment) {
   return slot;
 }
 
-/// Undoes `write` for a message that was not sent.
 void slot_writer::give_back(uint32_t slot) {
   --references_[slot];
 }

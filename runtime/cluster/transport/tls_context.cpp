@@ -48,8 +48,6 @@ tls_context::tls_context(const identity& identity)
   SSL_CTX_set_verify(native, verify_mode, nullptr);
 }
 
-/// For a host that enrolls and has no identity yet. It must check the head with
-/// `authority_by_fingerprint` before it sends its token.
 tls_context::tls_context() : context_(blank_context()) {
   SSL_CTX_set_verify(context_->native_handle(), SSL_VERIFY_NONE, nullptr);
 }
