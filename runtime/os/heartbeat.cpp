@@ -11,7 +11,6 @@
 
 #include "runtime/os/idle_timeout.hpp"
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace caps {
 
@@ -33,19 +32,14 @@ heartbeat::heartbeat(int socket, std::function<void()> on_lost,
     detector_(std::move(detector)), peer_(peer),
     thread_([this](const std::stop_token& stop) { work(stop); }) {}
 
-heartbeat::~heartbeat() {
-  thread_.request_stop();
-  thread_.join();
-  ::close(socket_);
-}
-
 bool heartbeat::beat() const {
   constexpr char sign = 0;
   // Errors are ignored: a full buffer means that the peer is not reading.
-  static_cast<void>(::send(socket_, &sign, 1, MSG_DONTWAIT | MSG_NOSIGNAL));
+  static_cast<void>(
+    ::send(socket_.get(), &sign, 1, MSG_DONTWAIT | MSG_NOSIGNAL));
   char signs[256];
   bool heard = false;
-  while (::recv(socket_, signs, sizeof signs, MSG_DONTWAIT) > 0)
+  while (::recv(socket_.get(), signs, sizeof signs, MSG_DONTWAIT) > 0)
     heard = true;
   return heard;
 }

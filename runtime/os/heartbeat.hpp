@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/os/failure_detector.hpp"
+#include "runtime/os/file_descriptors.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -32,12 +33,6 @@ public:
                      failure_detector detector = failure_detector{limit},
                      pid_t peer = 0);
 
-  /// Stops and closes the socket.
-  ~heartbeat();
-
-  heartbeat(const heartbeat&) = delete;
-  heartbeat& operator=(const heartbeat&) = delete;
-
   /// Whether the peer has timed out.
   bool lost() const noexcept { return lost_; }
 
@@ -49,12 +44,13 @@ private:
   /// Sends a heartbeat and returns whether one has been received.
   bool beat() const;
 
-  int socket_;
+  unique_fd socket_;
   std::function<void()> on_lost_;
   failure_detector detector_;
   pid_t peer_;
   std::atomic<duration> silent_for_{};
   std::atomic<bool> lost_{false};
+  /// Last, so that it stops before the socket is closed.
   std::jthread thread_;
 };
 

@@ -27,13 +27,12 @@ constexpr auto lock_name = "lock";
 
 /// Deletes a directory unless a process holds its lock.
 void remove_if_abandoned(const fs::path& folder) {
-  auto lock = ::open((folder / lock_name).c_str(), O_RDWR | O_CLOEXEC);
-  if (lock < 0)
+  unique_fd lock{::open((folder / lock_name).c_str(), O_RDWR | O_CLOEXEC)};
+  if (!lock)
     return; // owned by another user, or about to be locked
   std::error_code ignored;
-  if (::flock(lock, LOCK_EX | LOCK_NB) == 0)
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0)
     fs::remove_all(folder, ignored);
-  ::close(lock);
 }
 
 void remove_abandoned_directories(const fs::path& parent) {
@@ -57,13 +56,12 @@ scratch_directory::scratch_directory() {
   path_ = pattern;
   // Lock before renaming, so that the lock file is never visible unlocked.
   auto unnamed = path_ / "unlocked";
-  lock_ = ::open(unnamed.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (lock_ < 0 || ::flock(lock_, LOCK_EX | LOCK_NB) != 0
+  lock_
+    = unique_fd{::open(unnamed.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
+  if (!lock_ || ::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0
       || ::rename(unnamed.c_str(), (path_ / lock_name).c_str()) != 0) {
     std::error_code ignored;
     fs::remove_all(path_, ignored);
-    if (lock_ >= 0)
-      ::close(lock_);
     throw error(
       fmt::format("{}: cannot lock the temporary directory", path_.string()));
   }
@@ -72,7 +70,6 @@ scratch_directory::scratch_directory() {
 scratch_directory::~scratch_directory() {
   std::error_code ignored;
   fs::remove_all(path_, ignored);
-  ::close(lock_);
 }
 
 } // namespace caps

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/os/file_descriptors.hpp"
+
 #include <filesystem>
 
 namespace caps {
@@ -22,7 +24,7 @@ public:
 
 private:
   std::filesystem::path path_;
-  int lock_ = -1;
+  unique_fd lock_;
 };
 
 } // namespace caps

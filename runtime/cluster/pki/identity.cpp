@@ -53,17 +53,12 @@ std::string read_text(const fs::path& file) {
 
 /// Writes a file that only its owner can read.
 void write_secret(const fs::path& path, std::string_view text) {
-  auto file
-    = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  auto ok = file >= 0
-            && ::write(file, text.data(), text.size())
-                 == static_cast<ssize_t>(text.size());
-  auto problem = errno;
-  if (file >= 0)
-    ::close(file);
-  if (!ok)
+  unique_fd file{
+    ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
+  if (!file
+      || ::write(file.get(), text.data(), text.size()) != std::ssize(text))
     throw input_error(
-      fmt::format("{}: {}", path.string(), std::strerror(problem)));
+      fmt::format("{}: {}", path.string(), std::strerror(errno)));
 }
 
 /// Creates a directory with mode 0700; an existing one must be empty.

@@ -8,7 +8,6 @@
 #include <cerrno>
 
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace caps {
 
@@ -33,14 +32,10 @@ std::optional<size_t> result_from_errno() {
 
 } // namespace
 
-plain_stream::~plain_stream() {
-  ::close(socket_);
-}
-
 std::optional<size_t> plain_stream::write(std::span<const iovec> parts) {
   auto message = header_of(parts);
   for (;;) {
-    auto count = ::sendmsg(socket_, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+    auto count = ::sendmsg(handle(), &message, MSG_DONTWAIT | MSG_NOSIGNAL);
     if (count >= 0)
       return static_cast<size_t>(count);
     if (errno != EINTR)
@@ -51,7 +46,7 @@ std::optional<size_t> plain_stream::write(std::span<const iovec> parts) {
 std::optional<size_t> plain_stream::read(std::span<const iovec> parts) {
   auto message = header_of(parts);
   for (;;) {
-    auto count = ::recvmsg(socket_, &message, MSG_DONTWAIT);
+    auto count = ::recvmsg(handle(), &message, MSG_DONTWAIT);
     if (count > 0)
       return static_cast<size_t>(count);
     if (count == 0)

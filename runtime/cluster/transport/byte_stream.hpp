@@ -1,5 +1,7 @@
 #pragma once
 
+#include "runtime/os/file_descriptors.hpp"
+
 #include <sys/uio.h>
 
 #include <cstddef>
@@ -49,12 +51,8 @@ class plain_stream final : public byte_stream {
 public:
   /// Takes ownership of `socket`.
   explicit plain_stream(int socket) noexcept : socket_(socket) {}
-  ~plain_stream() override;
 
-  plain_stream(const plain_stream&) = delete;
-  plain_stream& operator=(const plain_stream&) = delete;
-
-  int handle() const noexcept override { return socket_; }
+  int handle() const noexcept override { return socket_.get(); }
 
   bool local() const noexcept override { return true; }
 
@@ -62,7 +60,7 @@ public:
   std::optional<size_t> read(std::span<const iovec> parts) override;
 
 private:
-  int socket_;
+  unique_fd socket_;
 };
 
 } // namespace caps
