@@ -53,29 +53,6 @@ constexpr size_t heap_space = size_t{64} << 20;
 /// allocation fails.
 constexpr size_t work_space = size_t{128} << 20;
 
-/// Reserves address space without committing memory.
-class reservation {
-public:
-  explicit reservation(size_t bytes)
-    : bytes_(bytes),
-      begin_(mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
-                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)) {}
-
-  ~reservation() {
-    if (succeeded())
-      munmap(begin_, bytes_);
-  }
-
-  reservation(const reservation&) = delete;
-  reservation& operator=(const reservation&) = delete;
-
-  bool succeeded() const noexcept { return begin_ != MAP_FAILED; }
-
-private:
-  size_t bytes_;
-  void* begin_;
-};
-
 /// Counts the open descriptors; assumes three if /proc is unavailable.
 size_t open_files() {
   std::error_code problem;
@@ -97,8 +74,10 @@ void ensure_threads(size_t computing, size_t others) {
   std::promise<void> all_started;
   auto done = all_started.get_future().share();
   std::vector<std::thread> threads;
-  reservation space{bytes};
-  auto enough = space.succeeded();
+  // This reserves address space without committing memory.
+  auto* space = mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
+                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  auto enough = space != MAP_FAILED;
   try {
     threads.reserve(count);
     while (enough && threads.size() < count)
@@ -109,6 +88,8 @@ void ensure_threads(size_t computing, size_t others) {
   all_started.set_value();
   for (auto& thread : threads)
     thread.join();
+  if (space != MAP_FAILED)
+    munmap(space, bytes);
   if (!enough)
     throw error(fmt::format("cannot create {} threads with {} MiB of address "
                             "space; check ulimit -v and ulimit -u",

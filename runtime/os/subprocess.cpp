@@ -28,25 +28,15 @@ namespace caps {
 
 namespace {
 
-/// An in-memory file for a standard stream. Unlike a pipe, it cannot deadlock
-/// or raise SIGPIPE.
-class stream_buffer {
-public:
-  explicit stream_buffer(std::string_view content = {})
-    : file_(make_memory_file("subprocess stream", content)) {}
-
-  int fd() const noexcept { return file_.get(); }
-
-  std::string content() const {
-    std::string result(static_cast<size_t>(::lseek(fd(), 0, SEEK_END)), '\0');
-    if (::pread(fd(), result.data(), result.size(), 0) != std::ssize(result))
-      throw error("cannot read the output of a subprocess");
-    return result;
-  }
-
-private:
-  unique_fd file_;
-};
+/// Returns what a program has written to a memory file.
+std::string captured_output(const unique_fd& file) {
+  std::string result(static_cast<size_t>(::lseek(file.get(), 0, SEEK_END)),
+                     '\0');
+  if (::pread(file.get(), result.data(), result.size(), 0)
+      != std::ssize(result))
+    throw error("cannot read the output of a subprocess");
+  return result;
+}
 
 /// Starts a program in a process group of its own.
 /// @param inherited descriptors that become 0, 1, 2 and so on
@@ -154,17 +144,20 @@ subprocess_result
 capture_subprocess(const std::vector<std::string>& arguments,
                    const std::vector<std::string>& environment,
                    std::string_view input, std::string_view package) {
-  stream_buffer in{input}, out, err;
+  // Unlike pipes, memory files cannot deadlock or raise SIGPIPE.
+  constexpr auto name = "subprocess stream";
+  auto in = make_memory_file(name, input);
+  auto out = make_memory_file(name), err = make_memory_file(name);
   auto lifeline = make_pipe("start " + arguments[0]);
   auto pid = spawn_program(
-    arguments, {in.fd(), out.fd(), err.fd(), lifeline.read_end.get()},
+    arguments, {in.get(), out.get(), err.get(), lifeline.read_end.get()},
     environment, package);
   kill_group_on_hangup(lifeline.read_end.get(), pid);
   lifeline.read_end = {};
   auto status = reap_program(pid);
   if (WIFSIGNALED(status))
     throw error(fmt::format("{} {}", arguments[0], wait_status_text(status)));
-  return {WEXITSTATUS(status), out.content(), err.content()};
+  return {WEXITSTATUS(status), captured_output(out), captured_output(err)};
 }
 
 std::vector<char*> argument_vector(const std::vector<std::string>& arguments) {
