@@ -12,6 +12,7 @@
 
 #include <ATen/Version.h>
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -20,7 +21,6 @@
 #include <cctype>
 #include <cstdlib>
 #include <fstream>
-#include <iterator>
 #include <vector>
 
 #include <dlfcn.h>
@@ -54,13 +54,8 @@ std::string libtorch_kernels() {
     return "default";
   begin += before.size();
   auto word = text.substr(begin, text.find_first_of("\n,", begin) - begin);
-  if (word == "AVX2" || word == "AVX512")
-    std::ranges::transform(word, word.begin(), [](unsigned char c) {
-      return static_cast<char>(std::tolower(c));
-    });
-  else
-    word = "default";
-  return word;
+  return word == "AVX2" || word == "AVX512" ? boost::to_lower_copy(word)
+                                            : "default";
 }
 
 struct onednn_isa {
@@ -95,9 +90,7 @@ std::string onednn_kernels() {
 
 /// Whether the processor has the features that the kernel's name implies.
 bool is_executable(std::string kernel) {
-  std::ranges::transform(kernel, kernel.begin(), [](unsigned char c) {
-    return static_cast<char>(std::tolower(c));
-  });
+  boost::to_lower(kernel);
 #if defined(__x86_64__)
   auto has = [&](const char* part) { return kernel.contains(part); };
   // For these extensions, the name does not determine the required features.
@@ -142,14 +135,9 @@ void export_kernels(const cpu_kernels& kernels) {
   if (!kernels.openblas.empty())
     setenv("OPENBLAS_CORETYPE", kernels.openblas.c_str(), 1);
   setenv("ATEN_CPU_CAPABILITY", kernels.libtorch.c_str(), 1);
-  if (!kernels.onednn.empty()) {
-    auto isa = kernels.onednn;
-    std::ranges::transform(isa, isa.begin(), [](unsigned char c) {
-      return static_cast<char>(std::toupper(c));
-    });
+  if (!kernels.onednn.empty())
     for (auto name : {"ONEDNN_MAX_CPU_ISA", "DNNL_MAX_CPU_ISA"})
-      setenv(name, isa.c_str(), 1);
-  }
+      setenv(name, boost::to_upper_copy(kernels.onednn).c_str(), 1);
 }
 
 /// Prepares OpenMP for several threads, which may re-execute the program.
