@@ -13,7 +13,6 @@ caps_sources(engine GROUP os
   json_output.cpp
   limits.cpp
   memory_meter.cpp
-  monotonic_clock_id.cpp
   pipe_cache.cpp
   python_command.cpp
   python_fork_server.cpp

@@ -1,6 +1,6 @@
 // Linux-specific queries and settings of the calling process: its name, its tie
-// to its parent, its memory limit, its cores and scheduling policy, and its
-// age.
+// to its parent, its memory limit, its cores and scheduling policy, its age
+// and its clock.
 
 #include "runtime/os/this_process.hpp"
 
@@ -116,6 +116,18 @@ void use_batch_scheduling() {
 
 double program_age_seconds() {
   return monotonic_seconds() - program_start;
+}
+
+std::string monotonic_clock_id() {
+  std::ifstream file{"/proc/sys/kernel/random/boot_id"};
+  std::string boot;
+  file >> boot;
+  if (boot.empty())
+    return {};
+  // The link target contains the namespace's inode number.
+  std::error_code unknown;
+  auto space = fs::read_symlink("/proc/self/ns/time", unknown);
+  return boot + " " + space.string();
 }
 
 } // namespace caps

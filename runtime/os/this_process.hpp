@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 namespace caps {
 
@@ -44,5 +45,11 @@ void use_batch_scheduling();
 
 /// Seconds since this program began to initialize its libraries.
 double program_age_seconds();
+
+/// Identifies this process's monotonic clock by boot ID and time namespace.
+/// Processes with the same ID have comparable timestamps. Empty if unavailable.
+/// Each process's recording stores it, so that the merge knows which clocks it
+/// must align.
+std::string monotonic_clock_id();
 
 } // namespace caps

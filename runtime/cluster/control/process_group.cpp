@@ -14,8 +14,8 @@
 #include "runtime/cluster/control/pinned_files.hpp"
 #include "runtime/engine/execution/resumed_run.hpp"
 #include "runtime/engine/planning/node_data.hpp"
-#include "runtime/os/monotonic_clock_id.hpp"
 #include "runtime/os/standard_streams.hpp"
+#include "runtime/os/this_process.hpp"
 #include "runtime/recording/store/recording_part.hpp"
 #include "runtime/scenario/writer.hpp"
 

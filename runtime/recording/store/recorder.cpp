@@ -15,7 +15,6 @@
 #include "messages/base/errors.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/engine/execution/run.hpp"
-#include "runtime/os/monotonic_clock_id.hpp"
 #include "runtime/os/standard_streams.hpp"
 #include "runtime/os/this_process.hpp"
 #include "runtime/recording/format/query.hpp"

@@ -5,7 +5,7 @@
 #include "runtime/recording/store/recording_part.hpp"
 
 #include "messages/base/errors.hpp"
-#include "runtime/os/monotonic_clock_id.hpp"
+#include "runtime/os/this_process.hpp"
 #include "runtime/recording/store/integrity.hpp"
 #include "runtime/recording/store/write_ahead_log.hpp"
 
