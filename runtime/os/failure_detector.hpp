@@ -37,9 +37,6 @@ public:
   /// Records a heartbeat that arrived `gap` after the previous one.
   void record_heartbeat(duration gap);
 
-  /// The fixed timeout; `nullopt` if adaptive.
-  const std::optional<duration>& fixed() const noexcept { return fixed_; }
-
   duration limit() const noexcept { return limit_; }
 
 private:
@@ -47,6 +44,7 @@ private:
   /// Number of median absolute deviations added to the median.
   static constexpr int deviations = 20;
 
+  /// Unset if the timeout is adaptive.
   std::optional<duration> fixed_;
   duration limit_ = start_max;
   /// The timeout until enough intervals have been observed.

@@ -31,7 +31,6 @@ bool raises_false_alarm(failure_detector& detector, int heartbeats,
 TEST_CASE("a fixed timeout applies from the first heartbeat",
           "[failure_detector]") {
   failure_detector detector{3s};
-  CHECK(detector.fixed() == 3s);
   CHECK(detector.limit() == failure_detector::start_max);
   for (int i = 0; i < 100; ++i) {
     detector.record_heartbeat(1ms);
@@ -42,7 +41,6 @@ TEST_CASE("a fixed timeout applies from the first heartbeat",
 TEST_CASE("the adaptive timeout is maximal until it has enough samples",
           "[failure_detector]") {
   failure_detector detector;
-  CHECK_FALSE(detector.fixed());
   CHECK(detector.limit() == failure_detector::start_max);
   for (int i = 0; i < 7; ++i) {
     detector.record_heartbeat(100ms);
