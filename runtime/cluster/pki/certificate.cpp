@@ -12,6 +12,7 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <array>
 #include <ctime>
@@ -30,10 +31,7 @@ constexpr auto authority_lifetime = hours{24 * 3650};
 constexpr auto clock_tolerance = std::chrono::minutes{5};
 
 std::string hexadecimal(std::span<const unsigned char> bytes) {
-  std::string result;
-  for (auto byte : bytes)
-    result += fmt::format("{:02x}", byte);
-  return result;
+  return fmt::format("{:02x}", fmt::join(bytes, ""));
 }
 
 /// Creates an unsigned certificate without names or extensions.
@@ -97,12 +95,6 @@ std::string field_of(X509* certificate, int field) {
   return result;
 }
 
-std::string content_of(BIO* buffer) {
-  char* data = nullptr;
-  auto length = BIO_get_mem_data(buffer, &data);
-  return {data, static_cast<size_t>(length)};
-}
-
 openssl_ptr<BIO> reader_of(std::string_view text) {
   return openssl_ptr<BIO>{
     BIO_new_mem_buf(text.data(), static_cast<int>(text.size()))};
@@ -113,7 +105,9 @@ std::string written(Write write) {
   openssl_ptr<BIO> out{BIO_new(BIO_s_mem())};
   if (write(out.get()) != 1)
     throw_openssl("cannot write a key or certificate");
-  return content_of(out.get());
+  char* data = nullptr;
+  auto length = BIO_get_mem_data(out.get(), &data);
+  return {data, static_cast<size_t>(length)};
 }
 
 std::string time_text(const ASN1_TIME* moment) {
@@ -173,16 +167,12 @@ openssl_ptr<X509> issue_certificate(X509* authority, EVP_PKEY* authority_key,
 }
 
 certificate_subject subject_of(X509* certificate) {
-  certificate_subject result;
-  result.name = field_of(certificate, NID_commonName);
-  auto role = field_of(certificate, NID_organizationalUnitName);
-  if (result.name.empty()
-      || (role != to_string(cluster_role::head)
-          && role != to_string(cluster_role::host)))
-    throw error("not a cluster certificate: host name or role is missing");
-  result.role = role == to_string(cluster_role::head) ? cluster_role::head
-                                                      : cluster_role::host;
-  return result;
+  auto name = field_of(certificate, NID_commonName);
+  auto unit = field_of(certificate, NID_organizationalUnitName);
+  for (auto role : {cluster_role::head, cluster_role::host})
+    if (!name.empty() && unit == to_string(role))
+      return {name, role};
+  throw error("not a cluster certificate: host name or role is missing");
 }
 
 std::string fingerprint_of(X509* certificate) {

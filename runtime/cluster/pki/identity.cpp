@@ -20,6 +20,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <fstream>
 #include <iterator>
 
@@ -155,16 +156,8 @@ unique_fd lock_authority(const fs::path& folder) {
   return result;
 }
 
-int64_t unix_time() {
-  return std::chrono::duration_cast<std::chrono::seconds>(
-           std::chrono::system_clock::now().time_since_epoch())
-    .count();
-}
-
 bool is_hexadecimal(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-  });
+  return text.find_first_not_of("0123456789abcdef") == text.npos;
 }
 
 } // namespace
@@ -284,7 +277,7 @@ host_token create_host_token(const fs::path& folder,
   nlohmann::json content;
   content["host"] = host_name;
   content["expires"]
-    = unix_time() + std::chrono::seconds{token_lifetime}.count();
+    = std::time(nullptr) + std::chrono::seconds{token_lifetime}.count();
   write_secret(token_file(folder, result.secret), content.dump());
   return result;
 }
@@ -301,7 +294,7 @@ std::string redeem_host_token(const fs::path& folder, const std::string& secret,
     throw input_error(
       "the head's record of this token is corrupt; create a new "
       "token with `caps_runtime cluster add`");
-  if (content.value("expires", int64_t{0}) < unix_time())
+  if (content.value("expires", int64_t{0}) < std::time(nullptr))
     throw input_error("the token expired after 24 hours; create a new one "
                       "with `caps_runtime cluster add`");
   auto name = content["host"].get<std::string>();

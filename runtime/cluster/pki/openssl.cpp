@@ -8,17 +8,15 @@
 
 namespace caps {
 
-std::string take_openssl_error() {
+void throw_openssl(const std::string& description) {
   auto code = ERR_get_error();
   ERR_clear_error();
   if (code == 0)
-    return "unknown OpenSSL error";
+    throw error(description + ": unknown OpenSSL error");
   auto reason = ERR_reason_error_string(code);
-  return reason == nullptr ? "OpenSSL error " + std::to_string(code) : reason;
-}
-
-void throw_openssl(const std::string& description) {
-  throw error(description + ": " + take_openssl_error());
+  throw error(
+    description + ": "
+    + (reason == nullptr ? "OpenSSL error " + std::to_string(code) : reason));
 }
 
 } // namespace caps

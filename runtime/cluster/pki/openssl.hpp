@@ -22,11 +22,8 @@ struct openssl_free {
 template <class T>
 using openssl_ptr = std::unique_ptr<T, openssl_free>;
 
-/// Returns the earliest OpenSSL error of this thread and clears the error
-/// queue.
-std::string take_openssl_error();
-
-/// Throws `error` with `description`, followed by the OpenSSL error.
+/// Throws `error` with `description`, followed by the earliest OpenSSL error of
+/// this thread. Clears the error queue.
 [[noreturn]] void throw_openssl(const std::string& description);
 
 } // namespace caps

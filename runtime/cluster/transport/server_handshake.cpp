@@ -106,9 +106,11 @@ void server_handshake::continue_tls() {
     return when_ready(stream_->unsent(), &server_handshake::continue_tls);
   if (status == handshake_status::peer_closed)
     return finish("disconnected during the TLS handshake");
-  request_.subject = peer_of(stream_->native_handle());
-  if (request_.subject)
-    request_.certificate = peer_certificate(stream_->native_handle());
+  // A host that enrolls has no certificate yet.
+  if (auto presented = SSL_get1_peer_certificate(stream_->native_handle())) {
+    request_.certificate = openssl_ptr<X509>{presented};
+    request_.subject = subject_of(presented);
+  }
   read_request();
 }
 

@@ -59,13 +59,6 @@ openssl_ptr<X509> peer_certificate(SSL* ssl) {
   return result;
 }
 
-std::optional<certificate_subject> peer_of(SSL* ssl) {
-  openssl_ptr<X509> certificate{SSL_get1_peer_certificate(ssl)};
-  if (certificate == nullptr)
-    return std::nullopt;
-  return subject_of(certificate.get());
-}
-
 std::string authority_by_fingerprint(SSL* ssl, const std::string& fingerprint) {
   auto certificate = peer_certificate(ssl);
   auto chain = SSL_get_peer_cert_chain(ssl);

@@ -3,7 +3,6 @@
 #include "runtime/cluster/pki/identity.hpp"
 
 #include <memory>
-#include <optional>
 #include <string>
 
 namespace boost::asio::ssl {
@@ -38,11 +37,6 @@ private:
 
 /// @throws error if the peer presented no certificate
 openssl_ptr<X509> peer_certificate(SSL* ssl);
-
-/// Returns the peer's authenticated identity; `nullopt` if it presented no
-/// certificate.
-/// @throws error if the certificate is not a cluster certificate
-std::optional<certificate_subject> peer_of(SSL* ssl);
 
 /// Returns the CA certificate (PEM) with this fingerprint from the peer's
 /// chain.
