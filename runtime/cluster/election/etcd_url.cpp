@@ -4,12 +4,12 @@
 #include "runtime/cluster/election/etcd_url.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/parse_number.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <sstream>
 #include <string_view>
 #include <utility>
@@ -51,10 +51,8 @@ bool is_run_name(const std::string& text) {
 }
 
 std::chrono::seconds parse_ttl(const std::string& text) {
-  int ttl = 0;
-  auto end = text.data() + text.size();
-  if (std::from_chars(text.data(), end, ttl).ptr != end
-      || ttl < ttl_seconds_min)
+  auto ttl = parse_number<int>(text).value_or(0);
+  if (ttl < ttl_seconds_min)
     reject_url(fmt::format("ttl={}: expected an integer of at least {} seconds",
                            text, ttl_seconds_min));
   return std::chrono::seconds{ttl};

@@ -3,13 +3,14 @@
 #include "runtime/cluster/transport/socket.hpp"
 
 #include "messages/base/errors.hpp"
+#include "messages/base/parse_number.hpp"
 #include "runtime/cluster/transport/async_io.hpp"
 
 #include <boost/asio/ip/host_name.hpp>
 
 #include <fmt/format.h>
 
-#include <charconv>
+#include <optional>
 
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -45,37 +46,24 @@ std::string endpoint::text() const {
 
 endpoint parse_endpoint(const std::string& text, const std::string& description,
                         uint16_t port) {
-  endpoint result;
-  auto fail = [&] {
+  std::string host, rest;
+  if (!text.starts_with('[')) {
+    host = text.substr(0, text.find(':'));
+    rest = text.substr(host.size());
+  } else if (auto end = text.find(']'); end != text.npos) {
+    host = text.substr(1, end - 1);
+    rest = text.substr(end + 1);
+  }
+  std::optional<uint16_t> number;
+  if (rest.starts_with(':'))
+    number = parse_number<uint16_t>(rest.substr(1));
+  else if (rest.empty() && port != 0)
+    number = port;
+  if (host.empty() || !number)
     throw input_error(fmt::format("{}: '{}': expected HOST:PORT, such as "
                                   "10.0.0.1:7470 or [fd00::1]:7470",
                                   description, text));
-  };
-  std::string rest;
-  if (text.starts_with('[')) {
-    auto end = text.find(']');
-    if (end == text.npos)
-      fail();
-    result.host = text.substr(1, end - 1);
-    rest = text.substr(end + 1);
-  } else {
-    auto colon = text.find(':');
-    result.host = text.substr(0, colon);
-    rest = colon == text.npos ? "" : text.substr(colon);
-  }
-  if (rest.empty()) {
-    result.port = port;
-    if (port == 0)
-      fail();
-  } else {
-    auto end = rest.data() + rest.size();
-    auto [last, problem] = std::from_chars(rest.data() + 1, end, result.port);
-    if (rest.front() != ':' || last != end || problem != std::errc{})
-      fail();
-  }
-  if (result.host.empty())
-    fail();
-  return result;
+  return {host, *number};
 }
 
 int listen_on(const endpoint& address) {
