@@ -40,7 +40,7 @@ constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
   dup2(input, STDIN_FILENO);
   if (output >= 0) {
     dup2(output, STDOUT_FILENO);
-    dup2(errors >= 0 ? errors : output, STDERR_FILENO);
+    dup2(errors, STDERR_FILENO);
   }
   // Do not leak other descriptors, such as the listening sockets of libraries.
   for (auto file = STDERR_FILENO + 1; file < bound; ++file)
@@ -49,10 +49,6 @@ constexpr auto exit_poll_interval = std::chrono::milliseconds{20};
     fcntl(file, F_SETFD, 0);
   execve(own_executable, arguments, environment);
   _exit(static_cast<int>(exit_code::failure));
-}
-
-[[noreturn]] void fail_to_start() {
-  throw error(fmt::format("cannot start a process: {}", std::strerror(errno)));
 }
 
 } // namespace
@@ -78,7 +74,8 @@ child_process::child_process(const std::vector<std::string>& arguments,
     exec_child(raw.data(), environment.data(), parent, there.get(), output,
                errors, inherited, bound);
   if (pid_ < 0)
-    fail_to_start();
+    throw error(
+      fmt::format("cannot start a process: {}", std::strerror(errno)));
   // Close the child's end here, so that the socket closes when the child exits.
   there = {};
   pause_ = suspend_forwarder{pid_}; // passes Ctrl-Z on to the child
@@ -148,20 +145,6 @@ void child_process::finish(std::chrono::milliseconds grace) {
   waitpid(pid_, &status, 0);
   pause_ = {};
   ended_ = "was killed";
-}
-
-child_process spawn_node_process(const std::filesystem::path& scenario_file,
-                                 size_t threads, const launch_spec& spec,
-                                 failure_detector detector) {
-  auto file = write_launch_spec(spec);
-  auto files = files_of(spec);
-  files.push_back(file.get());
-  return child_process{
-    {"caps_runtime", "--scenario", scenario_file.string(), "--processes",
-     std::to_string(spec.placement.processes()), "--threads",
-     std::to_string(threads), "--join", std::to_string(file.get())},
-    files,
-    std::move(detector)};
 }
 
 } // namespace caps

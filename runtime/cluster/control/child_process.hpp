@@ -1,11 +1,9 @@
 #pragma once
 
-#include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/os/heartbeat.hpp"
 #include "runtime/os/suspend_forwarder.hpp"
 
 #include <chrono>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,14 +21,12 @@ public:
   /// Starts this executable with the given arguments.
   /// @param files descriptors that the child inherits under the same numbers
   /// @param detector determines the heartbeat timeout
-  /// @param output descriptor for standard output and error; -1 inherits both
-  /// @param errors replaces `output` for standard error, unless it is -1
+  /// @param output, errors descriptors for standard output and error; both -1
+  ///   to inherit them
   /// @throws error if the process cannot be started
-  explicit child_process(const std::vector<std::string>& arguments,
-                         const std::vector<int>& files = {},
-                         failure_detector detector
-                         = failure_detector{heartbeat::limit},
-                         int output = -1, int errors = -1);
+  child_process(const std::vector<std::string>& arguments,
+                const std::vector<int>& files, failure_detector detector,
+                int output = -1, int errors = -1);
 
   /// Takes ownership of an existing child and this end of its heartbeat socket.
   child_process(pid_t pid, int heartbeat_fd, failure_detector detector);
@@ -71,14 +67,5 @@ private:
   std::optional<std::string> ended_;
   bool failed_ = false;
 };
-
-/// Starts a node process, which inherits its launch specification and the
-/// sockets named in it.
-/// @param scenario_file the scenario for the node process to load
-/// @param detector determines the heartbeat timeout
-child_process spawn_node_process(const std::filesystem::path& scenario_file,
-                                 size_t threads, const launch_spec& spec,
-                                 failure_detector detector
-                                 = failure_detector{heartbeat::limit});
 
 } // namespace caps

@@ -2,6 +2,7 @@
 
 #include "messages/base/errors.hpp"
 #include "runtime/cluster/control/child_process.hpp"
+#include "runtime/cluster/control/launch_spec.hpp"
 #include "runtime/os/file_descriptors.hpp"
 
 #include <filesystem>
@@ -44,7 +45,7 @@ public:
   fork_server(const fork_server&) = delete;
   fork_server& operator=(const fork_server&) = delete;
 
-  /// Like `spawn_node_process`, but without `exec`.
+  /// Forks a node process, which receives the sockets that `spec` names.
   /// @throws fork_timeout_error if the helper is idle for ten seconds without
   ///   answering. Time in which it is busy does not count, because forking with
   ///   a large dataset is slow. Do not call `start` again afterward: a late

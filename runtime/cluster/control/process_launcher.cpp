@@ -58,8 +58,17 @@ process_launcher::start(const launch_request& request,
     } catch (const error&) {
       settings_.forkserver.reset();
     }
-  return spawn_node_process(scenario_file, request.threads, request.spec,
-                            detector);
+  // The process inherits its specification, and the sockets named in it.
+  auto spec_file = write_launch_spec(request.spec);
+  auto files = files_of(request.spec);
+  files.push_back(spec_file.get());
+  return child_process{{"caps_runtime", "--scenario", scenario_file.string(),
+                        "--processes",
+                        std::to_string(request.spec.placement.processes()),
+                        "--threads", std::to_string(request.threads), "--join",
+                        std::to_string(spec_file.get())},
+                       files,
+                       std::move(detector)};
 }
 
 void process_launcher::launch(launch_request request,
